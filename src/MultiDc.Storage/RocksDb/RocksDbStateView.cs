@@ -169,9 +169,11 @@ internal sealed class RocksDbStateView(
             {
                 read(database.State, from, to, snapshot, (key, value) =>
                 {
-                    page.Add(new StateRow(key.AsMemory(StoreKeys.StatePrefixBytes), value));
-                    bytes += key.Length + value.Length;
-                    full = page.Count >= PageRows || bytes >= PageBytes;
+                    // One row beyond the limit: a reader with the same limit looks at it, and must not cause another page for that.
+                    full = page.Count >= PageRows || bytes > PageBytes;
+                    var row = new StateRow(key.AsMemory(StoreKeys.StatePrefixBytes), value);
+                    page.Add(row);
+                    bytes += row.Key.Length + row.Value.Length;
                     return !full;
                 });
             }
