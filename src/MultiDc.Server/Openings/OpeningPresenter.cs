@@ -27,6 +27,7 @@ internal sealed partial class OpeningPresenter(
     private readonly Lock gate = new();
     private readonly Dictionary<ReplicaPlace, PresentationReply> answers = [];
     private readonly ConcurrentDictionary<ReplicaPlace, Task> asking = [];
+    private readonly ConcurrentDictionary<ReplicaPlace, TaskCompletionSource> pauses = [];
     private readonly TaskCompletionSource accepted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<NotHere> refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource stopping = new();
@@ -80,6 +81,16 @@ internal sealed partial class OpeningPresenter(
         }
     }
 
+    /// <summary>
+    /// Like <see cref="PresentTo"/>, but also ends the pause between two attempts. The other replica has just presented itself, so it runs
+    /// and knows this one. Until it accepts this opening, it ignores all messages from here, even those of a leader.
+    /// </summary>
+    public void PresentNowTo(ReplicaPlace other)
+    {
+        pauses.GetValueOrDefault(other)?.TrySetResult();
+        PresentTo(other);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await stopping.CancelAsync();
@@ -126,6 +137,8 @@ internal sealed partial class OpeningPresenter(
         {
             while (!refused.Task.IsCompleted && IsOther(other))
             {
+                // Before the question, because the answer may be outdated when it arrives.
+                var pause = pauses[other] = new(TaskCreationOptions.RunContinuationsAsynchronously);
                 if (await AskAsync(other) is { } reply)
                 {
                     await TakeAsync(other, reply);
@@ -134,13 +147,14 @@ internal sealed partial class OpeningPresenter(
                         return;
                     }
                 }
-
                 else
                 {
                     ForgetLeaderOf(other);
                 }
 
-                await Task.Delay(accepted.Task.IsCompleted ? AcceptedRetry : WaitingRetry, time, stopping.Token);
+                await pause.Task.WaitAsync(accepted.Task.IsCompleted ? AcceptedRetry : WaitingRetry, time, stopping.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                stopping.Token.ThrowIfCancellationRequested();
             }
 
             ForgetLeaderOf(other);

@@ -31,6 +31,27 @@ public sealed class OpeningPresenterTests
     }
 
     [Fact]
+    public async Task One_that_has_presented_itself_is_asked_again_without_a_pause()
+    {
+        DrivenTime.Begin();
+        using var world = new OpeningsWorld();
+        world.Away.Add(OpeningsWorld.C);
+        world.Judge(OpeningsWorld.C).Hear(OpeningsWorld.A, new(3, 0, 0));
+        var (presenter, _) = await world.OpenAsync();
+        await using (presenter)
+        {
+            presenter.Start();
+            await presenter.Accepted;
+            world.Away.Clear();
+
+            // The clock stands still. The refusal shows that it was asked.
+            presenter.PresentNowTo(OpeningsWorld.C);
+            await presenter.Refused.WaitAsync(TimeSpan.FromSeconds(30));
+            Assert.Equal(1, world.Answered[OpeningsWorld.C]);
+        }
+    }
+
+    [Fact]
     public async Task The_word_of_a_member_that_its_store_does_not_know_does_not_count()
     {
         DrivenTime.Begin();
