@@ -67,6 +67,8 @@ internal sealed class ClientRequests(
         var refusals = Array.ConvertAll(writes, RefusalOf);
         var commands = writes.Where((_, i) => refusals[i] is null).Select(CommandOf).ToArray();
         var payloads = KeyValueCommandCodec.Encode(commands);
+        var shortest = writes.Min(static write => write.Timeout);
+        var waited = shortest - await WaitForLeaderAsync(shortest, isWrite: true);
         var target = Pump;
         for (var (i, next) = (0, 0); i < writes.Length; i++)
         {
@@ -80,13 +82,13 @@ internal sealed class ClientRequests(
             }
             else
             {
-                target.Propose(payloads[next++], writes[i].Timeout, decisions, i, TraceOf(writes[i]));
+                target.Propose(payloads[next++], writes[i].Timeout - waited, decisions, i, TraceOf(writes[i]));
             }
         }
 
         try
         {
-            await decisions.All.WaitAsync(writes.Max(static write => write.Timeout), time);
+            await decisions.All.WaitAsync(writes.Max(static write => write.Timeout) - waited, time);
         }
         catch (TimeoutException)
         {
@@ -152,6 +154,10 @@ internal sealed class ClientRequests(
     private async ValueTask<ReadResult> ReadAsync(IReplicaState state, Grains.ReadRequest request) =>
         new ReadServed(await KeyValueReader.GetAsync(state, request.Key), new(state.Applied.Value), TimeSpan.Zero, address.Datacenter, ReadLevelKind.Linearizable);
 
+    // Returns the rest of the time limit.
+    private ValueTask<TimeSpan> WaitForLeaderAsync(TimeSpan timeout, bool isWrite) =>
+        activation.Running?.LeaderChange.WaitAsync(timeout, isWrite) ?? new(timeout);
+
     private static WriteCommand CommandOf(WriteRequest request) => new(request.Session, request.Sequence, request.Operation);
 
     private WriteTrace? TraceOf(WriteRequest request) => WriteTrace.Begin(request.TraceParent, address, time);
@@ -165,6 +171,7 @@ internal sealed class ClientRequests(
 
     private async Task<ApplyResult> ProposeAsync(KeyValueCommand command, TimeSpan timeout, WriteTrace? trace = null)
     {
+        var left = await WaitForLeaderAsync(timeout, isWrite: true);
         if (Pump is not { } target)
         {
             return new(NotServed);
@@ -172,7 +179,7 @@ internal sealed class ClientRequests(
 
         try
         {
-            return await target.ProposeAsync(KeyValueCommandCodec.Encode(command), timeout, trace).WaitAsync(timeout, time);
+            return await target.ProposeAsync(KeyValueCommandCodec.Encode(command), left, trace).WaitAsync(left, time);
         }
         catch (TimeoutException)
         {
@@ -183,15 +190,16 @@ internal sealed class ClientRequests(
     private async Task<TReply> ReadAsync<TReply>(
         Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan timeout, int count = 1)
     {
+        var (startedAt, isRefused) = (time.GetTimestamp(), false);
+        var left = await WaitForLeaderAsync(timeout, isWrite: false);
         if (Pump is not { } target)
         {
             return refuse(activation.NotServed);
         }
 
-        var (startedAt, isRefused) = (time.GetTimestamp(), false);
         try
         {
-            return await target.ReadAsync(read, Refuse, timeout).WaitAsync(timeout, time);
+            return await target.ReadAsync(read, Refuse, left).WaitAsync(left, time);
         }
         catch (TimeoutException)
         {
@@ -214,6 +222,7 @@ internal sealed class ClientRequests(
 
     public async Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request)
     {
+        var left = await WaitForLeaderAsync(request.Timeout, isWrite: false);
         if (Pump is not { } target)
         {
             return new(null, activation.NotServed);
@@ -221,7 +230,7 @@ internal sealed class ClientRequests(
 
         try
         {
-            return await target.ReadLeaseAsync(request.Lease).WaitAsync(request.Timeout, time);
+            return await target.ReadLeaseAsync(request.Lease).WaitAsync(left, time);
         }
         catch (TimeoutException)
         {

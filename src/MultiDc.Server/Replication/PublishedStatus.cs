@@ -7,6 +7,7 @@ internal sealed class PublishedStatus
     private readonly RaftNode node;
     private volatile PumpStatus current;
     private Action? whenChanged;
+    private TaskCompletionSource leadershipChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile TaskCompletionSource lostLeadership = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public PublishedStatus(ReplicaPumpSetup setup, RaftNode node)
@@ -26,6 +27,9 @@ internal sealed class PublishedStatus
     /// <summary>Ends when another replica leads, or the pump ends.</summary>
     public Task LostLeadership => lostLeadership.Task;
 
+    /// <summary>Ends when the role or the leader changes next, or when a handover begins or ends.</summary>
+    public Task LeadershipChanged => Volatile.Read(ref leadershipChanged).Task;
+
     public void Publish()
     {
         var before = current;
@@ -37,6 +41,11 @@ internal sealed class PublishedStatus
         var now = Read();
         current = now;
         Interlocked.Exchange(ref whenChanged, null)?.Invoke();
+        if (now.Role != before.Role || now.HeardLeader != before.HeardLeader || now.IsHandingOver != before.IsHandingOver)
+        {
+            Interlocked.Exchange(ref leadershipChanged, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        }
+
         if (now.Role == RaftRole.Leader && (before.Role != RaftRole.Leader || before.Term != now.Term))
         {
             setup.Metrics.LeadershipsWon.Add(1);
@@ -60,7 +69,7 @@ internal sealed class PublishedStatus
 
     private PumpStatus Read() => new(
         node.Role, node.Term, Leader, node.Commit, setup.Storage.State.Applied, node.LastEntry, setup.Storage.Epoch,
-        node.Configuration, node.IsConfigurationCommitted, node.IsQuiesced, node.UneventfulAnswers, node.IsLeaderSilent);
+        node.Configuration, node.IsConfigurationCommitted, node.IsQuiesced, node.UneventfulAnswers, node.IsLeaderSilent, node.IsHandingOver);
 
     // Most rounds change nothing.
     private bool IsCurrent(PumpStatus published) =>
@@ -68,5 +77,5 @@ internal sealed class PublishedStatus
         && published.Role == node.Role && published.Term == node.Term && published.IsQuiesced == node.IsQuiesced
         && published.IsConfigurationCommitted == node.IsConfigurationCommitted && published.Uneventful == node.UneventfulAnswers
         && published.Epoch == setup.Storage.Epoch && ReferenceEquals(published.Configuration, node.Configuration)
-        && published.IsLeaderSilent == node.IsLeaderSilent && published.Leader == Leader;
+        && published.IsLeaderSilent == node.IsLeaderSilent && published.IsHandingOver == node.IsHandingOver && published.Leader == Leader;
 }

@@ -13,6 +13,9 @@ internal sealed class PumpLoop
 {
     private const string WaitedTooLong = "it waited longer here than its caller did";
 
+    // Short, because a handover takes about a round trip. A caller that comes back earlier waits in LeaderChange.
+    private static readonly TimeSpan RetryAfterHandover = TimeSpan.FromMilliseconds(1);
+
     private readonly ReplicaPumpSetup setup;
     private readonly ReplicaPumpOptions options;
     private readonly IReplicaStorage storage;
@@ -315,7 +318,7 @@ internal sealed class PumpLoop
             ProposalRefusal.None => null,
             ProposalRefusal.Overloaded => Overloaded("too many bytes of writes are not yet committed"),
             ProposalRefusal.TransferInProgress =>
-                new(RejectionReason.Overloaded, "the leadership is being handed over") { RetryAfter = options.RetryAfter },
+                new(RejectionReason.Overloaded, "the leadership is being handed over") { RetryAfter = RetryAfterHandover },
             ProposalRefusal.TermNotCommitted => new(RejectionReason.NotReady, "the new leader has not committed yet"),
             ProposalRefusal.ConfigurationInProgress =>
                 new(RejectionReason.PreconditionFailed, "another change of the membership is under way"),

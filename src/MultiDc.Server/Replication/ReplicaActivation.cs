@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
@@ -15,12 +16,16 @@ internal sealed partial class ReplicaActivation(
 {
     private readonly CancellationTokenSource closing = new();
     private volatile RunningReplica? running;
+    private volatile StrongBox<ReplicaAddress>? lastSuccessor;
     private ReplicaPhase phase = ReplicaPhase.Founding;
 
     public ReplicaAddress Address => address;
 
     /// <summary>The replica while it takes part in its group.</summary>
     public RunningReplica? Running => running;
+
+    /// <summary><see cref="RunningReplica.Successor"/>. It stays when the replica ends, because calls arrive for a little longer.</summary>
+    public ReplicaAddress? Successor => running is { } replica ? replica.Successor : lastSuccessor?.Value;
 
     /// <summary>
     /// The name of the <see cref="ReplicaPhase"/>. A replica that is refilled runs before it has its vote. It is joining until then.
@@ -60,7 +65,11 @@ internal sealed partial class ReplicaActivation(
         Enter(ReplicaPhase.Running);
     }
 
-    public void EndRun() => running = null;
+    public void EndRun()
+    {
+        lastSuccessor = Successor is { } successor ? new(successor) : null;
+        running = null;
+    }
 
     /// <summary>Lets Orleans deactivate the grain.</summary>
     public void Deactivate() => deactivate();

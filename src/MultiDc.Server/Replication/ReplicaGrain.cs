@@ -140,12 +140,12 @@ internal sealed class ReplicaGrain(
 
     private async Task ServeAsync(IIncomingGrainCallContext context)
     {
-        var answering = (occupant is { } at ? door.Find(at)?.lifecycle : lifecycle)?.Running;
+        var answering = (occupant is { } at ? door.Find(at)?.lifecycle : lifecycle)?.Activation;
         if (answering?.Successor is { } successor && SeatDoor.NeedsLeader(context))
         {
             await door.PassOnAsync(context, successor);
         }
-        else if (answering?.IsMember != true && formerSeats.Contains(address) && SeatDoor.IsOfClient(context)
+        else if (answering?.Running?.IsMember != true && formerSeats.Contains(address) && SeatDoor.IsOfClient(context)
             && context.MethodName != nameof(IReplicaGrain.GetStatusAsync) && await formerSeats.FindLeaderAsync(address) is { } leader)
         {
             await SeatDoor.PassOnAsync(context, (object)leader);

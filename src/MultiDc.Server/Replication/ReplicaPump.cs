@@ -42,6 +42,9 @@ internal sealed class ReplicaPump : IAsyncDisposable
     /// <inheritdoc cref="PublishedStatus.WhenChanged"/>
     public void WhenStatusChanges(Action call) => loop.Status.WhenChanged(call);
 
+    /// <inheritdoc cref="PublishedStatus.LeadershipChanged"/>
+    public Task LeadershipChanged => loop.Status.LeadershipChanged;
+
     /// <summary>The recent changes of the state, for watches.</summary>
     public ChangeHistory History => setup.History;
 

@@ -33,6 +33,8 @@ internal sealed partial class RunningReplica(
 
     public ReplicaPump Pump => pump;
 
+    public LeaderChange LeaderChange { get; } = new(pump, self.Replica.Place, time, metrics);
+
     /// <summary>
     /// The age of the state. It belongs to this opening, because the next one may begin with an older state: applied entries need not be
     /// durable.
@@ -62,14 +64,16 @@ internal sealed partial class RunningReplica(
 
     /// <summary>
     /// The replica that replaces this one after a move. Null until it leads, or until the group has removed this one. Clients still call
-    /// this one until the ring names the other.
+    /// this one until the ring names the other. A leader counts as removed as soon as it proposes that: it would never learn what became of
+    /// later writes.
     /// </summary>
     public ReplicaAddress? Successor
     {
         get
         {
             var status = pump.Status;
-            var (own, isRemoved) = (self.Replica.Place, HasLeftGroup(status));
+            var own = self.Replica.Place;
+            var isRemoved = status.Role == RaftRole.Leader ? !status.Configuration.Contains(self.Id) : HasLeftGroup(status);
             if (!isRemoved && (status.Leader is not { } leader || leader == own || leader.Seat() != own.Seat()))
             {
                 return null;
