@@ -82,14 +82,10 @@ internal sealed partial class OpeningPresenter(
     }
 
     /// <summary>
-    /// Like <see cref="PresentTo"/>, but also ends the pause between two attempts. The other replica has just presented itself, so it runs
-    /// and knows this one. Until it accepts this opening, it ignores all messages from here, even those of a leader.
+    /// Repeats a presentation that has failed now, instead of after its pause. Call this when the other replica has presented itself: it
+    /// runs and knows the group. It ignores all messages of an opening until it has accepted that, even those of its leader.
     /// </summary>
-    public void PresentNowTo(ReplicaPlace other)
-    {
-        pauses.GetValueOrDefault(other)?.TrySetResult();
-        PresentTo(other);
-    }
+    public void EndPause(ReplicaPlace other) => pauses.GetValueOrDefault(other)?.TrySetResult();
 
     public async ValueTask DisposeAsync()
     {
@@ -137,7 +133,7 @@ internal sealed partial class OpeningPresenter(
         {
             while (!refused.Task.IsCompleted && IsOther(other))
             {
-                // Before the question, because the answer may be outdated when it arrives.
+                // The pause can be ended from now on, because a refusal may already be outdated when it arrives.
                 var pause = pauses[other] = new(TaskCreationOptions.RunContinuationsAsynchronously);
                 if (await AskAsync(other) is { } reply)
                 {
@@ -145,6 +141,12 @@ internal sealed partial class OpeningPresenter(
                     if (reply.Verdict == PresentationVerdict.Accepted && accepted.Task.IsCompleted)
                     {
                         return;
+                    }
+
+                    if (reply.Verdict == PresentationVerdict.Accepted)
+                    {
+                        // Nobody may end this pause. Otherwise two replicas that wait for a third would ask each other without any.
+                        pause = new();
                     }
                 }
                 else

@@ -33,19 +33,21 @@ internal sealed class ClientRequests(
 
     public async Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request)
     {
-        var applied = await ProposeAsync(OpenSessionCommand.Instance, request.Timeout);
+        var applied = await ProposeAsync(OpenSessionCommand.Instance, await WaitForLeaderAsync(request.Timeout, isWrite: true));
         return new(applied.Session, applied.Result);
     }
 
     public async Task<WriteResult> WriteAsync(WriteRequest request)
     {
+        // Wait first: only a leader knows whether the shard is full.
+        var startedAt = time.GetTimestamp();
+        var left = await WaitForLeaderAsync(request.Timeout, isWrite: true);
         if (RefusalOf(request) is { } refusal)
         {
             return refusal;
         }
 
-        var startedAt = time.GetTimestamp();
-        var applied = await ProposeAsync(CommandOf(request), request.Timeout, TraceOf(request));
+        var applied = await ProposeAsync(CommandOf(request), left, TraceOf(request));
         if (CountsRequests && IsAnswer(applied.Result))
         {
             metrics.AnsweredWrites(1, time.GetElapsedTime(startedAt));
@@ -63,12 +65,12 @@ internal sealed class ClientRequests(
         }
 
         var startedAt = time.GetTimestamp();
+        var shortest = writes.Min(static write => write.Timeout);
+        var waited = shortest - await WaitForLeaderAsync(shortest, isWrite: true);
         var decisions = new WriteDecisions(writes.Length);
         var refusals = Array.ConvertAll(writes, RefusalOf);
         var commands = writes.Where((_, i) => refusals[i] is null).Select(CommandOf).ToArray();
         var payloads = KeyValueCommandCodec.Encode(commands);
-        var shortest = writes.Min(static write => write.Timeout);
-        var waited = shortest - await WaitForLeaderAsync(shortest, isWrite: true);
         var target = Pump;
         for (var (i, next) = (0, 0); i < writes.Length; i++)
         {
@@ -171,7 +173,6 @@ internal sealed class ClientRequests(
 
     private async Task<ApplyResult> ProposeAsync(KeyValueCommand command, TimeSpan timeout, WriteTrace? trace = null)
     {
-        var left = await WaitForLeaderAsync(timeout, isWrite: true);
         if (Pump is not { } target)
         {
             return new(NotServed);
@@ -179,7 +180,7 @@ internal sealed class ClientRequests(
 
         try
         {
-            return await target.ProposeAsync(KeyValueCommandCodec.Encode(command), left, trace).WaitAsync(left, time);
+            return await target.ProposeAsync(KeyValueCommandCodec.Encode(command), timeout, trace).WaitAsync(timeout, time);
         }
         catch (TimeoutException)
         {

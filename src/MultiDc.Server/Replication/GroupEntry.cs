@@ -72,7 +72,10 @@ internal sealed class GroupEntry(
     }
 
     /// <summary>Presents the opening to another replica, which has opened its store again and does not know this opening yet.</summary>
-    public void PresentTo(ReplicaPlace other) => presenter?.PresentNowTo(other);
+    public void PresentTo(ReplicaPlace other) => presenter?.PresentTo(other);
+
+    /// <inheritdoc cref="OpeningPresenter.EndPause"/>
+    public void EndPause(ReplicaPlace other) => presenter?.EndPause(other);
 
     /// <summary>Presents the opening to all again. They tell whether this replica is still a member.</summary>
     public void PresentToAll() => presenter?.PresentToAll();
@@ -85,7 +88,7 @@ internal sealed class GroupEntry(
     {
         foreach (var other in memory.Others.Where(other => !other.Replica.IsSeat() && memory.Known.Configuration.Contains(other.Id)))
         {
-            presenter?.PresentTo(other.Replica.Place);
+            PresentTo(other.Replica.Place);
         }
     }
 

@@ -13,9 +13,9 @@ namespace MultiDc.Server.Replication;
 internal sealed class LeaderChange(ReplicaPump pump, ReplicaPlace own, TimeProvider time, ReplicaMetrics metrics)
 {
     /// <summary>The greatest number of calls that wait. Further ones go to the pump, which refuses them.</summary>
-    public const int MaxWaiting = 4096;
+    public const int MaxWaiting = 1024;
 
-    /// <summary>A change that takes longer has probably failed, and another replica may lead.</summary>
+    /// <summary>The longest time that a call waits. By then the change has probably failed, and another replica may lead.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(400);
 
     private int waiting;
@@ -24,19 +24,23 @@ internal sealed class LeaderChange(ReplicaPump pump, ReplicaPlace own, TimeProvi
     /// <param name="timeout">The time limit of the request.</param>
     /// <param name="isWrite">False for a read, which a leader also serves while it hands over.</param>
     public ValueTask<TimeSpan> WaitAsync(TimeSpan timeout, bool isWrite) =>
-        timeout > TimeSpan.Zero && IsUnderWay(isWrite) ? new(WaitUntilEndedAsync(timeout, isWrite)) : new(timeout);
+        timeout > TimeSpan.Zero && IsUnderWay(pump.Status, isWrite) ? new(WaitUntilEndedAsync(timeout, isWrite)) : new(timeout);
 
-    private bool IsUnderWay(bool isWrite) => pump.Status switch
+    private bool IsUnderWay(PumpStatus status, bool isWrite) => status switch
     {
-        { Role: RaftRole.Leader } status => isWrite && status.IsHandingOver,
+        { Role: RaftRole.Leader } => isWrite && status.IsHandingOver,
 
         // A candidate has won the pre-votes, or its leader has asked it to campaign. So it will probably win.
         { Role: RaftRole.Candidate } => true,
 
-        // The leader moves here. It passes requests on from the moment at which it proposes its own removal.
+        // This replica takes the seat of its leader. The leader passes requests on to it a round trip before it steps down.
         { HeardLeader: { } leader } => leader.Seat() == own.Seat() && Seats.TurnOf(leader) < Seats.TurnOf(own),
         _ => false,
     };
+
+    // A replica that has just voted does not know the next leader yet, so its refusal could not name it.
+    private bool HasEnded(bool isWrite) =>
+        pump.IsClosed || (pump.Status is not { Role: RaftRole.Follower, Leader: null } and var status && !IsUnderWay(status, isWrite));
 
     private async Task<TimeSpan> WaitUntilEndedAsync(TimeSpan timeout, bool isWrite)
     {
@@ -48,7 +52,7 @@ internal sealed class LeaderChange(ReplicaPump pump, ReplicaPlace own, TimeProvi
             using var patience = new CancellationTokenSource(timeout / 2 < LongestWait ? timeout / 2 : LongestWait, time);
 
             // Get the task before looking at the status, so that no change is missed.
-            while (hasPlace && !patience.IsCancellationRequested && pump.LeadershipChanged is var changed && IsUnderWay(isWrite))
+            while (hasPlace && !patience.IsCancellationRequested && pump.LeadershipChanged is var changed && !HasEnded(isWrite))
             {
                 await changed.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

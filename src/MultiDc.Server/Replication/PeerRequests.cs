@@ -53,9 +53,13 @@ internal sealed class PeerRequests(
 
         var isNew = !judge.ListensTo(other, presentation.StoreId, presentation.Epoch, presentation.OpeningId);
         var (verdict, why) = await judge.JudgeAsync(other, presentation);
-        if (isNew && verdict == PresentationVerdict.Accepted)
+        if (verdict == PresentationVerdict.Accepted)
         {
-            lifecycle.Entry.PresentTo(other.Replica.Place);
+            lifecycle.Entry.EndPause(other.Replica.Place);
+            if (isNew)
+            {
+                lifecycle.Entry.PresentTo(other.Replica.Place);
+            }
         }
 
         // A silent group does not notice that its leader is gone, so wake it.

@@ -6,6 +6,7 @@ internal sealed class PublishedStatus
     private readonly ReplicaPumpSetup setup;
     private readonly RaftNode node;
     private volatile PumpStatus current;
+    private volatile bool isClosed;
     private Action? whenChanged;
     private TaskCompletionSource leadershipChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile TaskCompletionSource lostLeadership = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -18,6 +19,9 @@ internal sealed class PublishedStatus
 
     public PumpStatus Current => current;
 
+    /// <summary>True if the pump has ended. The status is then its last one.</summary>
+    public bool IsClosed => isClosed;
+
     /// <summary>
     /// Calls once, at the next change, on the pump's thread. Read the status after this, and no change is missed. The next call replaces
     /// this one.
@@ -27,7 +31,7 @@ internal sealed class PublishedStatus
     /// <summary>Ends when another replica leads, or the pump ends.</summary>
     public Task LostLeadership => lostLeadership.Task;
 
-    /// <summary>Ends when the role or the leader changes next, or when a handover begins or ends.</summary>
+    /// <summary>Ends when the role or the leader changes next, when a handover begins or ends, or when the pump ends.</summary>
     public Task LeadershipChanged => Volatile.Read(ref leadershipChanged).Task;
 
     public void Publish()
@@ -43,7 +47,7 @@ internal sealed class PublishedStatus
         Interlocked.Exchange(ref whenChanged, null)?.Invoke();
         if (now.Role != before.Role || now.HeardLeader != before.HeardLeader || now.IsHandingOver != before.IsHandingOver)
         {
-            Interlocked.Exchange(ref leadershipChanged, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+            TellLeadershipChanged();
         }
 
         if (now.Role == RaftRole.Leader && (before.Role != RaftRole.Leader || before.Term != now.Term))
@@ -63,13 +67,22 @@ internal sealed class PublishedStatus
         }
     }
 
-    public void Close() => lostLeadership.TrySetResult();
+    public void Close()
+    {
+        isClosed = true;
+        lostLeadership.TrySetResult();
+        TellLeadershipChanged();
+    }
+
+    private void TellLeadershipChanged() =>
+        Interlocked.Exchange(ref leadershipChanged, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
     private ReplicaPlace? Leader => setup.Members.PlaceOf(node.Leader);
 
     private PumpStatus Read() => new(
         node.Role, node.Term, Leader, node.Commit, setup.Storage.State.Applied, node.LastEntry, setup.Storage.Epoch,
-        node.Configuration, node.IsConfigurationCommitted, node.IsQuiesced, node.UneventfulAnswers, node.IsLeaderSilent, node.IsHandingOver);
+        node.Configuration, node.IsConfigurationCommitted, node.IsQuiesced, node.UneventfulAnswers, node.IsLeaderSilent,
+        node.IsHandingOver);
 
     // Most rounds change nothing.
     private bool IsCurrent(PumpStatus published) =>

@@ -13,7 +13,7 @@ internal sealed class PumpLoop
 {
     private const string WaitedTooLong = "it waited longer here than its caller did";
 
-    // Short, because a handover takes about a round trip. A caller that comes back earlier waits in LeaderChange.
+    // Short, because a handover takes about a round trip. If it still lasts, the next attempt waits in LeaderChange.
     private static readonly TimeSpan RetryAfterHandover = TimeSpan.FromMilliseconds(1);
 
     private readonly ReplicaPumpSetup setup;

@@ -24,7 +24,9 @@ internal sealed partial class ReplicaActivation(
     /// <summary>The replica while it takes part in its group.</summary>
     public RunningReplica? Running => running;
 
-    /// <summary><see cref="RunningReplica.Successor"/>. It stays when the replica ends, because calls arrive for a little longer.</summary>
+    /// <summary>
+    /// <see cref="RunningReplica.Successor"/>, also after the replica has ended. Calls arrive until Orleans deactivates the grain.
+    /// </summary>
     public ReplicaAddress? Successor => running is { } replica ? replica.Successor : lastSuccessor?.Value;
 
     /// <summary>

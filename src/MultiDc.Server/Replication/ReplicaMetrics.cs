@@ -21,7 +21,8 @@ internal sealed class ReplicaMetrics : IDisposable
         CallsRefused = meter.CreateCounter<long>("multidc.silo.calls.refused", "{call}", "Calls that only silos may make and that came without the right credential; any is an alert.");
         RequestsRefused = meter.CreateCounter<long>("multidc.replica.requests.refused", "{request}", "Callers' requests refused because too many waited.");
         CallsWaitingForLeader = meter.CreateUpDownCounter<long>(
-            "multidc.replica.calls.waiting", "{call}", "Calls of clients that wait while their replica gives up or takes over the leadership.");
+            "multidc.replica.calls.waiting", "{call}",
+            "Calls of clients that wait while their replica gives up or takes over the leadership.");
         FoundingsWaiting = meter.CreateUpDownCounter<long>("multidc.replica.foundings.waiting", "{replica}", "Replicas of this silo that wait for their turn to be founded.");
         LeadershipsWon = meter.CreateCounter<long>("multidc.raft.leaderships.won", "{leadership}", "Elections won by replicas of this silo.");
         LeadersMisplaced = meter.CreateUpDownCounter<long>("multidc.raft.leaders.misplaced", "{shard}", "Shards led by replicas of this silo that should be led from another datacenter.");

@@ -45,6 +45,9 @@ internal sealed class ReplicaPump : IAsyncDisposable
     /// <inheritdoc cref="PublishedStatus.LeadershipChanged"/>
     public Task LeadershipChanged => loop.Status.LeadershipChanged;
 
+    /// <inheritdoc cref="PublishedStatus.IsClosed"/>
+    public bool IsClosed => loop.Status.IsClosed;
+
     /// <summary>The recent changes of the state, for watches.</summary>
     public ChangeHistory History => setup.History;
 

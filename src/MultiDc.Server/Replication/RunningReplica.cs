@@ -64,8 +64,8 @@ internal sealed partial class RunningReplica(
 
     /// <summary>
     /// The replica that replaces this one after a move. Null until it leads, or until the group has removed this one. Clients still call
-    /// this one until the ring names the other. A leader counts as removed as soon as it proposes that: it would never learn what became of
-    /// later writes.
+    /// this one until the ring names the other. A leader counts as removed as soon as its removal is in its log. It steps down when that
+    /// entry is committed, so it could not answer writes behind the entry.
     /// </summary>
     public ReplicaAddress? Successor
     {

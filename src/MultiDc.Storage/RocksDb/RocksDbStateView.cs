@@ -169,7 +169,7 @@ internal sealed class RocksDbStateView(
             {
                 read(database.State, from, to, snapshot, (key, value) =>
                 {
-                    // One row beyond the limit: a reader with the same limit looks at it, and must not cause another page for that.
+                    // A client's page has the same limits, and its reader looks at one more row. So that row belongs to this page too.
                     full = page.Count >= PageRows || bytes > PageBytes;
                     var row = new StateRow(key.AsMemory(StoreKeys.StatePrefixBytes), value);
                     page.Add(row);

@@ -45,9 +45,29 @@ public sealed class OpeningPresenterTests
             world.Away.Clear();
 
             // The clock stands still. The refusal shows that it was asked.
-            presenter.PresentNowTo(OpeningsWorld.C);
+            presenter.EndPause(OpeningsWorld.C);
             await presenter.Refused.WaitAsync(TimeSpan.FromSeconds(30));
             Assert.Equal(1, world.Answered[OpeningsWorld.C]);
+        }
+    }
+
+    [Fact]
+    public async Task One_that_has_accepted_is_not_asked_again_before_the_pause_ends()
+    {
+        DrivenTime.Begin();
+        using var world = new OpeningsWorld();
+        world.Away.Add(OpeningsWorld.C);
+        world.Following[OpeningsWorld.B] = OpeningsWorld.C;
+        var (presenter, _) = await world.OpenAsync();
+        await using (presenter)
+        {
+            presenter.Start();
+            PassUntilAskedAgain(world, OpeningsWorld.B, 2);
+            var (accepting, away) = (world.Asked[OpeningsWorld.B], world.Asked[OpeningsWorld.C]);
+            presenter.EndPause(OpeningsWorld.B);
+            presenter.EndPause(OpeningsWorld.C);
+            Assert.True(SpinWait.SpinUntil(() => world.Asked[OpeningsWorld.C] > away, TimeSpan.FromSeconds(30)));
+            Assert.Equal(accepting, world.Asked[OpeningsWorld.B]);
         }
     }
 

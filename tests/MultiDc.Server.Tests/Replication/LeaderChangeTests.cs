@@ -25,7 +25,7 @@ public sealed class LeaderChangeTests
     {
         using var group = new PumpGroup();
         group.ElectLeader();
-        Assert.All(group.Replicas, replica => Assert.Equal(Limit, PumpGroup.Take(ChangeAt(group, replica).WaitAsync(Limit, isWrite: true))));
+        Assert.All(group.Replicas, each => Assert.Equal(Limit, PumpGroup.Take(ChangeAt(group, each).WaitAsync(Limit, isWrite: true))));
     }
 
     [Fact]
@@ -43,9 +43,27 @@ public sealed class LeaderChangeTests
         var refused = Assert.IsType<Rejected>(group.Put(leader, new(1), 1, "k", "v"));
         Assert.InRange(refused.RetryAfter!.Value, TimeSpan.Zero, TimeSpan.FromMilliseconds(10));
 
+        // It has voted, but cannot name the next leader yet. The pause only gives a wait that ends too early the time to do so.
+        group.Network.Rule = static parcel => parcel.Message is VoteResponse ? Fate.Hold : Fate.Deliver;
+        group.Network.Release();
+        group.Run();
+        Assert.Equal((RaftRole.Follower, null), (leader.Pump!.Status.Role, leader.Pump.Status.Leader));
+        await Task.WhenAny(write, Task.Delay(100));
+
         leader.Time.Advance(TimeSpan.FromMilliseconds(30));
         Release(group);
         Assert.Equal(Limit - TimeSpan.FromMilliseconds(30), await write.WaitAsync(Patience));
+    }
+
+    [Fact]
+    public async Task The_wait_ends_with_the_pump()
+    {
+        using var group = new PumpGroup();
+        group.ElectLeader();
+        var next = HandOver(group, heldBack: static message => message is VoteResponse);
+        var request = ChangeAt(group, next).WaitAsync(Limit, isWrite: true).AsTask();
+        PumpGroup.Stop(next);
+        Assert.Equal(Limit, await request.WaitAsync(Patience));
     }
 
     [Fact]
@@ -143,8 +161,8 @@ public sealed class LeaderChangeTests
     {
         var activation = new ReplicaActivation(
             replica.Address, static () => { }, null!, null!, null!, null!, null!, null!, replica.Time, NullLogger<ReplicaGrain>.Instance);
-        activation.Run(new(
-            new(replica.Address, replica.Id), replica.Pump!, new(Places, []), null!, null!, replica.Time, group.Metrics, NullLogger.Instance));
+        var self = new GroupMember(replica.Address, replica.Id);
+        activation.Run(new(self, replica.Pump!, new(Places, []), null!, null!, replica.Time, group.Metrics, NullLogger.Instance));
         return activation;
     }
 

@@ -8,7 +8,7 @@ public sealed class ScanPageTests : IDisposable
 
     public void Dispose() => folders.Dispose();
 
-    /// <summary>A client's page ends after 256 entries or 256 KiB. Its reader looks at one more row, to say whether there are more.</summary>
+    /// <summary>A client's page ends after 256 entries or 256 KiB. Its reader looks at one more row, to see if there is one.</summary>
     [Theory]
     [InlineData(100_000, 3, false)]
     [InlineData(100_000, 3, true)]
