@@ -48,6 +48,10 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 # Tests start hundreds of silos that live for seconds. Profiling their code, so that it becomes faster later, only makes them start later.
 # Collecting garbage beside them takes a tenth more processor time, and nobody measures their pauses.
 export DOTNET_TieredPGO=0 DOTNET_gcConcurrent=0
+
+# .NET maps memory twice for each method that it compiles, to protect the code. And idle threads of its pool spin before they sleep. Both
+# take processor time from the tests beside them.
+export DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 echo "building (warnings are errors, package versions locked)"
 dotnet build MultiDc.sln --configuration Release --verbosity quiet --nologo -clp:NoSummary -p:RestoreLockedMode=true \
     -p:ContinuousIntegrationBuild=true # as CI builds: source paths in the output are mapped, and no test may depend on them
