@@ -73,7 +73,8 @@ compare() {
     done
 }
 
-is_moving() { [[ $(multidc balance --json) = *'"moves":[{'* ]]; }
+# Between two moves, only "later" shows that there is more to do.
+is_moving() { [[ $(multidc balance --json) =~ \"moves\":\[\{|\"later\":[1-9] ]]; }
 
 wait_for_moves() {
     local deadline=$((SECONDS + 600))

@@ -133,7 +133,6 @@ moves() {
     compare operationsPerSecond paused running
     compare p99 paused running
     multidc balance on >/dev/null
-    sleep 3
     wait_for_moves
     multidc balance
 }
