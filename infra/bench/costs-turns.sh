@@ -6,7 +6,7 @@ namespace_of() { echo "multidc-costs-$$-$1"; }
 
 local_sh() {
     local inside=()
-    [ "$system" = wan ] || inside=(ip netns exec "$(namespace_of "$system")")
+    [[ " ${namespaces[*]} " != *" $(namespace_of "$system") "* ]] || inside=(ip netns exec "$(namespace_of "$system")")
     MULTIDC_LOCAL=$folder/$system "${inside[@]}" "$local_sh" "$@"
 }
 

@@ -20,7 +20,8 @@ usage() {
     cat <<'END'
 usage: costs.sh TRIAL [OPTION...]      as root; measures with and without something, by turns, and prints the medians
 
-  security       puts and gets of 64 and 256 clients: plain, with TLS, and with TLS and rights
+  security       puts and gets of 64 and 256 clients: plain, with TLS, and with TLS and rights; on loopback
+  security-wan   the same with delays between the datacenters: plain, and with TLS and rights
   leader-move    the longest put of one client: while nothing moves, and while the shard's leader moves to another silo
   moves          throughput and p99 of 256 shards while a third silo of each datacenter takes its replicas: paused and running
   backup         the p99 of 400 puts a second: without a backup, and while one is created at 20 MB a second
@@ -47,7 +48,7 @@ while [ $# -gt 0 ]; do
             printf -v "${1#--}" %s "$2"
             shift
             ;;
-        security | leader-move | moves | backup)
+        security | security-wan | leader-move | moves | backup)
             [ -z "$trial" ] || die $wrong_usage "one trial at a time: $trial or $1"
             trial=$1
             ;;
@@ -55,19 +56,32 @@ while [ $# -gt 0 ]; do
     esac
     shift
 done
-[ -n "$trial" ] || die $wrong_usage "name a trial: security, leader-move, moves or backup"
+[ -n "$trial" ] || die $wrong_usage "name a trial: security, security-wan, leader-move, moves or backup"
 
 # shellcheck source=infra/bench/costs-turns.sh
 . "$here/costs-turns.sh"
 
 leaders_in_dc1=(--set MultiDc:PreferredLeaderDatacenters:0=dc1)
 
-# All three systems are up at the same time. Without a WAN, encryption weighs most.
+one_shard=(--silos 1 --shards 1 "${leaders_in_dc1[@]}")
+
+# Without a WAN, encryption weighs most.
 security() {
-    local system round workload clients order=(plain tls rights)
-    up_on_loopback plain --silos 1 --shards 1 "${leaders_in_dc1[@]}"
-    up_on_loopback tls --silos 1 --shards 1 "${leaders_in_dc1[@]}" --tls
-    up_on_loopback rights --silos 1 --shards 1 "${leaders_in_dc1[@]}" --secure
+    up_on_loopback plain "${one_shard[@]}"
+    up_on_loopback tls "${one_shard[@]}" --tls
+    up_on_loopback rights "${one_shard[@]}" --secure
+    compare_systems
+}
+
+security_wan() {
+    system=plain up "${one_shard[@]}"
+    system=rights up "${one_shard[@]}" --secure
+    compare_systems
+}
+
+# All systems are up at the same time. The first turn of each round goes to another one.
+compare_systems() {
+    local system round workload clients order=("${systems[@]}")
     for system in "${order[@]}"; do
         say "$system: warming up"
         bench ycsb-a --warm-up 0 --seconds 15 >/dev/null
@@ -83,7 +97,7 @@ security() {
                 order=("${order[@]:1}" "${order[0]}")
             done
 
-            compare operationsPerSecond "$workload-$clients-plain" "$workload-$clients-tls" "$workload-$clients-rights"
+            compare operationsPerSecond "${systems[@]/#/$workload-$clients-}"
         done
     done
 }
