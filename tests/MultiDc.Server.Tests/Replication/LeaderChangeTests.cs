@@ -6,6 +6,7 @@ using MultiDc.Server.Diagnostics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Moves;
 using MultiDc.Server.Replication;
+using MultiDc.Testing.Time;
 
 namespace MultiDc.Server.Tests.Replication;
 
@@ -67,8 +68,9 @@ public sealed class LeaderChangeTests
     }
 
     [Fact]
-    public async Task A_candidate_serves_the_requests_that_came_during_its_election()
+    public void A_candidate_serves_the_requests_that_came_during_its_election()
     {
+        DrivenTime.Begin();
         using var group = new PumpGroup();
         var session = group.OpenSession(group.ElectLeader());
         var next = HandOver(group, heldBack: static message => message is VoteResponse);
@@ -82,15 +84,9 @@ public sealed class LeaderChangeTests
         group.Run();
 
         Release(group);
-        var all = Task.WhenAll(one, many, read);
-        while (await Task.WhenAny(all, Task.Delay(1)) != all)
-        {
-            group.Run();
-        }
-
-        Assert.IsType<Applied>(await one);
-        Assert.IsType<Applied>(Assert.Single((await many).Results));
-        Assert.IsType<ReadServed>(await read);
+        Assert.IsType<Applied>(group.Settled(one));
+        Assert.IsType<Applied>(Assert.Single(group.Settled(many).Results));
+        Assert.IsType<ReadServed>(group.Settled(read));
     }
 
     [Theory]
