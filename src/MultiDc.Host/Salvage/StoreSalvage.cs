@@ -98,7 +98,7 @@ internal sealed class StoreSalvage(IStoppedStore store, SalvageWriter file, Back
                 : null,
         };
         return address.Shard == ShardId.Ring
-            ? replica with { Ring = ValueOf(state, RingGrain.RingKey), Access = ValueOf(state, AccessKeeper.Key) }
+            ? replica with { Ring = ValueOf(state, RingCopy.Key), Access = ValueOf(state, AccessKeeper.Key) }
             : replica with
             {
                 Keys = file.Add(EntriesOf(address, state)),

@@ -256,7 +256,7 @@ internal sealed partial class Balancer(
 
     private async Task<BalanceView> LookAsync(RingRecords records, BalanceSettings settings)
     {
-        var ring = await records.GetAsync(Encoding.UTF8.GetString(RingGrain.RingKey)) is { } bytes
+        var ring = await records.GetAsync(Encoding.UTF8.GetString(RingCopy.Key)) is { } bytes
             ? RingSnapshotJson.Deserialize(bytes.Span)
             : RingSnapshot.Empty;
         var registered = await new HomeRegister(records).ListAsync(links.Local, ring);

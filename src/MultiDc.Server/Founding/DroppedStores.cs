@@ -54,6 +54,6 @@ internal sealed class DroppedStores(HomeRegister register)
         return null;
 
         bool IsKept(ReplicaAddress seat) => seats.TryGetValue(seat, out var home) && home.StoreId != lost
-            && home.StoreId != HomeRegister.NoStore && !retired.ContainsKey(home.StoreId);
+            && home.StoreId != ReplicaHome.NoStore && !retired.ContainsKey(home.StoreId);
     }
 }

@@ -54,7 +54,7 @@ internal sealed record MovedAway(string Detail) : NotHere(Detail)
     /// <param name="replica">The member that has lost its seat.</param>
     /// <param name="home">The seat's home now.</param>
     public static MovedAway Of(ReplicaAddress replica, ReplicaHome home) =>
-        new(home.StoreId == HomeRegister.NoStore
+        new(home.StoreId == ReplicaHome.NoStore
             ? $"its keyspace shall not have replica {replica.Seat()} any more"
             : $"store {home.StoreId} is now the home of replica {replica.Seat()}");
 }

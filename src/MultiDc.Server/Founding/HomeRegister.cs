@@ -26,9 +26,6 @@ internal sealed class HomeRegister(IRingRecords ring)
     /// <summary>Stands for the successor of a retired store whose silo was forgotten. No store has this id.</summary>
     public static readonly Guid NoSuccessor = Guid.Empty;
 
-    /// <summary>Stands for the home of a seat that was taken away.</summary>
-    public static readonly Guid NoStore = Guid.Empty;
-
     private const string HomePrefix = "home/";
     private const string RingKey = "ring";
 
@@ -71,7 +68,7 @@ internal sealed class HomeRegister(IRingRecords ring)
         }
 
         KeyValuePair<string, ReadOnlyMemory<byte>?>? ringRead = null;
-        if (home is null ? !mayFound : home.StoreId == NoStore)
+        if (home is null ? !mayFound : home.StoreId == ReplicaHome.NoStore)
         {
             // The silo that asks may know an earlier ring.
             if (await ReadKeyspaceAsync(replica) is not ({ IsChangingReplicas: true } keyspace, var read, var seat)
@@ -187,7 +184,7 @@ internal sealed class HomeRegister(IRingRecords ring)
         var key = HomeKey(seat.ToString());
         var before = await ring.GetAsync(key);
         var home = before is { } bytes ? ReplicaHome.Deserialize(bytes) : null;
-        return (home is { MovesTo: null } && home.StoreId == NoStore)
+        return (home is { MovesTo: null } && home.StoreId == ReplicaHome.NoStore)
             || await ring.TryReplaceAsync(key, before, ReplicaHome.Vacant(home).Serialize(), [new(RingKey, ringRead)]);
     }
 
@@ -288,7 +285,7 @@ internal sealed class HomeRegister(IRingRecords ring)
 
     /// <summary>True if the store was retired.</summary>
     /// <exception cref="RingUnavailableException">The ring's shard does not answer now.</exception>
-    public async Task<bool> IsRetiredAsync(Guid storeId) => storeId == NoStore || await ring.GetAsync(RetiredKey(storeId)) is not null;
+    public async Task<bool> IsRetiredAsync(Guid storeId) => storeId == ReplicaHome.NoStore || await ring.GetAsync(RetiredKey(storeId)) is not null;
 
     /// <summary>Everything that is known about the stores of a datacenter.</summary>
     /// <param name="datacenter">The datacenter.</param>
@@ -303,7 +300,7 @@ internal sealed class HomeRegister(IRingRecords ring)
         foreach (var (name, home) in await ListAsync(HomePrefix))
         {
             if (ReplicaAddress.TryParse(name, out var seat) && seat.Datacenter == datacenter && !snapshot.HasErased(seat.Shard.Keyspace)
-                && ReplicaHome.Deserialize(home) is var known && (known.StoreId != NoStore || known.MovesTo is not null))
+                && ReplicaHome.Deserialize(home) is var known && (known.StoreId != ReplicaHome.NoStore || known.MovesTo is not null))
             {
                 seats.Add(seat, known);
             }

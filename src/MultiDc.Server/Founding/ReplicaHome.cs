@@ -16,6 +16,9 @@ namespace MultiDc.Server.Founding;
 [GenerateSerializer, Immutable, Alias("MultiDc.ReplicaHome")]
 internal sealed record ReplicaHome([property: Id(0)] Guid StoreId, [property: Id(1)] int Generation)
 {
+    /// <summary>Stands for the home of a seat that was taken away.</summary>
+    public static readonly Guid NoStore = Guid.Empty;
+
     private const byte VersionOfLater = 2;
     private const byte VersionOfMoved = 3;
     private const int IdBytes = 16;
@@ -47,7 +50,7 @@ internal sealed record ReplicaHome([property: Id(0)] Guid StoreId, [property: Id
     public static ReplicaHome Vacant(ReplicaHome? last)
     {
         var turn = ((last?.Next ?? last)?.Generation ?? 0) + 1;
-        return new(HomeRegister.NoStore, turn) { Turn = turn };
+        return new(NoStore, turn) { Turn = turn };
     }
 
     public byte[] Serialize()

@@ -32,7 +32,7 @@ internal sealed partial class SiloRetirement(
         var isWriting = false;
         try
         {
-            var ring = await records.GetAsync(System.Text.Encoding.UTF8.GetString(RingGrain.RingKey)) is { } bytes
+            var ring = await records.GetAsync(System.Text.Encoding.UTF8.GetString(RingCopy.Key)) is { } bytes
                 ? RingSnapshotJson.Deserialize(bytes.Span)
                 : RingSnapshot.Empty;
             var registered = await register.ListAsync(links.Local, ring);

@@ -56,7 +56,7 @@ internal sealed partial class SystemHeraldGrain(
         }
 
         if (!await records.HasSeenRingAsync()
-            || await shards.GetRecords(Patience).GetAsync(Encoding.UTF8.GetString(RingGrain.RingKey)) is not { } stored)
+            || await shards.GetRecords(Patience).GetAsync(Encoding.UTF8.GetString(RingCopy.Key)) is not { } stored)
         {
             return HeraldReply.Waits;
         }

@@ -161,6 +161,7 @@ public static class MultiDcSiloBuilderExtensions
         AddAccess(services, options);
         services.AddSingleton<LocalReplicas>();
         services.AddSingleton<SeatDoor>();
+        services.AddSingleton<ISeatForwarder>(static provider => provider.GetRequiredService<SeatDoor>());
         services.AddSingleton<FormerSeats>();
         services.AddSingleton<ReplicaMover>();
         services.AddSingleton<SharedStore>();

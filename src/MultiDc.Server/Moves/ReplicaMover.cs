@@ -28,7 +28,7 @@ internal sealed class ReplicaMover(
         var register = new HomeRegister(records);
         try
         {
-            var ring = await records.GetAsync(Encoding.UTF8.GetString(RingGrain.RingKey)) is { } bytes
+            var ring = await records.GetAsync(Encoding.UTF8.GetString(RingCopy.Key)) is { } bytes
                 ? RingSnapshotJson.Deserialize(bytes.Span)
                 : RingSnapshot.Empty;
             if (ring.Members.FirstOrDefault(static member => member.Protocol == 0) is { } earlier)

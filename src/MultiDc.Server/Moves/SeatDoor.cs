@@ -9,7 +9,7 @@ namespace MultiDc.Server.Moves;
 /// Passes calls for a seat on to the member that has taken it over. Clients and other replicas use only the addresses of seats, so they do
 /// not notice that a replica has moved.
 /// </summary>
-internal sealed class SeatDoor(IGrainFactory grains)
+internal sealed class SeatDoor(IGrainFactory grains) : ISeatForwarder
 {
     private static readonly HashSet<string> AnsweredByAnyMember =
     [
@@ -19,7 +19,6 @@ internal sealed class SeatDoor(IGrainFactory grains)
 
     private readonly ConcurrentDictionary<ReplicaAddress, ReplicaGrain> here = new();
 
-    /// <summary>The member has left its seat. So the seat's grain on this silo ends, and callers find the next member.</summary>
     public void Leave(ReplicaAddress member)
     {
         if (!member.IsSeat())

@@ -15,7 +15,7 @@ namespace MultiDc.Server.Replication;
 internal sealed class GroupEntry(
     ReplicaActivation activation, GroupMemory memory, GroupAdmission admission, HomeClaims claims, ReplicaRecords records,
     IDatacenterLinks links, SiloGate gate, KeyspacePolicies policies, ReplicaMetrics metrics, TimeProvider time,
-    ILogger<ReplicaGrain> logger)
+    ILogger<GroupEntry> logger)
     : IAsyncDisposable
 {
     private static readonly TimeSpan PlacementCheck = TimeSpan.FromSeconds(1);

@@ -10,7 +10,7 @@ namespace MultiDc.Server.Replication;
 /// them, see <see cref="OpeningJudge"/>.
 /// </summary>
 internal sealed partial class GroupMemory(
-    ReplicaActivation activation, OpeningJudge judge, IDatacenterLinks links, ILogger<ReplicaGrain> logger)
+    ReplicaActivation activation, OpeningJudge judge, IDatacenterLinks links, ILogger<GroupMemory> logger)
 {
     private KnownConfiguration recovered = KnownConfiguration.None;
     private bool isKept;

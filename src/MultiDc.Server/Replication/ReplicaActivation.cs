@@ -12,7 +12,7 @@ namespace MultiDc.Server.Replication;
 /// <summary>An activation of a replica as others see it: what it does now, and whether this silo is the right one for it.</summary>
 internal sealed partial class ReplicaActivation(
     ReplicaAddress address, Action deactivate, KeyspacePolicies policies, DatacenterSiloChooser chooser, ILocalSiloDetails silo,
-    IReplicaHomes homes, ISiloTopology topology, IDatacenterLinks links, TimeProvider time, ILogger<ReplicaGrain> logger) : IDisposable
+    IReplicaHomes homes, ISiloTopology topology, IDatacenterLinks links, TimeProvider time, ILogger<ReplicaActivation> logger) : IDisposable
 {
     private readonly CancellationTokenSource closing = new();
     private volatile RunningReplica? running;

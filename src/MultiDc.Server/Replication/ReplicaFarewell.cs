@@ -9,8 +9,8 @@ namespace MultiDc.Server.Replication;
 /// Ends an activation whose replica cannot be on this silo. Tells callers why for a while, and erases the copy if nobody needs it any more.
 /// </summary>
 internal sealed partial class ReplicaFarewell(
-    ReplicaActivation activation, ReplicaRecords records, ErasedReplicas erasures, DroppedReplicas drops, SeatDoor door,
-    ILogger<ReplicaGrain> logger)
+    ReplicaActivation activation, ReplicaRecords records, ErasedReplicas erasures, DroppedReplicas drops, ISeatForwarder seats,
+    ILogger<ReplicaFarewell> logger)
 {
     private static readonly TimeSpan ExplainingTime = TimeSpan.FromSeconds(5);
 
@@ -56,7 +56,7 @@ internal sealed partial class ReplicaFarewell(
     {
         activation.Enter(ReplicaPhase.Stopped, moved.Detail);
         activation.TellPlace();
-        door.Leave(address);
+        seats.Leave(address);
         try
         {
             if (await records.IsErasedAsync(address))

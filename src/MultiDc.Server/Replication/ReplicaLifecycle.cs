@@ -33,7 +33,7 @@ internal sealed partial class ReplicaLifecycle : IAsyncDisposable
     public ReplicaLifecycle(
         ReplicaAddress address, Action deactivate, IServiceProvider services, HomeClaims claims, ReplicaPumpFactory pumps,
         LocalReplicas locals, KeyspacePolicies policies, FormerSeats formerSeats, BrokenReplicas broken, TimeProvider time,
-        ILogger<ReplicaGrain> logger)
+        ILogger<ReplicaLifecycle> logger)
     {
         this.broken = broken;
         (this.claims, this.pumps, this.locals, this.policies, this.logger) = (claims, pumps, locals, policies, logger);

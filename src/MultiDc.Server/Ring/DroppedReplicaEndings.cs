@@ -14,7 +14,7 @@ namespace MultiDc.Server.Ring;
 /// </summary>
 internal sealed partial class DroppedReplicaEndings(
     IDatacenterLinks links, SiloGate gate, IGrainFactory grains, IOptions<MultiDcOptions> options, TimeProvider time,
-    ILogger<RingGrain> logger)
+    ILogger<DroppedReplicaEndings> logger)
 {
     // Replicas get less time than their datacenter, so that its reply arrives even if one of them does not answer.
     private static readonly TimeSpan DatacenterPatience = TimeSpan.FromSeconds(3);

@@ -12,8 +12,11 @@ namespace MultiDc.Server.Ring;
 /// </summary>
 internal sealed partial class RingCopy(
     SystemShards shards, IDatacenterLinks links, RingMemory memory, KeyspacePolicies policies, SiloGate gate, TimeProvider time,
-    ILogger<RingGrain> logger)
+    ILogger<RingCopy> logger)
 {
+    /// <summary>The key of the ring in the ring's shard.</summary>
+    public static readonly byte[] Key = "ring"u8.ToArray();
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
     private const int MaxChangeAttempts = 16;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -38,7 +41,7 @@ internal sealed partial class RingCopy(
         for (var attempt = 0; attempt < MaxChangeAttempts; attempt++)
         {
             var hadOwnShard = (Latest?.RingShard ?? policies.Ring.RingShard) is not null;
-            var read = await shards.Router.ReadAsync(ShardId.Ring, shards.RingPlaces, RingGrain.RingKey, Patience);
+            var read = await shards.Router.ReadAsync(ShardId.Ring, shards.RingPlaces, Key, Patience);
             if (read is not ReadServed { Entry: var entry })
             {
                 return new Rejected(RejectionReason.Unavailable, ((ReadRejected)read).Detail);
@@ -55,7 +58,7 @@ internal sealed partial class RingCopy(
 
             if (before is null)
             {
-                var mended = await mender.MendAsync(RingGrain.RingKey, entry?.Value, damage, Latest);
+                var mended = await mender.MendAsync(Key, entry?.Value, damage, Latest);
                 if (mended is Applied or Rejected { Reason: RejectionReason.PreconditionFailed })
                 {
                     continue;
@@ -92,7 +95,7 @@ internal sealed partial class RingCopy(
 
             var written = await shards.Router.WriteAsync(
                 ShardId.Ring, shards.RingPlaces,
-                new CompareAndSetOperation(RingGrain.RingKey, entry?.Value, RingSnapshotJson.Serialize(after)), Patience);
+                new CompareAndSetOperation(Key, entry?.Value, RingSnapshotJson.Serialize(after)), Patience);
             switch (written)
             {
                 case Applied:

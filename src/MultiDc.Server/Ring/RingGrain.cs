@@ -28,14 +28,11 @@ internal sealed partial class RingGrain(
     ISiloStores stores, RingMemory memory, RingRecall recall, Balancer balancer, ReplicaSetChanger replicaSets, ReplicaOrders replicaOrders,
     KeyspaceOrders keyspaces, DatacenterRegister datacenters, DroppedReplicaEndings endings, DropCountdown countdown,
     KeyspacePolicies policies, SiloGate gate, IOptions<MultiDcOptions> options,
-    TimeProvider time, ILogger<RingGrain> logger) : Grain, IRingGrain, IKeyspaceResetGrain, IHomeRegisterGrain
+    TimeProvider time, ILoggerFactory loggers, ILogger<RingGrain> logger) : Grain, IRingGrain, IKeyspaceResetGrain, IHomeRegisterGrain
 {
-    /// <summary>The key of the ring in the ring's shard.</summary>
-    internal static readonly byte[] RingKey = "ring"u8.ToArray();
-
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    private readonly RingCopy copy = new(shards, links, memory, policies, gate, time, logger);
+    private readonly RingCopy copy = new(shards, links, memory, policies, gate, time, loggers.CreateLogger<RingCopy>());
     private bool refreshing;
     private bool hasRefreshed;
     private bool wasOutside;

@@ -16,15 +16,15 @@ public sealed class SystemShardTests(Cluster.SharedCluster shared, ITestOutputHe
     private static readonly object[] Requests =
     [
         new OpenSessionRequest(Patience),
-        new WriteRequest(new(1), new(1), new PutOperation(RingGrain.RingKey, "rubbish"u8.ToArray()), Patience),
-        new WriteManyRequest([new WriteRequest(new(1), new(1), new PutOperation(RingGrain.RingKey, "rubbish"u8.ToArray()), Patience)]),
-        new ReadRequest(RingGrain.RingKey, Patience),
-        new ReadManyRequest([new ReadRequest(RingGrain.RingKey, Patience)]),
-        new StaleReadRequest(RingGrain.RingKey, null, Patience),
-        new ReadAtLeastRequest(RingGrain.RingKey, default, Patience),
+        new WriteRequest(new(1), new(1), new PutOperation(RingCopy.Key, "rubbish"u8.ToArray()), Patience),
+        new WriteManyRequest([new WriteRequest(new(1), new(1), new PutOperation(RingCopy.Key, "rubbish"u8.ToArray()), Patience)]),
+        new ReadRequest(RingCopy.Key, Patience),
+        new ReadManyRequest([new ReadRequest(RingCopy.Key, Patience)]),
+        new StaleReadRequest(RingCopy.Key, null, Patience),
+        new ReadAtLeastRequest(RingCopy.Key, default, Patience),
         new ScanRequest(default, null, 10, Patience),
         new LeaseReadRequest(new(1), Patience),
-        new WatchRequest(new(RingGrain.RingKey, false), null, 1024, Patience, TimeSpan.Zero, Patience),
+        new WatchRequest(new(RingCopy.Key, false), null, 1024, Patience, TimeSpan.Zero, Patience),
         new DatacenterId("dc1"),
     ];
 
@@ -82,11 +82,11 @@ public sealed class SystemShardWithoutKeyTests
         await cluster.WaitUntilAllRunAsync();
         var ring = new ReplicaAddress(ShardId.Ring, new("dc1"));
         await Assert.ThrowsAsync<UnauthorizedAccessException>(
-            () => cluster.Replica(ring).ReadAsync(new(RingGrain.RingKey, TimeSpan.FromSeconds(2))));
+            () => cluster.Replica(ring).ReadAsync(new(RingCopy.Key, TimeSpan.FromSeconds(2))));
 
         // Anybody could make the credential of a system without a key.
         await Assert.ThrowsAsync<UnauthorizedAccessException>(
-            () => cluster.ReplicaAsSilo(ring.ToString()).ReadAsync(new(RingGrain.RingKey, TimeSpan.FromSeconds(2))));
+            () => cluster.ReplicaAsSilo(ring.ToString()).ReadAsync(new(RingCopy.Key, TimeSpan.FromSeconds(2))));
         Assert.IsType<Applied>(await cluster.SettledAsync(() => cluster.Client.CreateKeyspaceAsync("more", 1)));
     }
 }
