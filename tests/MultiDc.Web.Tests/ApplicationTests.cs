@@ -6,9 +6,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MultiDc.Client.Hosting;
-using MultiDc.Server.Balancing;
+using MultiDc.Server.Control.Balancing;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Ring;
 using Orleans;
 using Orleans.Runtime;
 

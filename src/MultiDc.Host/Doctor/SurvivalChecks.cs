@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using MultiDc.CommandLine.Output;
 using MultiDc.Grains;
 using MultiDc.Ring;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Diagnostics;
 
 namespace MultiDc.Host.Doctor;

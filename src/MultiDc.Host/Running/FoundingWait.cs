@@ -22,7 +22,7 @@ internal static class FoundingWait
             return;
         }
 
-        var (policies, begunAt) = (silo.GetRequiredService<KeyspacePolicies>(), Stopwatch.GetTimestamp());
+        var (policies, begunAt) = (silo.GetRequiredService<RingView>(), Stopwatch.GetTimestamp());
         while (policies.Ring.Version == default && !stop.IsCancellationRequested
             && Stopwatch.GetElapsedTime(begunAt) < options.FoundingDelay + FoundingTime)
         {

@@ -1,7 +1,7 @@
 using System.Globalization;
 using MultiDc.CommandLine.Backups;
 using MultiDc.CommandLine.Output;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Host.Salvage;
 

@@ -3,7 +3,6 @@ using MultiDc.Host.Stores;
 using MultiDc.Raft;
 using MultiDc.Ring;
 using MultiDc.Server.Access;
-using MultiDc.Server.Founding;
 using MultiDc.Server.Ring;
 using MultiDc.Server.StateMachine;
 using MultiDc.Storage;

@@ -1,5 +1,5 @@
 using MultiDc.Raft;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Ring;
 using MultiDc.Server.StateMachine;
 using MultiDc.Storage;
 

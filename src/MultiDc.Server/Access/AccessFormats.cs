@@ -3,7 +3,7 @@ using MultiDc.Server.Ring;
 namespace MultiDc.Server.Access;
 
 /// <summary>Says whether silos may write what release 0.2.0 cannot read: owners of leases, and tickets that name their origin.</summary>
-internal sealed class AccessFormats(KeyspacePolicies policies)
+internal sealed class AccessFormats(RingView policies)
 {
     private const int FirstProtocolWithOwners = 3;
 

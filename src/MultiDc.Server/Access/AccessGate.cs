@@ -1,13 +1,13 @@
 using MultiDc.Access;
 using MultiDc.Grains;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Access;
 
 /// <summary>
 /// Finds out who calls and what he may do, and refuses what he may not. With <see cref="AccessMode.Report"/> it only says so.
 /// </summary>
-internal sealed class AccessGate(AccessKeeper keeper, TicketOffice tickets, SessionProofs sessions, SiloGate silos, AuditLog audit)
+internal sealed class AccessGate(AccessKeeper keeper, TicketIssuer tickets, SessionProofs sessions, SiloAuthenticator silos, AuditLog audit)
 {
     /// <summary>Whether rights are checked.</summary>
     public AccessMode Mode => keeper.Mode;

@@ -1,6 +1,6 @@
 using MultiDc.Access;
 using MultiDc.Grains;
-using MultiDc.Server.Placement;
+using MultiDc.Server.Replicas.Placement;
 using Orleans.Concurrency;
 using Orleans.GrainDirectory;
 using Orleans.Placement;
@@ -8,10 +8,10 @@ using Orleans.Placement;
 namespace MultiDc.Server.Access;
 
 /// <inheritdoc/>
-/// <remarks>Every silo has an activation of its own, as with <see cref="Hosting.PingGrain"/>.</remarks>
+/// <remarks>Every silo has an activation of its own, as with <c>PingGrain</c>.</remarks>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
 internal sealed class AccessGrain(
-    AccessKeeper keeper, AccessGate gate, LoginDesk desk, TicketOffice tickets, AuditLog audit, TimeProvider time)
+    AccessKeeper keeper, AccessGate gate, LoginHandler desk, TicketIssuer tickets, AuditLog audit, TimeProvider time)
     : Grain, IAccessGrain
 {
     public Task<LoginChallenge> BeginLoginAsync() => Task.FromResult(desk.Begin());

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Access;
 using MultiDc.Grains;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Access;
 

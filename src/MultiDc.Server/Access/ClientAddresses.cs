@@ -10,7 +10,7 @@ internal sealed class ClientAddresses
 
     private readonly ConcurrentDictionary<string, Connection> connected = new(StringComparer.Ordinal);
 
-    /// <summary>Who has sent the current call, if <see cref="ClientDoor"/> has seen it. No client can set it.</summary>
+    /// <summary>Who has sent the current call, if <see cref="ClientCallFilter"/> has seen it. No client can set it.</summary>
     public static GrainId? CurrentSource { get => Calling.Value; set => Calling.Value = value; }
 
     /// <summary>The address of the other end of a connection.</summary>

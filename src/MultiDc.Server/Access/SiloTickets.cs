@@ -7,7 +7,7 @@ namespace MultiDc.Server.Access;
 /// <summary>
 /// The tickets of the application in this silo's own process. It may do everything: it could read the silos' key anyway.
 /// </summary>
-internal sealed class SiloTickets(TicketOffice office, IOptions<MultiDcOptions> options, TimeProvider time) : ITicketSource
+internal sealed class SiloTickets(TicketIssuer office, IOptions<MultiDcOptions> options, TimeProvider time) : ITicketSource
 {
     private readonly string name = $"the application in a silo of {options.Value.Datacenter}";
     private volatile Issued issued = new(null, 0);

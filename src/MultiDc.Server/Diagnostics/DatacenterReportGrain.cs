@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using MultiDc.Grains;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Placement;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Placement;
 using Orleans.Concurrency;
 using Orleans.GrainDirectory;
 using Orleans.Placement;
@@ -23,10 +23,11 @@ internal interface IDatacenterReportGrain : IGrainWithStringKey
 }
 
 /// <inheritdoc/>
-/// <remarks>Every silo has an activation of its own, as with <see cref="Hosting.PingGrain"/>.</remarks>
+/// <remarks>Every silo has an activation of its own, as with <see cref="Serving.PingGrain"/>.</remarks>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
 internal sealed class DatacenterReportGrain(
-    ISiloTopology topology, UsageClient silos, BalanceMemory balance, IDatacenterLinks links, SiloGate gate) : Grain, IDatacenterReportGrain
+    ISiloTopology topology, UsageClient silos, BalanceMemory balance, IDatacenterLinks links, SiloAuthenticator gate) : Grain,
+    IDatacenterReportGrain
 {
     public async Task<DatacenterReport> ReportAsync(ImmutableArray<ReportMark> marks, bool withMoves, SiloCredential credential)
     {

@@ -1,12 +1,11 @@
 using Microsoft.Extensions.Hosting;
 using MultiDc.Client.Health;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Balancing;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Placement;
+using MultiDc.Server.Control.Balancing;
+using MultiDc.Server.Replicas;
+using MultiDc.Server.Replicas.Placement;
+using MultiDc.Server.Replicas.Transport;
 using MultiDc.Server.Ring;
-using MultiDc.Server.Transport;
-using MultiDc.Server.Trust;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Diagnostics;
@@ -18,7 +17,7 @@ namespace MultiDc.Server.Diagnostics;
 /// </summary>
 internal sealed class SiloReadiness(
     IReplicaStore store, ISiloCondition condition, ReplicaRecords records, LocalReplicas locals, DatacenterSiloChooser chooser,
-    KeyspacePolicies policies, SystemShards shards, IDatacenterLinks links, ILocalSiloDetails silo, IHostApplicationLifetime lifetime,
+    RingView policies, SystemShards shards, IDatacenterLinks links, ILocalSiloDetails silo, IHostApplicationLifetime lifetime,
     BrokenReplicas broken, TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan SettingsPeriod = TimeSpan.FromSeconds(5);

@@ -1,4 +1,5 @@
 using MultiDc.Routing.Links;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Diagnostics;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using MultiDc.Ring;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Diagnostics;
 

@@ -1,3 +1,5 @@
+using MultiDc.Server.Basics;
+
 namespace MultiDc.Server.Diagnostics;
 
 /// <summary>Something that has changed in the system.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Diagnostics;
 

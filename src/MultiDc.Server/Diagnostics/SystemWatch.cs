@@ -4,9 +4,9 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Microsoft.Extensions.Options;
 using MultiDc.Routing.Links;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Ring;
-using MultiDc.Server.Trust;
 
 namespace MultiDc.Server.Diagnostics;
 
@@ -15,7 +15,7 @@ namespace MultiDc.Server.Diagnostics;
 /// what has happened. It begins with the first call of <see cref="Start"/>. All viewers share what it finds.
 /// </summary>
 internal sealed partial class SystemWatch(
-    IDatacenterLinks links, KeyspacePolicies policies, SiloGate gate, IOptions<MultiDcOptions> options, IMeterFactory? meters,
+    IDatacenterLinks links, RingView policies, SiloAuthenticator gate, IOptions<MultiDcOptions> options, IMeterFactory? meters,
     TimeProvider time, ILogger<SystemWatch> logger) : IAsyncDisposable
 {
     /// <summary>The most viewers at a time.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Diagnostics;
 

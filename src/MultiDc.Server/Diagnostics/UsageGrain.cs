@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using MultiDc.Grains;
-using MultiDc.Server.Placement;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Placement;
 using Orleans.Concurrency;
 using Orleans.GrainDirectory;
 using Orleans.Placement;
@@ -8,7 +9,7 @@ using Orleans.Placement;
 namespace MultiDc.Server.Diagnostics;
 
 /// <inheritdoc/>
-/// <remarks>Every silo has an activation of its own and can ask all others, as with <see cref="Hosting.PingGrain"/>.</remarks>
+/// <remarks>Every silo has an activation of its own and can ask all others, as with <see cref="Serving.PingGrain"/>.</remarks>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
 internal sealed class UsageGrain(ISiloTopology topology, UsageClient silos) : Grain, IUsageGrain
 {

@@ -2,7 +2,10 @@ using System.Collections.Immutable;
 using MultiDc.Client.Health;
 using MultiDc.Grains;
 using MultiDc.Routing.Tls;
-using MultiDc.Server.Placement;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas;
+using MultiDc.Server.Replicas.Placement;
+using MultiDc.Server.Serving;
 using Orleans.Runtime.Services;
 using Orleans.Services;
 

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Routing.Tls;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 using MultiDc.Storage;
 using Orleans.Configuration;
 

@@ -2,8 +2,8 @@ using Microsoft.Extensions.Options;
 using MultiDc.Access;
 using MultiDc.Ring;
 using MultiDc.Routing;
-using MultiDc.Server.Replication;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
 
 namespace MultiDc.Server.Hosting;
 
@@ -22,10 +22,10 @@ internal sealed class MultiDcOptionsValidator : IValidateOptions<MultiDcOptions>
 
     private static IEnumerable<string> Problems(MultiDcOptions options)
     {
-        if (options.SiloKey.Length < SiloGate.MinKeyLength && (options.Datacenters.Count > 1 || options.SiloKey.Length > 0))
+        if (options.SiloKey.Length < SiloAuthenticator.MinKeyLength && (options.Datacenters.Count > 1 || options.SiloKey.Length > 0))
         {
             // Do not print the key itself.
-            yield return $"SiloKey has {options.SiloKey.Length} characters. It needs at least {SiloGate.MinKeyLength}, "
+            yield return $"SiloKey has {options.SiloKey.Length} characters. It needs at least {SiloAuthenticator.MinKeyLength}, "
                 + "and must be the same on all silos. Create one with 'openssl rand -hex 32'";
         }
 

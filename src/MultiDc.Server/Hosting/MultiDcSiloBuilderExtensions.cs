@@ -11,19 +11,21 @@ using MultiDc.Routing.Settings;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Access;
 using MultiDc.Server.Access.Gateway;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Control;
+using MultiDc.Server.Control.Balancing;
 using MultiDc.Server.Diagnostics;
-using MultiDc.Server.Balancing;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Membership;
-using MultiDc.Server.Moves;
-using MultiDc.Server.Openings;
-using MultiDc.Server.Placement;
-using MultiDc.Server.Replacements;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Pump;
+using MultiDc.Server.Replicas;
+using MultiDc.Server.Replicas.Founding;
+using MultiDc.Server.Replicas.Openings;
+using MultiDc.Server.Replicas.Placement;
+using MultiDc.Server.Replicas.Replacements;
+using MultiDc.Server.Replicas.Transport;
 using MultiDc.Server.Ring;
-using MultiDc.Server.Transport;
-using MultiDc.Server.Trust;
-using MultiDc.Server.Watching;
+using MultiDc.Server.Ring.Membership;
+using MultiDc.Server.Serving;
+using MultiDc.Server.StateMachine;
 using MultiDc.Storage;
 using Orleans.Configuration;
 using Orleans.Runtime.Hosting;
@@ -92,7 +94,7 @@ public static class MultiDcSiloBuilderExtensions
         services.AddSingleton<IOptions<MultiDcOptions>>(Options.Create(options));
         services.AddSingleton<ISiloTopology, SiloTopology>();
         services.AddSingleton<ReplicaHomeClient>();
-        services.AddSingleton<IReplicaHomes>(static provider => provider.GetRequiredService<ReplicaHomeClient>());
+        services.AddSingleton<IReplicaLocator>(static provider => provider.GetRequiredService<ReplicaHomeClient>());
         services.AddSingleton<ISiloStores>(static provider => provider.GetRequiredService<ReplicaHomeClient>());
         services.AddSingleton<DatacenterSiloChooser>();
         services.AddSingleton<ProcessUsage>();
@@ -103,8 +105,8 @@ public static class MultiDcSiloBuilderExtensions
         services.AddSingleton<BalanceMemory>();
         services.AddSingleton(static provider => new SystemWatch(
             provider.GetRequiredService<IDatacenterLinks>(),
-            provider.GetRequiredService<KeyspacePolicies>(),
-            provider.GetRequiredService<SiloGate>(),
+            provider.GetRequiredService<RingView>(),
+            provider.GetRequiredService<SiloAuthenticator>(),
             provider.GetRequiredService<IOptions<MultiDcOptions>>(),
             provider.GetService<System.Diagnostics.Metrics.IMeterFactory>(),
             provider.GetRequiredService<TimeProvider>(),
@@ -126,8 +128,8 @@ public static class MultiDcSiloBuilderExtensions
             provider.GetRequiredService<LinkMetrics>(),
             provider.GetRequiredService<ILoggerFactory>()));
         services.AddSingleton<INewcomerCheck>(static provider => new NewcomerCheck(
-            OwnLinks(provider), provider.GetRequiredService<SiloGate>(), provider.GetRequiredService<TimeProvider>()));
-        services.AddSingleton<DatacenterRegister>();
+            OwnLinks(provider), provider.GetRequiredService<SiloAuthenticator>(), provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton<DatacenterOrders>();
         services.TryAddSingleton<IReplicaStore>(provider => EmbeddedStore(provider, options));
         services.AddSingleton<StoreCondition>();
         services.AddSingleton<ISiloCondition, MembershipCondition>();
@@ -143,7 +145,7 @@ public static class MultiDcSiloBuilderExtensions
         services.AddSingleton<ErasedReplicas>();
         services.AddSingleton<DroppedReplicas>();
         services.TryAddSingleton<DropCountdown>();
-        services.AddSingleton<OpeningJudge>();
+        services.AddSingleton<RollbackDetector>();
         services.AddSingleton<StoredRing>();
         services.AddSingleton<RingRecall>();
         services.AddTransient<RingMemory>();
@@ -152,16 +154,16 @@ public static class MultiDcSiloBuilderExtensions
             options.PumpThreads, provider.GetRequiredService<IReplicaStore>() as IWriterCommits, provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<ITickSource>()));
         services.TryAddSingleton<ITickSource>(_ => new ThreadTickSource(options.TickInterval));
-        services.AddSingleton(provider => new SiloGate(
+        services.AddSingleton(provider => new SiloAuthenticator(
             options.ClusterId,
             options.SiloKey,
             provider.GetRequiredService<ReplicaMetrics>(),
             provider.GetRequiredService<TimeProvider>(),
-            provider.GetRequiredService<ILogger<SiloGate>>()));
+            provider.GetRequiredService<ILogger<SiloAuthenticator>>()));
         AddAccess(services, options);
         services.AddSingleton<LocalReplicas>();
-        services.AddSingleton<SeatDoor>();
-        services.AddSingleton<ISeatForwarder>(static provider => provider.GetRequiredService<SeatDoor>());
+        services.AddSingleton<SeatForwarder>();
+        services.AddSingleton<ISeatForwarder>(static provider => provider.GetRequiredService<SeatForwarder>());
         services.AddSingleton<FormerSeats>();
         services.AddSingleton<ReplicaMover>();
         services.AddSingleton<SharedStore>();
@@ -172,10 +174,10 @@ public static class MultiDcSiloBuilderExtensions
         services.AddSingleton<KeyspaceOrders>();
         services.AddSingleton<DroppedReplicaEndings>();
         services.AddSingleton<CopyProgress>();
-        services.AddSingleton<KeyspacePolicies>();
+        services.AddSingleton<RingView>();
         services.AddSingleton(provider => new GrainRaftTransport(
             provider.GetRequiredService<IDatacenterLinks>(),
-            provider.GetRequiredService<SiloGate>(),
+            provider.GetRequiredService<SiloAuthenticator>(),
             new OutboxOptions(),
             provider.GetRequiredService<PumpScheduler>(),
             provider.GetRequiredService<TimeProvider>(),
@@ -189,14 +191,14 @@ public static class MultiDcSiloBuilderExtensions
         services.AddSingleton(provider => new RefillRate(
             options.RefillBytesPerSecond, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ReplicaMetrics>()));
         services.AddSingleton<ReplicaPumpFactory>();
-        services.AddSingleton<MembershipKeeper>();
-        services.AddHostedService(static provider => provider.GetRequiredService<MembershipKeeper>());
+        services.AddSingleton<MembershipTableRepair>();
+        services.AddHostedService(static provider => provider.GetRequiredService<MembershipTableRepair>());
         services.AddSingleton<SystemShards>();
         services.AddHostedService<WitnessCheck>();
         services.AddHostedService<LostDatacenters>();
         services.AddHostedService(static provider => new DatacenterFollower(
             OwnLinks(provider),
-            provider.GetRequiredService<KeyspacePolicies>(),
+            provider.GetRequiredService<RingView>(),
             provider.GetRequiredService<StoredRing>(),
             provider.GetRequiredService<ILogger<DatacenterFollower>>()));
         services.AddHostedService<RingWaker>();
@@ -232,7 +234,7 @@ public static class MultiDcSiloBuilderExtensions
     {
         services.TryAddSingleton(static provider => new TrustedAuthorities(
             () => provider.GetRequiredService<ConnectionSecurity>().Files?.Current.Authorities));
-        services.AddSingleton(provider => new TicketOffice(
+        services.AddSingleton(provider => new TicketIssuer(
             options.ClusterId, options.SiloKey, provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<TrustedAuthorities>()));
         services.AddSingleton(provider => new CertificateLogin(options.ClusterId, options.SiloKey, provider.GetRequiredService<TimeProvider>()));
@@ -243,12 +245,12 @@ public static class MultiDcSiloBuilderExtensions
         services.AddSingleton<AccessFormats>();
         services.AddSingleton<LeaseOwners>();
         services.AddSingleton<ClientAddresses>();
-        services.AddSingleton<LoginDesk>();
+        services.AddSingleton<LoginHandler>();
         services.AddSingleton<AccessKeeper>();
         if (options.Access.Mode != AccessMode.Off)
         {
             services.AddHostedService(static provider => provider.GetRequiredService<AccessKeeper>());
-            services.AddSingleton<IIncomingGrainCallFilter, ClientDoor>();
+            services.AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>();
             services.AddSingleton<ITicketSource, SiloTickets>();
         }
     }

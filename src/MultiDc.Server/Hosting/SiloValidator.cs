@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Options;
 using MultiDc.Access;
+using MultiDc.Server.Diagnostics;
 using Orleans.Configuration;
 
 namespace MultiDc.Server.Hosting;

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Founding;
+using MultiDc.Server.Ring;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Hosting;

@@ -13,7 +13,7 @@ namespace MultiDc.Server.Ring;
 /// newest one.
 /// </summary>
 internal sealed partial class DatacenterFollower(
-    DatacenterLinks links, KeyspacePolicies policies, StoredRing stored, ILogger<DatacenterFollower> logger)
+    DatacenterLinks links, RingView policies, StoredRing stored, ILogger<DatacenterFollower> logger)
     : BackgroundService, IHostedLifecycleService
 {
     private readonly Dictionary<DatacenterId, RingDatacenter> followed = [];

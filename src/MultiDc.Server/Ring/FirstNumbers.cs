@@ -1,6 +1,6 @@
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Placement;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Ring;
 

@@ -1,7 +1,7 @@
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Ring;
 
@@ -11,7 +11,7 @@ namespace MultiDc.Server.Ring;
 /// a single point of failure.
 /// </summary>
 internal sealed partial class RingCopy(
-    SystemShards shards, IDatacenterLinks links, RingMemory memory, KeyspacePolicies policies, SiloGate gate, TimeProvider time,
+    SystemShards shards, IDatacenterLinks links, RingMemory memory, RingView policies, SiloAuthenticator gate, TimeProvider time,
     ILogger<RingCopy> logger)
 {
     /// <summary>The key of the ring in the ring's shard.</summary>

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
 using Orleans.Storage;
 
 namespace MultiDc.Server.Ring;

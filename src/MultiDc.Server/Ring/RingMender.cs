@@ -1,8 +1,7 @@
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Ring;
 
@@ -12,7 +11,7 @@ namespace MultiDc.Server.Ring;
 /// and all must answer: if the newest keyspace were missing, it would look dropped.
 /// </summary>
 internal sealed partial class RingMender(
-    SystemShards shards, IDatacenterLinks links, SiloGate gate, TimeSpan patience, TimeProvider time, ILogger logger)
+    SystemShards shards, IDatacenterLinks links, SiloAuthenticator gate, TimeSpan patience, TimeProvider time, ILogger logger)
 {
     private const ulong SkippedVersions = 1000;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using MultiDc.Grains;
 using MultiDc.Routing.Shards;
-using MultiDc.Server.Founding;
 using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Ring;

@@ -1,7 +1,7 @@
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Ring;
 

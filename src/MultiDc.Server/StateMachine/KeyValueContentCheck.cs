@@ -1,6 +1,6 @@
 using MultiDc.Grains;
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Basics;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.StateMachine;

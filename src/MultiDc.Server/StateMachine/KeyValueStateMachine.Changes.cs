@@ -1,5 +1,3 @@
-using MultiDc.Server.Watching;
-
 namespace MultiDc.Server.StateMachine;
 
 /// <summary>The changes of keys, for watchers: for each entry, what each key was before and is after it.</summary>

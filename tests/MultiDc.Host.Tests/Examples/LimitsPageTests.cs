@@ -36,7 +36,7 @@ public sealed class LimitsPageTests
         ["characters of the name of a keyspace or datacenter"] = "Names.MaxLength",
         ["dropped keyspaces that can be restored"] = "DroppedKeyspace.MaxCount",
         ["split points of all dropped keyspaces"] = "DroppedKeyspace.MaxSplitBytes",
-        ["gateways of a datacenter that is added"] = "DatacenterRegister.MaxGateways",
+        ["gateways of a datacenter that is added"] = "DatacenterOrders.MaxGateways",
         ["replicas of a datacenter that move at once"] = "BalanceCommand.MostMovesAtOnce",
         ["roles of all users"] = "AccessRecord.MaxRoles",
         ["the name of a user"] = "AccessRole.MaxUserBytes",

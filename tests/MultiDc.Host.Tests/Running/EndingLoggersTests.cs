@@ -15,7 +15,7 @@ public sealed class EndingLoggersTests
         using var real = LoggerFactory.Create(logging => log.AddTo(logging, "silo"));
         using var loggers = new EndingLoggers(real, ending.Token);
         var orleans = loggers.CreateLogger("Orleans.Messaging");
-        var own = loggers.CreateLogger("MultiDc.Server.Replication.ReplicaPump");
+        var own = loggers.CreateLogger("MultiDc.Server.Pump.ReplicaPump");
 
         Say("before");
         ending.Cancel();

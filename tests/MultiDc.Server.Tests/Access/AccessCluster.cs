@@ -28,7 +28,7 @@ public sealed class AccessCluster : IAsyncLifetime
     public MultiDcTestCluster Cluster => cluster!;
 
     /// <summary>Issues tickets as the silos do.</summary>
-    internal TicketOffice Office { get; } = new("multidc", Key, TimeProvider.System);
+    internal TicketIssuer Office { get; } = new("multidc", Key, TimeProvider.System);
 
     /// <summary>Every silo takes part in checks, also as the second of its datacenter.</summary>
     public async Task InitializeAsync()

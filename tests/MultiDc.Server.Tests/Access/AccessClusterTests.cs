@@ -9,7 +9,7 @@ using MultiDc.Grains;
 using MultiDc.Routing.Links;
 using MultiDc.Routing.Shards;
 using MultiDc.Server.Access;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Ring;
 using MultiDc.Testing.Cluster;
 using Orleans.Core.Internal;
 using Orleans.Runtime;
@@ -287,8 +287,8 @@ public sealed class AccessClusterTests(AccessCluster shared)
         var ticket = shared.Office.Issue(TicketHolder.User, "root");
         byte[] altered = [.. ticket];
         altered[^1] ^= 1;
-        var foreign = new TicketOffice("multidc", new('x', 40), TimeProvider.System).Issue(TicketHolder.User, "root");
-        var expired = new TicketOffice("multidc", "access-access-access-access-access-access", new Past()).Issue(TicketHolder.User, "root");
+        var foreign = new TicketIssuer("multidc", new('x', 40), TimeProvider.System).Issue(TicketHolder.User, "root");
+        var expired = new TicketIssuer("multidc", "access-access-access-access-access-access", new Past()).Issue(TicketHolder.User, "root");
         foreach (var wrong in (byte[]?[])[null, [], altered, foreign, expired])
         {
             var read = await replica.ReadAsync(new(Bytes("a"), Patience) { Ticket = wrong });

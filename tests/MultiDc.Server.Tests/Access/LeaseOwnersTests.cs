@@ -44,7 +44,7 @@ public sealed class LeaseOwnersTests
     [InlineData(true, 3, 3, 4)]
     public void Owners_are_written_only_if_all_silos_can_read_them(bool areWritten, params int[] protocols)
     {
-        var policies = new KeyspacePolicies(Options.Create(new MultiDcOptions()));
+        var policies = new RingView(Options.Create(new MultiDcOptions()));
         policies.Learn(new(
             new(1), [.. protocols.Select(static (protocol, i) => new RingMember($"s{i}", new("dc1"), 1) { Protocol = protocol })], []));
         Assert.Equal(areWritten, new AccessFormats(policies).AreKnownToAllSilos);

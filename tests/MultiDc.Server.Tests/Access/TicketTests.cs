@@ -18,7 +18,7 @@ public sealed class TicketTests
         const string golden =
             "0101D0ED6D6A000000000473686F70"
             + "409957F0747253B5F02EED4EC4DD0C8F218324CA478EAEC8732321B21DD17E6F";
-        Assert.Equal(golden, Convert.ToHexString(new TicketOffice("multidc", Key, time).Issue(TicketHolder.User, "shop")));
+        Assert.Equal(golden, Convert.ToHexString(new TicketIssuer("multidc", Key, time).Issue(TicketHolder.User, "shop")));
     }
 
     [Theory]
@@ -39,7 +39,7 @@ public sealed class TicketTests
     {
         using var authority = new TestAuthority("ours");
         var trusted = authority.Trusted;
-        var office = new TicketOffice("multidc", Key, time, new(() => trusted));
+        var office = new TicketIssuer("multidc", Key, time, new(() => trusted));
         var ticket = office.Issue(TicketHolder.User, "shop", new(null, "0A1B"));
         Assert.True(office.TryRead(ticket, out _, out _));
         trusted = new("ca.pem", authority.Certificate.ExportCertificatePem())
@@ -56,8 +56,8 @@ public sealed class TicketTests
         var ticket = Office().Issue(TicketHolder.User, "shop");
         Assert.True(Office().TryRead(ticket, out var read, out _));
         Assert.Equal(new Ticket(TicketHolder.User, "shop", Start + Ticket.Lifetime), read);
-        Assert.False(new TicketOffice("other", Key, time).TryRead(ticket, out _, out _));
-        Assert.False(new TicketOffice("multidc", Key.Replace('k', 'j'), time).TryRead(ticket, out _, out _));
+        Assert.False(new TicketIssuer("other", Key, time).TryRead(ticket, out _, out _));
+        Assert.False(new TicketIssuer("multidc", Key.Replace('k', 'j'), time).TryRead(ticket, out _, out _));
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class TicketTests
     public void It_holds_for_an_hour_by_clocks_that_differ_by_five_minutes(int minutesAhead, int minutesLater, bool holds)
     {
         var ticket = Office().Issue(TicketHolder.User, "shop");
-        var other = new TicketOffice("multidc", Key, new FakeTimeProvider(Start.AddMinutes(minutesAhead + minutesLater)));
+        var other = new TicketIssuer("multidc", Key, new FakeTimeProvider(Start.AddMinutes(minutesAhead + minutesLater)));
         Assert.Equal(holds, other.TryRead(ticket, out _, out var problem));
         Assert.Equal(holds, problem is null);
     }
@@ -112,7 +112,7 @@ public sealed class TicketTests
     [Fact]
     public void Without_a_key_nobody_can_log_in_because_everybody_could_make_a_ticket()
     {
-        var office = new TicketOffice("multidc", "", time);
+        var office = new TicketIssuer("multidc", "", time);
         Assert.False(office.TryRead(office.Issue(TicketHolder.Silo, "x"), out _, out _), "violation: a ticket without a key holds");
     }
 
@@ -120,7 +120,7 @@ public sealed class TicketTests
     public void Many_users_are_all_accepted()
     {
         var office = Office();
-        var tickets = Enumerable.Range(0, TicketOffice.MaxRemembered + 100)
+        var tickets = Enumerable.Range(0, TicketIssuer.MaxRemembered + 100)
             .Select(i => office.Issue(TicketHolder.User, $"user-{i}")).ToArray();
         foreach (var (ticket, i) in tickets.Concat(tickets).Select(static (ticket, i) => (ticket, i)))
         {
@@ -129,5 +129,5 @@ public sealed class TicketTests
         }
     }
 
-    private TicketOffice Office() => new("multidc", Key, time);
+    private TicketIssuer Office() => new("multidc", Key, time);
 }

@@ -1,5 +1,6 @@
 using MultiDc.Grains;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Replicas;
+using MultiDc.Server.Serving;
 
 namespace MultiDc.Server.Tests.Attack;
 

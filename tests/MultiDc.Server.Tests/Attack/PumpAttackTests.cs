@@ -2,7 +2,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using MultiDc.Grains;
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
 using MultiDc.Storage;
 

@@ -5,9 +5,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Replication;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Founding;
+using MultiDc.Server.Ring;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Tests.Attack;
@@ -107,7 +107,7 @@ public sealed class SecondStoreTests
             new(Current(datacenter)), new Links(this, datacenter), TestGate.Open,
             new(TimeProvider.System, NullLogger<FirstStartNotice>.Instance), TimeProvider.System, NullLogger<Introductions>.Instance);
 
-        public Task<FoundingResult> TryOpenAsync(ShardId shard, DatacenterId datacenter) => Founder(datacenter).TryOpenAsync(new(shard, datacenter));
+        public Task<OpenResult> TryOpenAsync(ShardId shard, DatacenterId datacenter) => Founder(datacenter).TryOpenAsync(new(shard, datacenter));
 
         public async Task FoundAsync(ShardId shard)
         {

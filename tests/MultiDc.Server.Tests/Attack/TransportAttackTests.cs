@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Raft;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Replication;
-using MultiDc.Server.Transport;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Transport;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Tests.Attack;

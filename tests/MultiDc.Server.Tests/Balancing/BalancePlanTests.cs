@@ -1,5 +1,5 @@
 using MultiDc.Ring;
-using MultiDc.Server.Balancing;
+using MultiDc.Server.Control.Balancing;
 
 namespace MultiDc.Server.Tests.Balancing;
 

@@ -1,5 +1,5 @@
 using CsCheck;
-using MultiDc.Server.Balancing;
+using MultiDc.Server.Control.Balancing;
 
 namespace MultiDc.Server.Tests.Balancing;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using MultiDc.Server.Balancing;
+using MultiDc.Server.Control.Balancing;
 
 namespace MultiDc.Server.Tests.Balancing;
 

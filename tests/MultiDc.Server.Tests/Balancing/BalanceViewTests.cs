@@ -1,7 +1,7 @@
 using MultiDc.Ring;
-using MultiDc.Server.Balancing;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Placement;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Control.Balancing;
+using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Tests.Balancing;
 
@@ -18,7 +18,7 @@ public sealed class BalanceViewTests
         // Silo b has lost a disk, c was forgotten, d is not registered yet.
         var view = View(
             new() { ["a"] = Stores[0], ["b"] = Stores[1], ["c"] = Stores[2] },
-            new() { [Stores[1]] = Stores[3], [Stores[2]] = HomeRegister.NoSuccessor },
+            new() { [Stores[1]] = Stores[3], [Stores[2]] = ReplicaHomes.NoSuccessor },
             ("a", Stores[0]), ("d", Stores[4]));
         Assert.Null(view.Obstacle);
         Assert.Equal(["a True", "b False", "d True"], Datacenter(view).Silos.Select(static silo => $"{silo.Name} {silo.IsRunning}"));

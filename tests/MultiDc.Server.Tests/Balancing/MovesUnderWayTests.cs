@@ -1,5 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
-using MultiDc.Server.Balancing;
+using MultiDc.Server.Control.Balancing;
 using MultiDc.Server.Tests.Cluster;
 
 namespace MultiDc.Server.Tests.Balancing;

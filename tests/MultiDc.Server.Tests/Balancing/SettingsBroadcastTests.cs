@@ -1,4 +1,4 @@
-using MultiDc.Server.Balancing;
+using MultiDc.Server.Control.Balancing;
 
 namespace MultiDc.Server.Tests.Balancing;
 

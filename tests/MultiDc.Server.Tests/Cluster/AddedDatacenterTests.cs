@@ -7,6 +7,7 @@ using MultiDc.Client.Hosting;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
+using MultiDc.Server.Control;
 using MultiDc.Server.Hosting;
 using MultiDc.Storage;
 using MultiDc.Testing.Cluster;

@@ -3,8 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
-using MultiDc.Server.Replication;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Basics;
 using MultiDc.Storage;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
@@ -131,7 +130,7 @@ public sealed class CutOffLeaderTests(SharedCluster shared, ITestOutputHelper ou
         {
             var silo = cluster.Silos.Single(s => s.Datacenter == leader.Datacenter).Services;
             var peer = silo.GetRequiredService<IGrainFactory>().GetGrain<IReplicaPeerGrain>(leader.ToString());
-            var index = await peer.GetReadIndexAsync(MultiDcTestCluster.Patience, silo.GetRequiredService<SiloGate>().Own);
+            var index = await peer.GetReadIndexAsync(MultiDcTestCluster.Patience, silo.GetRequiredService<SiloAuthenticator>().Own);
             Assert.True(index is null, $"violation: a fenced leader confirmed the read index {index}");
         }
         else

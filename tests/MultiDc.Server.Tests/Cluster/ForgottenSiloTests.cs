@@ -2,8 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Basics;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
 using static MultiDc.Testing.Cluster.MultiDcTestCluster;
@@ -79,7 +78,7 @@ public sealed class ForgottenSiloTests(ITestOutputHelper output)
         var dead = cluster.Silo(solo.Silo);
         await cluster.WaitAsync(
             "its home is registered",
-            () => HomeOfAsync(cluster, solo.Replica, dead.Services.GetRequiredService<SiloGate>().Own),
+            () => HomeOfAsync(cluster, solo.Replica, dead.Services.GetRequiredService<SiloAuthenticator>().Own),
             static home => home is not null,
             static _ => "it is not");
 
@@ -103,7 +102,7 @@ public sealed class ForgottenSiloTests(ITestOutputHelper output)
         output.WriteLine($"{dead.Name} had {string.Join(", ", lost)}");
         await cluster.WaitAsync(
             "the ring's home is registered, which comes after the store",
-            () => HomeOfAsync(cluster, ring, dead.Services.GetRequiredService<SiloGate>().Own),
+            () => HomeOfAsync(cluster, ring, dead.Services.GetRequiredService<SiloAuthenticator>().Own),
             static home => home is not null,
             static _ => "it is not");
         return (dead, cluster.Silos.Single(silo => silo.Datacenter == Dc2 && silo != dead), lost);

@@ -3,8 +3,7 @@ using MultiDc.Client;
 using MultiDc.Client.Locks;
 using MultiDc.Grains;
 using MultiDc.Ring;
-using MultiDc.Server.Replication;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Basics;
 using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Server.Tests.Cluster;
@@ -52,7 +51,7 @@ public sealed class LockClusterTests(SharedCluster shared)
             var peer = silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IReplicaPeerGrain>(new ReplicaAddress(shard, silo.Datacenter).ToString());
             var told = await Cluster.WaitAsync(
                 "the replica knows the lease",
-                () => peer.GetRemainingLeasesAsync(silo.Services.GetRequiredService<SiloGate>().Own),
+                () => peer.GetRemainingLeasesAsync(silo.Services.GetRequiredService<SiloAuthenticator>().Own),
                 leases => leases.Any(one => one.Lease == lease),
                 static leases => $"{leases.Length} leases");
             Assert.InRange(told.Single(one => one.Lease == lease).Remaining, TimeSpan.FromMinutes(50), TimeSpan.FromHours(1));

@@ -2,11 +2,10 @@ using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Balancing;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Moves;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Control;
+using MultiDc.Server.Control.Balancing;
 using MultiDc.Server.Ring;
-using MultiDc.Server.Trust;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
 using static MultiDc.Testing.Cluster.MultiDcTestCluster;
@@ -184,7 +183,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
 
         async Task<Dictionary<ReplicaAddress, ReplicaHome>> GetHomesAsync()
         {
-            var register = new HomeRegister(cluster.Silos[0].Services.GetRequiredService<SystemShards>().GetRecords(Patience));
+            var register = new ReplicaHomes(cluster.Silos[0].Services.GetRequiredService<SystemShards>().GetRecords(Patience));
             var homes = await Task.WhenAll(datacenters.Select(datacenter => register.ListAsync(datacenter, RingSnapshot.Empty)));
             return homes.SelectMany(static one => one.Seats).ToDictionary();
         }
@@ -207,7 +206,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
 
         // The new silo seemed to be gone, so an operator forgot it, and the other one was asked for the replica. It has not joined yet.
         var services = cluster.Silos[0].Services;
-        var register = new HomeRegister(services.GetRequiredService<SystemShards>().GetRecords(Patience));
+        var register = new ReplicaHomes(services.GetRequiredService<SystemShards>().GetRecords(Patience));
         Assert.True(await register.ForgetAsync(to.Disk.Identity.StoreId));
         Assert.Equal(from.Disk.Identity.StoreId,
             (await register.ClaimAsync(seat.ToString(), from.Disk.Identity.StoreId, mayFound: false, []))?.StoreId);

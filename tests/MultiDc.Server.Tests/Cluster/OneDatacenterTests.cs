@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Grains;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Replicas.Founding;
+using MultiDc.Server.Ring;
 using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Server.Tests.Cluster;

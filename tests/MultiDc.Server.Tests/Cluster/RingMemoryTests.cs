@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using MultiDc.Grains;
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
 using MultiDc.Server.Ring;
 using MultiDc.Storage;
 using MultiDc.Testing.Cluster;

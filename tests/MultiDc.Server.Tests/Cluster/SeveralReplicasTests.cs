@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
-using MultiDc.Server.Placement;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Placement;
 using MultiDc.Testing.Cluster;
-using Microsoft.Extensions.DependencyInjection;
 using Orleans.Hosting;
 using Orleans.Runtime;
 using Xunit.Abstractions;

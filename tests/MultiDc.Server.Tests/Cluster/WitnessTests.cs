@@ -5,7 +5,7 @@ using MultiDc.Grains;
 using MultiDc.Linearizability;
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 using MultiDc.Storage;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Server.Diagnostics;
-using MultiDc.Server.Hosting;
+using MultiDc.Server.Replicas;
 using MultiDc.Server.Tests.Cluster;
 using MultiDc.Storage;
 

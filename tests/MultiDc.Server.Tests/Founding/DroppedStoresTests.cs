@@ -1,5 +1,7 @@
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Founding;
+using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Tests.Founding;
 
@@ -53,7 +55,7 @@ public sealed class DroppedStoresTests
 
     private async Task<string?> FindNeedAsync(Guid lost)
     {
-        var register = new HomeRegister(records);
+        var register = new ReplicaHomes(records);
         return await new DroppedStores(register).FindNeedAsync(lost, await register.ListAsync(Datacenters[0], ring), ring);
     }
 

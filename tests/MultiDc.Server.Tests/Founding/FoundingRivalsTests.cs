@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Replicas.Founding;
 using Orleans.Runtime;
 
 namespace MultiDc.Server.Tests.Founding;

@@ -1,5 +1,5 @@
-using MultiDc.Server.Founding;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Founding;
 using MultiDc.Server.Tests.Replication;
 
 namespace MultiDc.Server.Tests.Founding;

@@ -6,8 +6,9 @@ using Microsoft.Extensions.Time.Testing;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Founding;
+using MultiDc.Server.Ring;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Tests.Founding;
@@ -70,9 +71,9 @@ internal sealed class FoundingWorld
 
     public static ReplicaAddress Replica(string datacenter) => new(Shard, new(datacenter));
 
-    public Task<FoundingResult> TryOpenAsync(string datacenter) => TryOpenAsync(datacenter, Current[new(datacenter)]);
+    public Task<OpenResult> TryOpenAsync(string datacenter) => TryOpenAsync(datacenter, Current[new(datacenter)]);
 
-    public Task<FoundingResult> TryOpenAsync(string datacenter, IReplicaStore store) => Founder(new(datacenter), store).TryOpenAsync(Replica(datacenter));
+    public Task<OpenResult> TryOpenAsync(string datacenter, IReplicaStore store) => Founder(new(datacenter), store).TryOpenAsync(Replica(datacenter));
 
     public async Task<bool> NeedsTurnAsync(ReplicaAddress replica)
     {

@@ -1,6 +1,6 @@
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Moves;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Tests.Founding;
 
@@ -17,7 +17,7 @@ public sealed class HomeRegisterTests
     private readonly HashSet<Guid> present = [];
     private ulong version;
 
-    private HomeRegister Register => new(ring);
+    private ReplicaHomes Register => new(ring);
 
     [Fact]
     public async Task The_first_that_claims_stays_the_home()
@@ -227,7 +227,7 @@ public sealed class HomeRegisterTests
         Assert.Equal([new("silo-1", Old)], known.LastStores);
         Assert.Equal([new("kv/0@dc1", Old)], known.Homes);
         Assert.Equal("dc2/silo-1", known.Owners[New]);
-        Assert.Equal(HomeRegister.NoSuccessor, known.Successors[New]);
+        Assert.Equal(ReplicaHomes.NoSuccessor, known.Successors[New]);
         Assert.Empty((await Register.ListAsync(new("dc1"), ringWithKeyspace.WithoutKeyspace("kv", null))).Homes);
     }
 

@@ -2,8 +2,9 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Founding;
+using MultiDc.Server.Ring;
 using MultiDc.Storage;
 using MultiDc.Testing.Cluster;
 

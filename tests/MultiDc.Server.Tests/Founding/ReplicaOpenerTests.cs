@@ -3,11 +3,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Moves;
-using MultiDc.Server.Placement;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Replicas;
+using MultiDc.Server.Replicas.Founding;
+using MultiDc.Server.Replicas.Placement;
 using MultiDc.Server.Ring;
 using Orleans.Runtime;
 
@@ -28,8 +28,8 @@ public sealed class ReplicaOpenerTests
         var (world, silos, time) = (new FoundingWorld(1) { Rivals = rivals }, new Silos(), new FakeTimeProvider());
         var (store, links) = (world.Current[new("a")], world.LinksOf("a"));
         using var activation = new ReplicaActivation(
-            FoundingWorld.Replica("a"), static () => { }, new KeyspacePolicies(Options.Create(new MultiDcOptions { Datacenter = "a" })),
-            new DatacenterSiloChooser(silos, silos), silos, silos, silos, links, time, NullLogger<ReplicaGrain>.Instance);
+            FoundingWorld.Replica("a"), static () => { }, new RingView(Options.Create(new MultiDcOptions { Datacenter = "a" })),
+            new DatacenterSiloChooser(silos, silos), silos, silos, silos, links, time, NullLogger<ReplicaActivation>.Instance);
         var opening = new ReplicaOpener(
             activation, world.Founder(new("a"), store), new SharedStore(store, silos, silos, silos, links), time).OpenAsync();
         while (!opening.IsCompleted)
@@ -44,7 +44,7 @@ public sealed class ReplicaOpenerTests
     }
 
     /// <summary>Two silos. The replica belongs on the other one.</summary>
-    private sealed class Silos : ISiloTopology, IReplicaHomes, ISiloStores, ILocalSiloDetails
+    private sealed class Silos : ISiloTopology, IReplicaLocator, ISiloStores, ILocalSiloDetails
     {
         public static readonly SiloAddress There = SiloAddress.New(IPAddress.Loopback, 2, 1);
 

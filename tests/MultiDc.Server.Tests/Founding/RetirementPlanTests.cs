@@ -1,5 +1,6 @@
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Control;
+using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Tests.Founding;
 
@@ -22,7 +23,7 @@ public sealed class RetirementPlanTests
     public void A_dead_silos_store_is_retired_once()
     {
         Assert.Equal(new(Lost, false, 2, null), Plan("a"));
-        successors[Lost] = HomeRegister.NoSuccessor;
+        successors[Lost] = ReplicaHomes.NoSuccessor;
         homes.Remove(Lost);
         Assert.Equal(new(Lost, true, 1, null), Plan("a"));
 
@@ -48,7 +49,7 @@ public sealed class RetirementPlanTests
         keyspaces.Add(new("orders", 1, [Here]) { Replicas = [2] });
         running.AddRange([new("c", Second), new("d", Third)]);
         Assert.Null(Plan("a").Refusal);
-        successors[Third] = HomeRegister.NoSuccessor;
+        successors[Third] = ReplicaHomes.NoSuccessor;
         Assert.Contains("dc1 has 1 silo left", Plan("a").Refusal?.Detail);
     }
 
@@ -88,7 +89,7 @@ public sealed class RetirementPlanTests
             "x", RejectionReason.InvalidArgument,
             $"there is no silo dc1/x. There are dc1/a, dc1/b. Silos that were never registered are named by their stores: dc1/{Third}");
         Assert.Equal(new(Third, false, 1, null), Plan($"{Third}"));
-        successors[Third] = HomeRegister.NoSuccessor;
+        successors[Third] = ReplicaHomes.NoSuccessor;
         Assert.Equal(new(Third, true, 1, null), Plan($"{Third}"));
 
         // It has only not been registered yet.
@@ -125,7 +126,7 @@ public sealed class RetirementPlanTests
 
         running.AddRange([new("c", Second), new("d", Third)]);
         Assert.Contains("silos dc1/c and dc1/b share a store. Stop dc1/c", Remove("c", "c").Refusal?.Detail);
-        successors[Lost] = HomeRegister.NoSuccessor;
+        successors[Lost] = ReplicaHomes.NoSuccessor;
         Assert.True(Remove("a").IsDone);
     }
 

@@ -1,9 +1,8 @@
 using Microsoft.Extensions.Options;
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Replication;
 
 namespace MultiDc.Server.Tests.Founding;
 

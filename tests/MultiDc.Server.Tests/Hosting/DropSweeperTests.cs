@@ -5,9 +5,10 @@ using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Control;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Replicas.Founding;
 using MultiDc.Server.Ring;
 using MultiDc.Storage;
 
@@ -36,7 +37,7 @@ public sealed class DropSweeperTests
         }
 
         var erased = new ErasedLog();
-        var policies = new KeyspacePolicies(Options.Create(new MultiDcOptions()));
+        var policies = new RingView(Options.Create(new MultiDcOptions()));
         var dropped = Full.WithoutKeyspace("a", null);
         policies.Learn(isKnownBefore ? dropped : Full);
         using var sweeper =

@@ -4,9 +4,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
 using MultiDc.Grains;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Ring;
 using Orleans.Serialization;
 
 namespace MultiDc.Server.Tests.Hosting;

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Ring;
 using MultiDc.Routing;
 using MultiDc.Routing.Links;
+using MultiDc.Server.Control;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Ring;
 using MultiDc.Server.Tests.Trust;
@@ -71,7 +72,7 @@ public sealed class AddedDatacenterLinkTests : IAsyncLifetime
     public async Task A_silo_follows_the_ring_and_after_a_restart_the_last_one_in_its_store()
     {
         using var stored = new StoredRing(new MemoryReplicaStore(MultiDcTestCluster.NewDisk()));
-        var policies = new KeyspacePolicies(Options.Create(new MultiDcOptions()));
+        var policies = new RingView(Options.Create(new MultiDcOptions()));
         var ring = RingSnapshot.Empty.WithDatacenter(new(West, [Gateway])).WithDatacenter(new(East, [Gateway]));
         await stored.KeepAsync(ring);
         using var follower = new DatacenterFollower(links, policies, stored, NullLogger<DatacenterFollower>.Instance);
@@ -98,7 +99,7 @@ public sealed class AddedDatacenterLinkTests : IAsyncLifetime
     public async Task A_silo_that_was_down_when_the_last_added_datacenter_was_removed_forgets_it_too()
     {
         using var stored = new StoredRing(new MemoryReplicaStore(MultiDcTestCluster.NewDisk()));
-        var policies = new KeyspacePolicies(Options.Create(new MultiDcOptions()));
+        var policies = new RingView(Options.Create(new MultiDcOptions()));
         var ring = RingSnapshot.Empty.WithDatacenter(new(West, [Gateway]));
         await stored.KeepAsync(ring);
         using var follower = new DatacenterFollower(links, policies, stored, NullLogger<DatacenterFollower>.Instance);

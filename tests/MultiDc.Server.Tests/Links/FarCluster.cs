@@ -5,8 +5,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using MultiDc.Routing.Links;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Diagnostics;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Placement;
+using MultiDc.Server.Replicas.Placement;
 using Orleans.Configuration;
 using Orleans.Runtime.Hosting;
 

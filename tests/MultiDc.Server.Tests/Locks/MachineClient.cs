@@ -5,10 +5,9 @@ using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
 using MultiDc.Server.Tests.StateMachine;
-using MultiDc.Server.Watching;
 using MultiDc.Storage;
 using MultiDc.Testing.Time;
 

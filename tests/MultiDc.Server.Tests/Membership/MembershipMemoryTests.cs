@@ -1,5 +1,5 @@
 using System.Net;
-using MultiDc.Server.Membership;
+using MultiDc.Server.Ring.Membership;
 using Orleans;
 using Orleans.Runtime;
 

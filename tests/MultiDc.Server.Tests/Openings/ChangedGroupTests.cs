@@ -4,10 +4,9 @@ using Microsoft.Extensions.Options;
 using MultiDc.Raft;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Openings;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Replicas.Openings;
 using MultiDc.Server.Ring;
 using MultiDc.Storage;
 
@@ -143,7 +142,7 @@ public sealed class ChangedGroupTests
 
     private static async Task<GroupPlaces> PlacesAsync(string own, string ring)
     {
-        var policies = new KeyspacePolicies(Options.Create(new MultiDcOptions()));
+        var policies = new RingView(Options.Create(new MultiDcOptions()));
         if (ring.Length > 0)
         {
             policies.Learn(RingSnapshot.Empty.WithKeyspace(new("kv", 1, [.. ring.Select(static c => Place(c).Datacenter)])));

@@ -1,4 +1,4 @@
-using MultiDc.Server.Openings;
+using MultiDc.Server.Basics;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Tests.Openings;

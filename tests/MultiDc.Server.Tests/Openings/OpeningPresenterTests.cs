@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using MultiDc.Raft;
-using MultiDc.Server.Openings;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 using MultiDc.Storage;
 using MultiDc.Testing.Time;
 

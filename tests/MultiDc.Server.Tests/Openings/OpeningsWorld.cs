@@ -7,11 +7,9 @@ using MultiDc.Grains;
 using MultiDc.Raft;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Moves;
-using MultiDc.Server.Openings;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Replicas.Openings;
 using MultiDc.Server.Ring;
 using MultiDc.Storage;
 
@@ -25,7 +23,7 @@ internal sealed class OpeningsWorld : IDisposable
     public static readonly DatacenterId C = new("c");
     private static readonly DatacenterId[] Datacenters = [A.Datacenter, B, C];
     private readonly ReplicaMetrics metrics = new(null);
-    private readonly Dictionary<DatacenterId, OpeningJudge> judges = [];
+    private readonly Dictionary<DatacenterId, RollbackDetector> judges = [];
 
     public OpeningsWorld()
     {
@@ -49,7 +47,7 @@ internal sealed class OpeningsWorld : IDisposable
     /// <summary>What the others know of their group. Those who are missing say nothing of it, as silos of release 0.1.0.</summary>
     public Dictionary<DatacenterId, KnownConfiguration> Knowing { get; } = [];
 
-    private KeyspacePolicies Policies { get; } = new(Options.Create(new MultiDcOptions()));
+    private RingView Policies { get; } = new(Options.Create(new MultiDcOptions()));
 
     /// <summary>How often each was asked.</summary>
     public Dictionary<DatacenterId, int> Asked { get; } = new() { [A.Datacenter] = 0, [B] = 0, [C] = 0 };
@@ -59,19 +57,19 @@ internal sealed class OpeningsWorld : IDisposable
 
     public FakeTimeProvider Time { get; } = new();
 
-    public OpeningJudge Judge(DatacenterId datacenter) => judges[datacenter];
+    public RollbackDetector Judge(DatacenterId datacenter) => judges[datacenter];
 
     /// <summary>The silo of a datacenter starts over the same disk, and has in memory what it has on the disk.</summary>
     public void Restart(DatacenterId datacenter)
     {
         var store = new MemoryReplicaStore(Disks[datacenter]);
-        judges[datacenter] = new(store, new(store), metrics, Time, NullLogger<OpeningJudge>.Instance);
+        judges[datacenter] = new(store, new(store), metrics, Time, NullLogger<RollbackDetector>.Instance);
     }
 
-    public Task<(OpeningPresenter Presenter, IReplicaStorage Storage)> OpenAsync() => OpenAsync(B, C);
+    public Task<(RejoinHandshake Presenter, IReplicaStorage Storage)> OpenAsync() => OpenAsync(B, C);
 
     /// <summary>Opens the replica. Its group was founded with these others.</summary>
-    public async Task<(OpeningPresenter Presenter, IReplicaStorage Storage)> OpenAsync(params DatacenterId[] others)
+    public async Task<(RejoinHandshake Presenter, IReplicaStorage Storage)> OpenAsync(params DatacenterId[] others)
     {
         DatacenterId[] founders = [A.Datacenter, .. others];
         var store = new MemoryReplicaStore(Disks[A.Datacenter]);
@@ -84,7 +82,7 @@ internal sealed class OpeningsWorld : IDisposable
     /// <summary>
     /// Opens the member that has just taken the vote in datacenter a from the seat's first one, and does not have the seat yet.
     /// </summary>
-    public async Task<OpeningPresenter> OpenUnseatedAsync(params DatacenterId[] others)
+    public async Task<RejoinHandshake> OpenUnseatedAsync(params DatacenterId[] others)
     {
         var store = new MemoryReplicaStore(Disks[A.Datacenter]);
         var member = A.Member(1);
@@ -141,7 +139,7 @@ internal sealed class OpeningsWorld : IDisposable
         return new(A, true, members.Configuration, [.. places], [.. places], members);
     }
 
-    private OpeningPresenter Presenter(ReplicaAddress replica, Opened opened, MemoryReplicaStore store)
+    private RejoinHandshake Presenter(ReplicaAddress replica, Opened opened, MemoryReplicaStore store)
     {
         var links = new Links(this);
         var places = new GroupPlaces(replica, opened, links, Policies, () => opened.Known);

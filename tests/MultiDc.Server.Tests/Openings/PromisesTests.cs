@@ -1,5 +1,5 @@
 using MultiDc.Raft;
-using MultiDc.Server.Openings;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Tests.Openings;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using MultiDc.Grains;
-using MultiDc.Server.Openings;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Tests.Openings;
 
@@ -11,7 +11,7 @@ public sealed class ReplicaMemoryTests
 
     private static readonly Guid Store = new(1, 0, 0, new byte[8]);
     private static readonly Guid Known = new(2, 0, 0, new byte[8]);
-    private static readonly ReplicaMemory Memory = new(Store, 5, Known, new(7, 2, 12));
+    private static readonly PeerRecord Memory = new(Store, 5, Known, new(7, 2, 12));
 
     [Theory]
     [InlineData(6, false, 7, 12, "Accepted", "")]
@@ -33,15 +33,15 @@ public sealed class ReplicaMemoryTests
     public void Whoever_was_never_heard_of_is_accepted_and_then_remembered()
     {
         var presented = new Presentation(Store, 3, Known, 4, 1, 4, 10);
-        Assert.Equal(PresentationVerdict.Accepted, ReplicaMemory.Nothing.Judge(presented).Verdict);
-        var after = ReplicaMemory.Nothing.After(presented);
+        Assert.Equal(PresentationVerdict.Accepted, PeerRecord.Nothing.Judge(presented).Verdict);
+        var after = PeerRecord.Nothing.After(presented);
 
         // The end of its log is not remembered: a leader may yet replace it.
         Assert.Equal(new(Store, 3, Known, new(4, 1, 0)), after);
         Assert.True(after.IsOf(Store, 3, Known));
         Assert.False(after.IsOf(Store, 3, Guid.NewGuid()));
         Assert.False(after.IsOf(Guid.NewGuid(), 3, Known));
-        Assert.False(ReplicaMemory.Nothing.IsOf(Guid.Empty, 0, Guid.Empty));
+        Assert.False(PeerRecord.Nothing.IsOf(Guid.Empty, 0, Guid.Empty));
     }
 
     [Fact]
@@ -52,10 +52,10 @@ public sealed class ReplicaMemoryTests
     public void A_stored_memory_keeps_its_text()
     {
         Assert.Equal(Json, Encoding.UTF8.GetString(Memory.Serialize()));
-        Assert.Equal(Memory, ReplicaMemory.Deserialize(Encoding.UTF8.GetBytes(Json)));
-        Assert.Contains("format 9", Assert.Throws<FormatException>(() => ReplicaMemory.Deserialize(Encoding.UTF8.GetBytes(Json.Replace(":1,", ":9,")))).Message);
-        Assert.Throws<FormatException>(() => ReplicaMemory.Deserialize("no json"u8));
-        Assert.Throws<FormatException>(() => ReplicaMemory.Deserialize(default));
+        Assert.Equal(Memory, PeerRecord.Deserialize(Encoding.UTF8.GetBytes(Json)));
+        Assert.Contains("format 9", Assert.Throws<FormatException>(() => PeerRecord.Deserialize(Encoding.UTF8.GetBytes(Json.Replace(":1,", ":9,")))).Message);
+        Assert.Throws<FormatException>(() => PeerRecord.Deserialize("no json"u8));
+        Assert.Throws<FormatException>(() => PeerRecord.Deserialize(default));
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 using System.Net;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Placement;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Placement;
+using MultiDc.Server.Ring;
 using Orleans.Runtime;
 using Orleans.Runtime.Placement;
 
@@ -185,7 +186,7 @@ public sealed class DatacenterPlacementDirectorTests
         public string Describe() => string.Join(", ", silos.Select(static s => $"{s.Name} in '{s.Datacenter}'"));
     }
 
-    private sealed class Homes(params string[] holders) : IReplicaHomes
+    private sealed class Homes(params string[] holders) : IReplicaLocator
     {
         public int Asked { get; private set; }
 

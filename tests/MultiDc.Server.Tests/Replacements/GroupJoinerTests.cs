@@ -6,11 +6,10 @@ using Microsoft.Extensions.Time.Testing;
 using MultiDc.Raft;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Openings;
-using MultiDc.Server.Replacements;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Replicas.Openings;
+using MultiDc.Server.Replicas.Replacements;
 using MultiDc.Server.Ring;
 using MultiDc.Server.Tests.Openings;
 using MultiDc.Storage;
@@ -70,7 +69,7 @@ public sealed class GroupJoinerTests
             Replacement = replaces ? GroupMembers.IdOf(OpeningsWorld.A.Datacenter, store.Identity.StoreId) : null,
         };
         var links = known ?? new NoLinks();
-        var policies = new KeyspacePolicies(Options.Create(new MultiDcOptions()));
+        var policies = new RingView(Options.Create(new MultiDcOptions()));
         if (!listed.IsDefaultOrEmpty)
         {
             policies.Learn(RingSnapshot.Empty.WithKeyspace(new(OpeningsWorld.A.Shard.Keyspace, 1, listed)));

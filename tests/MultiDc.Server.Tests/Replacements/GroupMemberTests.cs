@@ -1,9 +1,7 @@
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Moves;
-using MultiDc.Server.Openings;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Ring;
 using MultiDc.Server.Tests.Openings;
 using MultiDc.Storage;
 

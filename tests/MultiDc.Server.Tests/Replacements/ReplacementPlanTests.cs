@@ -1,7 +1,6 @@
 using MultiDc.Raft;
-using MultiDc.Server.Moves;
-using MultiDc.Server.Replacements;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Replacements;
 
 namespace MultiDc.Server.Tests.Replacements;
 

@@ -1,6 +1,6 @@
 using MultiDc.Grains;
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
 using Xunit.Abstractions;
 

@@ -2,10 +2,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using MultiDc.Grains;
 using MultiDc.Raft;
-using MultiDc.Server.Diagnostics;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Moves;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Replicas;
+using MultiDc.Server.Serving;
 using MultiDc.Testing.Time;
 
 namespace MultiDc.Server.Tests.Replication;
@@ -157,7 +157,8 @@ public sealed class LeaderChangeTests
     private static ReplicaActivation Activate(PumpGroup group, Replica replica)
     {
         var activation = new ReplicaActivation(
-            replica.Address, static () => { }, null!, null!, null!, null!, null!, null!, replica.Time, NullLogger<ReplicaGrain>.Instance);
+            replica.Address, static () => { }, null!, null!, null!, null!, null!, null!, replica.Time,
+            NullLogger<ReplicaActivation>.Instance);
         var self = new GroupMember(replica.Address, replica.Id);
         activation.Run(new(self, replica.Pump!, new(Places, []), null!, null!, replica.Time, group.Metrics, NullLogger.Instance));
         return activation;

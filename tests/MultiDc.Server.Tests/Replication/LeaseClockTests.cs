@@ -1,7 +1,8 @@
 using CsCheck;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Tests.Replication;

@@ -1,6 +1,6 @@
 using MultiDc.Grains;
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Tests.Replication;

@@ -1,5 +1,5 @@
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Tests.Replication;

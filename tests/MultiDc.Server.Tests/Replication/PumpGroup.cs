@@ -3,9 +3,9 @@ using Microsoft.Extensions.Time.Testing;
 using MultiDc.Grains;
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
-using MultiDc.Server.Watching;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Tests.Replication;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using MultiDc.Grains;
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
 using Xunit.Abstractions;
 

@@ -1,5 +1,4 @@
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
 
 namespace MultiDc.Server.Tests.Replication;
 

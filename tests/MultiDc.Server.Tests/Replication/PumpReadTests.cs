@@ -1,5 +1,5 @@
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Pump;
 
 namespace MultiDc.Server.Tests.Replication;
 

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Pump;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Tests.Replication;

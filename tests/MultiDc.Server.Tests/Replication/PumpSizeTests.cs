@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using MultiDc.Grains;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Tests.Replication;

@@ -1,6 +1,7 @@
 using MultiDc.Grains;
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Tests.Replication;

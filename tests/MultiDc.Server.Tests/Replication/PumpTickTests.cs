@@ -1,5 +1,4 @@
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Tests.Replication;

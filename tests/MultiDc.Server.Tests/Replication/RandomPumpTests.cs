@@ -1,6 +1,6 @@
 using MultiDc.Linearizability;
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Pump;
 using Xunit.Abstractions;
 
 namespace MultiDc.Server.Tests.Replication;

@@ -1,4 +1,5 @@
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
 
 namespace MultiDc.Server.Tests.Replication;
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
 
 namespace MultiDc.Server.Tests.Replication;
 

@@ -1,4 +1,4 @@
-using MultiDc.Server.Replication;
+using MultiDc.Server.Pump;
 
 namespace MultiDc.Server.Tests.Replication;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Pump;
 
 namespace MultiDc.Server.Tests.Replication;
 

@@ -1,4 +1,4 @@
-using MultiDc.Server.Replication;
+using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Tests.Replication;

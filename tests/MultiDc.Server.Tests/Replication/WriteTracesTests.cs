@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
 
 namespace MultiDc.Server.Tests.Replication;
 

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Ring;
+using MultiDc.Server.Control;
 using MultiDc.Server.Tests.Trust;
 
 namespace MultiDc.Server.Tests.Ring;
@@ -15,7 +15,7 @@ public sealed class DatacenterRegisterTests
     private static readonly RingDatacenter AddedWest = new(West, ["w1:30000"]);
 
     private readonly Check check = new();
-    private readonly DatacenterRegister register;
+    private readonly DatacenterOrders register;
     private RingSnapshot ring = RingSnapshot.Empty.WithMembersOf(East, [new("s", East, 1) { Protocol = 1 }]);
 
     public DatacenterRegisterTests() => register = new(new TwoDatacenters(), TestGate.Open, check);
@@ -52,7 +52,7 @@ public sealed class DatacenterRegisterTests
     [Fact]
     public async Task Without_a_key_nothing_is_added()
     {
-        var open = new DatacenterRegister(new TwoDatacenters(), TestGate.Of(""), check);
+        var open = new DatacenterOrders(new TwoDatacenters(), TestGate.Of(""), check);
         Assert.Contains("no MultiDc:SiloKey", Refusal(await open.AddAsync(AddedWest, ChangeAsync)).Detail);
         Assert.Empty(ring.AddedDatacenters);
     }

@@ -103,7 +103,7 @@ public sealed class DroppedKeyspaceTests
     public void Who_waits_for_a_drop_is_told_once_and_at_once_when_it_was_before()
     {
         var ring = RingSnapshot.Empty.WithKeyspace(new("a", 1, [Ber])).WithKeyspace(new("b", 1, [Ber]));
-        var policies = new KeyspacePolicies(Options.Create(new MultiDcOptions()));
+        var policies = new RingView(Options.Create(new MultiDcOptions()));
         policies.Learn(ring);
         var (dropped, any, late) = (0, 0, 0);
         using var watching = policies.WhenDropped("a", () => dropped++);

@@ -1,6 +1,6 @@
 using System.Text;
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Tests.Ring;

@@ -1,5 +1,5 @@
 using MultiDc.Ring;
-using MultiDc.Server.Ring;
+using MultiDc.Server.Control;
 
 namespace MultiDc.Server.Tests.Ring;
 

@@ -4,9 +4,9 @@ using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Control;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Placement;
-using MultiDc.Server.Ring;
 using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Server.Tests.Ring;

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Options;
 using MultiDc.Grains;
 using MultiDc.Ring;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Replication;
 using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Tests.Ring;
@@ -14,7 +14,7 @@ public sealed class KeyspacePoliciesTests
     [Fact]
     public void A_keyspace_without_preferred_leaders_has_those_of_the_silo()
     {
-        var policies = new KeyspacePolicies(Options.Create(options));
+        var policies = new RingView(Options.Create(options));
         Assert.Equal([GroupMembers.TagOf(new("par"))], policies.LeadersOf("k"));
         var ring = Ring();
         policies.Learn(ring);
@@ -30,7 +30,7 @@ public sealed class KeyspacePoliciesTests
     [Fact]
     public void Who_follows_the_datacenters_is_called_for_the_first_ring_too_because_one_may_have_been_removed_before()
     {
-        var policies = new KeyspacePolicies(Options.Create(options));
+        var policies = new RingView(Options.Create(options));
         var calls = 0;
         using var watching = policies.WhenDatacentersChange(() => calls++);
         var ring = Ring();
@@ -43,7 +43,7 @@ public sealed class KeyspacePoliciesTests
     [Fact]
     public void An_added_datacenter_has_a_replica_of_the_ring_only_if_the_ring_says_so()
     {
-        var policies = new KeyspacePolicies(Options.Create(new MultiDcOptions { Datacenter = "west" }));
+        var policies = new RingView(Options.Create(new MultiDcOptions { Datacenter = "west" }));
         Assert.True(policies.HasRingReplica);
         var ring = Ring().WithDatacenter(new(new("west"), ["w1:30000"]));
         policies.Learn(ring);
@@ -57,7 +57,7 @@ public sealed class KeyspacePoliciesTests
     [Fact]
     public void Who_watches_is_called_when_its_keyspaces_leaders_change_and_not_otherwise()
     {
-        var policies = new KeyspacePolicies(Options.Create(options));
+        var policies = new RingView(Options.Create(options));
         var calls = new List<string>();
         var k = policies.WhenLeadersChange("k", () => calls.Add("k"));
         using var other = policies.WhenLeadersChange("other", () => calls.Add("other"));
@@ -76,7 +76,7 @@ public sealed class KeyspacePoliciesTests
     [Fact]
     public void Who_watches_is_called_when_the_places_of_its_keyspace_change_and_not_otherwise()
     {
-        var policies = new KeyspacePolicies(Options.Create(options));
+        var policies = new RingView(Options.Create(options));
         var calls = new List<string>();
         using var k = policies.WhenPlacesChange("k", () => calls.Add("k"));
         using var other = policies.WhenPlacesChange("nobody", () => calls.Add("nobody"));
@@ -90,7 +90,7 @@ public sealed class KeyspacePoliciesTests
     [Fact]
     public void A_limit_holds_as_soon_as_it_is_known()
     {
-        var policies = new KeyspacePolicies(Options.Create(options));
+        var policies = new RingView(Options.Create(options));
         var put = new PutOperation("k"u8.ToArray(), new byte[4]);
         Assert.Null(policies.DescribeProblem("k", put));
         policies.Learn(Ring().WithChange("k", new() { MaxValueBytes = 3 }));

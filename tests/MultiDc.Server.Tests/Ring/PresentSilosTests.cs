@@ -1,7 +1,7 @@
 using System.Net;
 using MultiDc.Ring;
-using MultiDc.Server.Placement;
-using MultiDc.Server.Ring;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Control;
 using Orleans.Runtime;
 
 namespace MultiDc.Server.Tests.Ring;

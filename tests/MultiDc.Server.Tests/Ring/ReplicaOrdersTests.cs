@@ -5,8 +5,8 @@ using Microsoft.Extensions.Time.Testing;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Replacements;
-using MultiDc.Server.Ring;
+using MultiDc.Server.Control;
+using MultiDc.Server.Replicas.Replacements;
 
 namespace MultiDc.Server.Tests.Ring;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using MultiDc.Grains;
-using MultiDc.Server.Placement;
-using MultiDc.Server.Ring;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Control;
 
 namespace MultiDc.Server.Tests.Ring;
 

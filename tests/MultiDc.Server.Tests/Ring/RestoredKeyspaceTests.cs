@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Ring;
+using MultiDc.Server.Control;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Ring;
 using Orleans.Serialization;
@@ -125,7 +126,7 @@ public sealed class RestoredKeyspaceTests
         var erased = Before.WithoutKeyspace("a", null);
         var unsure = erased with { KnowsDropped = false };
         Assert.Equal((true, false), (unsure.HasDropped("a"), unsure.HasErased("a")));
-        var policies = new KeyspacePolicies(Options.Create(new MultiDcOptions()));
+        var policies = new RingView(Options.Create(new MultiDcOptions()));
         policies.Learn(unsure);
         Assert.False(policies.Ring.HasErased("a"));
         policies.Learn(erased);

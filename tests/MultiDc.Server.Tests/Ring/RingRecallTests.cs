@@ -2,8 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Placement;
-using MultiDc.Server.Ring;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Control;
+using MultiDc.Server.Replicas.Placement;
 using Orleans.Runtime;
 
 namespace MultiDc.Server.Tests.Ring;

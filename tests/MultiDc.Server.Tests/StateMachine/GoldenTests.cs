@@ -4,9 +4,7 @@ using CsCheck;
 using MultiDc.Grains;
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Openings;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Tests.StateMachine;
@@ -230,7 +228,7 @@ public sealed class GoldenTests
         Damage(Encoding.UTF8.GetBytes(RingWithReplicasJson), static bytes => RingSnapshotJson.Deserialize(bytes));
         Damage(Encoding.UTF8.GetBytes(RingWithDropAndReplicasJson), static bytes => RingSnapshotJson.Deserialize(bytes));
         Damage(Encoding.UTF8.GetBytes(RingJson), static bytes => RingSnapshotJson.Deserialize(bytes));
-        Damage(new ReplicaMemory(Guid.Empty, 5, Guid.Empty, new(7, 2, 12)).Serialize(), static bytes => ReplicaMemory.Deserialize(bytes));
+        Damage(new PeerRecord(Guid.Empty, 5, Guid.Empty, new(7, 2, 12)).Serialize(), static bytes => PeerRecord.Deserialize(bytes));
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using MultiDc.Raft;
 using MultiDc.Ring;
 using MultiDc.Server.StateMachine;
-using MultiDc.Server.Watching;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Tests.StateMachine;

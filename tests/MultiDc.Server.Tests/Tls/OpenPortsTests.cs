@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Options;
 using MultiDc.Routing.Tls;
+using MultiDc.Server.Diagnostics;
 using MultiDc.Server.Hosting;
 using Orleans.Configuration;
 

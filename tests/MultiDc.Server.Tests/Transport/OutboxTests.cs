@@ -5,10 +5,9 @@ using System.Threading.Channels;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Transport;
 using MultiDc.Server.Tests.Replication;
-using MultiDc.Server.Transport;
-using MultiDc.Server.Trust;
 
 namespace MultiDc.Server.Tests.Transport;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
-using MultiDc.Server.Transport;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Transport;
 using Orleans.Serialization;
 
 namespace MultiDc.Server.Tests.Transport;

@@ -1,8 +1,8 @@
 using System.Text;
 using MultiDc.Grains;
 using MultiDc.Ring;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Access;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Tests.Trust;
 

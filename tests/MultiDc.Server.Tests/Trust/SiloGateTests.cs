@@ -1,12 +1,11 @@
 using System.Reflection;
 using Microsoft.Extensions.Options;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Control;
 using MultiDc.Server.Diagnostics;
-using MultiDc.Server.Founding;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Replication;
-using MultiDc.Server.Ring;
-using MultiDc.Server.Transport;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Replicas.Transport;
+using MultiDc.Server.Serving;
 using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Server.Tests.Trust;
@@ -42,7 +41,7 @@ public sealed class SiloGateTests
     [Fact]
     public void Every_method_between_silos_takes_a_credential()
     {
-        var interfaces = typeof(SiloGate).Assembly.GetTypes().Where(static type => type.IsInterface && !type.IsPublic && typeof(IAddressable).IsAssignableFrom(type))
+        var interfaces = typeof(SiloAuthenticator).Assembly.GetTypes().Where(static type => type.IsInterface && !type.IsPublic && typeof(IAddressable).IsAssignableFrom(type))
             .Where(static type => !typeof(Orleans.Services.IGrainService).IsAssignableFrom(type)).ToArray();
         Assert.Equal(SiloOnly.OrderBy(static type => type.Name), interfaces.OrderBy(static type => type.Name));
         Assert.All(SiloOnly.SelectMany(static type => type.GetMethods()).Where(TakesCredential), static method => Assert.Single(method.GetParameters(), static parameter => parameter.ParameterType == typeof(SiloCredential)));
@@ -60,7 +59,7 @@ public sealed class SiloGateTests
         var constructor = grain.GetConstructors().Single();
         var options = Options.Create(new MultiDcOptions());
         var needed = constructor.GetParameters().Select(object? (parameter) =>
-            parameter.ParameterType == typeof(SiloGate) ? gate : parameter.ParameterType == typeof(IOptions<MultiDcOptions>) ? options : null);
+            parameter.ParameterType == typeof(SiloAuthenticator) ? gate : parameter.ParameterType == typeof(IOptions<MultiDcOptions>) ? options : null);
         var instance = constructor.Invoke([.. needed]);
         foreach (var method in SiloOnly.Where(type => type.IsAssignableFrom(grain)).SelectMany(static type => type.GetMethods()).Where(TakesCredential))
         {

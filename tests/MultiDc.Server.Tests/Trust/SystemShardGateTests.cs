@@ -3,8 +3,9 @@ using System.Reflection;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
+using MultiDc.Server.Access;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Ring;
-using MultiDc.Server.Trust;
 using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
 
@@ -96,7 +97,7 @@ public sealed class SystemShardGateTests
     public async Task The_credential_opens_everything_and_another_nothing()
     {
         Assert.True(await TakesAsync("WriteAsync", Rubbish, TestGate.Open.Own));
-        Assert.False(await TakesAsync("ReadAsync", Read, TestGate.Of(new('x', SiloGate.MinKeyLength)).Own));
+        Assert.False(await TakesAsync("ReadAsync", Read, TestGate.Of(new('x', SiloAuthenticator.MinKeyLength)).Own));
     }
 
     private static RingMember Member(string silo, DatacenterId datacenter, int protocol) =>

@@ -1,7 +1,7 @@
 using CsCheck;
 using MultiDc.Grains;
 using MultiDc.Raft;
-using MultiDc.Server.Watching;
+using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Tests.Watching;
 

@@ -1,10 +1,11 @@
 using System.Diagnostics;
 using MultiDc.Grains;
 using MultiDc.Raft;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
+using MultiDc.Server.Serving;
 using MultiDc.Server.StateMachine;
 using MultiDc.Server.Tests.Replication;
-using MultiDc.Server.Watching;
 using Xunit.Abstractions;
 
 namespace MultiDc.Server.Tests.Watching;

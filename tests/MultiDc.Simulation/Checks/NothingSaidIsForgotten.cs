@@ -1,4 +1,4 @@
-using MultiDc.Server.Openings;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Simulation;
 

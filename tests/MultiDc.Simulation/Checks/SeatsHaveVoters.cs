@@ -1,4 +1,4 @@
-using MultiDc.Server.Moves;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Simulation;
 

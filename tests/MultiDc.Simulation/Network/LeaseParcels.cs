@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Simulation;
 

@@ -1,5 +1,5 @@
 using System.IO.Hashing;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Simulation;
 

@@ -1,14 +1,15 @@
 using Microsoft.Extensions.Logging;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Openings;
-using MultiDc.Server.Replication;
-using MultiDc.Server.Trust;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
+using MultiDc.Server.Replicas.Founding;
+using MultiDc.Server.Replicas.Openings;
+using MultiDc.Server.Ring;
 
 namespace MultiDc.Simulation;
 
 /// <summary>What the replicas log goes into the conversation.</summary>
 internal sealed class ConversationLogger(Conversation conversation)
-    : ILogger<ReplicaPump>, ILogger<ReplicaFounder>, ILogger<HomeClaims>, ILogger<Introductions>, ILogger<OpeningJudge>, ILogger<SiloGate>
+    : ILogger<ReplicaPump>, ILogger<ReplicaFounder>, ILogger<HomeClaims>, ILogger<Introductions>, ILogger<RollbackDetector>, ILogger<SiloAuthenticator>
 {
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;

@@ -1,6 +1,5 @@
-using MultiDc.Server.Founding;
-using MultiDc.Server.Moves;
-using MultiDc.Server.Replacements;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Ring;
 
 namespace MultiDc.Simulation;
 
@@ -95,7 +94,7 @@ internal sealed class Mover(SeatedGroup group, MovesPlan plan, RunRandom random)
         }
     }
 
-    private async Task LookAfterAsync(HomeRegister register, ReplicaAddress seat, ReplicaHome home)
+    private async Task LookAfterAsync(ReplicaHomes register, ReplicaAddress seat, ReplicaHome home)
     {
         if (home.Next is { } next)
         {
@@ -122,7 +121,7 @@ internal sealed class Mover(SeatedGroup group, MovesPlan plan, RunRandom random)
     }
 
     // The group decides, as in the product's balancer.
-    private async Task GiveUpAsync(HomeRegister register, ReplicaAddress member, Guid store)
+    private async Task GiveUpAsync(ReplicaHomes register, ReplicaAddress member, Guid store)
     {
         if (world.Leader is not { Seated: { } leader } process)
         {
@@ -162,7 +161,7 @@ internal sealed class Mover(SeatedGroup group, MovesPlan plan, RunRandom random)
             ? random.Pick(silos)
             : null;
 
-    private HomeRegister RegisterFrom(SimulatedReplica silo) => new(group.Ring.From(silo.Number));
+    private ReplicaHomes RegisterFrom(SimulatedReplica silo) => new(group.Ring.From(silo.Number));
 
     private string[] OthersThan(ReplicaAddress seat) =>
         [.. group.Descriptor.Places.Where(place => place.Datacenter == seat.Datacenter && place != seat.Place)

@@ -1,13 +1,9 @@
 using System.Collections.Immutable;
-using MultiDc.Ring;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Moves;
 using Microsoft.Extensions.Options;
+using MultiDc.Ring;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Replacements;
-using MultiDc.Server.Replication;
 using MultiDc.Server.Ring;
-using MultiDc.Server.Trust;
 
 namespace MultiDc.Simulation;
 
@@ -46,11 +42,11 @@ internal sealed class SeatedGroup
 
     public RingSnapshot Keyspaces { get; }
 
-    public KeyspacePolicies Policies { get; } = new(Options.Create(new MultiDcOptions()));
+    public RingView Policies { get; } = new(Options.Create(new MultiDcOptions()));
 
     public SimulatedRing Ring { get; }
 
-    public SiloGate Gate { get; }
+    public SiloAuthenticator Gate { get; }
 
     /// <summary>Whether a leader was asked for a change of members, and may still write it.</summary>
     public bool IsChanging => changing.Any(static process => !process.IsEnded);
@@ -148,7 +144,7 @@ internal sealed class SeatedGroup
     /// <summary>What is left to do when the faults have ended: null when every seat has one voter, on the store that is its home.</summary>
     public string? DescribeUnfinished(GroupConfiguration configuration)
     {
-        var register = new HomeRegister(Ring.Now);
+        var register = new ReplicaHomes(Ring.Now);
         foreach (var seat in Descriptor.Places.Select(static place => ReplicaAddress.Of(Shard, place)))
         {
             // The ring answers at once.
@@ -180,7 +176,7 @@ internal sealed class SeatedGroup
     // The group was founded before the run begins, and the ring knows it.
     private void Register()
     {
-        var register = new HomeRegister(Ring.Now);
+        var register = new ReplicaHomes(Ring.Now);
         foreach (var replica in World.Replicas)
         {
             var storeId = replica.Disk.Identity.StoreId;

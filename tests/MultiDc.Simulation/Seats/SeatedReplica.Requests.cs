@@ -1,7 +1,5 @@
-using MultiDc.Server.Moves;
-using MultiDc.Server.Openings;
-using MultiDc.Server.Replacements;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Serving;
 
 namespace MultiDc.Simulation;
 

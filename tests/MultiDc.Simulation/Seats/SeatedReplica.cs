@@ -1,9 +1,11 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Moves;
-using MultiDc.Server.Openings;
-using MultiDc.Server.Replacements;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
+using MultiDc.Server.Replicas;
+using MultiDc.Server.Replicas.Founding;
+using MultiDc.Server.Replicas.Openings;
+using MultiDc.Server.Replicas.Replacements;
+using MultiDc.Server.Ring;
 using MultiDc.Storage;
 
 namespace MultiDc.Simulation;
@@ -28,12 +30,12 @@ internal sealed partial class SeatedReplica
     private readonly HomeClaims claims;
     private readonly Introductions introductions;
     private readonly ReplicaFounder founder;
-    private readonly OpeningJudge judge;
+    private readonly RollbackDetector judge;
     private readonly GroupAdmission admission;
     private Opened opened = null!;
     private GroupJoiner joiner = null!;
     private GroupPlaces? places;
-    private OpeningPresenter? presenter;
+    private RejoinHandshake? presenter;
     private RunningReplica? running;
 
     public SeatedReplica(SeatedGroup group, ReplicaProcess process, SimulatedStore store)

@@ -4,9 +4,8 @@ using System.Reflection;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Founding;
-using MultiDc.Server.Openings;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Ring;
 using Orleans;
 
 namespace MultiDc.Simulation;
@@ -20,7 +19,7 @@ internal sealed class SiloLinks : IDatacenterLinks
     public SiloLinks(SeatedGroup group, ReplicaProcess process)
     {
         (this.group, this.process) = (group, process);
-        var homes = new HomeRegister(group.Ring.From(process.Replica.Number));
+        var homes = new ReplicaHomes(group.Ring.From(process.Replica.Number));
         var register = GrainStandIn.Create<IHomeRegisterGrain>((method, given) => method switch
         {
             nameof(IHomeRegisterGrain.GetHomeAsync) => homes.GetHomeAsync((string)given[0]!),

@@ -1,4 +1,4 @@
-using MultiDc.Server.Founding;
+using MultiDc.Server.Ring;
 
 namespace MultiDc.Simulation;
 

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using MultiDc.Grains;
 using MultiDc.Ring;
-using MultiDc.Server.Openings;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
+using MultiDc.Server.Serving;
 using MultiDc.Server.StateMachine;
-using MultiDc.Server.Watching;
 using MultiDc.Storage;
 
 namespace MultiDc.Simulation;

@@ -1,4 +1,4 @@
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Simulation;
 

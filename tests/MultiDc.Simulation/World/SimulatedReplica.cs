@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 using MultiDc.Server.StateMachine;
 using MultiDc.Storage;
 

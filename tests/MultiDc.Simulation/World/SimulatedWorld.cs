@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using MultiDc.Linearizability;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 using MultiDc.Storage;
 
 namespace MultiDc.Simulation;

@@ -1,6 +1,6 @@
 using MultiDc.Raft;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Testing.Cluster;
 

@@ -6,9 +6,8 @@ using MultiDc.Client.Hosting;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Placement;
-using MultiDc.Server.Trust;
 using MultiDc.Storage;
 using Orleans.Configuration;
 using Orleans.Messaging;
@@ -92,7 +91,7 @@ public sealed partial class MultiDcTestCluster : IAsyncDisposable
     /// <summary>The replica grain as silos ask it: those of system shards serve nobody else.</summary>
     public IReplicaGrain ReplicaAsSilo(string replica) =>
         new SignedReplica(Grains.GetGrain<IReplicaGrain>(replica),
-        Silos.First(static silo => silo.IsUp).Services.GetRequiredService<SiloGate>().Own);
+        Silos.First(static silo => silo.IsUp).Services.GetRequiredService<SiloAuthenticator>().Own);
 
     /// <summary>The addresses of all replicas of keyspace <c>default</c>.</summary>
     public IEnumerable<ReplicaAddress> DefaultReplicas =>

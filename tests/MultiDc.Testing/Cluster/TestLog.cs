@@ -19,7 +19,7 @@ public sealed class TestLog
     public void AddTo(ILoggingBuilder logging, string process) => logging.AddProvider(new Provider(this, process))
         .SetMinimumLevel(LogLevel.Warning)
         .AddFilter("MultiDc", LogLevel.Information)
-        .AddFilter("MultiDc.Server.Placement.ReplicaHomeService", LogLevel.Warning)
+        .AddFilter("MultiDc.Server.Replicas.Placement.ReplicaHomeService", LogLevel.Warning)
         .AddFilter("Orleans.Runtime.MembershipService.SiloHealthMonitor", LogLevel.Error);
 
     internal void Add(string line)

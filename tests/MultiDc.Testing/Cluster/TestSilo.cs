@@ -3,9 +3,9 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
-using MultiDc.Server.Replication;
-using MultiDc.Server.Transport;
+using MultiDc.Server.Replicas.Transport;
 using MultiDc.Storage;
 using Orleans.Configuration;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using MultiDc.Ring;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Diagnostics;
 
 namespace MultiDc.Web.Tests.Diagnostics;

@@ -1,6 +1,6 @@
-using MultiDc.Server.Diagnostics;
-using MultiDc.Server.Replication;
-using MultiDc.Server.Transport;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas;
+using MultiDc.Server.Replicas.Transport;
 
 namespace MultiDc.Web.Tests.Diagnostics;
 

@@ -1,4 +1,5 @@
 using MultiDc.Ring;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Diagnostics;
 
 namespace MultiDc.Web.Tests.Diagnostics;

@@ -24,7 +24,7 @@ internal sealed class GatewayGuard(
     ];
 
     // Clients subscribe through this interface.
-    private readonly bool hasStreams = ClientDoor.IsListed(settings.Value.Access, "Orleans.Streams.IPubSubRendezvousGrain");
+    private readonly bool hasStreams = ClientCallFilter.IsListed(settings.Value.Access, "Orleans.Streams.IPubSubRendezvousGrain");
 
     /// <summary>Puts a guard before each connection of a client. Call this after TLS was added.</summary>
     public static void AddTo(ISiloBuilder builder, AccessOptions options)

@@ -1,0 +1,188 @@
+using MultiDc.Ring;
+using MultiDc.Routing;
+using MultiDc.Server.Basics;
+using MultiDc.Storage;
+
+namespace MultiDc.Server.Hosting;
+
+/// <summary>
+/// The options of a silo. Read from the configuration section <c>MultiDc</c>, or set in code; checked when the silo starts.
+/// </summary>
+public sealed class MultiDcOptions : MultiDcTopologyOptions
+{
+    /// <summary>
+    /// The folder of the silo's store. It is created if it does not exist. No default. Not used if a store is registered in code.
+    /// </summary>
+    public string DataFolder { get; set; } = "";
+
+    /// <summary>
+    /// A secret that only the silos of the system know. It must be the same on all silos in all datacenters, and have at least 32
+    /// characters; <c>openssl rand -hex 32</c> creates one. Replicas reject messages without it, because any Orleans client can call any
+    /// grain. Set it in the environment (<c>MultiDc__SiloKey</c>) or in a secret store, rather than in a file. No default. May be empty if
+    /// there is only one datacenter.
+    /// </summary>
+    public string SiloKey { get; set; } = "";
+
+    /// <summary>Whether the silo checks what its callers may do. Default: it does not.</summary>
+    public AccessOptions Access { get; init; } = new();
+
+    /// <summary>
+    /// Whether the application's grain call filters in this silo see MultiDc's calls, also those between silos. A filter that throws for
+    /// these stops MultiDc. Default: false.
+    /// </summary>
+    public bool ShowCallsToFilters { get; set; }
+
+    /// <summary>
+    /// Keyspaces that are created if they do not exist. Existing ones are never changed. Default: <c>default</c> with 8 shards.
+    /// </summary>
+    public IList<KeyspaceOptions> Keyspaces { get; init; } = [];
+
+    /// <summary>The silo's share of replicas within its datacenter, relative to the others; 1 to 16. Default: 1.</summary>
+    public int Weight { get; set; } = 1;
+
+    /// <summary>How long a Raft tick lasts. Default: 50 ms.</summary>
+    public TimeSpan TickInterval { get; set; } = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>The number of ticks between two heartbeats of a leader. Default: 2 (100 ms).</summary>
+    public int HeartbeatTicks { get; set; } = 2;
+
+    /// <summary>
+    /// The election timeout in ticks. A follower starts an election after one to two of these without a leader. Without leader leases, it
+    /// starts one much sooner if all connections to the leader's datacenter are closed. If the timeout is shorter, writes resume sooner
+    /// after a loss. But it must be longer than a scheduling pause, and than several round trips between datacenters. Default: 12 (600 ms).
+    /// </summary>
+    public int ElectionTimeoutTicks { get; set; } = 12;
+
+    /// <summary>
+    /// After this many ticks without a request, a shard becomes silent: it sends no heartbeats until the next request. If its leader is
+    /// lost meanwhile, the next request notices that, and waits for an election. Zero: never. Default: 1200 (1 minute).
+    /// </summary>
+    public int QuiesceAfterTicks { get; set; } = 1200;
+
+    /// <summary>
+    /// The datacenters where leaders should be, best first. Datacenters that are not listed come last. A leader elsewhere hands over its
+    /// leadership when a replica in a better datacenter is up to date, but not earlier than five election timeouts after its election. A
+    /// keyspace can have an order of its own. Default: none, so leaders stay where they are.
+    /// </summary>
+    public IList<string> PreferredLeaderDatacenters { get; init; } = [];
+
+    /// <summary>
+    /// True if leaders may serve linearizable reads under a lease, without asking a quorum each time. That saves a round trip between
+    /// datacenters for each read, but depends on clocks. The rates of the silos' monotonic clocks must not differ by more than
+    /// <see cref="LeaseMaxDriftPpm"/>, and the clocks must not stop while a machine is suspended. Leaders check what they can, and ask a
+    /// quorum again if they find a violation. Set it on all silos or on none. Turn it off before you shorten
+    /// <see cref="ElectionTimeoutTicks"/> or <see cref="TickInterval"/>. Default: false.
+    /// </summary>
+    public bool LeaderLeases { get; set; }
+
+    /// <summary>
+    /// The greatest difference between the rates of two silos' monotonic clocks, in parts per million; 1 to 100,000. Default: 10,000 (1 %).
+    /// </summary>
+    public int LeaseMaxDriftPpm { get; set; } = 10_000;
+
+    /// <summary>Leases end earlier than necessary by this time, for safety. Default: 20 ms.</summary>
+    public TimeSpan LeaseMargin { get; set; } = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>
+    /// The number of threads that run the silo's replicas. One does all the work as long as it keeps up; the others help if it does not. If
+    /// there is more than one, they also commit what the replicas write. A single one leaves that to a thread of the store. Default: one
+    /// per processor, at most 4.
+    /// </summary>
+    public int PumpThreads { get; set; } = Math.Min(Environment.ProcessorCount, 4);
+
+    /// <summary>How often a datacenter reads the ring again. Default: 1 s.</summary>
+    public TimeSpan RingRefreshPeriod { get; set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// How long a silo without data waits before it founds a system, if it has a <see cref="SiloKey"/> and knows no other datacenter.
+    /// Datacenters that were added to its system tell it meanwhile that the system exists. Zero to 20 s. Default: 3 s.
+    /// </summary>
+    public TimeSpan FoundingDelay { get; set; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>
+    /// True if a new store may replace a lost one. If a silo starts with a new store, and no silo of its datacenter has the store that it
+    /// had before, the new store takes over the replicas of the lost one. They are refilled from the other datacenters. If false, they are
+    /// refused until the old store is back. Silo names must be unique in their datacenter, and must not change. Default: true.
+    /// </summary>
+    public bool ReplaceLostStores { get; set; } = true;
+
+    /// <summary>
+    /// The memory for recent changes of each replica, which watches read, in bytes. The replica's log shares most of it. A watcher that
+    /// falls further behind is told so. Zero: only the newest change. Default: 8 MiB.
+    /// </summary>
+    public long WatchHistoryBytesPerReplica { get; set; } = 8 * 1024 * 1024;
+
+    /// <summary>
+    /// The memory for recent changes of all replicas of the silo together, in bytes. Beyond that, the replica with the most changes forgets
+    /// its oldest ones. Default: a twelfth of the memory that the process may use, at most 64 MiB.
+    /// </summary>
+    public long WatchHistoryBytes { get; set; } = ProcessLimits.PartOfHeap(12, mostMiB: 64);
+
+    /// <summary>
+    /// The memory for the log entries of all replicas of the silo together, in bytes; at least 16 MiB. The largest logs are compacted to
+    /// stay well below it. If writes come faster than that, they are refused as overloaded. Default: a quarter of the memory that the
+    /// process may use.
+    /// </summary>
+    public long LogMemoryBytes { get; set; } = Math.Max(LogBudget.LeastBytes, ProcessLimits.HeapBytes / 4);
+
+    /// <summary>
+    /// While replicas elsewhere are being refilled, the replicas of this silo keep log entries for them, in memory and on disk. This is the
+    /// limit for all of them together, in bytes. It comes on top of <see cref="LogMemoryBytes"/>, and also serves other followers that lag.
+    /// If clients write more during a refill, the refill is given up, and starts again after a pause. Default: an eighth of the memory that
+    /// the process may use.
+    /// </summary>
+    public long RefillLogBytes { get; set; } = ProcessLimits.HeapBytes / 8;
+
+    /// <summary>
+    /// How many bytes per second the replicas of this silo may send in snapshots, all together, while they refill replicas elsewhere; at
+    /// least 64 KiB. The system's own keyspaces do not wait for that, nor does the log that follows a snapshot. Default: 64 MiB, about half
+    /// of what a line of 1 Gbit/s carries: a lost disk of 100 GB is refilled in less than half an hour, and the other half is left to
+    /// clients.
+    /// </summary>
+    public long RefillBytesPerSecond { get; set; } = 64 * 1024 * 1024;
+
+    /// <summary>
+    /// The greatest number of watchers that wait for a change at one replica. Further ones are sent to another replica. Default: 10,000.
+    /// </summary>
+    public int MaxWaitingWatchers { get; set; } = 10_000;
+
+    /// <summary>
+    /// Breaks watches on purpose, to check that tests notice: a watch that continues misses the changes since it stopped. Never set this.
+    /// Default: false.
+    /// </summary>
+    public bool UnsafeWatchesResumeFromNow { get; set; }
+
+    /// <summary>
+    /// Breaks linearizability on purpose, to check that tests notice: any replica answers reads immediately. Never set this. Default:
+    /// false.
+    /// </summary>
+    public bool UnsafeReadsWithoutReadIndex { get; set; }
+
+    /// <summary>
+    /// Breaks bounded and local reads on purpose, to check that tests notice: their age is always reported as zero. Never set this.
+    /// Default: false.
+    /// </summary>
+    public bool UnsafeReadsOfAnyAge { get; set; }
+
+    /// <summary>
+    /// Breaks linearizable reads by followers on purpose, to check that tests notice: followers do not ask the leader. Never set this.
+    /// Default: false.
+    /// </summary>
+    public bool UnsafeFollowerReadsWithoutReadIndex { get; set; }
+
+    /// <summary>
+    /// How often a replica of this silo is activated a second time while it runs, for drills. Orleans may do that at any time. The
+    /// replica's shard pauses. Never set this otherwise. Default: zero, never.
+    /// </summary>
+    public TimeSpan UnsafeSecondActivationPeriod { get; set; }
+}
+
+/// <summary>A keyspace to create.</summary>
+public sealed class KeyspaceOptions
+{
+    /// <summary>Its name; see <see cref="Names"/>. No default.</summary>
+    public string Name { get; set; } = "";
+
+    /// <summary>The number of shards, 1 to <see cref="KeyspaceDescriptor.MaxShardCount"/>. It cannot be changed. Default: 8.</summary>
+    public int ShardCount { get; set; } = 8;
+}

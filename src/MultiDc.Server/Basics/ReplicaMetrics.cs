@@ -1,0 +1,131 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+
+namespace MultiDc.Server.Basics;
+
+/// <summary>What the replicas of a silo count, under the meter <c>MultiDc</c>.</summary>
+internal sealed class ReplicaMetrics : IDisposable
+{
+    private readonly Meter meter;
+    private readonly ConcurrentDictionary<Func<long?>, string> sizes = [];
+
+    public ReplicaMetrics(IMeterFactory? meters)
+    {
+        var options = new MeterOptions("MultiDc");
+        meter = meters?.Create(options) ?? new Meter(options);
+        MessagesDropped = meter.CreateCounter<long>("multidc.replica.messages.dropped", "{message}", "Raft messages dropped, by reason.");
+        ParcelsSent = meter.CreateCounter<long>("multidc.transport.parcels", "{parcel}", "Parcels of Raft messages sent, by datacenter.");
+        FramesSent = meter.CreateCounter<long>("multidc.transport.frames", "{frame}", "Frames sent in parcels, each of one replica to one other, by datacenter.");
+        FramesDropped = meter.CreateCounter<long>("multidc.transport.frames.dropped", "{frame}", "Frames dropped because too much waits for the datacenter, or it was never reached, by datacenter.");
+        CallsRefused = meter.CreateCounter<long>("multidc.silo.calls.refused", "{call}", "Calls that only silos may make and that came without the right credential; any is an alert.");
+        ConnectionsRefused = meter.CreateCounter<long>(
+            "multidc.silo.connections.refused", "{connection}",
+            "Connections closed at once, because the open files are needed for the store.");
+        RequestsRefused = meter.CreateCounter<long>("multidc.replica.requests.refused", "{request}", "Callers' requests refused because too many waited.");
+        CallsWaitingForLeader = meter.CreateUpDownCounter<long>(
+            "multidc.replica.calls.waiting", "{call}",
+            "Calls of clients that wait while their replica gives up or takes over the leadership.");
+        FoundingsWaiting = meter.CreateUpDownCounter<long>("multidc.replica.foundings.waiting", "{replica}", "Replicas of this silo that wait for their turn to be founded.");
+        LeadershipsWon = meter.CreateCounter<long>("multidc.raft.leaderships.won", "{leadership}", "Elections won by replicas of this silo.");
+        LeadersMisplaced = meter.CreateUpDownCounter<long>("multidc.raft.leaders.misplaced", "{shard}", "Shards led by replicas of this silo that should be led from another datacenter.");
+        EntriesApplied = meter.CreateCounter<long>("multidc.raft.entries.applied", "{entry}", "Log entries applied to the state machine.");
+        LeasesExpired = meter.CreateCounter<long>("multidc.leases.expired", "{lease}", "Leases on keys whose end was proposed, because they were not renewed in time.");
+        SnapshotChunksResent = meter.CreateCounter<long>("multidc.replica.snapshot.chunks.resent", "{chunk}", "Snapshot chunks sent again, because no answer came.");
+        SnapshotBytesSent = meter.CreateCounter<long>(
+            "multidc.replica.snapshot.sent", "By", "Keys and values that replicas of this silo sent in snapshots.");
+        SnapshotWaits = meter.CreateCounter<double>(
+            "multidc.replica.snapshot.waits", "s", "How long snapshots waited, because of the limit of bytes per second.");
+        RefillsOvertaken = meter.CreateCounter<long>(
+            "multidc.replica.refills.overtaken", "{refill}", "Refills given up, because more was written than is kept for them.");
+        RefillLogBytes = meter.CreateUpDownCounter<long>(
+            "multidc.replica.refills.log", "By", "Log kept for followers that are being refilled, beyond what each replica keeps anyway.");
+        RollbacksSeen = meter.CreateCounter<long>("multidc.replica.rollbacks", "{store}", "Stores of replicas, this silo's or another's, found to have been rolled back; any is an alert.");
+        MembershipLosses = meter.CreateCounter<long>("multidc.silo.membership.losses", "{loss}", "Times that the membership table of the silo's Orleans cluster was found to have lost its entries; any is an alert.");
+        Stops = meter.CreateCounter<long>("multidc.replica.stops", "{replica}", "Pumps that ended, by reason; any 'Broken' is an alert.");
+        WatchHistoryBytes = meter.CreateUpDownCounter<long>("multidc.watch.history.size", "By", "Recent changes that replicas of this silo keep in memory for watches.");
+        WatchersWaiting = meter.CreateUpDownCounter<long>("multidc.watch.waiting", "{watcher}", "Watchers that wait at replicas of this silo for a change.");
+        WatchesRefused = meter.CreateCounter<long>("multidc.watch.refused", "{request}", "Requests of watchers that were not served, by reason; 'compacted' are those that asked for changes no longer remembered.");
+        meter.CreateObservableGauge("multidc.keyspace.size", Sizes, "By", "Bytes of keys and values in the shards that replicas of this silo lead, by keyspace; of keyspaces with a limit on it, once they are counted.");
+        PersistDuration = meter.CreateHistogram(
+            "multidc.replica.persist.duration", "s", "How long a replica waited until its writes were durable.",
+            advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = DurationBuckets.Seconds });
+    }
+
+    public Counter<long> MessagesDropped { get; }
+
+    public Counter<long> ParcelsSent { get; }
+
+    public Counter<long> FramesSent { get; }
+
+    public Counter<long> FramesDropped { get; }
+
+    public Counter<long> CallsRefused { get; }
+
+    public Counter<long> ConnectionsRefused { get; }
+
+    public Counter<long> RequestsRefused { get; }
+
+    public UpDownCounter<long> CallsWaitingForLeader { get; }
+
+    public UpDownCounter<long> FoundingsWaiting { get; }
+
+    public Counter<long> LeadershipsWon { get; }
+
+    public UpDownCounter<long> LeadersMisplaced { get; }
+
+    public Counter<long> EntriesApplied { get; }
+
+    public Counter<long> LeasesExpired { get; }
+
+    public Counter<long> SnapshotChunksResent { get; }
+
+    public Counter<long> SnapshotBytesSent { get; }
+
+    public Counter<double> SnapshotWaits { get; }
+
+    public Counter<long> RefillsOvertaken { get; }
+
+    public UpDownCounter<long> RefillLogBytes { get; }
+
+    public Counter<long> RollbacksSeen { get; }
+
+    public Counter<long> MembershipLosses { get; }
+
+    public Counter<long> Stops { get; }
+
+    public UpDownCounter<long> WatchHistoryBytes { get; }
+
+    public UpDownCounter<long> WatchersWaiting { get; }
+
+    public Counter<long> WatchesRefused { get; }
+
+    public Histogram<double> PersistDuration { get; }
+
+    /// <summary>Adds a shard to the sizes, until the answer is disposed of.</summary>
+    /// <param name="keyspace">Its keyspace.</param>
+    /// <param name="size">How large it is; null: it is not led here, or not counted.</param>
+    public IDisposable WatchSize(string keyspace, Func<long?> size)
+    {
+        sizes[size] = keyspace;
+        return new Watching(() => sizes.TryRemove(size, out _));
+    }
+
+    /// <summary>Reports how much of the budget is used.</summary>
+    public LogBudget Watch(LogBudget budget)
+    {
+        meter.CreateObservableGauge(
+            "multidc.replica.log.size", () => budget.UsedBytes, "By",
+            "Log entries in the memory of this silo; LogMemoryBytes limits them.");
+        return budget;
+    }
+
+    public void Dispose() => meter.Dispose();
+
+    private IEnumerable<Measurement<long>> Sizes() => sizes.Select(static watched => (Keyspace: watched.Value, Size: watched.Key())).Where(static shard => shard.Size is not null)
+        .GroupBy(static shard => shard.Keyspace).Select(static keyspace => new Measurement<long>(keyspace.Sum(static shard => shard.Size!.Value), new KeyValuePair<string, object?>("keyspace", keyspace.Key)));
+
+    private sealed class Watching(Action stop) : IDisposable
+    {
+        public void Dispose() => stop();
+    }
+}

@@ -1,0 +1,98 @@
+using System.Collections.Immutable;
+using MultiDc.Access;
+using MultiDc.Grains;
+using Orleans.Runtime.MembershipService.SiloMetadata;
+
+namespace MultiDc.Server.Basics;
+
+/// <summary>A running silo of this cluster.</summary>
+internal sealed record SiloPlace(SiloAddress Address, string Name, DatacenterId Datacenter, int Weight)
+{
+    /// <summary>See <see cref="MultiDc.Ring.RingMember.Protocol"/>. Null until the silo's metadata has arrived.</summary>
+    public int? Protocol { get; init; }
+
+    /// <summary>How the silo protects the system. Null until its metadata has arrived.</summary>
+    public SiloSecurity? Security { get; init; }
+}
+
+/// <summary>Knows which silos of this cluster are in which datacenter.</summary>
+internal interface ISiloTopology
+{
+    /// <summary>Changes whenever the set of silos may have changed.</summary>
+    long View { get; }
+
+    /// <summary>The active silos of a datacenter, by name.</summary>
+    IReadOnlyList<SiloPlace> SilosOf(DatacenterId datacenter);
+
+    /// <summary>All active silos with their datacenters, for an error message.</summary>
+    string Describe();
+}
+
+/// <summary>
+/// Reads a silo's datacenter from its metadata. The metadata is separate from the membership table. It may arrive late or, after a failed
+/// request, only after minutes. The silo's name comes with the membership table itself. So until the metadata arrives, a name of the form
+/// <c>datacenter/silo</c> names the datacenter.
+/// </summary>
+internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMetadataCache metadata) : ISiloTopology
+{
+    /// <summary>The metadata key of a silo's weight within its datacenter.</summary>
+    public const string WeightKey = "multidc.weight";
+
+    /// <summary>The metadata key of <see cref="MultiDc.Ring.RingMember.Protocol"/>.</summary>
+    public const string ProtocolKey = "multidc.protocol";
+
+    /// <summary>The metadata key of <see cref="SiloSecurity.Access"/>.</summary>
+    public const string AccessKey = "multidc.access";
+
+    /// <summary>The metadata key of <see cref="SiloSecurity.Tls"/>.</summary>
+    public const string TlsKey = "multidc.tls";
+
+    /// <summary>
+    /// The protocol of this release. 1: silos send their credential with every request to a system shard. 2: they keep the data of dropped
+    /// keyspaces that can be restored. 3: they found replicas at the first index of their keyspace, and know owners of leases.
+    /// </summary>
+    public const int Protocol = 3;
+
+    /// <summary>Silos with a lower protocol begin every log at zero.</summary>
+    public const int FirstProtocolWithFirstIndex = 3;
+
+    /// <summary>Silos with a lower protocol would erase keyspaces that can be restored.</summary>
+    public const int FirstProtocolThatKeepsDropped = 2;
+
+    /// <summary>What a silo says that does not check rights, or has no TLS.</summary>
+    public const string Off = nameof(AccessMode.Off);
+
+    public long View => membership.CurrentSnapshot.Version.Value;
+
+    public IReadOnlyList<SiloPlace> SilosOf(DatacenterId datacenter) => [.. Active().Where(silo => silo.Datacenter == datacenter)];
+
+    public string Describe()
+    {
+        var places = string.Join(", ", Active().Select(static silo => $"{silo.Name} in '{silo.Datacenter}'"));
+        return places.Length > 0 ? places : "none with a datacenter";
+    }
+
+    private IEnumerable<SiloPlace> Active() => membership.CurrentSnapshot.Members.Values
+        .Where(static member => member.Status == SiloStatus.Active)
+        .Select(member => PlaceOf(member.SiloAddress, member.Name))
+        .Where(static silo => silo.Datacenter != default)
+        .OrderBy(static silo => silo.Name, StringComparer.Ordinal);
+
+    private SiloPlace PlaceOf(SiloAddress address, string name)
+    {
+        var tags = metadata.GetSiloMetadata(address)?.Metadata ?? ImmutableDictionary<string, string>.Empty;
+        var datacenter = tags.TryGetValue(DatacenterId.SiloMetadataKey, out var tag) ? new DatacenterId(tag)
+            : name.IndexOf('/') is > 0 and var slash ? new DatacenterId(name[..slash])
+            : default;
+        return new(address, name, datacenter, tags.TryGetValue(WeightKey, out var text) && int.TryParse(text, out var weight)
+            && weight is >= 1 and <= 16 ? weight : 1)
+        {
+            Protocol = tags.IsEmpty ? null
+                : tags.TryGetValue(ProtocolKey, out var number) && int.TryParse(number, out var protocol) && protocol > 0 ? protocol
+                : 0,
+
+            // Silos of release 0.1.0 do not say it, because they have neither.
+            Security = tags.IsEmpty ? null : new(name, tags.GetValueOrDefault(AccessKey, Off), tags.GetValueOrDefault(TlsKey, Off)),
+        };
+    }
+}

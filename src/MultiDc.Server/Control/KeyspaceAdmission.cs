@@ -1,0 +1,53 @@
+using MultiDc.Ring;
+
+namespace MultiDc.Server.Control;
+
+/// <summary>
+/// Decides whether the ring takes one more keyspace. It never judges those that exist, so a system that is past a limit goes on. Pure.
+/// </summary>
+internal static class KeyspaceAdmission
+{
+    /// <summary>The most keyspaces of a system.</summary>
+    public const int MaxKeyspaces = 1000;
+
+    /// <summary>The most shards of all keyspaces together. Each replica takes memory, even if it is idle.</summary>
+    public const int MaxShards = 16_384;
+
+    /// <summary>
+    /// The greatest size of the ring without its dropped keyspaces. The ring is one value. The rest of it is for these, and for silos: a
+    /// ring that is full could not even list a new silo.
+    /// </summary>
+    public const int MaxRingBytes = KeyLimits.MaxValueBytes / 2;
+
+    /// <summary>The limit that the ring would exceed with this keyspace. Null if none.</summary>
+    public static Rejected? FindExcess(RingSnapshot ring, KeyspaceDescriptor keyspace)
+    {
+        var shards = ring.Keyspaces.Sum(static one => one.ShardCount);
+        var problem = ring.Keyspaces.Length >= MaxKeyspaces
+                ? $"the system has {ring.Keyspaces.Length} keyspaces; at most {MaxKeyspaces} are allowed"
+            : shards + keyspace.ShardCount > MaxShards
+                ? $"the system has {shards} shards, and would have {shards + keyspace.ShardCount}; at most {MaxShards} are allowed"
+            : RingSnapshotJson.Serialize(ring with { Keyspaces = ring.Keyspaces.Add(keyspace), DroppedKeyspaces = [] }).Length
+                is > MaxRingBytes and var bytes
+                ? $"the register of keyspaces, with their split points, would have {bytes} bytes; at most {MaxRingBytes} are allowed"
+            : null;
+        return problem is null ? null : new(RejectionReason.LimitReached, $"keyspace '{keyspace.Name}' is not created: {problem}");
+    }
+
+    /// <summary>
+    /// Why the shards of a new keyspace would get no leader now. Null if they would. A replica is founded only when a majority of the
+    /// others has confirmed it (<see cref="Replicas.Founding.ReplicaFounder"/>).
+    /// </summary>
+    /// <param name="keyspace">The keyspace.</param>
+    /// <param name="isUp">Whether a datacenter answers.</param>
+    public static Rejected? FindAbsence(KeyspaceDescriptor keyspace, Func<DatacenterId, bool> isUp)
+    {
+        var down = keyspace.Datacenters.Where(datacenter => !isUp(datacenter)).ToArray();
+        var all = keyspace.Places.Length;
+        var needed = Math.Min(all, ((all - 1) / 2) + 2);
+        return all - down.Sum(keyspace.ReplicasIn) >= needed ? null : new(
+            RejectionReason.Unavailable,
+            $"keyspace '{keyspace.Name}' is not created, because there is no answer from {string.Join(", ", down)}: "
+            + $"a new shard needs {needed} of its {all} replicas to begin. Wait, or choose other datacenters for it");
+    }
+}

@@ -1,0 +1,238 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Microsoft.Extensions.Options;
+using MultiDc.Grains;
+using MultiDc.Ring;
+using MultiDc.Routing.Links;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Hosting;
+using MultiDc.Server.Ring;
+
+namespace MultiDc.Server.Control;
+
+/// <summary>Creates, alters, drops, restores and erases keyspaces. Each order is one change of the ring.</summary>
+internal sealed partial class KeyspaceOrders(
+    IDatacenterLinks links, DatacenterOrders datacenters, DroppedReplicaEndings endings, ISiloTopology topology,
+    IOptions<MultiDcOptions> options, TimeProvider time, ILogger<RingGrain> logger)
+{
+    private readonly SystemDatacenters system = new(links);
+    private readonly ConcurrentDictionary<string, bool> withheld = [];
+
+    /// <summary>Creates a keyspace. Changes nothing if it exists already.</summary>
+    public async Task<WriteResult> CreateAsync(KeyspaceDescriptor keyspace, RingChange change)
+    {
+        var unknown = keyspace.Datacenters.FirstOrDefault(d => !links.Datacenters.Contains(d));
+        if (keyspace.DescribeProblem() is { } problem)
+        {
+            return new Rejected(RejectionReason.InvalidArgument, problem);
+        }
+
+        if (unknown != default)
+        {
+            return new Rejected(RejectionReason.UnknownDatacenter, $"keyspace '{keyspace.Name}': there is no datacenter '{unknown}'");
+        }
+
+        if (Names.IsSystemKeyspace(keyspace.Name))
+        {
+            return new Rejected(RejectionReason.InvalidArgument, $"'{keyspace.Name}': names that begin with 'multidc.' are reserved");
+        }
+
+        // Clients need not know the witnesses. But if a client names them, they must be the right ones.
+        var witnesses = WitnessesOf(keyspace.Datacenters);
+        if (!keyspace.Witnesses.IsDefaultOrEmpty && !keyspace.Witnesses.SequenceEqual(witnesses))
+        {
+            var otherwise = ShardDescriptor.DescribeOtherWitnesses("the request names", keyspace.Witnesses, witnesses);
+            return new Rejected(RejectionReason.InvalidArgument, $"keyspace '{keyspace.Name}': {otherwise}");
+        }
+
+        var complete = keyspace with { Witnesses = witnesses };
+        if (complete.DescribeProblem() is { } withWitnesses)
+        {
+            return new Rejected(RejectionReason.InvalidArgument, withWitnesses);
+        }
+
+        try
+        {
+            Rejected? refusal = null;
+            var written = await change(ring =>
+            {
+                refusal = FindRefusal(datacenters.Require(ring, complete.Datacenters), complete);
+                return refusal is null ? WithNew(ring, complete) : ring;
+            });
+            return refusal ?? written;
+        }
+        catch (ArgumentException exception)
+        {
+            return new Rejected(RejectionReason.InvalidArgument, exception.Message);
+        }
+    }
+
+    /// <summary>Adds the keyspaces of this silo's configuration that the ring lacks, as soon as it takes them.</summary>
+    public RingSnapshot WithConfigured(RingSnapshot ring)
+    {
+        // All datacenters have just founded the ring. Clients that saw it without its keyspaces would be told that there are none.
+        var isFirst = ring.Keyspaces.IsEmpty && ring.LastDrop == default;
+        foreach (var configured in options.Value.Keyspaces.Where(one => !ring.TryGetKeyspace(one.Name, out _)))
+        {
+            KeyspaceDescriptor keyspace = new(
+                configured.Name, configured.ShardCount, [.. links.FoundingDatacenters.Order()], links.Witnesses);
+            if ((isFirst ? KeyspaceAdmission.FindExcess(ring, keyspace) : FindRefusal(ring, keyspace)) is not { } refusal)
+            {
+                ring = WithNew(ring, keyspace);
+            }
+            else if (withheld.TryAdd(keyspace.Name, true))
+            {
+                LogWithheld(logger, refusal.Detail);
+            }
+        }
+
+        return ring;
+    }
+
+    private Rejected? FindRefusal(RingSnapshot ring, KeyspaceDescriptor keyspace) => ring.TryGetKeyspace(keyspace.Name, out _)
+        ? null : KeyspaceAdmission.FindExcess(ring, keyspace) ?? KeyspaceAdmission.FindAbsence(keyspace, IsUp);
+
+    // A link within this silo's own Orleans cluster is always up. There the membership table tells.
+    private bool IsUp(DatacenterId datacenter) => datacenter == links.Local || topology.SilosOf(datacenter).Count > 0
+        || (links.TryGetLink(datacenter, out var link) && link is { IsUp: true, Gateways.Count: > 0 });
+
+    /// <inheritdoc cref="IKeyspaceResetGrain.ResetKeyspaceAsync"/>
+    public Task<WriteResult> ResetAsync(string keyspace, Revision above, RingChange change) => EndAsync(keyspace, "", change, ring =>
+        !ring.TryGetKeyspace(keyspace, out var present) ? throw new KeyNotFoundException($"there is no keyspace '{keyspace}'")
+        : present.FirstIndex > above.Value ? ring
+        : FirstNumbers.FindEarlier(ring, links, topology) is { } earlier
+            ? throw new ArgumentException($"{earlier} is of an earlier release. Upgrade all silos first")
+        : KeyspaceAdmission.FindAbsence(present.Changed, IsUp) is { } absence ? throw new ArgumentException(absence.Detail)
+        : WithNew(ring.WithDropped(keyspace, null, time.GetUtcNow()), present.Changed with { FirstIndex = above.Value }));
+
+    private RingSnapshot WithNew(RingSnapshot ring, KeyspaceDescriptor keyspace) => keyspace.FirstIndex > FirstNumbers.MaxAbove
+        ? throw new ArgumentException(
+            $"keyspace '{keyspace.Name}' cannot begin above revision {keyspace.FirstIndex}; at most {FirstNumbers.MaxAbove} is allowed")
+        : ring.WithKeyspace(keyspace with
+        {
+            FirstIndex = FirstNumbers.FindEarlier(ring, links, topology) is null
+                ? FirstNumbers.IndexAt(ring, keyspace.FirstIndex, time.GetUtcNow())
+                : 0,
+        });
+
+    /// <summary>Changes the options of a keyspace.</summary>
+    public static async Task<WriteResult> AlterAsync(string keyspace, KeyspaceChange altered, RingChange change)
+    {
+        try
+        {
+            return await change(ring => ring.WithChange(keyspace, altered));
+        }
+        catch (KeyNotFoundException exception)
+        {
+            return new Rejected(RejectionReason.UnknownKeyspace, exception.Message);
+        }
+        catch (ArgumentException exception)
+        {
+            return new Rejected(RejectionReason.InvalidArgument, exception.Message);
+        }
+    }
+
+    /// <summary>Drops a keyspace permanently.</summary>
+    public Task<WriteResult> DropForGoodAsync(string keyspace, ulong? incarnation, RingChange change) =>
+        DropAsync(keyspace, "permanently ", change, ring => ring.WithoutKeyspace(keyspace, incarnation));
+
+    /// <summary>Drops a keyspace, so that it can be restored.</summary>
+    public Task<WriteResult> DropAsync(string keyspace, ulong? incarnation, RingChange change) => DropAsync(keyspace, "", change, ring =>
+        ring.Members.FirstOrDefault(static member => member.Protocol < SiloTopology.FirstProtocolThatKeepsDropped) is { } earlier
+            ? throw new ArgumentException(
+                $"silo {earlier.Silo} of datacenter {earlier.Datacenter} is of an earlier release. It would erase its data at once. "
+                + "Upgrade all silos first, or drop the keyspace for good, with --now")
+            : ring.WithDropped(keyspace, incarnation, time.GetUtcNow()));
+
+    /// <summary>Brings a dropped keyspace back.</summary>
+    public Task<OperatorReply> RestoreAsync(string keyspace, ulong? drop, RingChange change) =>
+        ChangeDroppedAsync(keyspace, drop, change, (ring, dropped) =>
+            system.DescribeWhyNotRestored(ring, dropped.Keyspace) is { } obstacle
+                ? throw new ArgumentException(obstacle) : ring.WithRestored(dropped));
+
+    /// <summary>Gives a dropped keyspace up, so that silos erase its data.</summary>
+    public static Task<OperatorReply> EraseAsync(string keyspace, ulong? drop, RingChange change) =>
+        ChangeDroppedAsync(keyspace, drop, change, static (ring, dropped) => ring.WithErased(dropped));
+
+    private static async Task<OperatorReply> ChangeDroppedAsync(
+        string keyspace, ulong? drop, RingChange change, Func<RingSnapshot, DroppedKeyspace, RingSnapshot> next)
+    {
+        try
+        {
+            return await change(ring => next(ring, ring.FindDropped(keyspace, drop))) is not Applied and var failure
+                ? new(failure, false)
+                : new(null, true);
+        }
+        catch (KeyNotFoundException exception)
+        {
+            return new(new Rejected(RejectionReason.UnknownKeyspace, exception.Message), false);
+        }
+        catch (ArgumentException exception)
+        {
+            return new(new Rejected(RejectionReason.PreconditionFailed, exception.Message), false);
+        }
+    }
+
+    private async Task<WriteResult> DropAsync(string keyspace, string how, RingChange change, Func<RingSnapshot, RingSnapshot> drop)
+    {
+        if (Names.IsSystemKeyspace(keyspace))
+        {
+            return new Rejected(RejectionReason.InvalidArgument, $"keyspace '{keyspace}' is reserved for the system");
+        }
+
+        if (options.Value.Keyspaces.Any(configured => configured.Name == keyspace))
+        {
+            return new Rejected(
+                RejectionReason.InvalidArgument,
+                $"keyspace '{keyspace}' is in the silos' configuration (MultiDc:Keyspaces), which would create it again. "
+                    + "Remove it there first");
+        }
+
+        return await EndAsync(keyspace, how, change, drop);
+    }
+
+    // Takes a keyspace out of the ring, and ends its replicas.
+    private async Task<WriteResult> EndAsync(string keyspace, string how, RingChange change, Func<RingSnapshot, RingSnapshot> drop)
+    {
+        KeyspaceDescriptor? dropped = null;
+        var after = RingSnapshot.Empty;
+        WriteResult changed;
+        try
+        {
+            changed = await change(ring =>
+            {
+                after = drop(ring);
+                dropped = ring.Keyspaces.First(k => k.Name == keyspace);
+                return after;
+            });
+        }
+        catch (KeyNotFoundException exception)
+        {
+            return new Rejected(RejectionReason.UnknownKeyspace, exception.Message);
+        }
+        catch (ArgumentException exception)
+        {
+            return new Rejected(RejectionReason.PreconditionFailed, exception.Message);
+        }
+
+        if (changed is not Applied || after.TryGetGroup(dropped!.Group, out _))
+        {
+            return changed;
+        }
+
+        LogDropped(logger, links.Local, dropped.Group);
+        var serving = await endings.EndEverywhereAsync(after, dropped);
+        return serving == 0 ? changed : new Unknown(
+            $"keyspace '{keyspace}' is {how}dropped, but {serving} of its {dropped.ShardCount} shards have not confirmed it yet. "
+            + "They may serve requests until they do");
+    }
+
+    private ImmutableArray<DatacenterId> WitnessesOf(ImmutableArray<DatacenterId> datacenters) =>
+        [.. datacenters.Where(d => links.Witnesses.Contains(d))];
+
+    [LoggerMessage(1354, LogLevel.Warning, "MultiDc:Keyspaces: {Refusal}. The silo goes on trying")]
+    private static partial void LogWithheld(ILogger logger, string refusal);
+
+    [LoggerMessage(1110, LogLevel.Information, "Ring of datacenter {Datacenter}: keyspace '{Keyspace}' is dropped")]
+    private static partial void LogDropped(ILogger logger, DatacenterId datacenter, string keyspace);
+}

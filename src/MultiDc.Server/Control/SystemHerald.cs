@@ -1,0 +1,76 @@
+using Microsoft.Extensions.Hosting;
+using MultiDc.Grains;
+using MultiDc.Routing.Links;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Founding;
+using MultiDc.Server.Ring;
+
+namespace MultiDc.Server.Control;
+
+/// <summary>
+/// Tells a datacenter that it belongs to this system, if it does not know this datacenter when a connection to it begins. It may have lost
+/// its disks, and have the configuration from the time when it was alone (<see cref="LoneFounding"/>).
+/// </summary>
+internal sealed partial class SystemHerald(
+    IDatacenterLinks links, RingView policies, StoredRing stored, SiloAuthenticator gate, TimeProvider time, ILogger<SystemHerald> logger)
+    : BackgroundService
+{
+    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+
+    // Each connection brings a description of its own.
+    private readonly Dictionary<DatacenterId, SystemDescription> settled = [];
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(Period, time);
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+        {
+            foreach (var datacenter in links.Datacenters)
+            {
+                if (links.TryGetLink(datacenter, out var link) && link is { IsUp: true, System: { } system }
+                    && !system.Datacenters.Contains(links.Local) && !ReferenceEquals(settled.GetValueOrDefault(datacenter), system)
+                    && await TellAsync(link, stoppingToken))
+                {
+                    settled[datacenter] = system;
+                }
+            }
+        }
+    }
+
+    // False if it must be told again.
+    private async Task<bool> TellAsync(IDatacenterLink link, CancellationToken stoppingToken)
+    {
+        try
+        {
+            var ring = policies.Ring is { Version.Value: > 0 } known ? known : await stored.GetAsync();
+            if (ring?.RingShard is not { Datacenters: var all } || !all.Contains(links.Local) || !all.Contains(link.Datacenter)
+                || !link.TryGetGrain<ISystemHeraldGrain>(new ReplicaAddress(ShardId.Ring, link.Datacenter).ToString(), out var there))
+            {
+                return false;
+            }
+
+            var reply = await there.TellAsync(all.Remove(link.Datacenter), gate.Own).WaitAsync(Patience, time, stoppingToken);
+            if (reply == HeraldReply.HasFounded)
+            {
+                LogSecondSystem(logger, link.Datacenter);
+            }
+
+            return reply != HeraldReply.Waits;
+        }
+        catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
+        {
+            // It may be of an earlier release.
+            LogNotTold(logger, link.Datacenter, exception.Message);
+            return false;
+        }
+    }
+
+    [LoggerMessage(
+        1351, LogLevel.Critical,
+        "Datacenter {Datacenter} has founded a second system, which shares no data with this one. See \"A second system\" in docs/grow.md")]
+    private static partial void LogSecondSystem(ILogger logger, DatacenterId datacenter);
+
+    [LoggerMessage(1352, LogLevel.Debug, "Cannot tell datacenter {Datacenter} of this system: {Reason}")]
+    private static partial void LogNotTold(ILogger logger, DatacenterId datacenter, string reason);
+}

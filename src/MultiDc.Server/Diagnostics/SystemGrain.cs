@@ -1,0 +1,29 @@
+using Microsoft.Extensions.Options;
+using MultiDc.Grains;
+using MultiDc.Routing.Links;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Hosting;
+using MultiDc.Server.Replicas.Placement;
+using MultiDc.Server.Serving;
+using Orleans.Concurrency;
+using Orleans.GrainDirectory;
+using Orleans.Placement;
+
+namespace MultiDc.Server.Diagnostics;
+
+/// <inheritdoc/>
+/// <remarks>Every silo has an activation of its own, as with <see cref="PingGrain"/>.</remarks>
+[PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
+internal sealed class SystemGrain(IOptions<MultiDcOptions> options, IDatacenterLinks links, ISiloTopology topology, OpenPorts ports)
+    : Grain, ISystemGrain
+{
+    public Task<SystemDescription> DescribeAsync() => Task.FromResult(new SystemDescription(
+        options.Value.ClusterId,
+        [.. links.Datacenters],
+        [.. links.Datacenters.Where(d => links.TryGetLink(d, out var link) && link.IsUp)])
+    {
+        Protocol = SiloTopology.Protocol,
+        Open = ports.Describe(),
+        Silos = [.. topology.SilosOf(links.Local).Select(static silo => silo.Security).OfType<SiloSecurity>()],
+    });
+}

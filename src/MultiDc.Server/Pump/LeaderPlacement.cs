@@ -1,0 +1,47 @@
+namespace MultiDc.Server.Pump;
+
+/// <summary>
+/// Moves the leadership to a preferred datacenter, and counts the leaders that are elsewhere. Only the pump's own turns use this class.
+/// </summary>
+internal sealed class LeaderPlacement(ReplicaPumpSetup setup, RaftNode node)
+{
+    private bool isMisplaced;
+
+    /// <summary>Call this at every tick.</summary>
+    public void Tick()
+    {
+        if (node.Role != RaftRole.Leader)
+        {
+            Count(false);
+            return;
+        }
+
+        var order = setup.PreferredLeaders?.Invoke() ?? setup.Options.PreferredLeaders;
+        if (order.Count > 0 && node.MoveToPreferredLeader(order) is { IsNone: false } target)
+        {
+            PumpLog.Moving(setup.Logger, setup.Sender.Address, setup.Members.PlaceOf(target));
+        }
+
+        Count(order.Count > 0 && !PreferredLeader.Choose(order, node.Configuration, node.Id, static _ => true).IsNone);
+    }
+
+    /// <summary>Call this after every round: a replica that leads no more is not misplaced.</summary>
+    public void Follow()
+    {
+        if (isMisplaced && node.Role != RaftRole.Leader)
+        {
+            Count(false);
+        }
+    }
+
+    public void Close() => Count(false);
+
+    private void Count(bool isNow)
+    {
+        if (isNow != isMisplaced)
+        {
+            isMisplaced = isNow;
+            setup.Metrics.LeadersMisplaced.Add(isNow ? 1 : -1);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+namespace MultiDc.Server.Pump;
+
+/// <summary>What a pump logs.</summary>
+internal static partial class PumpLog
+{
+    [LoggerMessage(1000, LogLevel.Information, "Replica {Replica} leads in term {Term}")]
+    public static partial void Leading(ILogger logger, ReplicaAddress replica, Term term);
+
+    [LoggerMessage(1007, LogLevel.Information, "Replica {Replica} hands the leadership to {To}, a preferred datacenter")]
+    public static partial void Moving(ILogger logger, ReplicaAddress replica, ReplicaPlace? to);
+
+    // Of all replicas at once: the link tells the operator that the datacenter is gone.
+    [LoggerMessage(
+        1009, LogLevel.Debug, "Replica {Replica} waits no longer for its leader: datacenter {Datacenter} has closed its connections")]
+    public static partial void Missed(ILogger logger, ReplicaAddress replica, DatacenterId datacenter);
+
+    [LoggerMessage(
+        1010, LogLevel.Debug, "Replica {Replica}: writes wait no longer for datacenter {Datacenter}, which has closed its connections")]
+    public static partial void LeftOut(ILogger logger, ReplicaAddress replica, DatacenterId datacenter);
+
+    [LoggerMessage(1001, LogLevel.Information, "Replica {Replica} leads no more; term {Term}, leader {Leader}")]
+    public static partial void NotLeading(ILogger logger, ReplicaAddress replica, Term term, ReplicaPlace? leader);
+
+    [LoggerMessage(1002, LogLevel.Information, "Replica {Replica} stopped: {Reason}: {Detail}")]
+    public static partial void Stopped(ILogger logger, ReplicaAddress replica, PumpStopReason reason, string detail);
+
+    [LoggerMessage(1003, LogLevel.Critical, "Replica {Replica} is broken and stays down; its files are kept")]
+    public static partial void Broken(ILogger logger, ReplicaAddress replica, Exception exception);
+
+    [LoggerMessage(1300, LogLevel.Critical, "Replica {Replica} stopped, because the process has no memory left in its heap of"
+        + " {HeapMiB} MiB. Its data is intact: keep the store, give the silo more memory, and restart it")]
+    public static partial void OutOfMemory(ILogger logger, ReplicaAddress replica, long heapMiB);
+
+    [LoggerMessage(1008, LogLevel.Error, "Replica {Replica} stopped over something that cannot be, while its store was away")]
+    public static partial void Unexplained(ILogger logger, ReplicaAddress replica, Exception exception);
+
+    [LoggerMessage(1004, LogLevel.Information, "Replica {Replica} installed a snapshot up to {LastIncluded}")]
+    public static partial void SnapshotInstalled(ILogger logger, ReplicaAddress replica, EntryId lastIncluded);
+
+    [LoggerMessage(1005, LogLevel.Information, "Replica {Replica} sends {To} a snapshot up to {LastIncluded}")]
+    public static partial void SnapshotBegun(ILogger logger, ReplicaAddress replica, ReplicaPlace? to, EntryId lastIncluded);
+
+    [LoggerMessage(1006, LogLevel.Information, "Replica {Replica}: the snapshot for {To} did not get through: {Reason}")]
+    public static partial void SnapshotFailed(ILogger logger, ReplicaAddress replica, ReplicaPlace? to, string reason);
+
+    [LoggerMessage(1011, LogLevel.Warning, "Replica {Replica}: refilling {To} was in vain: more was written meanwhile than this silo keeps"
+        + " for that (RefillLogBytes, {MaxLogBytes}). The next snapshot begins in {Pause}")]
+    public static partial void Overtaken(ILogger logger, ReplicaAddress replica, ReplicaPlace? to, long maxLogBytes, TimeSpan pause);
+}

@@ -1,0 +1,65 @@
+using System.Collections.Immutable;
+using MultiDc.Ring;
+using MultiDc.Server.Basics;
+using MultiDc.Server.StateMachine;
+using MultiDc.Storage;
+
+namespace MultiDc.Server.Pump;
+
+/// <summary>What a pump works with.</summary>
+internal sealed record ReplicaPumpSetup
+{
+    /// <summary>The replica, as others know it.</summary>
+    public required ReplicaSender Sender { get; init; }
+
+    public required GroupMembers Members { get; init; }
+
+    /// <summary>The keys of the shard.</summary>
+    public required KeyRange Range { get; init; }
+
+    public required RaftNodeOptions Node { get; init; }
+
+    public ReplicaPumpOptions Options { get; init; } = new();
+
+    public required IReplicaStorage Storage { get; init; }
+
+    public required IRaftTransport Transport { get; init; }
+
+    public required IRandomSource Random { get; init; }
+
+    public required TimeProvider Time { get; init; }
+
+    public required ReplicaMetrics Metrics { get; init; }
+
+    public required ILogger<ReplicaPump> Logger { get; init; }
+
+    /// <summary>What the replicas of the silo share when they refill followers.</summary>
+    public required RefillBudget RefillBudget { get; init; }
+
+    /// <summary>The memory for the entries of all replicas of the silo. Default: only the limits of this replica count.</summary>
+    public LogBudget LogBudget { get; init; } = new(long.MaxValue);
+
+    /// <summary>How fast the replicas of the silo send snapshots.</summary>
+    public required RefillRate RefillRate { get; init; }
+
+    /// <summary>The recent changes of the state, for watches.</summary>
+    public ChangeHistory History { get; init; } = new();
+
+    /// <summary>
+    /// Where leaders should be, best first, asked again at each tick. Null: as <see cref="ReplicaPumpOptions.PreferredLeaders"/> says.
+    /// </summary>
+    public Func<IReadOnlyList<DatacenterTag>>? PreferredLeaders { get; init; }
+
+    /// <summary>
+    /// Asks another replica for the remaining time of all leases by its clock. It may throw any exception if there is no answer, and ends
+    /// when the token is cancelled. Null: no replica is asked.
+    /// </summary>
+    public Func<ReplicaPlace, CancellationToken, Task<ImmutableArray<RemainingLease>>>? AskAboutLeases { get; init; }
+
+    /// <summary>
+    /// Called on the pump's turn for each message that the node has processed. The term is that of the entry that an
+    /// <see cref="AppendAccepted"/> to this leader acknowledges, or that a <see cref="HeartbeatRequest"/> or <see cref="AppendRequest"/>
+    /// calls committed.
+    /// </summary>
+    public Action<RaftMessage, Term?>? Heard { get; init; }
+}

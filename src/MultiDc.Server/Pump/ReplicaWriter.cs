@@ -1,0 +1,114 @@
+using MultiDc.Storage;
+
+namespace MultiDc.Server.Pump;
+
+/// <summary>
+/// Writes what the node wants durable, and sends the node's messages. A message that depends on a write leaves when that is durable. There
+/// is one write at a time. Only the pump's own turns use this class.
+/// <para>
+/// Most writes run in the background (<see cref="ReadyWrite.MayRunInBackground"/>). The pump goes on meanwhile: reads and later entries do
+/// not wait for the disk, and the entries that have come by then are written together. After half an election timeout the pump waits for
+/// the write. So a replica with a stuck disk falls silent, and its group goes on without it.
+/// </para>
+/// </summary>
+internal sealed class ReplicaWriter(
+    ReplicaPumpSetup setup, RaftNode node, SnapshotArrivals arrivals, LogCompaction compaction, WriteTraces traces, Action wakeWhenWritten)
+{
+    private readonly IReplicaStorage storage = setup.Storage;
+    private IReadOnlyList<RaftMessage> messagesWhenDurable = [];
+    private long startedAt;
+    private int backgroundTicksLeft;
+
+    /// <summary>The write that has not ended. Null if there is none.</summary>
+    public Task? CurrentWrite { get; private set; }
+
+    public void CountTicks(int passed) => backgroundTicksLeft -= passed;
+
+    /// <summary>Begins the write of a Ready, and sends the messages that need not wait for it.</summary>
+    public async ValueTask BeginAsync(Ready ready)
+    {
+        // Other replicas count some answers in a quorum, or rely on them as promises. Before these leave, the store must confirm the epoch:
+        // that no newer opening of this replica exists. RocksDB confirms it in memory, so these answers leave now. PostgreSQL would need a
+        // query for it. But a write also confirms the epoch, so there the answers wait for the write, if there is one.
+        var needsEpoch = NeedConfirmedEpoch(ready.Messages);
+        var waitsForWrite = needsEpoch && ready.Write is not null && !storage.CanBeReadAnywhere;
+        if (needsEpoch && !waitsForWrite)
+        {
+            await storage.ConfirmEpochAsync();
+        }
+
+        if (ready.Write is { } write)
+        {
+            if (write.Snapshot is not null)
+            {
+                // The snapshot replaces the log that is being compacted. If the compaction fails, LogCompaction reports it.
+                await compaction.OfStore
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            }
+
+            startedAt = setup.Time.GetTimestamp();
+            traces.BeginFlush(write.Entries);
+            CurrentWrite = storage.WriteAsync(new()
+            {
+                HardState = write.HardState,
+                Install = write.Snapshot is null ? null : await arrivals.TakeStagedAsync(write.Snapshot),
+                Entries = write.Entries,
+            }).AsTask();
+            messagesWhenDurable = waitsForWrite ? [.. ready.Messages, .. write.MessagesWhenDurable] : write.MessagesWhenDurable;
+            backgroundTicksLeft = write.MayRunInBackground && storage.CanGoOnWhileWriting ? setup.Node.ElectionTimeoutTicks / 2 : 0;
+            if (backgroundTicksLeft > 0 && !CurrentWrite.IsCompleted)
+            {
+                CurrentWrite.GetAwaiter().UnsafeOnCompleted(wakeWhenWritten);
+            }
+        }
+
+        if (!waitsForWrite)
+        {
+            Send(ready.Messages);
+        }
+    }
+
+    /// <summary>Like <see cref="EndAsync"/>, but does nothing while the write may go on in the background.</summary>
+    public ValueTask EndUnlessInBackgroundAsync() =>
+        CurrentWrite is { IsCompleted: false } && backgroundTicksLeft > 0 ? ValueTask.CompletedTask : EndAsync();
+
+    /// <summary>
+    /// Waits until the current write is durable, sends the messages that waited for it, and tells the node. Does nothing if there is none.
+    /// </summary>
+    public async ValueTask EndAsync()
+    {
+        if (CurrentWrite is null)
+        {
+            return;
+        }
+
+        await CurrentWrite;
+        CurrentWrite = null;
+        traces.EndFlush();
+        setup.Metrics.PersistDuration.Record(setup.Time.GetElapsedTime(startedAt).TotalSeconds);
+        Send(messagesWhenDurable);
+        node.ReportDurable();
+    }
+
+    private void Send(IReadOnlyList<RaftMessage> messages)
+    {
+        if (messages.Count > 0)
+        {
+            setup.Transport.Send(setup.Sender, messages);
+        }
+    }
+
+    // A leader's own requests need no confirmation.
+    private static bool NeedConfirmedEpoch(IReadOnlyList<RaftMessage> messages)
+    {
+        for (var i = 0; i < messages.Count; i++)
+        {
+            if (messages[i] is AppendAccepted or HeartbeatResponse or VoteResponse or QuiesceResponse)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,375 @@
+using MultiDc.Grains;
+using MultiDc.Ring;
+using MultiDc.Routing.Links;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Ring;
+using MultiDc.Storage;
+
+namespace MultiDc.Server.Replicas.Founding;
+
+/// <summary>
+/// Opens replicas, and decides which store may found one. A replica that votes, forgets its vote and votes again breaks Raft. A grain that
+/// is activated over an empty store has forgotten everything. So each replica has one store as its home. Before a replica is founded, it
+/// introduces its store to the other replicas of its group. Each of them durably and permanently remembers the first store that it hears
+/// of (<see cref="Introductions"/>). The replica is founded when a majority of <em>the others</em> remember this store. Any two such
+/// majorities have a member in common, and that remembers only one store. So a wiped or different store in the same datacenter is refused,
+/// and the group continues without it. For a group of three, and always for the ring's own shard, all others must be up when it is founded,
+/// but never again.
+/// <para>
+/// This works as long as each member has one memory. But a datacenter may have several silos, and the stores that are not the home have
+/// heard nothing. If all homes were down, these stores could found the group again, empty. So a replica's home is also registered in the
+/// ring's shard, once for the whole system. The home of one replica of a shard cannot become the home of another one in the same
+/// datacenter. For the ring's own shard there is no register yet. There, a store that has seen a ring founds nothing, unless it had begun
+/// before. If the shard has only one replica, it founds nothing even then.
+/// </para>
+/// <para>
+/// Replicas must also agree on which datacenters are witnesses, because replicas with different initial configurations are not one group.
+/// For a keyspace, the ring says it. For the ring's own shard, the replicas compare it when they introduce themselves, and a store keeps to
+/// its first agreement.
+/// </para>
+/// <para>
+/// If a replica's home was retired (<see cref="ReplicaHomes"/>), the ring makes the next store that asks its new home. That store founds
+/// nothing. It opens the replica with a new Raft id and without any members, so it has no vote until the group gives it one
+/// (<see cref="Replacements.GroupJoiner"/>). So does a store to which a replica moves.
+/// </para>
+/// </summary>
+internal sealed partial class ReplicaFounder(
+    IReplicaStore store, ReplicaRecords records, HomeClaims claims, Introductions introductions, IDatacenterLinks links, IGrainFactory grains,
+    FoundingTurns turns, TimeProvider time, ILogger<ReplicaFounder> logger, FoundingRivals? rivals = null,
+    LoneFounding? lone = null)
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+
+    private string? toldRival;
+
+    /// <summary>
+    /// Waits for the replica's turn to be founded. Dispose of the result to end the turn. Null if it needs none: it is already founded, or
+    /// belongs to the ring's shard, which all others need.
+    /// </summary>
+    public async ValueTask<IDisposable?> TakeTurnAsync(ReplicaAddress replica, CancellationToken cancellationToken) =>
+        replica.Shard == ShardId.Ring || await records.GetDescriptorAsync(replica) is not null ? null : await turns.TakeAsync(cancellationToken);
+
+    /// <summary>
+    /// The replica is not opened on this silo now. So another silo that founds the ring's shard must not wait for this one.
+    /// </summary>
+    public void StandDown(ReplicaAddress replica)
+    {
+        if (replica == new ReplicaAddress(ShardId.Ring, links.Local))
+        {
+            rivals?.StandDown();
+        }
+    }
+
+    /// <summary>
+    /// True if the replica's keyspace was dropped in a later ring than the silo knows. The keyspace may have been restored since.
+    /// </summary>
+    public async ValueTask<bool> IsRestingAsync(ReplicaAddress replica, RingVersion known) =>
+        (await records.GetRestingAsync(replica)).Value > known.Value;
+
+    /// <summary>Opens the replica if this store is its home or can become it.</summary>
+    public async Task<OpenResult> TryOpenAsync(ReplicaAddress replica)
+    {
+        if (await records.IsDroppedAsync(replica))
+        {
+            return KeyspaceDropped.Of(replica);
+        }
+
+        if (await records.GetRolledBackAsync(replica, records.StoreId) is { } rolledBack)
+        {
+            return new Refused(rolledBack);
+        }
+
+        if (await records.GetReplacedByAsync(replica) is { } successor)
+        {
+            // A replica that has moved away can come back, but as another member.
+            return successor.Turn == replica.Turn() ? Refused.ReplacedBy(replica, successor, records.StoreId)
+                : replica.IsSeat() && await ClaimAgainAsync(replica) is { } again ? new TakenOver(again)
+                : MovedAway.Of(replica, successor);
+        }
+
+        var descriptor = await records.GetDescriptorAsync(replica);
+        if (descriptor is null)
+        {
+            var (found, problem) = await DescribeAsync(replica);
+            if (found is null)
+            {
+                return problem;
+            }
+
+            if (found.DescribeOtherWitnesses(links) is { } otherwise)
+            {
+                return Refused.Over(replica, otherwise);
+            }
+
+            if (!found.Places.Contains(replica.Place.Seat()))
+            {
+                return new NotYet(found.Datacenters.Contains(replica.Datacenter)
+                    ? $"keyspace '{replica.Shard.Keyspace}' has only {found.ReplicasIn(replica.Datacenter)} of each shard's replicas "
+                        + $"in datacenter {replica.Datacenter}, so {replica} does not exist"
+                    : $"keyspace '{replica.Shard.Keyspace}' has no replicas in datacenter {replica.Datacenter}");
+            }
+
+            if (await records.FindOtherAsync(replica, found.ReplicasIn(replica.Datacenter)) is { } other)
+            {
+                return new NotYet($"this store, {records.StoreId}, already has {other}, and a store takes only one replica of a shard. "
+                    + $"Datacenter {replica.Datacenter} has too few silos, or they share a store")
+                {
+                    NeedsAnotherSilo = true,
+                };
+            }
+
+            if (await BeginAsync(replica, found) is { } notBegun)
+            {
+                return notBegun;
+            }
+
+            if ((await records.GetMemberAsync(replica)).IsFounder && await FoundAsync(replica, found) is { } notFounded)
+            {
+                return notFounded;
+            }
+
+            await records.SetFoundedAsync(replica, found);
+            LogFounded(logger, replica, records.StoreId);
+            descriptor = found;
+        }
+        else if (descriptor.DescribeOtherWitnesses(links) is { } otherwise)
+        {
+            return Refused.Over(replica, otherwise);
+        }
+
+        var member = await records.GetMemberAsync(replica);
+
+        // Creating the replica here is safe even if the store crashed after the record was written: before that, the replica cannot have
+        // sent anything.
+        var opened = await store.OpenAsync(new(replica.ToString()), new(member.IsFounder ? descriptor.Members.Configuration : GroupConfiguration.None));
+        if (member.IsFounder)
+        {
+            opened = await FirstSnapshot.InstallAsync(store, opened!, new(descriptor.FirstIndex));
+        }
+
+        return new Opened(opened!, descriptor, Guid.NewGuid())
+        {
+            Replacement = member.IsFounder ? null : member.Id,
+            HasSeat = replica.IsSeat() || await records.IsSeatedAsync(replica),
+        };
+    }
+
+    private async Task<OpenResult?> BeginAsync(ReplicaAddress replica, ShardDescriptor found)
+    {
+        if (replica.Shard == ShardId.Ring && replica.IsSeat())
+        {
+            return found.MayBeFounded && await introductions.TryBeginRingAsync(replica)
+                ? null
+                : await ReplaceRingAsync(replica, found, FoundedByOthers(replica));
+        }
+
+        if (!replica.IsSeat())
+        {
+            return await records.IsClaimedAsync(replica) ? null : await BeginMemberAsync(replica);
+        }
+
+        await records.SetFoundingAsync(replica);
+        return await ClaimAsync(replica, found);
+    }
+
+    private async Task<OpenResult?> BeginMemberAsync(ReplicaAddress member)
+    {
+        ReplicaHome? home;
+        try
+        {
+            home = await claims.GetHomeAsync(member);
+        }
+        catch (Exception exception)
+        {
+            return new NotYet($"cannot read from the ring which store is the home of {member}: {exception.Message}");
+        }
+
+        return await claims.TakeMemberAsync(member, home) is { } problem ? new NotYet(problem) : null;
+    }
+
+    // Null if the ring does not make this store the home again, or does not answer.
+    private async Task<ReplicaAddress?> ClaimAgainAsync(ReplicaAddress seat)
+    {
+        try
+        {
+            return await DescribeAsync(seat) is { Descriptor: { } found }
+                && await claims.ClaimAsync(seat, found, mayFound: false) is { Turn: > 0 } home
+                && home.StoreId == records.StoreId ? await claims.TakeOverAsync(seat, home) : null;
+        }
+        catch (Exception exception)
+        {
+            claims.ReportSilence(seat, exception);
+            return null;
+        }
+    }
+
+    private async Task<OpenResult?> ClaimAsync(ReplicaAddress replica, ShardDescriptor found)
+    {
+        if (await records.IsClaimedAsync(replica))
+        {
+            return null;
+        }
+
+        ReplicaHome? home;
+        var isRetired = false;
+        try
+        {
+            home = await claims.ClaimAsync(replica, found, found.MayBeFounded);
+            isRetired = home is null && await claims.FindOutWhetherRetiredAsync();
+        }
+        catch (Exception exception)
+        {
+            return new NotYet($"cannot register this store in the ring as the home of {replica}: {exception.Message}");
+        }
+
+        if (home?.StoreId != records.StoreId)
+        {
+            return home is { } other
+                ? Refused.For(replica, other.StoreId, records.StoreId)
+                : new NotYet(isRetired
+                    ? $"this silo was removed, so it gets no replicas. Stop it. {replica} needs another silo"
+                    : $"the ring has not registered this store as the home of {replica} yet") { NeedsAnotherSilo = isRetired };
+        }
+
+        if (home.Turn > 0)
+        {
+            return new TakenOver(await claims.TakeOverAsync(replica, home));
+        }
+
+        if (home.IsReplacement)
+        {
+            await records.SetReplacementAsync(replica, home);
+        }
+        else
+        {
+            await records.SetClaimedAsync(replica);
+        }
+
+        return null;
+    }
+
+    private Refused FoundedByOthers(ReplicaAddress replica) =>
+        new($"this store, {records.StoreId}, is not the home of replica {replica}: it already knows a ring that others founded");
+
+    private async Task<OpenResult?> FoundAsync(ReplicaAddress replica, ShardDescriptor found)
+    {
+        var isOnlyOne = replica.Shard == ShardId.Ring && found.Places.Length == 1;
+        if (isOnlyOne && await records.HasSeenRingAsync())
+        {
+            // This store had begun while the founder was down or slow. There was no ring to see before the founder had recorded that it is
+            // the home, so this store is not the founder.
+            return await ReplaceRingAsync(replica, found, FoundedByOthers(replica));
+        }
+
+        var isListening = isOnlyOne && lone?.IsListening() == true;
+        if (isOnlyOne && rivals is not null && (await rivals.FindAsync() ?? lone?.Objection) is { } rival)
+        {
+            if (toldRival != rival)
+            {
+                toldRival = rival;
+                LogWaiting(logger, replica, rival);
+            }
+
+            var wait = new NotYet(rival) { NeedsAnotherSilo = true };
+
+            // If the shard has other replicas, they can replace one whose disk was lost.
+            return rivals.HasFounder ? await ReplaceRingAsync(replica, found, wait) : wait;
+        }
+
+        if (isListening)
+        {
+            return new NotYet("it waits a moment for other datacenters, which may have the system already (MultiDc:FoundingDelay)");
+        }
+
+        var notFounded = await introductions.IntroduceAsync(replica, found);
+        if (notFounded is not Refused { IsMisconfigured: false } refused || replica.Shard != ShardId.Ring)
+        {
+            return notFounded;
+        }
+
+        var notReplaced = await ReplaceRingAsync(replica, found, refused);
+        if (notReplaced is not null)
+        {
+            // Two silos that start at the same time may both begin. The replica must go to the one that the others heard of first.
+            await records.SetInVainAsync(replica);
+        }
+
+        return notReplaced;
+    }
+
+    // The ring's own shard contains the register. If it answers, the shard exists, and need not be founded.
+    private async Task<OpenResult?> ReplaceRingAsync(ReplicaAddress replica, ShardDescriptor found, OpenResult otherwise)
+    {
+        try
+        {
+            var home = await claims.ClaimAsync(replica, found, mayFound: false);
+            if (home is null && otherwise is Refused { IsOutside: true } refused)
+            {
+                return new NotYet(refused.Detail) { NeedsAnotherSilo = true };
+            }
+
+            if (home is { Turn: > 0 } && home.StoreId == records.StoreId)
+            {
+                return new TakenOver(await claims.TakeOverAsync(replica, home));
+            }
+
+            if (home is not { IsReplacement: true } || home.StoreId != records.StoreId)
+            {
+                return otherwise;
+            }
+
+            await records.SetReplacementAsync(replica, home);
+            return null;
+        }
+        catch (Exception exception)
+        {
+            claims.ReportSilence(replica, exception);
+            return otherwise;
+        }
+    }
+
+    private async Task<(ShardDescriptor? Descriptor, OpenResult Problem)> DescribeAsync(ReplicaAddress replica)
+    {
+        var shard = replica.Shard;
+        if (shard == ShardId.Ring && replica.Place.Seat().IsFirst)
+        {
+            return await records.GetAgreedRingAsync() is { } agreed && !agreed.Witnesses.SequenceEqual(links.Witnesses)
+                ? (null, Refused.Over(replica, ShardDescriptor.DescribeOtherWitnesses(
+                    "the datacenters have agreed on", agreed.Witnesses, links.Witnesses)))
+                : (introductions.ConfiguredRing, null!);
+        }
+
+        RingSnapshot? ring;
+        try
+        {
+            ring = await grains.GetGrain<IRingGrain>(links.Local.Value).GetSnapshotAsync(default).WaitAsync(CallTimeout, time);
+        }
+        catch (Exception exception)
+        {
+            return (null, new NotYet($"the ring does not answer: {exception.Message}"));
+        }
+
+        if (ring is null)
+        {
+            return (null, new NotYet("this silo does not know the ring yet"));
+        }
+
+        return ring.HasDropped(shard.Keyspace) ? (null, KeyspaceDropped.Of(replica))
+            : !ring.TryGetGroup(shard.Keyspace, out var keyspace) ? (null, new NotYet($"there is no keyspace '{shard.Keyspace}'"))
+            : shard.Number >= keyspace.ShardCount ? (null, new NotYet($"keyspace '{shard.Keyspace}' has {keyspace.ShardCount} shards"))
+            : keyspace.Places.Contains(replica.Place.Seat()) && !keyspace.Changed.Places.Contains(replica.Place.Seat())
+                ? (null, new NotYet($"keyspace '{shard.Keyspace}' shall not have replica {replica.Seat()} any more"))
+            : (new(keyspace.RangeOf(shard.Number), keyspace.Datacenters, keyspace.Witnesses.IsDefault ? [] : keyspace.Witnesses)
+            {
+                Replicas = keyspace.HasOneReplicaEach ? [] : keyspace.Replicas,
+                FirstIndex = keyspace.FirstIndex,
+                MayBeFounded = !keyspace.IsChangingReplicas && shard != ShardId.Ring,
+            }, null!);
+    }
+
+    [LoggerMessage(1040, LogLevel.Information, "Replica {Replica} was created on store {StoreId}")]
+    private static partial void LogFounded(ILogger logger, ReplicaAddress replica, Guid storeId);
+
+    [LoggerMessage(1046, LogLevel.Warning, "Replica {Replica} is not created here: {Reason}")]
+    private static partial void LogWaiting(ILogger logger, ReplicaAddress replica, string reason);
+}

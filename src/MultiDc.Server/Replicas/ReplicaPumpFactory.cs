@@ -1,0 +1,114 @@
+using Microsoft.Extensions.Options;
+using MultiDc.Routing.Links;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Hosting;
+using MultiDc.Server.Pump;
+using MultiDc.Server.Replicas.Openings;
+using MultiDc.Server.Ring;
+using MultiDc.Server.StateMachine;
+
+namespace MultiDc.Server.Replicas;
+
+/// <summary>Runs replicas with the services that all replicas of the silo share.</summary>
+internal sealed class ReplicaPumpFactory(
+    IOptions<MultiDcOptions> options, RingView policies, ReplicaRecords records, RollbackDetector judge, IRaftTransport transport,
+    ITickSource ticks, PumpScheduler scheduler, HistoryBudget budget, RefillBudget refillBudget, RefillRate refillRate,
+    LogBudget logBudget, IDatacenterLinks links, SiloAuthenticator gate, TimeProvider time, ReplicaMetrics metrics,
+    ILogger<ReplicaPump> logger)
+{
+    /// <summary>Starts the pump of an opening that may take part in its group.</summary>
+    /// <param name="self">The replica.</param>
+    /// <param name="opened">Its opening.</param>
+    /// <param name="members">Its group.</param>
+    /// <param name="owner">Logs messages that cannot be read.</param>
+    public RunningReplica Start(GroupMember self, Opened opened, GroupMembers members, ILogger owner)
+    {
+        var peers = new ReplicaPeers(self.Replica, links, gate, time);
+        return new(self, StartPump(self, opened, members, peers), members, judge, peers, time, metrics, owner)
+        {
+            FirstRevision = new(opened.Descriptor.FirstIndex),
+            UnsafeReadsOfAnyAge = options.Value.UnsafeReadsOfAnyAge,
+        };
+    }
+
+    private ReplicaPump StartPump(GroupMember self, Opened opened, GroupMembers members, ReplicaPeers peers)
+    {
+        var address = self.Replica;
+        var sender = new ReplicaSender(address, records.StoreId, opened.Storage.Epoch, opened.OpeningId)
+        {
+            Member = self.ToWire(),
+            Members = members,
+        };
+        var pump = new ReplicaPump(new()
+        {
+            Sender = sender,
+            Members = members,
+            Range = opened.Descriptor.Range,
+            Node = new RaftNodeOptions
+            {
+                Id = self.Id,
+                ElectionTimeoutTicks = options.Value.ElectionTimeoutTicks,
+                HeartbeatTicks = options.Value.HeartbeatTicks,
+                QuiesceAfterTicks = options.Value.QuiesceAfterTicks,
+                Lease = options.Value.LeaderLeases ? LeaseOptions(options.Value) : null,
+            },
+            Options = new()
+            {
+                CompactSilentAfterBytes = 256 * 1024,
+                UnsafeReadsWithoutReadIndex = options.Value.UnsafeReadsWithoutReadIndex,
+            },
+            Storage = opened.Storage,
+            Transport = transport,
+
+            // Replicas must draw different election timeouts. Unlike a test, a production run need not be repeatable.
+            Random = new SeededRandomSource(BitConverter.ToUInt64(Guid.NewGuid().ToByteArray())),
+            Time = time,
+            Metrics = metrics,
+            Logger = logger,
+            AskAboutLeases = peers.GetRemainingLeasesAsync,
+            LogBudget = logBudget,
+            RefillBudget = refillBudget,
+            RefillRate = refillRate,
+            PreferredLeaders = () => policies.LeadersOf(address.Shard.Keyspace),
+            History = new(
+                new()
+                {
+                    MaxBytes = options.Value.WatchHistoryBytesPerReplica,
+                    MaxWaiting = options.Value.MaxWaitingWatchers,
+                    UnsafeResumeFromNow = options.Value.UnsafeWatchesResumeFromNow,
+                },
+                budget,
+                metrics),
+            Heard = (message, termAtMatch) =>
+            {
+                if (members.PlaceOf(message.From) is { } from)
+                {
+                    judge.Hear(new(ReplicaAddress.Of(address.Shard, from), message.From), Promises.Of(message, termAtMatch));
+                }
+            },
+        });
+        pump.Start(scheduler, ticks);
+
+        // An idle group has no ticks, so its leader would not move by itself.
+        var watching = policies.WhenLeadersChange(address.Shard.Keyspace, pump.Wake);
+        var sizing = metrics.WatchSize(
+            Names.KeyspaceOf(address.Shard.Keyspace), () => pump.Status.Role == RaftRole.Leader ? pump.Size.Bytes : null);
+        pump.Completion.ContinueWith(
+            _ =>
+            {
+                watching.Dispose();
+                sizing.Dispose();
+            },
+            CancellationToken.None,
+            TaskContinuationOptions.None,
+            TaskScheduler.Default);
+        return pump;
+    }
+
+    private static LeaseOptions LeaseOptions(MultiDcOptions options) => new()
+    {
+        TickNanoseconds = (long)options.TickInterval.TotalNanoseconds,
+        MaxDriftPpm = options.LeaseMaxDriftPpm,
+        MarginNanoseconds = (long)options.LeaseMargin.TotalNanoseconds,
+    };
+}

@@ -1,0 +1,27 @@
+namespace MultiDc.Server.Replicas.Transport;
+
+/// <summary>The limits for messages to another datacenter.</summary>
+internal sealed record OutboxOptions
+{
+    /// <summary>The greatest number of waiting frames. Further ones are dropped. Default: 16,384.</summary>
+    public int MaxWaitingFrames { get; init; } = 16_384;
+
+    /// <summary>
+    /// The greatest size of waiting frames in bytes. Further ones are dropped. Default: a 24th of the heap, from 16 to 64 MiB.
+    /// </summary>
+    public long MaxWaitingBytes { get; init; } = Math.Max(16 * 1024 * 1024, Storage.ProcessLimits.PartOfHeap(24, mostMiB: 64));
+
+    /// <summary>A parcel of this size takes no further frame. Default: 1 MiB.</summary>
+    public int MaxParcelBytes { get; init; } = 1024 * 1024;
+
+    /// <summary>
+    /// The greatest number of unconfirmed parcels, rounded down to a multiple of <see cref="ConfirmEvery"/>. Default: 32.
+    /// </summary>
+    public int MaxParcelsInFlight { get; init; } = 32;
+
+    /// <summary>The receiver confirms one parcel in this many, and with it all earlier ones. Default: 8.</summary>
+    public int ConfirmEvery { get; init; } = 8;
+
+    /// <summary>A parcel counts as lost if it is not confirmed within this time. Default: 2 s.</summary>
+    public TimeSpan ParcelTimeout { get; init; } = TimeSpan.FromSeconds(2);
+}

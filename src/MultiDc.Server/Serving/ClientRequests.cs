@@ -1,0 +1,279 @@
+using MultiDc.Grains;
+using MultiDc.Server.Access;
+using MultiDc.Server.Pump;
+using MultiDc.Server.Replicas;
+using MultiDc.Server.Ring;
+using MultiDc.Server.StateMachine;
+using MultiDc.Storage;
+
+namespace MultiDc.Server.Serving;
+
+/// <summary>Writes and linearizable reads of clients, one at a time or several together. Only the leader serves them.</summary>
+internal sealed class ClientRequests(
+    ReplicaAddress address, ReplicaActivation activation, RingView policies, TimeProvider time, SiloMetrics metrics,
+    LeaseOwners owners)
+{
+    // A reply is one message, and delays those behind it.
+    private const int MaxReadsOfCall = 256;
+    private const long MaxReplyBytesOfPart = 128 * 1024;
+
+    // With a lease, a part is read again if the state changes meanwhile. Without a lease, the pump reads it, and other requests wait. So
+    // parts are small.
+    private const int ReadsOfPart = 32;
+
+    private ReplicaPump? Pump => activation.Running?.Pump;
+
+    // These rejections are immediate. Measured, they would make the latencies look better than they are.
+    private static bool IsAnswer(WriteResult result) => result is not Rejected
+    {
+        Reason: RejectionReason.Overloaded or RejectionReason.NotLeader or RejectionReason.NotReady or RejectionReason.Unavailable,
+    };
+
+    // What silos ask the system's own shards is no traffic of clients.
+    private bool CountsRequests => Pump is { Status.Role: RaftRole.Leader } && !Names.IsSystemKeyspace(address.Shard.Keyspace);
+
+    private Rejected NotServed => new(activation.NotServed.Reason, activation.NotServed.Detail);
+
+    public async Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request)
+    {
+        var applied = await ProposeAsync(OpenSessionCommand.Instance, await WaitForLeaderAsync(request.Timeout, isWrite: true));
+        return new(applied.Session, applied.Result);
+    }
+
+    public async Task<WriteResult> WriteAsync(WriteRequest request)
+    {
+        // Wait first: only a leader knows whether the shard is full.
+        var startedAt = time.GetTimestamp();
+        var left = await WaitForLeaderAsync(request.Timeout, isWrite: true);
+        if (RefusalOf(request) is { } refusal)
+        {
+            return refusal;
+        }
+
+        var applied = await ProposeAsync(CommandOf(request, request.Ticket), left, TraceOf(request));
+        if (CountsRequests && IsAnswer(applied.Result))
+        {
+            metrics.AnsweredWrites(1, time.GetElapsedTime(startedAt));
+        }
+
+        return applied.Result;
+    }
+
+    public async Task<WriteManyReply> WriteManyAsync(WriteManyRequest request)
+    {
+        var writes = request.Writes;
+        if (writes.Length == 0)
+        {
+            return new([]);
+        }
+
+        var startedAt = time.GetTimestamp();
+        var shortest = writes.Min(static write => write.Timeout);
+        var waited = shortest - await WaitForLeaderAsync(shortest, isWrite: true);
+        var decisions = new WriteDecisions(writes.Length);
+        var refusals = Array.ConvertAll(writes, RefusalOf);
+        var commands = writes.Where((_, i) => refusals[i] is null).Select(write => CommandOf(write, request.Ticket)).ToArray();
+        var payloads = KeyValueCommandCodec.Encode(commands);
+        var target = Pump;
+        for (var (i, next) = (0, 0); i < writes.Length; i++)
+        {
+            if (refusals[i] is { } refusal)
+            {
+                decisions.Decide(i, refusal);
+            }
+            else if (target is null)
+            {
+                decisions.Decide(i, NotServed);
+            }
+            else
+            {
+                target.Propose(payloads[next++], writes[i].Timeout - waited, decisions, i, TraceOf(writes[i]));
+            }
+        }
+
+        try
+        {
+            await decisions.All.WaitAsync(writes.Max(static write => write.Timeout) - waited, time);
+        }
+        catch (TimeoutException)
+        {
+            // The writes that are not decided yet get this as their result.
+        }
+
+        WriteResult[] results = [.. writes.Select((write, i) => decisions.Of(i) ?? NotCommittedWithin(write.Timeout))];
+        if (CountsRequests)
+        {
+            metrics.AnsweredWrites(results.Count(IsAnswer), time.GetElapsedTime(startedAt));
+        }
+
+        return new([.. results]);
+    }
+
+    public Task<ScanReply> ScanAsync(ScanRequest request) => ReadAsync(
+        state => KeyValueReader.ScanAsync(state, request), static rejected => new ScanReply([], false, rejected), request.Timeout);
+
+    public Task<ReadResult> ReadAsync(Grains.ReadRequest request) => DescribeOtherShard(request.Key.Span) is { } other ? Task.FromResult<ReadResult>(other) : ReadAsync<ReadResult>(
+        state => ReadAsync(state, request), static rejected => rejected, request.Timeout);
+
+    public async Task<ReadManyReply> ReadManyAsync(ReadManyRequest request)
+    {
+        var parts = request.Reads.Take(MaxReadsOfCall).Chunk(ReadsOfPart).Select(reads => (reads.Length, Reading: ReadPartAsync(reads))).ToArray();
+        var results = new List<ReadResult>(request.Reads.Length);
+        foreach (var (length, reading) in parts)
+        {
+            var read = await reading;
+            results.AddRange(read);
+            if (read.Length < length)
+            {
+                // A reply contains only the first reads.
+                break;
+            }
+        }
+
+        return new([.. results]);
+    }
+
+    // Reads at least one key, and stops after the entry that reaches MaxReplyBytesOfPart.
+    private Task<ReadResult[]> ReadPartAsync(Grains.ReadRequest[] reads)
+    {
+        var misplaced = Array.ConvertAll(reads, read => DescribeOtherShard(read.Key.Span));
+        return ReadAsync<ReadResult[]>(
+            async state =>
+            {
+                var results = new List<ReadResult>(reads.Length);
+                var bytes = 0L;
+                for (var i = 0; i < reads.Length && bytes < MaxReplyBytesOfPart; i++)
+                {
+                    var result = misplaced[i] ?? await ReadAsync(state, reads[i]);
+                    results.Add(result);
+                    bytes += (result as ReadServed)?.Entry is { } entry ? entry.Key.Length + entry.Value.Length : 0;
+                }
+
+                return [.. results];
+            },
+            rejected => [.. Enumerable.Repeat(rejected, reads.Length)],
+            reads.Max(static read => read.Timeout),
+            reads.Length);
+    }
+
+    private async ValueTask<ReadResult> ReadAsync(IReplicaState state, Grains.ReadRequest request) =>
+        new ReadServed(await KeyValueReader.GetAsync(state, request.Key), new(state.Applied.Value), TimeSpan.Zero, address.Datacenter, ReadLevelKind.Linearizable);
+
+    // Returns the rest of the time limit.
+    private ValueTask<TimeSpan> WaitForLeaderAsync(TimeSpan timeout, bool isWrite) =>
+        activation.Running?.LeaderChange.WaitAsync(timeout, isWrite) ?? new(timeout);
+
+    private WriteCommand CommandOf(WriteRequest request, byte[]? ticket) => new(
+        request.Session, request.Sequence,
+        request.Operation is GrantLeaseOperation grant ? owners.WithOwner(grant, address.Shard, ticket) : request.Operation);
+
+    private WriteTrace? TraceOf(WriteRequest request) => WriteTrace.Begin(request.TraceParent, address, time);
+
+    private static Unknown NotCommittedWithin(TimeSpan timeout) => new($"not committed within {timeout.TotalMilliseconds:0} ms");
+
+    private Rejected? RefusalOf(WriteRequest request) =>
+        (OperationLimits.DescribeProblem(request.Operation) ?? policies.DescribeProblem(address.Shard.Keyspace, request.Operation)) is { } problem ? new(RejectionReason.InvalidArgument, problem)
+        : DescribeOverQuota(request.Operation) is { } full ? new(RejectionReason.QuotaExceeded, full)
+        : null;
+
+    private async Task<ApplyResult> ProposeAsync(KeyValueCommand command, TimeSpan timeout, WriteTrace? trace = null)
+    {
+        if (Pump is not { } target)
+        {
+            return new(NotServed);
+        }
+
+        try
+        {
+            return await target.ProposeAsync(KeyValueCommandCodec.Encode(command), timeout, trace).WaitAsync(timeout, time);
+        }
+        catch (TimeoutException)
+        {
+            return new(NotCommittedWithin(timeout));
+        }
+    }
+
+    private async Task<TReply> ReadAsync<TReply>(
+        Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan timeout, int count = 1)
+    {
+        var (startedAt, isRefused) = (time.GetTimestamp(), false);
+        var left = await WaitForLeaderAsync(timeout, isWrite: false);
+        if (Pump is not { } target)
+        {
+            return refuse(activation.NotServed);
+        }
+
+        try
+        {
+            return await target.ReadAsync(read, Refuse, left).WaitAsync(left, time);
+        }
+        catch (TimeoutException)
+        {
+            return refuse(new(RejectionReason.Unavailable, $"the leadership was not confirmed within {timeout.TotalMilliseconds:0} ms"));
+        }
+        finally
+        {
+            if (!isRefused && CountsRequests)
+            {
+                metrics.AnsweredReads(count, time.GetElapsedTime(startedAt));
+            }
+        }
+
+        TReply Refuse(ReadRejected rejected)
+        {
+            isRefused = true;
+            return refuse(rejected);
+        }
+    }
+
+    public async Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request)
+    {
+        var left = await WaitForLeaderAsync(request.Timeout, isWrite: false);
+        if (Pump is not { } target)
+        {
+            return new(null, activation.NotServed);
+        }
+
+        try
+        {
+            return await target.ReadLeaseAsync(request.Lease).WaitAsync(left, time);
+        }
+        catch (TimeoutException)
+        {
+            return new(null, new(RejectionReason.Unavailable, $"the leadership was not confirmed within {request.Timeout.TotalMilliseconds:0} ms"));
+        }
+    }
+
+    // A client of an earlier version believes that every keyspace is split by hash. It would look for the key in the wrong shard, and find
+    // nothing.
+    public ReadRejected? DescribeOtherShard(ReadOnlySpan<byte> key) => Pump is { Range: { Hashes: null } range } && !range.Contains(key)
+        ? new(RejectionReason.WrongShard, $"shard {address.Shard} has {range}")
+        : null;
+
+    private string? DescribeOverQuota(WriteOperation operation)
+    {
+        if (policies.MaxShardBytesOf(address.Shard.Keyspace) is not { } max || Pump is not { Status.Role: RaftRole.Leader } leader || !MayGrow(operation))
+        {
+            return null;
+        }
+
+        if (leader.Size.Bytes is not { } used)
+        {
+            // Do not let clients wait until a new leader has counted.
+            _ = leader.Size.CountAsync();
+            return null;
+        }
+
+        return used < max ? null
+            : $"shard {address.Shard} is full: it has {used} bytes of keys and values, and the limit is {max}. "
+                + "Delete keys, or raise the limit (keyspace alter --max-shard-bytes)";
+    }
+
+    // Replacing a value by a smaller one would also make room, but that is known only when it is applied.
+    private static bool MayGrow(WriteOperation operation) => operation switch
+    {
+        PutOperation or CompareAndSetOperation or AddOperation or AppendOperation or MaxOperation => true,
+        BatchOperation batch => batch.Then.Concat(batch.Else).Any(MayGrow),
+        _ => false,
+    };
+}

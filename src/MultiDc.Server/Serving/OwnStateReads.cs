@@ -1,0 +1,189 @@
+using Microsoft.Extensions.Options;
+using MultiDc.Grains;
+using MultiDc.Ring;
+using MultiDc.Server.Hosting;
+using MultiDc.Server.Replicas;
+using MultiDc.Server.Ring;
+using MultiDc.Server.StateMachine;
+
+namespace MultiDc.Server.Serving;
+
+/// <summary>
+/// Reads from this replica's own state, even if it is not the leader or is cut off from it. There are three kinds of such reads. The state
+/// may have any age up to a limit. Or it must have reached a revision. Or it must contain everything up to the commit index that the leader
+/// has just returned, which makes the read linearizable.
+/// </summary>
+internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation activation, ClientRequests requests, IOptions<MultiDcOptions> options, TimeProvider time)
+{
+    public async Task<ReadResult> ReadStaleAsync(StaleReadRequest request)
+    {
+        var begunAt = time.GetTimestamp();
+        if (RefusalOf(request.Key.Span) is { } refusal)
+        {
+            return refusal;
+        }
+
+        while (true)
+        {
+            if (activation.Running is not { } replica)
+            {
+                return activation.NotServed;
+            }
+
+            var left = request.Timeout - time.GetElapsedTime(begunAt);
+            if (left <= TimeSpan.Zero)
+            {
+                return NotInTime(replica, request);
+            }
+
+            var freshAt = replica.Freshness.FreshAt;
+            try
+            {
+                if (await ReadStaleAsync(replica, request, left) is { } result)
+                {
+                    return result;
+                }
+
+                await replica.Freshness.RefreshAsync().WaitAsync(left, time);
+            }
+            catch (TimeoutException)
+            {
+                return NotInTime(replica, request);
+            }
+
+            // If the leader has confirmed nothing new, asking again does not help.
+            if (freshAt == replica.Freshness.FreshAt)
+            {
+                return NotInTime(replica, request);
+            }
+        }
+    }
+
+    public async Task<ReadResult> ReadAtLeastAsync(ReadAtLeastRequest request)
+    {
+        if (RefusalOf(request.Key.Span) is { } refusal)
+        {
+            return refusal;
+        }
+
+        if (activation.Running is not { } replica)
+        {
+            return activation.NotServed;
+        }
+
+        var begunAt = time.GetTimestamp();
+        var index = new LogIndex(request.AtLeast.Value);
+        try
+        {
+            if (replica.Pump.Status.Applied < index)
+            {
+                // A follower learns of a commit with the next heartbeat. Asking the leader makes it send one.
+                var applied = replica.Pump.WaitUntilAppliedAsync(index, request.Timeout);
+                _ = replica.Freshness.RefreshAsync();
+                if (!await applied.WaitAsync(request.Timeout, time))
+                {
+                    return Behind(replica, index);
+                }
+            }
+
+            // The replica may have been opened again since, with an older state.
+            return await replica.Freshness.ReadAsync(null, () => ReadOwnAsync(replica, request.Key, index, ReadLevelKind.Session, null))
+                .WaitAsync(LeftOf(request.Timeout, begunAt), time) ?? Behind(replica, index);
+        }
+        catch (TimeoutException)
+        {
+            return Behind(replica, index);
+        }
+    }
+
+    public async Task<ReadResult> ReadByFollowerAsync(Grains.ReadRequest request)
+    {
+        if (RefusalOf(request.Key.Span) is { } refusal)
+        {
+            return refusal;
+        }
+
+        if (activation.Running is not { } replica)
+        {
+            return activation.NotServed;
+        }
+
+        if (replica.Pump.Status.Role == RaftRole.Leader)
+        {
+            return await requests.ReadAsync(request);
+        }
+
+        // Every write that was acknowledged before now is covered by the commit index that the leader returns. So wait until this replica
+        // has applied that index.
+        var begunAt = time.GetTimestamp();
+        try
+        {
+            if (options.Value.UnsafeFollowerReadsWithoutReadIndex || await replica.Freshness.CatchUpAsync().WaitAsync(request.Timeout, time))
+            {
+                return (await ReadOwnAsync(replica, request.Key, default, ReadLevelKind.Linearizable, TimeSpan.Zero).WaitAsync(LeftOf(request.Timeout, begunAt), time))!;
+            }
+        }
+        catch (TimeoutException)
+        {
+            // The result below says so.
+        }
+
+        return ReadRejected.By(
+            RejectionReason.NotLeader,
+            $"replica {address} is not the leader, and could not get the commit index from the leader",
+            replica.Pump.Status.Leader);
+    }
+
+    private ReadRejected? RefusalOf(ReadOnlySpan<byte> key) => KeyLimits.DescribeKeyProblem(key) is { } problem
+        ? new(RejectionReason.InvalidArgument, problem)
+        : requests.DescribeOtherShard(key);
+
+    private Task<ReadResult?> ReadStaleAsync(RunningReplica replica, StaleReadRequest request, TimeSpan left) => replica.Freshness.ReadAsync(
+        request.MaxStaleness,
+        () => replica.Pump.ReadOwnStateAsync<ReadResult?>(
+            async state => new ReadServed(
+                await KeyValueReader.GetAsync(state, request.Key), new(state.Applied.Value), null, address.Datacenter, request.MaxStaleness is null ? ReadLevelKind.Local : ReadLevelKind.BoundedStaleness),
+            static rejected => rejected).WaitAsync(left, time));
+
+    /// <summary>Reads the ring, if this is a replica of its shard. Null if there is none, or it is not readable.</summary>
+    public async Task<RingSnapshot?> ReadRingAsync()
+    {
+        // Without a ring, the shard would be less protected than with an older one.
+        var entry = activation.Running is { } replica
+            ? await replica.Pump.ReadOwnStateAsync(
+                state => KeyValueReader.GetAsync(state, RingCopy.Key), static _ => null, mayBeRewound: true)
+            : null;
+        try
+        {
+            return entry is null ? null : RingSnapshotJson.Deserialize(entry.Value.Span);
+        }
+        catch (FormatException)
+        {
+            // The ring grain reports and repairs it.
+            return null;
+        }
+    }
+
+    // Null if the state is older.
+    private Task<ReadResult?> ReadOwnAsync(RunningReplica replica, ReadOnlyMemory<byte> key, LogIndex atLeast, ReadLevelKind level, TimeSpan? staleness) =>
+        replica.Pump.ReadOwnStateAsync<ReadResult?>(
+            async state => state.Applied < atLeast ? null : new ReadServed(await KeyValueReader.GetAsync(state, key), new(state.Applied.Value), staleness, address.Datacenter, level),
+            static rejected => rejected);
+
+    // A read that accepts any age waits only for the replica, not for the leader.
+    private ReadRejected NotInTime(RunningReplica replica, StaleReadRequest request) => request.MaxStaleness is { } max
+        ? new(
+            RejectionReason.TooStale,
+            $"replica {address} cannot prove that its state is at most {max.TotalMilliseconds:0.###} ms old: "
+                + (replica.Freshness.Age is { } age
+                    ? $"it was last up to date {age.TotalMilliseconds:0} ms ago"
+                    : "it has not heard from its leader yet"))
+        : new(RejectionReason.Unavailable, $"replica {address} did not read within {request.Timeout.TotalMilliseconds:0} ms");
+
+    private ReadRejected Behind(RunningReplica replica, LogIndex index) => ReadRejected.By(
+        RejectionReason.TooStale,
+        $"replica {address} has applied its log up to {replica.Pump.Status.Applied.Value}, but the session has already seen {index.Value}",
+        replica.Pump.Status.Leader);
+
+    private TimeSpan LeftOf(TimeSpan timeout, long begunAt) => timeout - time.GetElapsedTime(begunAt) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
+}

@@ -1,0 +1,306 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Access;
+using MultiDc.Grains;
+using MultiDc.Ring;
+using MultiDc.Routing.Links;
+using MultiDc.Server.Access;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas;
+using MultiDc.Server.Replicas.Placement;
+using MultiDc.Server.Ring;
+using MultiDc.Server.Ring.Membership;
+using MultiDc.Storage;
+using Orleans.Concurrency;
+using Orleans.GrainDirectory;
+using Orleans.Placement;
+
+namespace MultiDc.Server.Serving;
+
+/// <summary>
+/// The grain of a replica. It lets a <see cref="ReplicaLifecycle"/> open and run the replica, and passes calls on. Orleans may run two
+/// activations at the same time; the store's epoch decides which of them counts. Requests between replicas are accepted only from silos of
+/// this system. A replica that has moved to this silo has two such grains here: one with the address that clients know, its seat, and one
+/// with the address of the new member. The first one only passes calls on to the second (<see cref="SeatForwarder"/>).
+/// </summary>
+[DatacenterPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), KeepAlive, Immovable, Reentrant]
+internal sealed class ReplicaGrain(
+    SiloAuthenticator gate, IDatacenterLinks links, ILocalSiloDetails silo, MembershipTableRepair membership, ReplicaRecords records,
+    DatacenterSiloChooser chooser,
+    SeatForwarder door, FormerSeats formerSeats, AccessGate access, LeaseOwners owners, TimeProvider time, ReplicaMetrics metrics)
+    : Grain, IReplicaGrain, IReplicaPeerGrain, IIncomingGrainCallFilter, IDisposable
+{
+    private ReplicaAddress address;
+    private ReplicaLifecycle lifecycle = null!;
+    private ClientRequests requests = null!;
+    private OwnStateReads ownReads = null!;
+    private PeerRequests peerRequests = null!;
+    private SystemShardGate? systemGate;
+    private ReplicaAccess? clientAccess;
+    private ReplicaAddress? occupant;
+
+    public override async Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        await UnlockedActivation.Begin();
+        var key = this.GetPrimaryKeyString();
+        if (!ReplicaAddress.TryParse(key, out address) || address.Datacenter != links.Local)
+        {
+            throw new ArgumentException(
+                $"'{key}' is not a replica of datacenter {links.Local}. The form is keyspace/shard@datacenter; "
+                + "the datacenter's second replica ends with #2");
+        }
+
+        clientAccess = access.IsOn ? new(access, owners, address, ReadLeaseAsSiloAsync) : null;
+        if (await FindOccupantAsync() is { } member)
+        {
+            systemGate = Names.IsSystemKeyspace(address.Shard.Keyspace) ? NewSystemGate(() => ReadRingAsync(member)) : null;
+            occupant = member;
+            door.Open(address, this);
+            if (await chooser.IsElsewhereAsync(key, silo.SiloAddress))
+            {
+                DeactivateOnIdle();
+            }
+
+            return;
+        }
+
+        lifecycle = ActivatorUtilities.CreateInstance<ReplicaLifecycle>(ServiceProvider, address, (Action)DeactivateOnIdle);
+        requests = ActivatorUtilities.CreateInstance<ClientRequests>(ServiceProvider, address, lifecycle.Activation);
+        ownReads = ActivatorUtilities.CreateInstance<OwnStateReads>(ServiceProvider, address, lifecycle.Activation, requests);
+        peerRequests = ActivatorUtilities.CreateInstance<PeerRequests>(ServiceProvider, address, lifecycle);
+        systemGate = Names.IsSystemKeyspace(address.Shard.Keyspace) ? NewSystemGate(ownReads.ReadRingAsync) : null;
+        if (!address.IsSeat())
+        {
+            door.Open(address, this);
+        }
+
+        await lifecycle.StartAsync();
+    }
+
+    private SystemShardGate NewSystemGate(Func<Task<RingSnapshot?>> readRing) =>
+        new(gate, links, readRing) { IsStrict = access.Mode == AccessMode.Enforce };
+
+    private async ValueTask<ReplicaAddress?> FindOccupantAsync()
+    {
+        try
+        {
+            return await records.FindOccupantAsync(address);
+        }
+        catch (Exception exception) when (exception is StoreUnavailableException or StoreFailedException or StoreCorruptedException)
+        {
+            // The lifecycle finds this too, and tells callers.
+            return null;
+        }
+    }
+
+    /// <summary>Ends this grain, which only passed calls on. Can be called from any thread.</summary>
+    public void Leave() => DeactivateOnIdle();
+
+    private Task<RingSnapshot?> ReadRingAsync(ReplicaAddress member) =>
+        door.Find(member)?.ownReads.ReadRingAsync() ?? Task.FromResult<RingSnapshot?>(null);
+
+    // The lifecycle is null if the key was rejected, or if the grain passes calls on.
+    public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
+    {
+        door.Close(address, this);
+        await (lifecycle?.DisposeAsync() ?? ValueTask.CompletedTask);
+    }
+
+    /// <summary>Orleans does not deactivate an activation that it gave up while it started, nor those of a silo that crashes.</summary>
+    public void Dispose()
+    {
+        door.Close(address, this);
+        lifecycle?.PreventStart();
+    }
+
+    /// <summary>Runs before every call from another grain or a client, so it also protects methods that are added later.</summary>
+    public async Task Invoke(IIncomingGrainCallContext context)
+    {
+        if (systemGate is { } system)
+        {
+            await system.RequireAsync(context);
+        }
+
+        // System shards serve only silos, except that they say how they are.
+        if (clientAccess is { } clients && SeatForwarder.IsOfClient(context)
+            && (systemGate is null || context.MethodName == nameof(IReplicaGrain.GetStatusAsync)))
+        {
+            await clients.InvokeAsync(context, ServeAsync);
+        }
+        else
+        {
+            await ServeAsync(context);
+        }
+    }
+
+    private async Task ServeAsync(IIncomingGrainCallContext context)
+    {
+        var answering = (occupant is { } at ? door.Find(at)?.lifecycle : lifecycle)?.Activation;
+        if (answering?.Successor is { } successor && SeatForwarder.NeedsLeader(context))
+        {
+            await door.PassOnAsync(context, successor);
+        }
+        else if (answering?.Running?.IsMember != true && formerSeats.Contains(address) && SeatForwarder.IsOfClient(context)
+            && context.MethodName != nameof(IReplicaGrain.GetStatusAsync) && await formerSeats.FindLeaderAsync(address) is { } leader)
+        {
+            await SeatForwarder.PassOnAsync(context, (object)leader);
+        }
+        else if (occupant is { } member && SeatForwarder.IsOfReplica(context))
+        {
+            await door.PassOnAsync(context, member);
+        }
+        else
+        {
+            await context.Invoke();
+        }
+    }
+
+    // The lease may be at the member that has taken this seat over.
+    private Task<LeaseReply> ReadLeaseAsSiloAsync(LeaseReadRequest request) =>
+        gate.Sign(GrainFactory.GetGrain<IReplicaGrain>(address.ToString())).ReadLeaseAsync(request);
+
+    public async Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request) =>
+        access.Prove(await requests.OpenSessionAsync(request), request, address.Shard);
+
+    public Task<WriteResult> WriteAsync(WriteRequest request) => requests.WriteAsync(request);
+
+    public Task<WriteManyReply> WriteManyAsync(WriteManyRequest request) => requests.WriteManyAsync(request);
+
+    public Task<ReadResult> ReadAsync(Grains.ReadRequest request) => requests.ReadAsync(request);
+
+    public Task<ReadManyReply> ReadManyAsync(ReadManyRequest request) => requests.ReadManyAsync(request);
+
+    public Task<ScanReply> ScanAsync(ScanRequest request) => requests.ScanAsync(request);
+
+    public Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request) => requests.ReadLeaseAsync(request);
+
+    public Task<ReadResult> ReadStaleAsync(StaleReadRequest request) => ownReads.ReadStaleAsync(request);
+
+    public Task<ReadResult> ReadAtLeastAsync(ReadAtLeastRequest request) => ownReads.ReadAtLeastAsync(request);
+
+    public Task<ReadResult> ReadByFollowerAsync(Grains.ReadRequest request) => ownReads.ReadByFollowerAsync(request);
+
+    public Task<WatchReply> WatchAsync(WatchRequest request) => lifecycle.Running is { } replica
+        ? new ReplicaWatches(address, replica.Pump, replica.Freshness, time, metrics) { First = replica.FirstRevision }.WatchAsync(request)
+        : Task.FromResult(new WatchReply([], request.After ?? default, null, lifecycle.Activation.NotServed));
+
+    public Task<ReplicaStatus> GetStatusAsync()
+    {
+        var now = lifecycle.Running?.Pump.Status;
+        var leader = now?.Leader?.Seat();
+        return Task.FromResult(new ReplicaStatus(
+            address.Seat().ToString(),
+            silo.Name,
+            lifecycle.Activation.Phase,
+            lifecycle.Activation.Detail.Length > 0 ? lifecycle.Activation.Detail : membership.Problem ?? "",
+            now?.Configuration.IsWitness(lifecycle.Memory.Self.Id) == true ? "Witness" : (now?.Role ?? RaftRole.Follower).ToString(),
+            now?.Term.Value ?? 0,
+            leader?.Datacenter,
+            now?.Commit.Value ?? 0,
+            now?.Applied.Value ?? 0,
+            now?.Last.Value ?? 0,
+            now?.Epoch.Value ?? 0)
+        {
+            LeaderOrdinal = leader is { IsFirst: false } further ? further.Ordinal : 0,
+        });
+    }
+
+    public Task<bool> TransferLeadershipAsync(DatacenterId to) => lifecycle.Running is { } replica
+        ? replica.TransferLeadershipAsync(to)
+        : Task.FromResult(false);
+
+    public Task DeliverAsync(ReplicaFrame frame, SiloCredential credential)
+    {
+        gate.Require(credential);
+        return peerRequests.TakeAsync(frame);
+    }
+
+    public Task<SnapshotChunkReply> DeliverChunkAsync(SnapshotChunk chunk, SiloCredential credential)
+    {
+        gate.Require(credential);
+        return lifecycle.Running is { } replica ? replica.TakeChunkAsync(chunk) : Task.FromResult(new SnapshotChunkReply(false));
+    }
+
+    public Task<ArrivedPart?> GetArrivedAsync(SiloCredential credential)
+    {
+        gate.Require(credential);
+        return Task.FromResult(lifecycle.Running?.Pump.Arrived);
+    }
+
+    public Task<long?> GetSizeAsync(SiloCredential credential)
+    {
+        gate.Require(credential);
+        var size = lifecycle.Running?.Pump.Size;
+        if (size is { Bytes: null })
+        {
+            _ = size.CountAsync();
+        }
+
+        return Task.FromResult(size?.Bytes);
+    }
+
+    public async Task<ulong?> GetReadIndexAsync(TimeSpan timeout, SiloCredential credential)
+    {
+        gate.Require(credential);
+        return lifecycle.Running is { } replica ? (await replica.TellReadIndexAsync(timeout))?.Value : null;
+    }
+
+    public async Task<ImmutableArray<RemainingLease>> GetRemainingLeasesAsync(SiloCredential credential)
+    {
+        gate.Require(credential);
+        return lifecycle.Running is { } replica
+            ? await replica.Pump.GetRemainingLeasesAsync()
+            : throw new InvalidOperationException($"replica {address} is not running");
+    }
+
+    public Task<IntroductionReply> IntroduceAsync(
+        DatacenterId from, Guid storeId, ImmutableArray<DatacenterId> witnesses, SiloCredential credential, int ordinal)
+    {
+        gate.Require(credential);
+        return peerRequests.IntroduceAsync(new(from, Math.Max(1, ordinal)), storeId, witnesses.IsDefault ? [] : witnesses);
+    }
+
+    public async Task<PresentationReply> PresentAsync(DatacenterId from, Presentation presentation, SiloCredential credential)
+    {
+        gate.Require(credential);
+        var other = GroupMember.Of(address.Shard, from, presentation.Member, presentation.StoreId);
+        var reply = await peerRequests.PresentAsync(other, presentation);
+        if (reply.Verdict == PresentationVerdict.Accepted)
+        {
+            systemGate?.Hear(other.Replica.Place.Seat(), presentation.Protocol);
+        }
+
+        return reply;
+    }
+
+    public Task<JoinReply> JoinAsync(DatacenterId from, Guid storeId, bool isWitness, SiloCredential credential, int ordinal)
+    {
+        gate.Require(credential);
+        return peerRequests.JoinAsync(new(from, Math.Max(1, ordinal)), storeId, isWitness);
+    }
+
+    public Task<JoinReply> GiveUpJoiningAsync(DatacenterId datacenter, int ordinal, Guid storeId, SiloCredential credential)
+    {
+        gate.Require(credential);
+        return lifecycle.Admission.GiveUpAsync(lifecycle.Running?.Pump, new(datacenter, ordinal), storeId);
+    }
+
+    public Task<ImmutableArray<string>> GetSeatsAsync(SiloCredential credential)
+    {
+        gate.Require(credential);
+        return Task.FromResult(lifecycle.Running?.Seats ?? default);
+    }
+
+    public Task<JoinReply> SetReplicasAsync(KeyspaceDescriptor keyspace, SiloCredential credential)
+    {
+        gate.Require(credential);
+        formerSeats.Learn(keyspace);
+        return lifecycle.Admission.SetReplicasAsync(lifecycle.Running?.Pump, lifecycle.Memory.Members, keyspace);
+    }
+
+    public Task<bool> EndIfDroppedAsync(SiloCredential credential)
+    {
+        gate.Require(credential);
+        return peerRequests.EndIfDroppedAsync();
+    }
+}

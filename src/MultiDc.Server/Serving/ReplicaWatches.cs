@@ -1,0 +1,173 @@
+using MultiDc.Grains;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
+using MultiDc.Server.StateMachine;
+
+namespace MultiDc.Server.Serving;
+
+/// <summary>
+/// Serves watchers from a replica's recent changes. It returns existing changes immediately, and otherwise waits for the next ones. None of
+/// this runs on the pump. If nothing changes, the replica proves that it is not cut off (<see cref="StateFreshness"/>), once for all
+/// waiting watchers. If it cannot, it sends them to another replica.
+/// </summary>
+internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, StateFreshness freshness, TimeProvider time, ReplicaMetrics metrics)
+{
+    // Orleans gives up a call after 30 s.
+    private static readonly TimeSpan LongestPatience = TimeSpan.FromSeconds(20);
+
+    // Waiting watchers leave when something changes, or soon by themselves.
+    private static readonly TimeSpan WaitersRetryAfter = TimeSpan.FromSeconds(1);
+    private const int MostBytes = 4 * 1024 * 1024;
+
+    private readonly ChangeHistory history = pump.History;
+
+    /// <summary>The revision after which the shard's log began. A watch after revision zero begins there.</summary>
+    public Revision First { get; init; }
+
+    public async Task<WatchReply> WatchAsync(WatchRequest request)
+    {
+        var reply = await ServeAsync(request.After is { Value: 0 } ? request with { After = First } : request).ConfigureAwait(false);
+        if (reply.Rejection is { } rejection)
+        {
+            Count(rejection.Reason.ToString());
+        }
+        else if (reply.CompactedTo is not null)
+        {
+            Count("compacted");
+        }
+
+        return reply;
+    }
+
+    private async Task<WatchReply> ServeAsync(WatchRequest request)
+    {
+        var begunAt = time.GetTimestamp();
+        if (request.Filter.DescribeProblem() is { } problem)
+        {
+            return Refusal(request, RejectionReason.InvalidArgument, problem);
+        }
+
+        if (pump.DescribeWhyNoWatch() is { } why)
+        {
+            return Refusal(request, RejectionReason.NotReady, why);
+        }
+
+        var isFirst = request.Patience <= TimeSpan.Zero;
+        if (request.After is not { } after || (history.UnsafeResumeFromNow && isFirst))
+        {
+            return await DescribeWhyTooStaleAsync(request, begunAt).ConfigureAwait(false) is { } tooStale
+                ? new([], default, null, tooStale)
+                : new([], history.UpTo, null, null);
+        }
+
+        var page = ReadOn(request, after);
+        if (!isFirst && !EndsWait(page))
+        {
+            // Refresh early, so that watchers that find nothing need not wait for it.
+            if (AgeWithin(request.MaxStaleness / 2) is null)
+            {
+                _ = freshness.RefreshAsync();
+            }
+
+            if (history.TryWait(request.Filter, page.UpTo) is not { } waiter)
+            {
+                return Refusal(request, RejectionReason.Overloaded, $"{history.Waiting} watchers already wait");
+            }
+
+            page = await WaitAsync(request, page.UpTo, waiter).ConfigureAwait(false);
+        }
+
+        if (!EndsWait(page) && !history.IsClosed)
+        {
+            if (await DescribeWhyTooStaleAsync(request, begunAt).ConfigureAwait(false) is { } tooStale)
+            {
+                return new([], after, null, tooStale);
+            }
+
+            page = ReadOn(request, page.UpTo);
+        }
+
+        // A replica that stops forgets all changes, so the page may be incomplete.
+        return pump.DescribeWhyNoWatch() is { } stopped ? Refusal(request, RejectionReason.NotReady, stopped)
+            : new(page.Revisions, page.UpTo, page.CompactedTo, null);
+    }
+
+    private async Task<HistoryPage> WaitAsync(WatchRequest request, Revision after, HistoryWaiter waiter)
+    {
+        try
+        {
+            var page = ReadOn(request, after);
+            if (!EndsWait(page))
+            {
+                await waiter.Changed.WaitAsync(request.Patience < LongestPatience ? request.Patience : LongestPatience, time).ConfigureAwait(false);
+                page = ReadOn(request, page.UpTo);
+            }
+
+            return page;
+        }
+        catch (TimeoutException)
+        {
+            return ReadOn(request, after);
+        }
+        finally
+        {
+            history.Leave(waiter);
+        }
+    }
+
+    // Skips pages without a match, up to the first page with one, or to the end.
+    private HistoryPage ReadOn(WatchRequest request, Revision after)
+    {
+        while (true)
+        {
+            var page = history.Read(request.Filter, after, Math.Clamp(request.MaxBytes, 1, MostBytes));
+            if (EndsWait(page) || page.IsLast)
+            {
+                return page;
+            }
+
+            after = page.UpTo;
+        }
+    }
+
+    private static bool EndsWait(HistoryPage page) => page.Revisions.Count > 0 || page.CompactedTo is not null;
+
+    private async Task<ReadRejected?> DescribeWhyTooStaleAsync(WatchRequest request, long begunAt)
+    {
+        // If a request to the leader had begun before this call, it may not prove enough. Then ask once more.
+        for (var attempt = 0; attempt < 2 && !IsProven(request, begunAt); attempt++)
+        {
+            try
+            {
+                await freshness.RefreshAsync().WaitAsync(request.Timeout, time).ConfigureAwait(false);
+            }
+            catch (TimeoutException)
+            {
+                break;
+            }
+        }
+
+        return !IsProven(request, begunAt)
+            ? new(
+                RejectionReason.TooStale,
+                $"replica {address} cannot prove that its state was up to date within the last {request.MaxStaleness.TotalSeconds:0.###} s")
+            : IsBehind(request) ? new(
+                RejectionReason.InvalidArgument,
+                $"shard {address.Shard} is at revision {history.UpTo} and has never reached {request.After}: the token belongs to another system")
+            : null;
+    }
+
+    // If the watcher continues after a revision that this replica has not applied, the replica must prove that the revision never existed.
+    // That needs a proof that began after the request.
+    private bool IsProven(WatchRequest request, long begunAt) =>
+        IsBehind(request) ? freshness.FreshAt is { } freshAt && freshAt >= begunAt && IsBehind(request) : AgeWithin(request.MaxStaleness) is not null;
+
+    private bool IsBehind(WatchRequest request) => request.After is { } after && after.Value > history.UpTo.Value;
+
+    // Null if the state is older, or its age is not known.
+    private TimeSpan? AgeWithin(TimeSpan most) => freshness.FreshAt is { } freshAt && time.GetElapsedTime(freshAt) is var age && age <= most ? age : null;
+
+    private WatchReply Refusal(WatchRequest request, RejectionReason reason, string detail) => new([], request.After ?? default, null, new(reason, $"replica {address}: {detail}") { RetryAfter = reason == RejectionReason.Overloaded ? WaitersRetryAfter : null });
+
+    private void Count(string reason) => metrics.WatchesRefused.Add(1, new KeyValuePair<string, object?>("reason", reason));
+}

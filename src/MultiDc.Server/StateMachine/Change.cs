@@ -1,0 +1,28 @@
+namespace MultiDc.Server.StateMachine;
+
+/// <summary>What a log entry has changed in one key. Key and value may share the memory of that entry.</summary>
+/// <param name="Revision">The index of the entry.</param>
+/// <param name="Key">The key.</param>
+/// <param name="Value">The new value. Null if the key was deleted.</param>
+/// <param name="CreateRevision">The revision that created the key. Zero if it was deleted.</param>
+/// <param name="Version">The number of times that the key was written since then. Zero if it was deleted.</param>
+/// <param name="PreviousRevision">The revision of the key's previous change. Null if the key was absent.</param>
+/// <param name="Lease">The lease to which the key is bound.</param>
+/// <param name="HeldBytes">The size of the memory that this change keeps in use. Null: only that of key and value.</param>
+internal readonly record struct Change(
+    Revision Revision, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Value, Revision CreateRevision, ulong Version, Revision? PreviousRevision, LeaseId Lease = default,
+    int? HeldBytes = null)
+{
+    // The struct itself, and unused places of the ring.
+    private const int OverheadBytes = 192;
+
+    /// <summary>The approximate memory that the change uses.</summary>
+    public int SizeBytes => (HeldBytes ?? Length) + OverheadBytes;
+
+    /// <summary>The approximate size of the change in a reply.</summary>
+    public int ToldBytes => Length + OverheadBytes;
+
+    private int Length => Key.Length + (Value?.Length ?? 0);
+
+    public WatchEvent ToEvent() => new(Key, Value is { } value ? new(Key, value, CreateRevision, Revision, Version, Lease) : null, PreviousRevision);
+}

@@ -1,8 +1,0 @@
-using System.Collections.Immutable;
-
-namespace MultiDc.Server.Transport;
-
-/// <summary>Messages of one silo's replicas to replicas of one datacenter: frames of many shards in one call.</summary>
-/// <param name="Frames">The frames, in the order in which they were sent.</param>
-[GenerateSerializer, Immutable, Alias("MultiDc.RaftParcel")]
-internal sealed record RaftParcel([property: Id(0)] ImmutableArray<ReplicaFrame> Frames);
