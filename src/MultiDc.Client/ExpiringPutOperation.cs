@@ -4,8 +4,8 @@ namespace MultiDc.Client;
 
 /// <summary>
 /// Sets a key with a time to live, see <see cref="MultiDcClientTimeToLiveExtensions"/>. <see cref="IMultiDcClient.WriteAsync"/> accepts it
-/// like any other operation, so a client that wraps another one can pass it on. The client binds the key to a lease. Silos do not know this
-/// operation.
+/// like any other operation, also in a batch, so a client that wraps another one can pass it on. Silos do not know this operation: the
+/// client translates it.
 /// </summary>
 /// <param name="Key">The key.</param>
 /// <param name="Value">The new value.</param>
@@ -14,10 +14,9 @@ public sealed record ExpiringPutOperation(ReadOnlyMemory<byte> Key, ReadOnlyMemo
 {
     /// <summary>
     /// A condition. If it does not hold, the operation is rejected as <see cref="RejectionReason.PreconditionFailed"/>. Null if none.
+    /// Not allowed in a batch.
     /// </summary>
     public Compare? If { get; init; }
-
-    internal string? DescribeProblem() => TimeToLive.DescribeProblem() ?? OperationLimits.DescribeProblem(BoundTo(default));
 
     /// <summary>The operation that is sent to silos.</summary>
     internal WriteOperation BoundTo(LeaseId lease)

@@ -115,7 +115,7 @@ public interface IMultiDcClient
 
     /// <summary>
     /// Returns all entries with a prefix, in key order. Each page of each shard is a linearizable read, but the whole scan is not a
-    /// snapshot: entries that are written during the scan may be missing.
+    /// snapshot: entries that are written during the scan may be missing. A prefix with a whole <c>{tag}</c> asks only one shard.
     /// </summary>
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="prefix">The prefix. Empty: all keys.</param>
@@ -128,7 +128,7 @@ public interface IMultiDcClient
 
     /// <summary>Returns all entries in an interval of keys, in key order or backwards. Otherwise like <see cref="ScanAsync"/>.</summary>
     /// <param name="keyspace">The keyspace.</param>
-    /// <param name="keys">The interval. A text stands for all keys with that prefix.</param>
+    /// <param name="keys">The interval, such as <see cref="KeyInterval.OfPrefix(string)"/>.</param>
     /// <param name="backwards">True to start with the last key. Silos of release 0.1.0 cannot do that.</param>
     /// <param name="timeout">The time limit for each page. Null: <see cref="MultiDcClientOptions.DefaultTimeout"/>.</param>
     /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
@@ -148,7 +148,7 @@ public interface IMultiDcClient
     /// count is not a snapshot, see <see cref="ScanAsync"/>.
     /// </summary>
     /// <param name="keyspace">The keyspace.</param>
-    /// <param name="keys">The interval. A text stands for all keys with that prefix.</param>
+    /// <param name="keys">The interval, such as <see cref="KeyInterval.OfPrefix(string)"/>.</param>
     /// <param name="timeout">The time limit for each page. Null: <see cref="MultiDcClientOptions.DefaultTimeout"/>.</param>
     /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="MultiDcUnavailableException">A shard did not answer in time.</exception>
@@ -162,7 +162,7 @@ public interface IMultiDcClient
     /// with the remaining keys.
     /// </summary>
     /// <param name="keyspace">The keyspace.</param>
-    /// <param name="keys">The interval. A text stands for all keys with that prefix.</param>
+    /// <param name="keys">The interval, such as <see cref="KeyInterval.OfPrefix(string)"/>.</param>
     /// <param name="timeout">
     /// The time limit for each page and each deletion. Null: <see cref="MultiDcClientOptions.DefaultTimeout"/>.
     /// </param>

@@ -181,8 +181,8 @@ internal sealed partial class MultiDcClient
             yield break;
         }
 
-        // Keys are distributed by hash, so all shards must be merged to get key order.
-        var shards = Enumerable.Range(0, descriptor.ShardCount)
+        // Keys are distributed by hash, so the shards must be merged to get key order.
+        var shards = Enumerable.Range(0, descriptor.ShardCount).Where(number => MayHave(descriptor, number, request))
             .Select(number => ScanOf(descriptor, number, request, patience, cancellationToken)).ToArray();
         await Task.WhenAll(shards.Select(shard => shard.MoveNextAsync(cancellationToken))).ConfigureAwait(false);
         var next = new PriorityQueue<ShardScan, ReadOnlyMemory<byte>>(new KeyOrder(request.Backwards));
@@ -201,9 +201,14 @@ internal sealed partial class MultiDcClient
         }
     }
 
-    // A shard of hashed keys may contain any key.
     private static bool MayHave(KeyspaceDescriptor descriptor, int number, ScanRequest request)
     {
+        if (descriptor.Partitioning == Partitioning.Hash)
+        {
+            return !IsOfOneShard(descriptor, WatchFilter.Prefix(request.Prefix))
+                || descriptor.ShardOf(request.Prefix.Span).Number == number;
+        }
+
         var range = descriptor.RangeOf(number);
         var isPassed = request.After is { } after && range.Before is { } end
             && after.Span.SequenceCompareTo(KeyInterval.Predecessor(end.Span).Span) >= 0;

@@ -130,8 +130,8 @@ internal sealed partial class MultiDcClient(
 
     public async Task<WriteResult> WriteAsync(string keyspace, WriteOperation operation, TimeSpan? timeout, CancellationToken cancellationToken)
     {
-        var expiring = operation as ExpiringPutOperation;
-        if ((expiring is null ? OperationLimits.DescribeProblem(operation) : expiring.DescribeProblem()) is { } problem)
+        operation = Values.ValuePutOperation.Serialize(operation, this);
+        if (ExpiringOperations.DescribeProblem(operation) is { } problem)
         {
             return new Rejected(RejectionReason.InvalidArgument, problem);
         }
@@ -142,9 +142,9 @@ internal sealed partial class MultiDcClient(
         }
 
         var deadline = new Deadline(time, timeout ?? options.DefaultTimeout);
-        if (expiring is not null)
+        if (ExpiringOperations.HasTimeToLive(operation))
         {
-            return await expiringPuts.PutAsync(keyspace, expiring, deadline, WriteAsync, cancellationToken).ConfigureAwait(false);
+            return await WriteExpiringAsync(keyspace, operation, deadline, cancellationToken).ConfigureAwait(false);
         }
 
         var (descriptor, unknown) = await ring.FindAsync(keyspace, deadline.Remaining, cancellationToken).ConfigureAwait(false);

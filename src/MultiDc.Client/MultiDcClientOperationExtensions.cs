@@ -63,7 +63,9 @@ public static class MultiDcClientOperationExtensions
     public static Task<WriteResult> BatchAsync(
         this IMultiDcClient client, string keyspace, IEnumerable<Compare>? conditions, IEnumerable<WriteOperation>? then, IEnumerable<WriteOperation>? otherwise = null, Guard? guard = null,
         TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Client(client).WriteAsync(keyspace, BatchOperation.Of(conditions, then, otherwise) with { Guard = guard }, timeout, cancellationToken);
+        Client(client).WriteAsync(
+            keyspace, Values.ValuePutOperation.Serialize(BatchOperation.Of(conditions, then, otherwise) with { Guard = guard }, client),
+            timeout, cancellationToken);
 
     /// <summary>Sets a key, unless the guard's token is stale.</summary>
     /// <returns>

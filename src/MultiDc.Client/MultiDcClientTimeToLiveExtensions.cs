@@ -19,9 +19,7 @@ public static class MultiDcClientTimeToLiveExtensions
     /// Cancels the call, which then throws <see cref="OperationCanceledException"/>. The outcome of the write is unknown.
     /// </param>
     /// <returns>
-    /// See <see cref="IMultiDcClient.PutAsync"/>. <see cref="Rejected"/> also if the key cannot be bound to a lease, for example with
-    /// <see cref="RejectionReason.LimitReached"/> if the shard has <see cref="LeaseLimits.MaxLeasesOfShard"/> leases. After
-    /// <see cref="Unknown"/> the key may exist, and is then deleted in time.
+    /// See <see cref="IMultiDcClient.PutAsync"/>. After <see cref="Unknown"/> the key may exist, and is then deleted in time.
     /// </returns>
     public static Task<WriteResult> PutAsync(
         this IMultiDcClient client, string keyspace, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeToLive timeToLive,

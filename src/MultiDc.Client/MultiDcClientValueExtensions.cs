@@ -137,7 +137,7 @@ public static class MultiDcClientValueExtensions
         return bytes;
     }
 
-    private static T Read<T>(KeyValueEntry entry, IValueSerializer serializer, JsonTypeInfo<T>? json)
+    internal static T Read<T>(KeyValueEntry entry, IValueSerializer serializer, JsonTypeInfo<T>? json)
     {
         T? value;
         try

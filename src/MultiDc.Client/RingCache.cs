@@ -25,6 +25,9 @@ internal sealed partial class RingCache(IDatacenterLinks links, TimeProvider tim
     /// <summary>Cancelled when the client is disposed of. Nobody waits here any more then.</summary>
     public CancellationToken Ended { get; init; }
 
+    /// <summary>This copy. Null until a datacenter has returned a ring.</summary>
+    public RingSnapshot? Known => snapshot;
+
     /// <summary>Finds a keyspace. If it is not in this copy, asks the datacenters until one returns a ring or the time is over.</summary>
     /// <returns>The keyspace, or why there is none.</returns>
     public async ValueTask<(KeyspaceDescriptor? Keyspace, Rejected? Problem)> FindAsync(string name, TimeSpan timeout, CancellationToken cancellationToken)

@@ -47,6 +47,8 @@ public sealed class ArgumentTests : IDisposable
     /// <summary>Every public method of the client with text among its parameters that becomes bytes.</summary>
     public static TheoryData<string, string> Texts => MethodsWith(static parameter =>
         parameter.ParameterType == typeof(string) && parameter.Name is not "keyspace"
+            && parameter.Member.DeclaringType != typeof(MultiDcClientKeyspaceExtensions)
+            && parameter.Member.DeclaringType != typeof(MultiDcResults)
             && parameter.Member.DeclaringType!.Assembly == typeof(IMultiDcClient).Assembly
             && parameter.Member.DeclaringType != typeof(MultiDcHealthChecksBuilderExtensions));
 
@@ -63,7 +65,7 @@ public sealed class ArgumentTests : IDisposable
         Assert.Equal(parameter, Assert.IsType<ArgumentOutOfRangeException>(await CallAsync(method, parameter, Negative)).ParamName);
         if (await CallAsync(method, parameter, Timeout.InfiniteTimeSpan) is ArgumentException refusal)
         {
-            Assert.Equal((parameter, true), (refusal.ParamName, parameter is "ttl" or "maxStaleness"));
+            Assert.Equal((parameter, true), (refusal.ParamName, parameter is "ttl" or "timeToLive" or "maxStaleness"));
         }
     }
 
@@ -153,7 +155,8 @@ public sealed class ArgumentTests : IDisposable
             && type.Namespace?.StartsWith("OrleansCodeGen", StringComparison.Ordinal) != true
         from method in type.GetMethods(BindingFlags.Public | BindingFlags.Static | BindingFlags.Instance | BindingFlags.DeclaredOnly)
         where !method.IsSpecialName
-        select method is { IsGenericMethodDefinition: true, Name: var name } && name.Contains("Value", StringComparison.Ordinal)
+        select method is { IsGenericMethodDefinition: true, Name: var name }
+            && (name.Contains("Value", StringComparison.Ordinal) || name == nameof(MultiDcKeyspace.UpdateAsync))
             ? method.MakeGenericMethod(typeof(int)) : method;
 
     // What it throws, or null.
@@ -166,6 +169,7 @@ public sealed class ArgumentTests : IDisposable
             var type when type == typeof(IMultiDcClient) => client,
             var type when type == typeof(MultiDcLocks) => locks,
             var type when type == typeof(ShardRouter) => router,
+            var type when type == typeof(MultiDcKeyspace) => client.Keyspace("orders"),
             var type when type == typeof(LeaderElection) => locks.Election("orders", "name", TimeSpan.FromSeconds(10)),
             var type when type == typeof(DistributedLock) => NewLock(),
             var type when type == typeof(Leadership) => new Leadership("candidate", NewLock()),
@@ -228,6 +232,8 @@ public sealed class ArgumentTests : IDisposable
         { ParameterType: var type } when type == typeof(WatchFilter) => WatchFilter.Key("key"u8.ToArray()),
         { ParameterType: var type } when type == typeof(Guard) => new Guard("name", 1),
         { ParameterType: var type } when type == typeof(TimeToLive) => new TimeToLive(TimeSpan.FromMinutes(1)),
+        { ParameterType: var type } when type == typeof(Func<int, int>) => static (int number) => number,
+        { ParameterType: var type } when type == typeof(Func<string, string>) => static (string _) => "text",
         { ParameterType: var type } when type == typeof(KeyInterval) => KeyInterval.All,
         { ParameterType: var type } when type == typeof(IEnumerable<LeaseId>) => new LeaseId[] { new(1) },
         { ParameterType: var type } when type == typeof(IEnumerable<WriteOperation>) =>

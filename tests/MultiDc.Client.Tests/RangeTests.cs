@@ -162,6 +162,29 @@ public sealed class RangeTests : IDisposable
         Assert.Equal(["h"], keys);
     }
 
+    [Theory]
+    [InlineData("hashes", "app/{cart-7}/", 1)]
+    [InlineData("hashes", "app/{cart-7}", 1)]
+    [InlineData("hashes", "app/{cart-7", 5)]
+    [InlineData("hashes", "app/{}{cart-7}/", 5)]
+    [InlineData("ranges", "app/{cart-7}/", 1)]
+    public async Task A_prefix_with_a_whole_tag_asks_one_shard(string keyspace, string prefix, int calls)
+    {
+        keys.UnionWith(from start in (string[])["app/{cart-7}/", "app/{cart-77}/", "app/{}{cart-7}/"]
+                       from i in Enumerable.Range(0, 9)
+                       select $"{start}{i}");
+        var expected = keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)).ToArray();
+        var handle = client.Keyspace(keyspace);
+        Assert.Equal(expected, await handle.ScanAsync(prefix).Select(static entry => entry.KeyText()).ToArrayAsync());
+        Assert.Equal(calls, asked.Count);
+        Assert.Equal(expected, (await client.ScanPageAsync(keyspace, Bytes(prefix), 100)).Entries.Select(static entry => entry.KeyText()));
+        Assert.Equal(2 * calls, asked.Count);
+        Assert.Equal(expected.Length, await handle.CountAsync(prefix));
+        Assert.Equal(3 * calls, asked.Count);
+        Assert.Equal(expected.Length, await handle.DeleteRangeAsync(KeyInterval.OfPrefix(prefix)));
+        Assert.Equal(4 * calls, asked.Count);
+    }
+
     [Fact]
     public async Task Clients_of_others_can_do_the_same()
     {

@@ -9,7 +9,7 @@ using static MultiDc.Client.Tests.FakeDatacenters;
 
 namespace MultiDc.Client.Tests;
 
-/// <summary>Puts with a time to live, and the leases that they share.</summary>
+/// <summary>Puts with a time to live, and the leases that they share while silos of release 0.2.0 run.</summary>
 public sealed class TimeToLiveTests : IDisposable
 {
     private static readonly TimeToLive Hour = new(TimeSpan.FromHours(1));
@@ -60,7 +60,7 @@ public sealed class TimeToLiveTests : IDisposable
     {
         for (var i = 0; i < 60; i++)
         {
-            await PutAsync($"{{u}}{i}", new(TimeToLive.MaxLength));
+            await PutAsync($"{{u}}{i}", new(SharedLeases.MaxLength));
             time.Advance(TimeSpan.FromMinutes(1));
         }
 
@@ -87,7 +87,7 @@ public sealed class TimeToLiveTests : IDisposable
         var random = new Random(1);
         for (var i = 0; i < 5000; i++)
         {
-            var seconds = Math.Exp(random.NextDouble() * Math.Log(TimeToLive.MaxLength.TotalSeconds));
+            var seconds = Math.Exp(random.NextDouble() * Math.Log(SharedLeases.MaxLength.TotalSeconds));
             await PutAsync($"{{u}}{i}", new(TimeSpan.FromSeconds(seconds)));
         }
 
@@ -270,7 +270,7 @@ public sealed class TimeToLiveTests : IDisposable
     [Fact]
     public async Task A_time_to_live_has_limits_and_nothing_beyond_them_is_sent()
     {
-        foreach (var wrong in (TimeSpan[])[TimeSpan.Zero, TimeSpan.FromMilliseconds(999), TimeSpan.FromHours(22.1),
+        foreach (var wrong in (TimeSpan[])[TimeSpan.Zero, TimeSpan.FromMilliseconds(999), TimeSpan.FromDays(366.1),
             TimeSpan.FromSeconds(-1), TimeSpan.MaxValue])
         {
             Assert.Equal(RejectionReason.InvalidArgument, Assert.IsType<Rejected>(await PutAsync("k", new(wrong))).Reason);
@@ -278,7 +278,7 @@ public sealed class TimeToLiveTests : IDisposable
 
         Assert.Equal(RejectionReason.InvalidArgument, Assert.IsType<Rejected>(await PutAsync("", Hour)).Reason);
         Assert.Empty(memory.Written);
-        Assert.IsType<Applied>(await PutAsync("k", new(TimeToLive.MaxLength)));
+        Assert.IsType<Applied>(await PutAsync("k", new(SharedLeases.MaxLength)));
         Assert.IsType<Applied>(await PutAsync("k", new(TimeToLive.MinLength)));
         Assert.All(Grants, static grant => Assert.Null(OperationLimits.DescribeProblem(grant)));
     }

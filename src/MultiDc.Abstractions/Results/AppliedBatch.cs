@@ -14,6 +14,11 @@ public sealed record AppliedBatch(Revision Revision, [property: Id(0)] bool Succ
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Succeeded, Results.Length);
+
+    /// <summary>The result, with those of the first operations.</summary>
+    public override string ToString() => ResultText.OfRecord(
+        nameof(AppliedBatch), (nameof(Revision), Revision), (nameof(Succeeded), Succeeded),
+        (nameof(Results), Results.IsDefault ? null : ResultText.OfList(Results)));
 }
 
 /// <summary>The result of one operation of a batch.</summary>
@@ -22,4 +27,8 @@ public sealed record AppliedBatch(Revision Revision, [property: Id(0)] bool Succ
 /// </param>
 /// <param name="Number">For an add, append or max: the same as <see cref="AppliedNumber.Number"/>. Otherwise null.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.StepResult")]
-public sealed record StepResult([property: Id(0)] KeyValueEntry? Entry = null, [property: Id(1)] long? Number = null);
+public sealed record StepResult([property: Id(0)] KeyValueEntry? Entry = null, [property: Id(1)] long? Number = null)
+{
+    /// <summary>The result, without the members that are null.</summary>
+    public override string ToString() => ResultText.OfRecord(nameof(StepResult), (nameof(Entry), Entry), (nameof(Number), Number));
+}

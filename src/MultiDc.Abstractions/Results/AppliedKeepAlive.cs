@@ -13,4 +13,8 @@ public sealed record AppliedKeepAlive(Revision Revision, [property: Id(0)] Immut
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Lost.Length);
+
+    /// <summary>The result, with the first leases that were lost.</summary>
+    public override string ToString() => ResultText.OfRecord(
+        nameof(AppliedKeepAlive), (nameof(Revision), Revision), (nameof(Lost), Lost.IsDefault ? null : ResultText.OfList(Lost)));
 }

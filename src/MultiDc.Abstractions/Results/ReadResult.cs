@@ -1,3 +1,6 @@
+using System.Text.Json.Serialization;
+using MultiDc.Json;
+
 namespace MultiDc;
 
 /// <summary>A key with its value, revisions and version.</summary>
@@ -7,20 +10,31 @@ namespace MultiDc;
 /// <param name="ModifyRevision">The revision of the last change.</param>
 /// <param name="Version">How many times the key was written since it was created. 1 after the first time.</param>
 /// <param name="Lease">
-/// The lease to which the key is bound. The key is deleted when the lease ends. Default: no lease. Keys with a time to live share leases,
-/// so do not revoke such a lease: that would delete other keys too.
+/// The lease to which the key is bound. The key is deleted when the lease ends. Default: no lease. A key with a time to live has one
+/// that it shares with others: it tells the remaining time, but do not renew or revoke it.
 /// </param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("MultiDc.KeyValueEntry")]
+[JsonConverter(typeof(KeyValueEntryJsonConverter))]
 public sealed record KeyValueEntry(
     [property: Id(0)] ReadOnlyMemory<byte> Key,
     [property: Id(1)] ReadOnlyMemory<byte> Value,
     [property: Id(2)] Revision CreateRevision,
     [property: Id(3)] Revision ModifyRevision,
     [property: Id(4)] ulong Version,
-    [property: Id(5)] LeaseId Lease = default);
+    [property: Id(5)] LeaseId Lease = default)
+{
+    /// <summary>The entry, with the beginning of its key and value as text.</summary>
+    public override string ToString() => ResultText.OfRecord(
+        nameof(KeyValueEntry), (nameof(Key), ResultText.Of(Key)), (nameof(Value), ResultText.Of(Value)),
+        (nameof(CreateRevision), CreateRevision), (nameof(ModifyRevision), ModifyRevision), (nameof(Version), Version),
+        (nameof(Lease), Lease.IsNone ? null : Lease));
+}
 
 /// <summary>The outcome of a read: <see cref="ReadServed"/> or <see cref="ReadRejected"/>.</summary>
 [GenerateSerializer, Immutable, Alias("MultiDc.ReadResult")]
+[JsonPolymorphic(
+    TypeDiscriminatorPropertyName = "outcome", UnknownDerivedTypeHandling = JsonUnknownDerivedTypeHandling.FallBackToNearestAncestor)]
+[JsonDerivedType(typeof(ReadServed), "served"), JsonDerivedType(typeof(ReadRejected), "rejected")]
 public abstract record ReadResult;
 
 /// <summary>
@@ -36,15 +50,21 @@ public abstract record ReadResult;
 /// <param name="Level">What the result promises: at least what was requested.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("MultiDc.ReadServed")]
 public sealed record ReadServed(
-    [property: Id(0)] KeyValueEntry? Entry, [property: Id(1)] Revision Revision = default, [property: Id(2)] TimeSpan? Staleness = null,
-    [property: Id(3)] DatacenterId Datacenter = default, [property: Id(4)] ReadLevelKind Level = ReadLevelKind.Local) : ReadResult;
+    [property: Id(0)] KeyValueEntry? Entry,
+    [property: Id(1), JsonConverter(typeof(RevisionJsonConverter))] Revision Revision = default,
+    [property: Id(2)] TimeSpan? Staleness = null,
+    [property: Id(3), JsonConverter(typeof(DatacenterJsonConverter))] DatacenterId Datacenter = default,
+    [property: Id(4), JsonConverter(typeof(JsonStringEnumConverter<ReadLevelKind>))] ReadLevelKind Level = ReadLevelKind.Local)
+    : ReadResult;
 
 /// <summary>No replica could serve the read as fresh as requested. Staler values are never returned instead.</summary>
 /// <param name="Reason">Why.</param>
 /// <param name="Detail">Why, in a sentence for people.</param>
 /// <param name="Leader">With <see cref="RejectionReason.NotLeader"/>: where the leader was last seen, if known.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.ReadRejected")]
-public sealed record ReadRejected([property: Id(0)] RejectionReason Reason, [property: Id(1)] string Detail, [property: Id(2)] DatacenterId? Leader = null)
+public sealed record ReadRejected(
+    [property: Id(0), JsonConverter(typeof(JsonStringEnumConverter<RejectionReason>))] RejectionReason Reason,
+    [property: Id(1)] string Detail, [property: Id(2), JsonIgnore] DatacenterId? Leader = null)
     : ReadResult
 {
     /// <summary>
@@ -55,11 +75,17 @@ public sealed record ReadRejected([property: Id(0)] RejectionReason Reason, [pro
     public TimeSpan? RetryAfter { get; init; }
 
     /// <summary>The number of the leading replica in <see cref="Leader"/>. 0: the first.</summary>
-    [Id(6)]
+    [Id(6), JsonIgnore]
     public int LeaderOrdinal { get; init; }
 
     /// <summary>Where the leader was last seen, if known.</summary>
+    [JsonIgnore]
     public ReplicaPlace? LeaderPlace => Leader is { } leader ? new(leader, Math.Max(1, LeaderOrdinal)) : null;
+
+    /// <summary>The rejection, without the members that are null.</summary>
+    public override string ToString() => ResultText.OfRecord(
+        nameof(ReadRejected), (nameof(Reason), Reason), (nameof(Detail), Detail), (nameof(Leader), LeaderPlace),
+        (nameof(RetryAfter), RetryAfter));
 
     /// <summary>A rejection with the place where the leader was last seen, if known.</summary>
     public static ReadRejected By(RejectionReason reason, string detail, ReplicaPlace? leader) =>

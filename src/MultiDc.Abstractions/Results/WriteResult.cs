@@ -1,3 +1,6 @@
+using System.Text.Json.Serialization;
+using MultiDc.Json;
+
 namespace MultiDc;
 
 /// <summary>
@@ -5,6 +8,11 @@ namespace MultiDc;
 /// outcome is never reported as one of the other two.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("MultiDc.WriteResult")]
+[JsonPolymorphic(
+    TypeDiscriminatorPropertyName = "outcome", UnknownDerivedTypeHandling = JsonUnknownDerivedTypeHandling.FallBackToNearestAncestor)]
+[JsonDerivedType(typeof(Applied), "applied"), JsonDerivedType(typeof(AppliedNumber), "appliedNumber")]
+[JsonDerivedType(typeof(AppliedBatch), "appliedBatch"), JsonDerivedType(typeof(AppliedKeepAlive), "appliedKeepAlive")]
+[JsonDerivedType(typeof(Rejected), "rejected"), JsonDerivedType(typeof(Unknown), "unknown")]
 public abstract record WriteResult;
 
 /// <summary>
@@ -13,21 +21,23 @@ public abstract record WriteResult;
 /// </summary>
 /// <param name="Revision">The revision it made.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("MultiDc.Applied")]
-public record Applied([property: Id(0)] Revision Revision) : WriteResult;
+public record Applied([property: Id(0), JsonConverter(typeof(RevisionJsonConverter))] Revision Revision) : WriteResult;
 
 /// <summary>The write did not happen and never will.</summary>
 /// <param name="Reason">Why.</param>
 /// <param name="Detail">Why, in a sentence for people.</param>
 /// <param name="Leader">With <see cref="RejectionReason.NotLeader"/>: where the leader was last seen, if known.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.Rejected")]
-public sealed record Rejected([property: Id(0)] RejectionReason Reason, [property: Id(1)] string Detail, [property: Id(2)] DatacenterId? Leader = null)
+public sealed record Rejected(
+    [property: Id(0), JsonConverter(typeof(JsonStringEnumConverter<RejectionReason>))] RejectionReason Reason,
+    [property: Id(1)] string Detail, [property: Id(2), JsonIgnore] DatacenterId? Leader = null)
     : WriteResult
 {
     /// <summary>
     /// The revision of the shard at which its state rejected the write, as with <see cref="RejectionReason.PreconditionFailed"/>. Null if
     /// the write did not reach the state.
     /// </summary>
-    [Id(3)]
+    [Id(3), JsonConverter(typeof(RevisionJsonConverter))]
     public Revision? Revision { get; init; }
 
     /// <summary>
@@ -38,11 +48,17 @@ public sealed record Rejected([property: Id(0)] RejectionReason Reason, [propert
     public TimeSpan? RetryAfter { get; init; }
 
     /// <summary>The number of the leading replica in <see cref="Leader"/>. 0: the first.</summary>
-    [Id(6)]
+    [Id(6), JsonIgnore]
     public int LeaderOrdinal { get; init; }
 
     /// <summary>Where the leader was last seen, if known.</summary>
+    [JsonIgnore]
     public ReplicaPlace? LeaderPlace => Leader is { } leader ? new(leader, Math.Max(1, LeaderOrdinal)) : null;
+
+    /// <summary>The rejection, without the members that are null.</summary>
+    public override string ToString() => ResultText.OfRecord(
+        nameof(Rejected), (nameof(Reason), Reason), (nameof(Detail), Detail), (nameof(Leader), LeaderPlace),
+        (nameof(Revision), Revision), (nameof(RetryAfter), RetryAfter));
 
     /// <summary>A rejection with the place where the leader was last seen, if known.</summary>
     public static Rejected By(RejectionReason reason, string detail, ReplicaPlace? leader) =>

@@ -10,6 +10,7 @@ namespace MultiDc;
 /// the last key, however many shards there are. Its text can be sent to other processes and datacenters, in a URL or a header. It is
 /// neither secret nor a proof. Immutable.
 /// </summary>
+[System.Text.Json.Serialization.JsonConverter(typeof(Json.ScanTokenJsonConverter))]
 public sealed class ScanToken : IEquatable<ScanToken>
 {
     /// <summary>The greatest length of a token's text. Only the longest names and keys reach it.</summary>

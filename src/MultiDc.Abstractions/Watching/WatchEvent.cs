@@ -1,3 +1,6 @@
+using System.Text.Json.Serialization;
+using MultiDc.Json;
+
 namespace MultiDc;
 
 /// <summary>One change of one key.</summary>
@@ -8,4 +11,13 @@ namespace MultiDc;
 /// names the one before it.
 /// </param>
 [GenerateSerializer, Immutable, Alias("MultiDc.WatchEvent")]
-public sealed record WatchEvent([property: Id(0)] ReadOnlyMemory<byte> Key, [property: Id(1)] KeyValueEntry? Entry, [property: Id(2)] Revision? PreviousRevision);
+[JsonConverter(typeof(WatchEventJsonConverter))]
+public sealed record WatchEvent(
+    [property: Id(0)] ReadOnlyMemory<byte> Key, [property: Id(1)] KeyValueEntry? Entry,
+    [property: Id(2)] Revision? PreviousRevision)
+{
+    /// <summary>The change, with the beginning of its key and value as text.</summary>
+    public override string ToString() => ResultText.OfRecord(
+        nameof(WatchEvent), (nameof(Key), ResultText.Of(Key)), (nameof(Entry), (object?)Entry ?? "deleted"),
+        (nameof(PreviousRevision), PreviousRevision));
+}

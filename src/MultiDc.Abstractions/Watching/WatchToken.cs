@@ -10,6 +10,7 @@ namespace MultiDc;
 /// The position of a watch: for each watched shard, the revision up to which all changes have been returned. Immutable. Its text,
 /// <c>w1:keyspace:shards:shard=revision,…:check</c>, can be stored, and used by another process in another datacenter.
 /// </summary>
+[System.Text.Json.Serialization.JsonConverter(typeof(Json.WatchTokenJsonConverter))]
 public sealed class WatchToken : IEquatable<WatchToken>
 {
     private const string Format = "w1";

@@ -8,7 +8,8 @@ internal delegate Task<WriteResult> KeyspaceWrite(
     KeyspaceDescriptor keyspace, WriteOperation operation, Deadline deadline, CancellationToken cancellationToken);
 
 /// <summary>
-/// Sets keys with a time to live. The lease is granted first. So whatever happens to the put, everything that it leaves behind expires.
+/// Sets keys with a time to live by shared leases, while silos of release 0.2.0 run. The lease is granted first. So whatever happens to the
+/// put, everything that it leaves behind expires.
 /// </summary>
 internal sealed class ExpiringPuts(RingCache ring, TimeProvider time)
 {
@@ -39,7 +40,8 @@ internal sealed class ExpiringPuts(RingCache ring, TimeProvider time)
                 write(descriptor, new GrantLeaseOperation(put.Key, life), deadline, CancellationToken.None));
             var granted = await GrantedAsync(lease, deadline.Remaining, cancellationToken).ConfigureAwait(false);
             var result = granted is Applied applied
-                ? ResultOf(await write(descriptor, put.BoundTo(applied.LeaseOf()), deadline, cancellationToken).ConfigureAwait(false))
+                ? ExpiringOperations.ResultOf(
+                    put, await write(descriptor, put.BoundTo(applied.LeaseOf()), deadline, cancellationToken).ConfigureAwait(false))
                 : Refuse(granted);
 
             // The leases of a dropped keyspace are gone, and leases of the new keyspace may have their numbers.
@@ -75,16 +77,6 @@ internal sealed class ExpiringPuts(RingCache ring, TimeProvider time)
 
         // The grant had the time limit of the put that started it.
         _ => !isGranted,
-    };
-
-    private static WriteResult ResultOf(WriteResult written) => written switch
-    {
-        AppliedBatch { Succeeded: true } batch => new Applied(batch.Revision),
-        AppliedBatch batch => new Rejected(RejectionReason.PreconditionFailed, "the key does not have the expected value")
-        {
-            Revision = batch.Revision,
-        },
-        _ => written,
     };
 
     // The put was not sent, so its result is a rejection even if the grant's outcome is unknown.

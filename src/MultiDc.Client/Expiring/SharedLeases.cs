@@ -10,6 +10,9 @@ namespace MultiDc.Client.Expiring;
 /// </remarks>
 internal sealed class SharedLeases(TimeProvider time)
 {
+    /// <summary>A lease lasts at most a day, and a shared lease must last a little longer than its keys.</summary>
+    public static readonly TimeSpan MaxLength = TimeSpan.FromHours(22);
+
     private const int PartLater = 10;
 
     // Leases that are in use end at least a twenty-first of their time apart. So about 250 are enough for all times to live.

@@ -86,6 +86,7 @@ public sealed class LimitsPageTests
             ["KiB"] => number * 1024,
             ["MiB"] => number * 1024 * 1024,
             ["hours"] => TimeSpan.FromHours(number),
+            ["days"] => TimeSpan.FromDays(number),
             _ => throw new FormatException($"'{string.Join(' ', words)}' has an unknown unit"),
         };
     }

@@ -1,0 +1,116 @@
+using System.Runtime.CompilerServices;
+
+namespace MultiDc.Client;
+
+/// <summary>Scans and watches.</summary>
+public sealed partial class MultiDcKeyspace
+{
+    /// <summary>
+    /// Returns all entries with a prefix, in key order. A prefix with a whole <c>{tag}</c> asks only one shard. A scan is not a snapshot,
+    /// see <see cref="IMultiDcClient.ScanAsync"/>.
+    /// </summary>
+    public IAsyncEnumerable<KeyValueEntry> ScanAsync(string prefix, CancellationToken cancellationToken = default) =>
+        ScanAsync(KeyInterval.OfPrefix(prefix), cancellationToken);
+
+    /// <summary>Returns all entries of an interval, in key order.</summary>
+    public IAsyncEnumerable<KeyValueEntry> ScanAsync(KeyInterval keys, CancellationToken cancellationToken = default) =>
+        ScanAsync(keys, false, cancellationToken);
+
+    /// <summary>Returns all entries of an interval, in key order or backwards.</summary>
+    public IAsyncEnumerable<KeyValueEntry> ScanAsync(KeyInterval keys, bool backwards, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        return ExplainedAsync(
+            stop => Client.ScanRangeAsync(Name, keys, backwards, settings.Timeout, stop), TextOf(keys.Prefix), cancellationToken);
+    }
+
+    /// <summary>Returns all values with a prefix as a .NET type, in key order.</summary>
+    /// <exception cref="ValueFormatException">A value cannot be converted to this type.</exception>
+    public IAsyncEnumerable<ValueEntry<T>> ScanValuesAsync<T>(string prefix, CancellationToken cancellationToken = default) =>
+        ScanAsync(prefix, cancellationToken).Select(entry => new ValueEntry<T>(ValueOf<T>(entry)!, entry));
+
+    /// <summary>Counts the keys with a prefix. No value crosses the network.</summary>
+    public Task<long> CountAsync(string prefix, CancellationToken cancellationToken = default) =>
+        CountAsync(KeyInterval.OfPrefix(prefix), cancellationToken);
+
+    /// <summary>Counts the keys of an interval. No value crosses the network.</summary>
+    public async Task<long> CountAsync(KeyInterval keys, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        try
+        {
+            return await Client.CountAsync(Name, keys, settings.Timeout, cancellationToken).ConfigureAwait(false);
+        }
+        catch (MultiDcUnavailableException exception)
+        {
+            throw exception.ToException(Name, TextOf(keys.Prefix));
+        }
+    }
+
+    /// <summary>
+    /// Deletes the keys of an interval one by one, and returns their number. This is not atomic: after any exception some keys may be
+    /// deleted. It is safe to repeat the call.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The handle has a guard, which these deletions cannot carry.</exception>
+    public async Task<long> DeleteRangeAsync(KeyInterval keys, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        if (settings.Guard is not null)
+        {
+            throw new InvalidOperationException("a guard cannot protect the deletion of a range: scan the keys, and delete each");
+        }
+
+        var deleted = await Client.DeleteRangeAsync(Name, keys, settings.Timeout, cancellationToken).ConfigureAwait(false);
+        deleted.Failure?.Result.EnsureApplied(Name, TextOf(deleted.Failure.Key));
+        return deleted.Refusal is { } refusal ? throw refusal.ToException(Name, TextOf(keys.Prefix)) : deleted.Count;
+    }
+
+    /// <summary>
+    /// Watches one key from now on. Some batches have no events, such as the first. See <see cref="IMultiDcClient.WatchAsync"/>.
+    /// </summary>
+    public IAsyncEnumerable<WatchBatch> WatchKeyAsync(string key, CancellationToken cancellationToken = default) =>
+        WatchKeyAsync(key, WatchStart.Now, cancellationToken);
+
+    /// <summary>Watches one key. See <see cref="IMultiDcClient.WatchAsync"/>.</summary>
+    /// <exception cref="WatchCompactedException">The next changes are no longer available.</exception>
+    public IAsyncEnumerable<WatchBatch> WatchKeyAsync(string key, WatchStart start, CancellationToken cancellationToken = default) =>
+        WatchAsync(WatchFilter.Key(UnicodeText.ToBytes(key)), start, cancellationToken);
+
+    /// <summary>
+    /// Watches all keys with a prefix from now on. Some batches have no events, such as the first. See
+    /// <see cref="IMultiDcClient.WatchAsync"/>.
+    /// </summary>
+    public IAsyncEnumerable<WatchBatch> WatchPrefixAsync(string prefix, CancellationToken cancellationToken = default) =>
+        WatchPrefixAsync(prefix, WatchStart.Now, cancellationToken);
+
+    /// <summary>Watches all keys with a prefix. See <see cref="IMultiDcClient.WatchAsync"/>.</summary>
+    /// <exception cref="WatchCompactedException">The next changes are no longer available.</exception>
+    public IAsyncEnumerable<WatchBatch> WatchPrefixAsync(string prefix, WatchStart start, CancellationToken cancellationToken = default) =>
+        WatchAsync(WatchFilter.Prefix(UnicodeText.ToBytes(prefix)), start, cancellationToken);
+
+    private IAsyncEnumerable<WatchBatch> WatchAsync(WatchFilter filter, WatchStart start, CancellationToken cancellationToken) =>
+        ExplainedAsync(stop => Client.WatchAsync(Name, filter, start, settings.Timeout, stop), TextOf(filter.Bytes), cancellationToken);
+
+    private async IAsyncEnumerable<T> ExplainedAsync<T>(
+        Func<CancellationToken, IAsyncEnumerable<T>> begin, string key, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var items = begin(cancellationToken).GetAsyncEnumerator(cancellationToken);
+        await using var disposal = items.ConfigureAwait(false);
+        while (true)
+        {
+            try
+            {
+                if (!await items.MoveNextAsync().ConfigureAwait(false))
+                {
+                    yield break;
+                }
+            }
+            catch (MultiDcUnavailableException exception)
+            {
+                throw exception.ToException(Name, key);
+            }
+
+            yield return items.Current;
+        }
+    }
+}
