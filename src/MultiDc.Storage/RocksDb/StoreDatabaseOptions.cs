@@ -50,10 +50,21 @@ internal static class StoreDatabaseOptions
     /// <summary>The column families of a folder, except for RocksDB's own <c>default</c>.</summary>
     public static IEnumerable<string> FamiliesOf(string folder)
     {
-        var options = new DbOptions();
-        var names = RocksDb.ListColumnFamilies(options, folder);
-        GC.KeepAlive(options);
-        return names.Where(static name => name != "default");
+        // Not RocksDb.ListColumnFamilies: on Windows it passes the path in the system's code page, and RocksDB expects UTF-8.
+        var (options, path) = (new DbOptions(), Marshal.StringToCoTaskMemUTF8(folder));
+        try
+        {
+            var list = Native.Instance.rocksdb_list_column_families(options.Handle, path, out var count);
+            string[] names =
+                [.. Enumerable.Range(0, (int)count).Select(i => Marshal.PtrToStringUTF8(Marshal.ReadIntPtr(list, i * IntPtr.Size))!)];
+            Native.Instance.rocksdb_list_column_families_destroy(list, count);
+            return names.Where(static name => name != "default");
+        }
+        finally
+        {
+            GC.KeepAlive(options);
+            Marshal.FreeCoTaskMem(path);
+        }
     }
 
     /// <summary>Opens a folder without changing it. RocksDB reads the write-ahead log into memory.</summary>
