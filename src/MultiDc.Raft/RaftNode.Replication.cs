@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace MultiDc.Raft;
 
@@ -32,6 +33,7 @@ public sealed partial class RaftNode
     }
 
     /// <summary>Tells the leader that messages to a follower are being lost, so that it stops pipelining to it until it answers.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void ReportUnreachable(ReplicaId to)
     {
         if (!IsQuiesced)

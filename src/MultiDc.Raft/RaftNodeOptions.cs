@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace MultiDc.Raft;
 
 /// <summary>What a <see cref="RaftNode"/> is told once. Times are counted in ticks; how long a tick lasts is the host's business.</summary>
@@ -40,6 +42,7 @@ public sealed record RaftNodeOptions
     /// next append or heartbeat. That halves the messages of a group whose writes come one after the other. Its followers are then behind by
     /// up to <see cref="HeartbeatTicks"/>, unless the host calls <see cref="RaftNode.TellCommit"/>. Default: false.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool TellCommitAtOnce { get; init; }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using MultiDc.Access;
 
 namespace MultiDc.Server.Hosting;
@@ -28,5 +29,6 @@ public sealed class AccessOptions
     /// silo. Use it only if a later version of Orleans has another format of messages, and clients are refused because of that. Default:
     /// false.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool UnsafeSenders { get; set; }
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using MultiDc.Ring;
 using MultiDc.Routing;
 using MultiDc.Server.Basics;
@@ -150,30 +151,35 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     /// Breaks watches on purpose, to check that tests notice: a watch that continues misses the changes since it stopped. Never set this.
     /// Default: false.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool UnsafeWatchesResumeFromNow { get; set; }
 
     /// <summary>
     /// Breaks linearizability on purpose, to check that tests notice: any replica answers reads immediately. Never set this. Default:
     /// false.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool UnsafeReadsWithoutReadIndex { get; set; }
 
     /// <summary>
     /// Breaks bounded and local reads on purpose, to check that tests notice: their age is always reported as zero. Never set this.
     /// Default: false.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool UnsafeReadsOfAnyAge { get; set; }
 
     /// <summary>
     /// Breaks linearizable reads by followers on purpose, to check that tests notice: followers do not ask the leader. Never set this.
     /// Default: false.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool UnsafeFollowerReadsWithoutReadIndex { get; set; }
 
     /// <summary>
     /// How often a replica of this silo is activated a second time while it runs, for drills. Orleans may do that at any time. The
     /// replica's shard pauses. Never set this otherwise. Default: zero, never.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public TimeSpan UnsafeSecondActivationPeriod { get; set; }
 }
 
