@@ -328,6 +328,12 @@ public interface IMultiDcClient
 
     /// <summary>Converts values of .NET types, see <see cref="MultiDcClientValueExtensions"/>.</summary>
     IValueSerializer ValueSerializer => JsonValueSerializer.Web;
+
+    /// <summary>
+    /// The connections to the datacenters, for tools that call grains for which this interface has no method, such as
+    /// <see cref="IAccessGrain"/>. Calls have the rights of this client. Null if the client has no connections.
+    /// </summary>
+    Routing.Links.IDatacenterLinks? Links => null;
 }
 
 /// <summary>A scan or watch has ended because a shard was unreachable until the time limit, or rejected the request.</summary>

@@ -28,6 +28,8 @@ internal sealed partial class MultiDcClient(
 
     public IValueSerializer ValueSerializer => options.ValueSerializer;
 
+    public IDatacenterLinks Links => links;
+
     /// <summary>Ends all waiting calls with <see cref="ObjectDisposedException"/>, including those of sessions.</summary>
     public void Dispose() => router.Dispose();
 

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using MultiDc.Backup;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
 using MultiDc.CommandLine.Loading;
+using MultiDc.Host.Backups;
 using MultiDc.Host.Doctor;
 using MultiDc.Host.Running;
 using MultiDc.Host.Salvage;
@@ -149,6 +151,11 @@ internal static class MultiDcCommand
         {
             await surroundings.Error.WriteLineAsync($"multidc: {exception.Message}").ConfigureAwait(false);
             return (int)exception.ExitCode;
+        }
+        catch (BackupException exception)
+        {
+            await surroundings.Error.WriteLineAsync($"multidc: {exception.Message}").ConfigureAwait(false);
+            return (int)BackupCommand.ExitCodeOf(exception.Error);
         }
         catch (RowFileException exception)
         {

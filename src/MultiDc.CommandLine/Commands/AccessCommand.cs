@@ -102,13 +102,7 @@ internal static class AccessCommand
     public static GrainRequest<IAccessGrain, TReply> RequestOf<TReply>(
         ClientWork work, Func<IAccessGrain, Task<TReply>> ask, Func<TReply, WriteResult?> failureOf, Func<WriteResult, TReply> failed,
         bool isRead = false)
-        where TReply : class => new(work.Links?.Local ?? default, ask, failureOf, failed)
-        {
-            IsRead = isRead,
-            DescribeEarlier = static datacenter => new Rejected(
-                RejectionReason.PreconditionFailed,
-                $"the silos of datacenter {datacenter} are of release 0.1.0, which knows no users. Upgrade them first"),
-        };
+        where TReply : class => AccessRequest.Of(work.Links, ask, failureOf, failed, isRead);
 
     private static async Task<ExitCode> ChangeAsync(
         ClientWork work, string user, Func<IAccessGrain, Task<OperatorReply>> ask, CancellationToken cancellationToken)

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
+using MultiDc.Backup;
 using MultiDc.Client;
 using MultiDc.CommandLine;
-using MultiDc.CommandLine.Backups;
 using MultiDc.CommandLine.Commands;
 using MultiDc.CommandLine.Connecting;
 using MultiDc.CommandLine.Output;
@@ -124,7 +124,7 @@ internal sealed class FactFinder(
                 }
                 : new(path, null, [], oldest);
         }
-        catch (Exception exception) when (exception is CommandException or BackupDamagedException)
+        catch (Exception exception) when (exception is BackupException or BackupDamagedException)
         {
             return new(path, null, [], oldest) { Damage = exception.Message };
         }

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text;
+using MultiDc.Backup;
 using MultiDc.CommandLine;
-using MultiDc.CommandLine.Backups;
+using MultiDc.Host.Backups;
 using MultiDc.Host.Stores;
 
 namespace MultiDc.Host.Salvage;
@@ -9,7 +10,7 @@ namespace MultiDc.Host.Salvage;
 /// <summary><c>multidc backup assemble FOLDER FILE...</c></summary>
 internal static class AssembleCommand
 {
-    /// <summary>Adds the command to <c>multidc backup</c>, whose project cannot read what silos store.</summary>
+    /// <summary>Adds the command to <c>multidc backup</c>.</summary>
     public static Command AddTo(Command backup, Surroundings surroundings)
     {
         var folder = new Argument<string>("FOLDER") { Description = "The folder of the backup." };
@@ -44,7 +45,7 @@ internal static class AssembleCommand
     private static SalvageReport Assemble(
         Surroundings surroundings, BackupFolder folder, string[] paths, bool mayBeIncomplete, CancellationToken cancellationToken)
     {
-        var (files, progress) = (new Dictionary<string, SalvageFile>(StringComparer.Ordinal), new BackupProgress(surroundings));
+        var (files, progress) = (new Dictionary<string, SalvageFile>(StringComparer.Ordinal), new ProgressLine(surroundings));
         try
         {
             foreach (var path in paths.Distinct())

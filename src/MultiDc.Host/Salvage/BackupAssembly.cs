@@ -1,12 +1,13 @@
 using System.Globalization;
-using MultiDc.CommandLine.Backups;
+using MultiDc.Backup;
+using MultiDc.Host.Backups;
 using MultiDc.Host.Stores;
 
 namespace MultiDc.Host.Salvage;
 
 /// <summary>Writes an ordinary backup from the copies that a <see cref="SalvagePlan"/> has chosen.</summary>
 internal sealed class BackupAssembly(
-    BackupFolder folder, IReadOnlyDictionary<string, SalvageFile> files, BackupProgress progress, CancellationToken cancellationToken)
+    BackupFolder folder, IReadOnlyDictionary<string, SalvageFile> files, ProgressLine progress, CancellationToken cancellationToken)
 {
     /// <summary>Stores all parts. The backup is complete when the caller has written the result.</summary>
     /// <exception cref="BackupDamagedException">A file is damaged, or does not fit the ring.</exception>

@@ -1,7 +1,8 @@
 using System.CommandLine;
+using MultiDc.Backup;
 using MultiDc.CommandLine;
-using MultiDc.CommandLine.Backups;
 using MultiDc.CommandLine.Output;
+using MultiDc.Host.Backups;
 using MultiDc.Host.Stores;
 using MultiDc.Storage;
 using MultiDc.Storage.Postgres;
@@ -44,7 +45,7 @@ internal static class SalvageCommand
     }
 
     private static async Task<SalvagedStore> SalvageAsync(
-        string? folder, string? postgres, string path, BackupProgress progress, CancellationToken cancellationToken)
+        string? folder, string? postgres, string path, ProgressLine progress, CancellationToken cancellationToken)
     {
         if (DescribeWrongUsage(folder, postgres, path) is { } wrong)
         {

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Microsoft.Win32.SafeHandles;
-using MultiDc.CommandLine.Backups;
+using MultiDc.Backup;
 
 namespace MultiDc.Host.Salvage;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using MultiDc.CommandLine.Backups;
+using MultiDc.Backup;
 using MultiDc.CommandLine.Output;
 using MultiDc.Server.Basics;
 

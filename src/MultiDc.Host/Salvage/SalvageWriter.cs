@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text.Json;
-using MultiDc.CommandLine.Backups;
+using MultiDc.Backup;
 
 namespace MultiDc.Host.Salvage;
 

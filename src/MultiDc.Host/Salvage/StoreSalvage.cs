@@ -1,4 +1,5 @@
-using MultiDc.CommandLine.Backups;
+using MultiDc.Backup;
+using MultiDc.Host.Backups;
 using MultiDc.Host.Stores;
 using MultiDc.Raft;
 using MultiDc.Ring;
@@ -10,7 +11,7 @@ using MultiDc.Storage;
 namespace MultiDc.Host.Salvage;
 
 /// <summary>Writes the keys of all replicas of a stopped store to a file. Damage costs only the replicas that it hits.</summary>
-internal sealed class StoreSalvage(IStoppedStore store, SalvageWriter file, BackupProgress progress, CancellationToken cancellationToken)
+internal sealed class StoreSalvage(IStoppedStore store, SalvageWriter file, ProgressLine progress, CancellationToken cancellationToken)
 {
     private static readonly ReadOnlyMemory<byte> FirstEntry = StateRows.EntryKey([]);
 

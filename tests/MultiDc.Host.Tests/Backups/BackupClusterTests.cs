@@ -2,9 +2,11 @@ using System.Collections.Concurrent;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using MultiDc.Backup;
 using MultiDc.Client;
-using MultiDc.CommandLine.Backups;
 using MultiDc.Ring;
+using MultiDc.Server.Hosting;
 using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Host.Tests.Backups;
@@ -71,6 +73,14 @@ public sealed class BackupClusterTests
 
         Assert.Empty(restored.Keys.Except(expected.Keys).Except(doubtful));
         Assert.True(expected.Count - doubtful.Count > Keys / 2, $"{doubtful.Count} writes had no answer");
+
+        // A silo's own client has no link that knows the name of the system.
+        var backups = new BackupRepository(run.Path) { AssumedClusterId = "not told" };
+        var own = await backups.CreateAsync(
+            lost.Services.GetRequiredService<IMultiDcClient>(), new() { Keyspaces = ["copy"], RequestTimeout = TimeSpan.FromMinutes(1) });
+        Assert.Equal(restored.Count, own.Backup.Keys);
+        Assert.Equal(lost.Services.GetRequiredService<IOptions<MultiDcOptions>>().Value.ClusterId, own.Backup.ClusterId);
+        Assert.Empty(own.Notices);
     }
 
     private static Dictionary<string, string?> ExpectedAt(KeyspaceBackup backup, IEnumerable<Write> writes) => writes

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Time.Testing;
-using MultiDc.CommandLine.Backups;
+using MultiDc.Backup;
 using MultiDc.Ring;
 
 namespace MultiDc.Host.Tests.Backups;

@@ -1,6 +1,6 @@
 using System.Text;
+using MultiDc.Backup;
 using MultiDc.Client;
-using MultiDc.CommandLine.Backups;
 using MultiDc.Host.Tests.Examples;
 using MultiDc.Ring;
 

@@ -1,4 +1,9 @@
 using System.Text.RegularExpressions;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Backup;
+using MultiDc.Client;
+using MultiDc.Client.Hosting;
 using MultiDc.CommandLine;
 using MultiDc.Host.Tests.Examples;
 using MultiDc.Host.Tests.Running;
@@ -16,7 +21,7 @@ public sealed partial class BackupPageTests : IDisposable
     public async Task Every_command_of_the_page_does_what_it_says()
     {
         var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "backup.md"));
-        var commands = Block().Matches(page).SelectMany(static block => block.Groups[1].Value.Split('\n'))
+        var commands = Block().Matches(Program().Replace(page, "")).SelectMany(static block => block.Groups[1].Value.Split('\n'))
             .Where(static line => line.StartsWith("multidc ", StringComparison.Ordinal))
             .Select(static line => Comment().Replace(line, "")["multidc ".Length..])
             .ToArray();
@@ -41,6 +46,41 @@ public sealed partial class BackupPageTests : IDisposable
         await RunAsync(ports, commands[^1]);
         Assert.Equal("order/1\t=1+1\norder/2\ttwo\n", await RunAsync(ports, "scan"));
         Assert.Equal("order/1\t=1+1\norder/2\ttwo\n", await RunAsync(ports, "scan --keyspace yesterday"));
+
+        // The library and the commands share the folder.
+        await using var services = new ServiceCollection().AddLogging()
+            .AddMultiDcClient(new ConfigurationBuilder().Build(), options =>
+            {
+                (options.Datacenter, options.DefaultTimeout) = ("dc1", TimeSpan.FromMinutes(1));
+                options.Datacenters.Add(new() { Name = "dc1", Gateways = { $"127.0.0.1:{ports.Gateway}" } });
+            })
+            .BuildServiceProvider();
+        await RunAsync(ports, "put order/3 three");
+        await BackUpAsync(services.GetRequiredService<IMultiDcClient>(), Path.Combine(folder.Path, "shop"), CancellationToken.None);
+        Assert.Equal("order/1\t=1+1\norder/2\ttwo\norder/3\tthree\n", await RunAsync(ports, "scan --keyspace copy"));
+        Assert.Contains("undamaged: 5 keys of 2 keyspaces", await RunAsync(ports, "backup verify /backup/shop"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_program_of_the_page_is_the_one_that_runs_here()
+    {
+        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "backup.md"));
+        var source = await File.ReadAllTextAsync(Repository.PathOf("tests", "MultiDc.Host.Tests", "Backups", "BackupPageTests.cs"));
+        var program = Assert.Single(Program().Matches(page)).Groups[1].Value;
+        Assert.Contains($"{{\n{program}}}\n", source.Replace("\n        ", "\n").Replace("\n    }\n", "\n}\n"), StringComparison.Ordinal);
+    }
+
+    private static async Task BackUpAsync(IMultiDcClient client, string folder, CancellationToken cancellationToken)
+    {
+        var backups = new BackupRepository(folder);
+        var created = await backups.CreateAsync(
+            client,
+            new() { MaxBytesPerSecond = 20_000_000, Progress = new Progress<BackupProgress>(Console.WriteLine) },
+            cancellationToken);
+        await backups.VerifyAsync(created.Backup.Id, cancellationToken: cancellationToken);
+
+        var restored = await backups.RestoreAsync(client, new() { Keyspaces = ["default"], NewName = "copy" }, cancellationToken);
+        Console.WriteLine($"{restored.Keyspaces[0].Written} keys of {restored.Backup.From}");
     }
 
     /// <summary>Runs a command line that must succeed, and writes its output to a file if it says so.</summary>
@@ -77,6 +117,9 @@ public sealed partial class BackupPageTests : IDisposable
 
     [GeneratedRegex("^```\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
     private static partial Regex Block();
+
+    [GeneratedRegex("^```csharp\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
+    private static partial Regex Program();
 
     [GeneratedRegex(" +#.*$")]
     private static partial Regex Comment();

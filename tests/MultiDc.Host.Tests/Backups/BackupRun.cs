@@ -1,6 +1,6 @@
+using MultiDc.Backup;
 using MultiDc.Client;
 using MultiDc.CommandLine;
-using MultiDc.CommandLine.Backups;
 using MultiDc.CommandLine.Connecting;
 
 namespace MultiDc.Host.Tests.Backups;

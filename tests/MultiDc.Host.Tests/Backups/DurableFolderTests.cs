@@ -1,4 +1,4 @@
-using MultiDc.CommandLine.Backups;
+using MultiDc.Backup;
 
 namespace MultiDc.Host.Tests.Backups;
 

@@ -1,5 +1,5 @@
 using CsCheck;
-using MultiDc.CommandLine.Backups;
+using MultiDc.Backup;
 using MultiDc.Host.Salvage;
 using MultiDc.Host.Tests.Examples;
 using MultiDc.Ring;

@@ -1,0 +1,248 @@
+using MultiDc.Client;
+using MultiDc.Grains;
+using MultiDc.Ring;
+
+namespace MultiDc.Backup;
+
+/// <summary>A keyspace before a restore writes to it.</summary>
+internal sealed record ExistingKeyspace(KeyspaceDescriptor Keyspace, bool HasKeys);
+
+/// <summary>Writes a keyspace of a backup to a running system.</summary>
+internal sealed class BackupRestore(BackupWork work)
+{
+    private readonly IMultiDcClient client = work.Client;
+    private readonly TimeSpan timeout = work.Timeout;
+    private readonly HeldLocks locks = new(work.Client, work.Timeout);
+
+    /// <summary>True if keyspaces may have revisions that are smaller than those of the backup.</summary>
+    public bool MayLowerRevisions { get; init; }
+
+    /// <summary>Finds a keyspace that exists already. Null if there is none.</summary>
+    /// <param name="name">Its name.</param>
+    /// <param name="overwrite">True if it may have keys.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="BackupException">It has keys and may not, or does not answer.</exception>
+    public async Task<ExistingKeyspace?> FindAsync(string name, bool overwrite, CancellationToken cancellationToken)
+    {
+        if (await client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false) is not { } keyspaces)
+        {
+            throw new BackupException(BackupError.Unavailable, "no datacenter tells its keyspaces");
+        }
+
+        if (keyspaces.FirstOrDefault(keyspace => keyspace.Name == name) is not { } existing)
+        {
+            return null;
+        }
+
+        return new(existing, await HasKeysAsync(name, overwrite, cancellationToken).ConfigureAwait(false));
+    }
+
+    /// <summary>Returns whether a keyspace has keys.</summary>
+    /// <inheritdoc cref="FindAsync"/>
+    public async Task<bool> HasKeysAsync(string name, bool overwrite, CancellationToken cancellationToken)
+    {
+        var page = await client.ScanPageAsync(name, default, 1, null, timeout, cancellationToken).ConfigureAwait(false);
+        return page.Rejection is { } rejection ? throw BackupProblem.Of(name, rejection.Reason, rejection.Detail)
+            : page.Entries.Count == 0 || overwrite ? page.Entries.Count > 0
+            : throw new BackupException(
+                BackupError.Rejected,
+                $"keyspace {Shown.Quoted(name)} has keys, so nothing was written to it. Restore under another name with "
+                    + $"{work.Words.NewName}, or give {work.Words.Overwrite}: then the keyspace gets exactly the keys of the backup, and "
+                    + "loses all others");
+    }
+
+    /// <summary>
+    /// Creates a keyspace with the settings in the backup, except limits of sizes. Keys can be older than these, so
+    /// <see cref="LimitAsync"/> sets them when the keys are written. Its revisions begin above those of the backup.
+    /// </summary>
+    /// <exception cref="BackupException">It cannot be created.</exception>
+    public async Task<ExistingKeyspace> CreateAsync(KeyspaceBackup backup, string name, bool overwrite, CancellationToken cancellationToken)
+    {
+        var unlimited = backup.Settings with
+        {
+            Name = name, MaxValueBytes = null, MaxShardBytes = null, FirstIndex = MayLowerRevisions ? 0 : backup.LastRevision.Value,
+        };
+        var wanted = await FitAsync(unlimited, cancellationToken).ConfigureAwait(false);
+        var created = await client.CreateKeyspaceAsync(wanted, cancellationToken).ConfigureAwait(false);
+
+        // Only the ring knows where its revisions begin. A datacenter that lags does not list it yet.
+        return created is Applied
+            ? await FindAsync(name, overwrite, cancellationToken).ConfigureAwait(false)
+                ?? new(wanted, await HasKeysAsync(name, overwrite, cancellationToken).ConfigureAwait(false))
+            : throw new BackupException(
+                BackupProblem.ErrorOf(created),
+                $"keyspace {Shown.Quoted(name)} cannot be created with its settings from the backup: {Outcomes.Describe(created)}. You can "
+                    + "create it yourself with 'multidc keyspace create', and then restore into it");
+    }
+
+    /// <summary>Sets the limits of sizes of a keyspace that <see cref="CreateAsync"/> has created.</summary>
+    /// <exception cref="BackupException">They cannot be set.</exception>
+    public async Task LimitAsync(KeyspaceBackup backup, string name, CancellationToken cancellationToken)
+    {
+        if (!backup.HasLimits)
+        {
+            return;
+        }
+
+        var limits = new KeyspaceChange { MaxValueBytes = backup.Settings.MaxValueBytes, MaxShardBytes = backup.Settings.MaxShardBytes };
+        var altered = await client.AlterKeyspaceAsync(name, limits, cancellationToken).ConfigureAwait(false);
+        if (altered is not Applied)
+        {
+            throw BackupProblem.Of(name, altered);
+        }
+    }
+
+    /// <summary>Writes the keys. If the keyspace has keys, only those that differ, and deletes all others.</summary>
+    /// <remarks>Locks belong to their present holders. So the keys of held locks are neither written nor deleted.</remarks>
+    /// <exception cref="BackupDamagedException">A part is damaged. All parts before it are restored.</exception>
+    /// <exception cref="BackupException">A write failed.</exception>
+    public async Task<RestoredKeyspace> RunAsync(
+        KeyspaceBackup backup, KeyspaceDescriptor keyspace, bool hasKeys, CancellationToken cancellationToken)
+    {
+        var counts = new Counts();
+        if (hasKeys && keyspace.MaxShardBytes is not null)
+        {
+            // A full shard accepts only deletions.
+            await PassAsync(backup, keyspace, hasKeys, onlyDeletes: true, counts, cancellationToken).ConfigureAwait(false);
+        }
+
+        await PassAsync(backup, keyspace, hasKeys, onlyDeletes: false, counts, cancellationToken).ConfigureAwait(false);
+        return new(backup.Settings.Name, keyspace.Name, counts.Written, counts.Same, counts.Deleted, counts.Expired);
+    }
+
+    private async Task PassAsync(
+        KeyspaceBackup backup, KeyspaceDescriptor keyspace, bool hasKeys, bool onlyDeletes, Counts counts,
+        CancellationToken cancellationToken)
+    {
+        await using var writes = new ShardBatches(client, keyspace, timeout, cancellationToken);
+        byte[]? after = null;
+        for (var i = 0; i < backup.Parts.Count; i++)
+        {
+            var part = backup.Parts[i];
+            var entries = work.Folder.Read(part, after);
+            var isLast = i == backup.Parts.Count - 1;
+            await using var existing = hasKeys
+                ? Existing(keyspace, after, isLast ? null : part.Last, cancellationToken).GetAsyncEnumerator(cancellationToken)
+                : AsyncEnumerable.Empty<KeyValueEntry>().GetAsyncEnumerator(cancellationToken);
+            var hasExisting = await existing.MoveNextAsync().ConfigureAwait(false);
+            foreach (var entry in entries)
+            {
+                if (entry.Lease != 0 && HeldLocks.IsPlace(entry.Key.Span))
+                {
+                    await (onlyDeletes ? Task.CompletedTask : locks.FenceAsync(keyspace.Name, entry.Key, cancellationToken))
+                        .ConfigureAwait(false);
+                    continue;
+                }
+
+                while (hasExisting && existing.Current.Key.Span.SequenceCompareTo(entry.Key.Span) < 0)
+                {
+                    await DeleteAsync(existing.Current.Key).ConfigureAwait(false);
+                    hasExisting = await existing.MoveNextAsync().ConfigureAwait(false);
+                }
+
+                var present = hasExisting && existing.Current.Key.Span.SequenceEqual(entry.Key.Span) ? existing.Current : null;
+                hasExisting = present is null ? hasExisting : await existing.MoveNextAsync().ConfigureAwait(false);
+                await RestoreAsync(entry, present).ConfigureAwait(false);
+            }
+
+            for (; hasExisting; hasExisting = await existing.MoveNextAsync().ConfigureAwait(false))
+            {
+                await DeleteAsync(existing.Current.Key).ConfigureAwait(false);
+            }
+
+            after = part.Last;
+        }
+
+        if (backup.Parts.Count == 0 && hasKeys)
+        {
+            await foreach (var entry in Existing(keyspace, null, null, cancellationToken).ConfigureAwait(false))
+            {
+                await DeleteAsync(entry.Key).ConfigureAwait(false);
+            }
+        }
+
+        await writes.CompleteAsync().ConfigureAwait(false);
+
+        async ValueTask DeleteAsync(ReadOnlyMemory<byte> key)
+        {
+            counts.Deleted++;
+            await writes.AddAsync(new DeleteOperation(key)).ConfigureAwait(false);
+        }
+
+        async ValueTask RestoreAsync(BackupEntry entry, KeyValueEntry? present)
+        {
+            var left = entry.Lease == 0 ? (TimeSpan?)null
+                : backup.Leases.TryGetValue(new(backup.Settings.ShardOf(entry.Key.Span).Number, entry.Lease), out var end)
+                    ? end - work.Time.GetUtcNow() : TimeSpan.Zero;
+            if (left < TimeToLive.MinLength)
+            {
+                counts.Expired += onlyDeletes ? 0 : 1;
+                if (present is not null)
+                {
+                    await DeleteAsync(entry.Key).ConfigureAwait(false);
+                }
+
+                return;
+            }
+
+            if (onlyDeletes)
+            {
+                return;
+            }
+
+            if (left is null && present is { Lease.IsNone: true } && present.Value.Span.SequenceEqual(entry.Value!.Value.Span))
+            {
+                counts.Same++;
+                return;
+            }
+
+            counts.Written++;
+            work.Progress.Report(BackupStep.Writing, keyspace.Name, counts.Written, counts.Bytes += EntryCodec.LengthOf(entry));
+            await work.Rate.SpendAsync(EntryCodec.LengthOf(entry), cancellationToken).ConfigureAwait(false);
+
+            // Copies: a key that waits for others of its shard would keep its whole part in memory.
+            var (key, value) = (entry.Key.ToArray(), entry.Value!.Value.ToArray());
+            await writes.AddAsync(left is { } life
+                ? new ExpiringPutOperation(key, value, new(life < TimeToLive.MaxLength ? life : TimeToLive.MaxLength))
+                : new PutOperation(key, value)).ConfigureAwait(false);
+        }
+    }
+
+    private IAsyncEnumerable<KeyValueEntry> Existing(
+        KeyspaceDescriptor keyspace, byte[]? after, byte[]? upTo, CancellationToken cancellationToken) =>
+        PatientScan.RunAsync(client, keyspace.Name, after, upTo, timeout, cancellationToken)
+            .Where(static entry => entry.Lease.IsNone || !HeldLocks.IsPlace(entry.Key.Span));
+
+    // Another system can have other datacenters. Then the keyspace uses all of them, as a new one does.
+    private async Task<KeyspaceDescriptor> FitAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
+        var ring = await client.GetRingAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells which datacenters there are");
+        var known = ring.Members.Select(static member => member.Datacenter).ToHashSet();
+        if (known.IsSupersetOf(keyspace.Datacenters))
+        {
+            return keyspace;
+        }
+
+        work.Progress.Notice(
+            $"{keyspace.Name}: this system has no {string.Join(", ", keyspace.Datacenters.Except(known))}. "
+            + "So the keyspace gets one replica in each datacenter, no preferred leaders, and no loss that it must survive");
+        return keyspace with
+        {
+            Datacenters = default, Witnesses = default, Replicas = default, PreferredLeaders = default, Survives = null,
+        };
+    }
+
+    private sealed class Counts
+    {
+        public long Written { get; set; }
+
+        public long Bytes { get; set; }
+
+        public long Same { get; set; }
+
+        public long Deleted { get; set; }
+
+        public long Expired { get; set; }
+    }
+}

@@ -1,0 +1,107 @@
+using MultiDc.Grains;
+using MultiDc.Ring;
+
+namespace MultiDc.Backup;
+
+/// <summary>Finds out what belongs into a backup, and has it made.</summary>
+/// <param name="work">What all keyspaces share.</param>
+/// <param name="names">The keyspaces. Null: all.</param>
+/// <param name="assumedClusterId">The name of the system, if its silos do not tell it.</param>
+internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? names, string assumedClusterId)
+{
+    public async Task<CreatedBackup> RunAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await CreateAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException exception) when (cancellationToken.IsCancellationRequested)
+        {
+            throw new InterruptedException($"interrupted. {work.Words.GoesOn}", exception, cancellationToken);
+        }
+        catch (BackupException exception) when (exception.Error == BackupError.Unavailable)
+        {
+            throw new BackupException(BackupError.Unavailable, $"{exception.Message}. {work.Words.GoesOn}", exception);
+        }
+        catch (BackupDamagedException exception)
+        {
+            throw new BackupException(
+                BackupError.Damaged, $"{exception.Message}. The same {work.Words.Call} reads what is damaged again", exception);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            throw new BackupException(BackupError.FolderUnusable, $"{exception.Message}. {work.Words.GoesOn}", exception);
+        }
+    }
+
+    private async Task<CreatedBackup> CreateAsync(CancellationToken cancellationToken)
+    {
+        using var opened = work.Folder.Open();
+        var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells its ring");
+        var chosen = await ChooseAsync(cancellationToken).ConfigureAwait(false);
+        var creation = new BackupCreation(work, await FindClusterIdAsync(cancellationToken).ConfigureAwait(false), ring.Version)
+        {
+            Roles = await new BackupRights(work).ReadAsync(names, cancellationToken).ConfigureAwait(false),
+        };
+        var begunAt = work.Time.GetTimestamp();
+        var (manifest, addedBytes) = await creation.RunAsync(chosen, cancellationToken).ConfigureAwait(false);
+        var created = new CreatedBackup(manifest.ToInfo(), addedBytes, work.Time.GetElapsedTime(begunAt), work.Progress.Notices);
+        if (names is null)
+        {
+            await TellNewOnesAsync(created.Backup, cancellationToken).ConfigureAwait(false);
+        }
+
+        return created;
+    }
+
+    private async Task<IReadOnlyList<KeyspaceDescriptor>> ChooseAsync(CancellationToken cancellationToken)
+    {
+        var known = await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells its keyspaces");
+        return names?.FirstOrDefault(name => known.All(keyspace => keyspace.Name != name)) is { } missing
+            ? throw new BackupException(BackupError.Rejected, $"there is no keyspace {Shown.Quoted(missing)}")
+            : names is not null ? [.. known.Where(keyspace => names.Contains(keyspace.Name))]
+            : known.Count > 0 ? known
+            : throw new BackupException(BackupError.Rejected, "there are no keyspaces");
+    }
+
+    // The name in the options of the client need not be that of the system.
+    private async Task<string> FindClusterIdAsync(CancellationToken cancellationToken)
+    {
+        if (work.Client.Links is not { } links)
+        {
+            return assumedClusterId;
+        }
+
+        if (links.Datacenters.Select(datacenter => links.TryGetLink(datacenter, out var link) ? link.System?.ClusterId : null)
+            .FirstOrDefault(static name => name is not null) is { } told)
+        {
+            return told;
+        }
+
+        // The link to a process's own Orleans cluster does not know it.
+        var request = new GrainRequest<ISystemGrain, SystemName>(
+            links.Local, static async grain => new((await grain.DescribeAsync().ConfigureAwait(false)).ClusterId, null),
+            static name => name.Failure, static failure => new(null, failure))
+        {
+            IsRead = true,
+        };
+        var answer = await request.SendAsync(links, work.Timeout, cancellationToken).ConfigureAwait(false);
+        return answer.Failure is Rejected { Reason: RejectionReason.Unavailable } silence
+            ? throw new BackupException(BackupError.Unavailable, $"no datacenter tells the name of the system: {silence.Detail}")
+            : answer.ClusterId ?? assumedClusterId;
+    }
+
+    private async Task TellNewOnesAsync(BackupInfo backup, CancellationToken cancellationToken)
+    {
+        // The backup is complete. So it does not matter if the system does not answer now.
+        var present = await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false) ?? [];
+        foreach (var name in present.Select(static one => one.Name).Except(backup.Keyspaces))
+        {
+            work.Progress.Notice($"{name}: it was created meanwhile, so the backup is without it. The next one will have it");
+        }
+    }
+
+    private sealed record SystemName(string? ClusterId, WriteResult? Failure);
+}

@@ -1,0 +1,28 @@
+namespace MultiDc.Backup;
+
+/// <summary>Passes progress and notices on to the caller, and keeps the notices for the result. One step uses it at a time.</summary>
+internal sealed class Reporter(IProgress<BackupProgress>? progress, Action<string>? onNotice, TimeProvider time)
+{
+    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);
+
+    private readonly List<string> notices = [];
+    private BackupProgress? last;
+    private long reportedAt;
+
+    public IReadOnlyList<string> Notices => notices;
+
+    public void Report(BackupStep step, string keyspace, long keys, long bytes)
+    {
+        if (progress is not null && (last?.Step != step || last.Keyspace != keyspace || time.GetElapsedTime(reportedAt) >= Period))
+        {
+            (last, reportedAt) = (new(step, keyspace, keys, bytes), time.GetTimestamp());
+            progress.Report(last);
+        }
+    }
+
+    public void Notice(string text)
+    {
+        notices.Add(text);
+        onNotice?.Invoke(text);
+    }
+}
