@@ -46,7 +46,8 @@ public sealed class ArgumentTests : IDisposable
 
     /// <summary>Every public method of the client with text among its parameters that becomes bytes.</summary>
     public static TheoryData<string, string> Texts => MethodsWith(static parameter =>
-        parameter.ParameterType == typeof(string) && parameter.Name is not "keyspace"
+        parameter.ParameterType == typeof(string) && parameter.Name is not ("keyspace" or "connectionString" or "connectionName")
+            && parameter.Member.DeclaringType != typeof(MultiDcHostApplicationBuilderExtensions)
             && parameter.Member.DeclaringType != typeof(MultiDcClientKeyspaceExtensions)
             && parameter.Member.DeclaringType != typeof(MultiDcResults)
             && parameter.Member.DeclaringType!.Assembly == typeof(IMultiDcClient).Assembly
@@ -171,7 +172,8 @@ public sealed class ArgumentTests : IDisposable
             var type when type == typeof(ShardRouter) => router,
             var type when type == typeof(MultiDcKeyspace) => client.Keyspace("orders"),
             var type when type == typeof(LeaderElection) => locks.Election("orders", "name", TimeSpan.FromSeconds(10)),
-            var type when type == typeof(DistributedLock) => NewLock(),
+            var type when type == typeof(DistributedLock) || type == typeof(IHeldLock) => NewLock(),
+            var type when type == typeof(IMultiDcLocks) => locks.WithoutGuards(new() { Keyspace = "orders" }),
             var type when type == typeof(Leadership) => new Leadership("candidate", NewLock()),
             var type => throw new InvalidOperationException($"say here how a {type} is made"),
         };

@@ -12,17 +12,24 @@ internal sealed partial class ClientSettings(MultiDcClientOptions options, IRead
 
     public MultiDcClientOptions Options => options;
 
-    /// <summary>Logs the ignored settings, unless that was done before.</summary>
+    /// <summary>Logs the ignored settings, or that there are no settings, unless that was done before.</summary>
     public void LogIgnoredOnce(ILogger<MultiDcClient> logger)
     {
         if (ignored.Count > 0 && Interlocked.Exchange(ref isLogged, 1) == 0)
         {
             LogIgnored(logger, string.Join("; ", ignored));
         }
+        else if (options.IsLocalByDefault && Interlocked.Exchange(ref isLogged, 1) == 0)
+        {
+            LogLocal(logger, ConnectionString.LocalSilo);
+        }
     }
 
     [LoggerMessage(4001, LogLevel.Warning, "The client ignores a part of the configuration section MultiDc: {Settings}")]
     private static partial void LogIgnored(ILogger logger, string settings);
+
+    [LoggerMessage(6200, LogLevel.Information, "The configuration names no MultiDc system, so the client uses the local silo: {Silo}")]
+    private static partial void LogLocal(ILogger logger, string silo);
 }
 
 /// <summary>

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using MultiDc.Client.Locks;
 using MultiDc.Routing;
 using MultiDc.Routing.Settings;
 
@@ -16,27 +17,73 @@ public static class MultiDcClientServiceCollectionExtensions
     /// these options, and the silo's connections.
     /// </summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="configuration">The configuration with the section <c>MultiDc</c>.</param>
+    /// <param name="configuration">
+    /// The configuration with the section <c>MultiDc</c>, or else <c>ConnectionStrings:multidc</c>. Without either, and without datacenters
+    /// from the code, the client connects to the local silo.
+    /// </param>
     /// <param name="configure">Overrides the section.</param>
     /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
     public static IServiceCollection AddMultiDcClient(this IServiceCollection services, IConfiguration configuration, Action<MultiDcClientOptions>? configure = null)
     {
-        var options = new MultiDcClientOptions();
-        var ignored = ClientSection.Bind(configuration, options);
-        LastWord.Configure(options, configure);
-        if (MultiDcClientServices.TryConfigureInSilo(services, options, ignored))
+        if (services.HostsMultiDc())
         {
+            var own = new MultiDcClientOptions();
+            var ignored = ClientSection.Bind(configuration, own);
+            LastWord.Configure(own, configure);
+            MultiDcClientServices.ConfigureInSilo(services, own, ignored);
             return services;
         }
 
-        var withoutGateways = options.Datacenters.Where(static datacenter => datacenter.Gateways.Count == 0)
-            .Select(static datacenter =>
-                $"datacenter '{datacenter.Name}' has no Gateways, which a client outside its Orleans cluster needs");
-        var isWithoutSection = options.Datacenters.Count == 0 && !configuration.GetSection("MultiDc").Exists();
-        string[] hints = isWithoutSection ? ["the configuration has no section 'MultiDc'"] : [];
-        MultiDcClientServices.Require(
-            options, withoutGateways.Concat(ClientSection.FindIdleSecurity(configuration, options.Tls)), [.. hints, .. ignored]);
-        MultiDcClientServices.Add(services, options, ignored, static _ => null);
+        var options = ClientConfiguration.OfDefault(configuration, configure);
+        MultiDcClientServices.RequireOutside(options);
+        MultiDcClientServices.Add(services, options, options.Ignored, static _ => null);
+        return services;
+    }
+
+    /// <summary>
+    /// Adds a further client: <see cref="IMultiDcClient"/>, <see cref="IMultiDcLocks"/> and <see cref="MultiDcLocks"/> as keyed services,
+    /// and a health check that is called <c>multidc_</c> and the key. It shares nothing with other clients.
+    /// </summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="serviceKey">The key.</param>
+    /// <param name="connectionString">See <see cref="MultiDcClientOptions.Parse"/>.</param>
+    /// <param name="configure">Overrides the connection string.</param>
+    /// <exception cref="OptionsValidationException">The options are not valid, or the key is in use.</exception>
+    public static IServiceCollection AddKeyedMultiDcClient(
+        this IServiceCollection services, object serviceKey, string connectionString, Action<MultiDcClientOptions>? configure = null)
+    {
+        var options = MultiDcClientOptions.Parse(connectionString);
+        LastWord.Configure(options, configure);
+        return services.AddKeyedMultiDcClient(serviceKey, options);
+    }
+
+    /// <inheritdoc cref="AddKeyedMultiDcClient(IServiceCollection, object, string, Action{MultiDcClientOptions})"/>
+    /// <param name="services">The application's services.</param>
+    /// <param name="serviceKey">The key.</param>
+    /// <param name="options">The options, for example from <see cref="MultiDcClientOptions.Read"/>. Do not change them afterwards.</param>
+    public static IServiceCollection AddKeyedMultiDcClient(this IServiceCollection services, object serviceKey, MultiDcClientOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(serviceKey);
+        ArgumentNullException.ThrowIfNull(options);
+        MultiDcClientServices.RequireOutside(options);
+        var name = $"{serviceKey}";
+        if (services.Any(service => !service.IsKeyedService && service.ImplementationInstance is KeyedClientName known
+            && known.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
+        {
+            throw MultiDcClientServices.Invalid($"there is already a client with the key '{name}'. Give each client a key of its own");
+        }
+
+        services.AddSingleton(new KeyedClientName(name));
+        services.AddKeyedSingleton(serviceKey, (provider, _) => SeparateClient.In(provider, options, name));
+        services.AddKeyedSingleton(serviceKey, static (provider, key) => provider.GetRequiredKeyedService<SeparateClient>(key).Client);
+        services.AddKeyedSingleton(serviceKey, static (provider, key) => new MultiDcLocks(
+            provider.GetRequiredKeyedService<IMultiDcClient>(key),
+            provider.GetService<TimeProvider>() ?? TimeProvider.System,
+            Random.Shared.NextDouble));
+        services.AddKeyedSingleton(serviceKey, static (provider, key) => provider.GetRequiredKeyedService<MultiDcLocks>(key).WithoutGuards());
+        MultiDcHealthChecksBuilderExtensions.TryAdd(services, $"multidc_{name}", provider =>
+            MultiDcHealthChecksBuilderExtensions.Create(provider.GetRequiredKeyedService<SeparateClient>(serviceKey).Services));
         return services;
     }
 }

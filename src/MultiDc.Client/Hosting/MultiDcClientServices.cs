@@ -39,6 +39,32 @@ internal static class MultiDcClientServices
         Require(problems.Length == 0 ? problems : [.. ignored.Select(Named).Union(problems)]);
     }
 
+    /// <summary>Checks the options of a client that is in no Orleans cluster of MultiDc.</summary>
+    /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
+    public static void RequireOutside(MultiDcClientOptions options)
+    {
+        var withoutGateways = options.Datacenters.Where(static datacenter => datacenter.Gateways.Count == 0)
+            .Select(static datacenter =>
+                $"datacenter '{datacenter.Name}' has no Gateways, which a client outside its Orleans cluster needs");
+        Require(options, withoutGateways.Concat(options.IdleSecurity), options.Ignored);
+    }
+
+    public static OptionsValidationException Invalid(params string[] problems) =>
+        new("MultiDc", typeof(MultiDcClientOptions), problems.Select(Named));
+
+    /// <summary>Adds the client of a named connection string. Beside another client, one of the two systems would get all calls.</summary>
+    public static void AddNamed(IServiceCollection services, string name, MultiDcClientOptions options)
+    {
+        RequireOutside(options);
+        if (services.Any(static service => service.ServiceType == typeof(ClientSettings)))
+        {
+            throw SecondClient(name);
+        }
+
+        Add(services, options, options.Ignored, static _ => null);
+        services.AddSingleton(new NamedClient(name));
+    }
+
     /// <summary>Adds a client with its own connections.</summary>
     public static void Add(
         IServiceCollection services,
@@ -87,30 +113,35 @@ internal static class MultiDcClientServices
         services.RemoveAll<ShardRouter>();
         services.RemoveAll<RingCache>();
         services.RemoveAll<MultiDcLocks>();
+        services.RemoveAll<IMultiDcLocks>();
         services.RemoveAll<IMultiDcClient>();
+
+        foreach (var known in services.Where(static service => service.ServiceType == typeof(ClientSettings)))
+        {
+            ((ClientSettings)known.ImplementationInstance!).Options.IsLocalByDefault = false;
+        }
 
         services.TryAddSingleton(new ClientSettings(options, []));
         services.AddSingleton<SiloClient>();
         AddClient(services);
     }
 
-    /// <summary>If the silo already has a client, that one uses these options from now on.</summary>
-    /// <returns>True if there is one.</returns>
+    /// <summary>The client of the silo uses these options from now on.</summary>
     /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
-    public static bool TryConfigureInSilo(IServiceCollection services, MultiDcClientOptions options, IReadOnlyList<string> ignored)
+    public static void ConfigureInSilo(IServiceCollection services, MultiDcClientOptions options, IReadOnlyList<string> ignored)
     {
-        if (services.All(static service => service.ServiceType != typeof(SiloClient)))
-        {
-            return false;
-        }
-
         Require([.. Problems(options)]);
         services.Replace(ServiceDescriptor.Singleton(new ClientSettings(options, ignored)));
-        return true;
     }
 
     private static void AddClient(IServiceCollection services)
     {
+        if (services.FirstOrDefault(static service => service.ServiceType == typeof(NamedClient)) is { } named)
+        {
+            throw SecondClient(((NamedClient)named.ImplementationInstance!).Name);
+        }
+
+        Array.ForEach(MultiDcProviderExtensions.Fallbacks, fallback => services.Remove(fallback));
         services.AddHostedService<ClientSettingsReport>();
         services.AddSingleton(static provider => new ClientLinks(provider.GetService<ITicketSource>() is { } tickets
             ? new TicketedLinks(provider.GetRequiredService<IDatacenterLinks>(), tickets)
@@ -133,6 +164,7 @@ internal static class MultiDcClientServices
         });
         services.AddSingleton(static provider => new MultiDcLocks(
             provider.GetRequiredService<IMultiDcClient>(), provider.GetRequiredService<TimeProvider>(), Random.Shared.NextDouble));
+        services.AddSingleton(static provider => provider.GetRequiredService<MultiDcLocks>().WithoutGuards());
         services.AddSingleton<IMultiDcClient>(static provider =>
         {
             var settings = provider.GetRequiredService<ClientSettings>();
@@ -156,6 +188,10 @@ internal static class MultiDcClientServices
     private static TimeSpan? RefreshPeriodOf(MultiDcClientOptions options) =>
         options.RingRefreshPeriod == Timeout.InfiniteTimeSpan ? null : options.RingRefreshPeriod;
 
+    private static OptionsValidationException SecondClient(string name) => Invalid(
+        $"AddMultiDcClient(\"{name}\") cannot stand beside UseMultiDc or another AddMultiDcClient: a host has one client without a key. "
+        + $"Use AddKeyedMultiDcClient(\"{name}\")");
+
     private static string Named(string problem) => $"MultiDc options: {problem}";
 
     private static void Require(IReadOnlyCollection<string> problems)
@@ -167,5 +203,8 @@ internal static class MultiDcClientServices
     }
 
     /// <summary>Marks the client of a silo.</summary>
-    private sealed class SiloClient;
+    internal sealed class SiloClient;
+
+    /// <summary>Marks the client of a named connection string.</summary>
+    private sealed record NamedClient(string Name);
 }

@@ -29,7 +29,31 @@ public static class MultiDcHealthChecksBuilderExtensions
         return builder.Add(new(name, Create, failureStatus, tags));
     }
 
-    internal static MultiDcHealthCheck Create(IServiceProvider provider) => new(
+    /// <summary>Adds a check, unless the application adds one with this name, before or after this call.</summary>
+    internal static void TryAdd(IServiceCollection services, string name, Func<IServiceProvider, IHealthCheck> create)
+    {
+        services.AddHealthChecks();
+        services.PostConfigure<HealthCheckServiceOptions>(options =>
+        {
+            if (!options.Registrations.Any(known => known.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
+            {
+                options.Registrations.Add(new(name, create, null, ["multidc"]));
+            }
+        });
+    }
+
+    internal static MultiDcHealthCheck Create(IServiceProvider provider)
+    {
+        // If only a provider has added the client, its parts are in a container of their own.
+        if (provider.GetService<RingCache>() is null && provider.GetService<IMultiDcClient>() is not null)
+        {
+            provider = provider.GetService<HostClients>()?.PartsOfConfigured ?? provider;
+        }
+
+        return CreateOfParts(provider);
+    }
+
+    private static MultiDcHealthCheck CreateOfParts(IServiceProvider provider) => new(
         provider.GetService<ClientLinks>()?.Links ?? provider.GetRequiredService<IDatacenterLinks>(),
         provider.GetRequiredService<RingCache>(),
         provider.GetRequiredService<ShardRouter>(),

@@ -114,8 +114,11 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
     // state.
     private BatchOperation Acquiring(Place place) => BatchOperation.Of(
         contest.CapacityKey is { } key ? [When.Absent(place.Key), When.ValueEquals(key, contest.Capacity)] : [When.Absent(place.Key)],
-        [new PutOperation(Encoding.UTF8.GetBytes(place.Key), Encoding.UTF8.GetBytes(owner)) { Lease = lease }, new FenceOperation(Encoding.UTF8.GetBytes(place.Key), place.GuardName)],
+        [new PutOperation(Encoding.UTF8.GetBytes(place.Key), Encoding.UTF8.GetBytes(owner)) { Lease = lease }, .. Fencing(place)],
         contest.Places.Select(static one => Do.Get(one.Key)));
+
+    private WriteOperation[] Fencing(Place place) =>
+        contest.RaisesGuard ? [new FenceOperation(Encoding.UTF8.GetBytes(place.Key), place.GuardName)] : [];
 
     private async Task<Rejected?> AgreeOnCapacityAsync(string key, KeyValueEntry? present, CancellationToken cancellationToken)
     {

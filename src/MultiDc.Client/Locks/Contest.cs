@@ -17,6 +17,9 @@ internal readonly record struct Place(string Key, string GuardName);
 /// <param name="Releases">The keys to watch for places that become free.</param>
 internal sealed record Contest(string Keyspace, string Name, ImmutableArray<Place> Places, string? CapacityKey, WatchFilter Releases)
 {
+    /// <summary>True if an acquisition raises the guard of its place. The shard then keeps the guard's name.</summary>
+    public bool RaisesGuard { get; init; } = true;
+
     public static Contest OfLock(string keyspace, string name)
     {
         var key = MultiDcLocks.KeyOf(name);

@@ -11,7 +11,7 @@ namespace MultiDc.Client.Locks;
 /// A process can be paused at any moment, even right after it has checked <see cref="Lost"/>, and lose the lock meanwhile. So write the
 /// data that the lock protects with the lock's own methods, such as <see cref="PutAsync"/> and <see cref="BatchAsync"/>.
 /// </remarks>
-public sealed partial class DistributedLock : IAsyncDisposable
+public sealed partial class DistributedLock : IHeldLock
 {
     private readonly CancellationTokenSource lost = new();
     private readonly ITimer timer;

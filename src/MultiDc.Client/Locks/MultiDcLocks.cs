@@ -21,7 +21,7 @@ public sealed record LockHolder(string Holder, Revision Token);
 /// Waiting callers watch the key. When it is deleted, they try again after a random pause of up to 50 ms. They also try every few seconds,
 /// or after at most 750 ms if no replica serves the watch. The order is not fair.
 /// Each lock name and each place of a semaphore takes one of the shard's <see cref="Guard.MaxGuardsOfShard"/> guards, until
-/// <see cref="MultiDcClientOperationExtensions.ForgetGuardAsync"/> makes room.
+/// <see cref="MultiDcClientOperationExtensions.ForgetGuardAsync"/> makes room. The locks of <see cref="WithoutGuards"/> take none.
 /// </remarks>
 public sealed class MultiDcLocks : IDisposable
 {
@@ -66,6 +66,10 @@ public sealed class MultiDcLocks : IDisposable
     /// and the number of the place, from 0.
     /// </summary>
     public static string SemaphoreKeyOf(string name) => Contest.KeyOf("multidc.semaphore", name);
+
+    /// <summary>Returns the same locks for callers who need no guards. They end when this object is disposed of.</summary>
+    /// <param name="options">The keyspace and the time to live. Null: the defaults.</param>
+    public IMultiDcLocks WithoutGuards(LockOptions? options = null) => new LocksWithoutGuards(this, options ?? new());
 
     /// <summary>Waits until this process has the lock.</summary>
     /// <param name="keyspace">The keyspace.</param>
@@ -188,11 +192,11 @@ public sealed class MultiDcLocks : IDisposable
     internal static bool IsLasting(RejectionReason reason) => reason is not (RejectionReason.Unavailable or RejectionReason.Overloaded or RejectionReason.NotReady
         or RejectionReason.StoreFull or RejectionReason.LeaseNotFound or RejectionReason.SessionExpired);
 
-    private static Contest OfSemaphore(string keyspace, string name, int places) => places is >= 1 and <= MaxPlaces
+    internal static Contest OfSemaphore(string keyspace, string name, int places) => places is >= 1 and <= MaxPlaces
         ? Contest.OfSemaphore(keyspace, name, places)
         : throw new ArgumentOutOfRangeException(nameof(places), places, $"a semaphore has 1 to {MaxPlaces} places");
 
-    private Task<DistributedLock?> AcquireAsync(
+    internal Task<DistributedLock?> AcquireAsync(
         Contest contest, TimeSpan ttl, TimeSpan? patience, string? holder, CancellationToken cancellationToken)
     {
         WaitTime.RequireFinite(ttl);

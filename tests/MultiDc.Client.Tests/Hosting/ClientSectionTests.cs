@@ -109,14 +109,6 @@ public sealed class ClientSectionTests : ILoggerProvider, ILogger
         Assert.NotEmpty(refused.Failures.Skip(1));
     }
 
-    [Fact]
-    public void A_missing_section_is_named()
-    {
-        var refused = Assert.Throws<OptionsValidationException>(
-            static () => new ServiceCollection().AddMultiDcClient(new ConfigurationBuilder().Build()));
-        Assert.Equal("MultiDc options: the configuration has no section 'MultiDc'", refused.Failures.First());
-    }
-
     private void Start(string settings, bool isOrleansClient = false)
     {
         using var json = new MemoryStream(Encoding.UTF8.GetBytes($$"""{ "MultiDc": { {{settings}} } }"""));

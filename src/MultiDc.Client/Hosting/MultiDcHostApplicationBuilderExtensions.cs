@@ -1,0 +1,64 @@
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using MultiDc.Client.Locks;
+using MultiDc.Routing.Settings;
+
+namespace MultiDc.Client.Hosting;
+
+/// <summary>
+/// Adds a client with connections of its own to a host: <see cref="IMultiDcClient"/>, <see cref="IMultiDcLocks"/>,
+/// <see cref="MultiDcLocks"/>, and a health check with the tag <c>multidc</c>.
+/// </summary>
+public static class MultiDcHostApplicationBuilderExtensions
+{
+    /// <summary>
+    /// Adds the client that the section <c>MultiDc</c> describes, or else <c>ConnectionStrings:multidc</c>. Without either, it connects to
+    /// the local silo. In a silo that hosts MultiDc, the client is the silo's own.
+    /// </summary>
+    /// <param name="builder">The host.</param>
+    /// <param name="configure">Overrides the configuration.</param>
+    /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
+    public static IHostApplicationBuilder AddMultiDcClient(
+        this IHostApplicationBuilder builder, Action<MultiDcClientOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddMultiDcClient(builder.Configuration, configure);
+        MultiDcHealthChecksBuilderExtensions.TryAdd(builder.Services, "multidc", MultiDcHealthChecksBuilderExtensions.Create);
+        return builder;
+    }
+
+    /// <summary>Adds the client of a connection string. The section <c>MultiDc</c> gives the other options.</summary>
+    /// <param name="builder">The host.</param>
+    /// <param name="connectionName">The name of the string in <c>ConnectionStrings</c>.</param>
+    /// <param name="configure">Overrides the configuration.</param>
+    /// <exception cref="OptionsValidationException">
+    /// The string is missing, the options are not valid, or the host has another client without a key.
+    /// </exception>
+    public static IHostApplicationBuilder AddMultiDcClient(
+        this IHostApplicationBuilder builder, string connectionName, Action<MultiDcClientOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        MultiDcClientServices.AddNamed(
+            builder.Services, connectionName, ClientConfiguration.OfName(builder.Configuration, connectionName, configure));
+        MultiDcHealthChecksBuilderExtensions.TryAdd(builder.Services, "multidc", MultiDcHealthChecksBuilderExtensions.Create);
+        return builder;
+    }
+
+    /// <summary>
+    /// Adds a further client, as keyed services. It shares nothing with other clients, and does not read the section <c>MultiDc</c>. Its
+    /// health check is called <c>multidc_</c> and the name.
+    /// </summary>
+    /// <param name="builder">The host.</param>
+    /// <param name="name">The key of the services, and the name of the string in <c>ConnectionStrings</c>.</param>
+    /// <param name="configure">Overrides the connection string.</param>
+    /// <exception cref="OptionsValidationException">The string is missing, the options are not valid, or the key is in use.</exception>
+    public static IHostApplicationBuilder AddKeyedMultiDcClient(
+        this IHostApplicationBuilder builder, string name, Action<MultiDcClientOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var options = ClientConfiguration.OfNameAlone(builder.Configuration, name);
+        LastWord.Configure(options, configure);
+        builder.Services.AddKeyedMultiDcClient(name, options);
+        return builder;
+    }
+}
