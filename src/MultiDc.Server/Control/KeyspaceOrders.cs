@@ -18,10 +18,10 @@ internal sealed partial class KeyspaceOrders(
     private readonly SystemDatacenters system = new(links);
     private readonly ConcurrentDictionary<string, bool> withheld = [];
 
-    /// <summary>Creates a keyspace. Changes nothing if it exists already.</summary>
-    public async Task<WriteResult> CreateAsync(KeyspaceDescriptor keyspace, RingChange change)
+    /// <summary>Why a system with these datacenters never takes the keyspace. Null if it may.</summary>
+    public static Rejected? FindProblem(KeyspaceDescriptor keyspace, IReadOnlyList<DatacenterId> datacenters)
     {
-        var unknown = keyspace.Datacenters.FirstOrDefault(d => !links.Datacenters.Contains(d));
+        var unknown = keyspace.Datacenters.FirstOrDefault(d => !datacenters.Contains(d));
         if (keyspace.DescribeProblem() is { } problem)
         {
             return new Rejected(RejectionReason.InvalidArgument, problem);
@@ -32,9 +32,17 @@ internal sealed partial class KeyspaceOrders(
             return new Rejected(RejectionReason.UnknownDatacenter, $"keyspace '{keyspace.Name}': there is no datacenter '{unknown}'");
         }
 
-        if (Names.IsSystemKeyspace(keyspace.Name))
+        return Names.IsSystemKeyspace(keyspace.Name)
+            ? new(RejectionReason.InvalidArgument, $"'{keyspace.Name}': names that begin with 'multidc.' are reserved")
+            : null;
+    }
+
+    /// <summary>Creates a keyspace. Changes nothing if it exists already.</summary>
+    public async Task<WriteResult> CreateAsync(KeyspaceDescriptor keyspace, RingChange change)
+    {
+        if (FindProblem(keyspace, links.Datacenters) is { } problem)
         {
-            return new Rejected(RejectionReason.InvalidArgument, $"'{keyspace.Name}': names that begin with 'multidc.' are reserved");
+            return problem;
         }
 
         // Clients need not know the witnesses. But if a client names them, they must be the right ones.

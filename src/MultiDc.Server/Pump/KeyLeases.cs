@@ -36,7 +36,10 @@ internal sealed class KeyLeases(
     public ImmutableArray<RemainingLease> Remaining => clock?.Remaining(time.GetTimestamp()) ?? [];
 
     /// <summary>Reads a lease. Null if it does not exist.</summary>
-    public async ValueTask<LeaseStatus?> ReadAsync(IReplicaState state, LeaseId lease)
+    public ValueTask<LeaseStatus?> ReadAsync(IReplicaState state, LeaseId lease) => ReadAsync(state, lease, clock, time);
+
+    /// <summary>Reads a lease, with its remaining time by this clock. Null if it does not exist.</summary>
+    public static async ValueTask<LeaseStatus?> ReadAsync(IReplicaState state, LeaseId lease, LeaseClock? clock, TimeProvider time)
     {
         if (await state.GetAsync(StateRows.LeaseKey(lease)) is not { } row)
         {

@@ -264,10 +264,15 @@ internal sealed class ClientRequests(
             return null;
         }
 
-        return used < max ? null
-            : $"shard {address.Shard} is full: it has {used} bytes of keys and values, and the limit is {max}. "
-                + "Delete keys, or raise the limit (keyspace alter --max-shard-bytes)";
+        return DescribeOverQuota(address.Shard, operation, used, max);
     }
+
+    /// <summary>Why a shard that has this many bytes refuses the operation. Null if it does not.</summary>
+    public static string? DescribeOverQuota(ShardId shard, WriteOperation operation, long used, long? max) =>
+        used >= max && MayGrow(operation)
+            ? $"shard {shard} is full: it has {used} bytes of keys and values, and the limit is {max}. "
+                + "Delete keys, or raise the limit (keyspace alter --max-shard-bytes)"
+            : null;
 
     // Replacing a value by a smaller one would also make room, but that is known only when it is applied.
     private static bool MayGrow(WriteOperation operation) => operation switch

@@ -1,0 +1,159 @@
+using System.Runtime.CompilerServices;
+using MultiDc.Client;
+using MultiDc.Grains;
+using MultiDc.Ring;
+
+namespace MultiDc.TestingHost.InMemory;
+
+/// <summary>
+/// Passes calls on to the real client, unless a fault decides otherwise. Faults are above that client, because it would retry until its
+/// time limit. The deletion of a range is the interface's own, so each of its writes can have a fault.
+/// </summary>
+internal sealed class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcClient
+{
+    private IMultiDcClient Inner => real;
+
+    public IValueSerializer ValueSerializer => real.ValueSerializer;
+
+    public IMultiDcClient InSession(ReadSession session) => new FaultyClient((MultiDcClient)real.InSession(session), faults);
+
+    public Task<ReadResult> GetAsync(string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        faults.RejectRead(keyspace, key) is { } rejected
+            ? Task.FromResult<ReadResult>(rejected)
+            : Inner.GetAsync(keyspace, key, timeout, cancellationToken);
+
+    public Task<ReadResult> GetAsync(
+        string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        faults.RejectRead(keyspace, key) is { } rejected
+            ? Task.FromResult<ReadResult>(rejected)
+            : Inner.GetAsync(keyspace, key, level, timeout, cancellationToken);
+
+    public Task<LeaseReply> GetLeaseAsync(
+        string keyspace, ReadOnlyMemory<byte> key, LeaseId lease, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        faults.RejectRead(keyspace, key) is { } rejected
+            ? Task.FromResult(new LeaseReply(null, rejected))
+            : Inner.GetLeaseAsync(keyspace, key, lease, timeout, cancellationToken);
+
+    public Task<WriteResult> PutAsync(
+        string keyspace, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        WriteAsync(keyspace, new PutOperation(key, value), timeout, cancellationToken);
+
+    public Task<WriteResult> DeleteAsync(
+        string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        WriteAsync(keyspace, new DeleteOperation(key), timeout, cancellationToken);
+
+    public Task<WriteResult> CompareAndSetAsync(
+        string keyspace, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, TimeSpan? timeout,
+        CancellationToken cancellationToken) =>
+        WriteAsync(keyspace, new CompareAndSetOperation(key, expected, value), timeout, cancellationToken);
+
+    public Task<WriteResult> WriteAsync(
+        string keyspace, WriteOperation operation, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        faults.WriteAsync(keyspace, operation, stop => Inner.WriteAsync(keyspace, operation, timeout, stop), cancellationToken);
+
+    public IAsyncEnumerable<KeyValueEntry> ScanAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        ScanAsync(keyspace, prefix, Inner.ScanAsync(keyspace, prefix, timeout, cancellationToken), cancellationToken);
+
+    public IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+        string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        var entries = Inner.ScanRangeAsync(keyspace, keys, backwards, timeout, cancellationToken);
+        return ScanAsync(keyspace, keys.Prefix, entries, cancellationToken);
+    }
+
+    public async Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        ThrowIfRejected(keyspace, keys.Prefix);
+        return await Inner.CountAsync(keyspace, keys, timeout, cancellationToken).ConfigureAwait(false);
+    }
+
+    public Task<ScanPage> ScanPageAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, int limit, ScanToken? token, TimeSpan? timeout,
+        CancellationToken cancellationToken) =>
+        faults.RejectRead(keyspace, prefix) is { } rejected
+            ? Task.FromResult(new ScanPage([], null, rejected))
+            : Inner.ScanPageAsync(keyspace, prefix, limit, token, timeout, cancellationToken);
+
+    public Task<ScanPage> ScanPageAfterAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, int limit, ReadOnlyMemory<byte> after, TimeSpan? timeout,
+        CancellationToken cancellationToken) =>
+        faults.RejectRead(keyspace, prefix) is { } rejected
+            ? Task.FromResult(new ScanPage([], null, rejected))
+            : Inner.ScanPageAfterAsync(keyspace, prefix, limit, after, timeout, cancellationToken);
+
+    public IAsyncEnumerable<WatchBatch> WatchAsync(
+        string keyspace, WatchFilter filter, WatchStart start, TimeSpan? timeout, CancellationToken cancellationToken) => WatchAsync(
+            keyspace, filter, Inner.WatchAsync(keyspace, filter, start, timeout, cancellationToken),
+            isPatient: timeout is null || timeout == Timeout.InfiniteTimeSpan, cancellationToken);
+
+    public Task<WriteResult> CreateKeyspaceAsync(string keyspace, int shardCount, CancellationToken cancellationToken) =>
+        ChangeRingAsync(() => Inner.CreateKeyspaceAsync(keyspace, shardCount, cancellationToken));
+
+    public Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken) =>
+        ChangeRingAsync(() => Inner.CreateKeyspaceAsync(keyspace, cancellationToken));
+
+    public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken) =>
+        ChangeRingAsync(() => Inner.AlterKeyspaceAsync(keyspace, change, cancellationToken));
+
+    public Task<WriteResult> DropKeyspaceAsync(string keyspace, CancellationToken cancellationToken) =>
+        ChangeRingAsync(() => Inner.DropKeyspaceAsync(keyspace, cancellationToken));
+
+    public Task<IReadOnlyList<KeyspaceDescriptor>?> ListKeyspacesAsync(CancellationToken cancellationToken) =>
+        faults.IsUnavailable ? Task.FromResult<IReadOnlyList<KeyspaceDescriptor>?>(null) : Inner.ListKeyspacesAsync(cancellationToken);
+
+    public Task<RingSnapshot?> GetRingAsync(CancellationToken cancellationToken) =>
+        faults.IsUnavailable ? Task.FromResult<RingSnapshot?>(null) : Inner.GetRingAsync(cancellationToken);
+
+    public async Task<IReadOnlyList<ReplicaStatus>> GetStatusAsync(CancellationToken cancellationToken)
+    {
+        var replicas = await Inner.GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        return faults.IsUnavailable
+            ? [.. replicas.Select(static one => new ReplicaStatus(one.Replica, "", "unreachable", ClientFaults.Detail, "", 0, null, 0, 0, 0, 0))]
+            : replicas;
+    }
+
+    private Task<WriteResult> ChangeRingAsync(Func<Task<WriteResult>> change) =>
+        faults.IsUnavailable ? Task.FromResult<WriteResult>(new Rejected(RejectionReason.Unavailable, ClientFaults.Detail)) : change();
+
+    private void ThrowIfRejected(string keyspace, ReadOnlyMemory<byte> prefix)
+    {
+        if (faults.RejectRead(keyspace, prefix) is { } rejected)
+        {
+            throw new MultiDcUnavailableException(rejected.Reason, rejected.Detail);
+        }
+    }
+
+    private async IAsyncEnumerable<KeyValueEntry> ScanAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, IAsyncEnumerable<KeyValueEntry> entries,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        ThrowIfRejected(keyspace, prefix);
+        await foreach (var entry in entries.WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            yield return entry;
+        }
+    }
+
+    private async IAsyncEnumerable<WatchBatch> WatchAsync(
+        string keyspace, WatchFilter filter, IAsyncEnumerable<WatchBatch> batches, bool isPatient,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        if (faults.OnRead?.Invoke(keyspace, filter.Bytes) is { } reason)
+        {
+            throw new MultiDcUnavailableException(reason, ClientFaults.Detail);
+        }
+
+        await WaitUntilAvailableAsync().ConfigureAwait(false);
+        await foreach (var batch in batches.WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            await WaitUntilAvailableAsync().ConfigureAwait(false);
+            yield return batch;
+        }
+
+        Task WaitUntilAvailableAsync() => !faults.IsUnavailable ? Task.CompletedTask
+            : isPatient ? faults.Available.WaitAsync(cancellationToken)
+            : throw new MultiDcUnavailableException(RejectionReason.Unavailable, ClientFaults.Detail);
+    }
+}

@@ -1,0 +1,95 @@
+using MultiDc.Grains;
+using MultiDc.Ring;
+using MultiDc.Server.Replication;
+using MultiDc.Server.StateMachine;
+using MultiDc.Server.Watching;
+
+namespace MultiDc.TestingHost.InMemory;
+
+/// <summary>Answers the client as a replica's grain does. All replicas of a shard share one <see cref="MemoryShard"/>.</summary>
+internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address) : IReplicaGrain
+{
+    private string Dropped => $"keyspace '{Names.KeyspaceOf(address.Shard.Keyspace)}' was dropped";
+
+    private ReadRejected NotServed => new(RejectionReason.UnknownKeyspace, Dropped);
+
+    public Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request) => Task.FromResult<OpenSessionReply>(
+        system.Find(address.Shard)?.Shard.Apply(OpenSessionCommand.Instance) is { } opened
+            ? new(opened.Session, opened.Result)
+            : new(null, new Rejected(RejectionReason.UnknownKeyspace, Dropped)));
+
+    public Task<WriteResult> WriteAsync(WriteRequest request) => Task.FromResult(Write(request));
+
+    public Task<WriteManyReply> WriteManyAsync(WriteManyRequest request) =>
+        Task.FromResult(new WriteManyReply([.. request.Writes.Select(Write)]));
+
+    public Task<ReadResult> ReadAsync(Grains.ReadRequest request) => Task.FromResult(Read(request.Key, ReadLevelKind.Linearizable));
+
+    public Task<ReadManyReply> ReadManyAsync(ReadManyRequest request) =>
+        Task.FromResult(new ReadManyReply([.. request.Reads.Select(read => Read(read.Key, ReadLevelKind.Linearizable))]));
+
+    // The client fills in the level that was asked for.
+    public Task<ReadResult> ReadStaleAsync(StaleReadRequest request) => Task.FromResult(Read(request.Key, ReadLevelKind.Local));
+
+    public Task<ReadResult> ReadAtLeastAsync(ReadAtLeastRequest request) => Task.FromResult(Read(request.Key, ReadLevelKind.Session));
+
+    public Task<ReadResult> ReadByFollowerAsync(Grains.ReadRequest request) => ReadAsync(request);
+
+    public Task<ScanReply> ScanAsync(ScanRequest request) =>
+        Task.FromResult(system.Find(address.Shard)?.Shard.Read(state => KeyValueReader.ScanAsync(state, request)) ?? new([], false, NotServed));
+
+    public Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request) =>
+        Task.FromResult(system.Find(address.Shard)?.Shard.ReadLease(request.Lease) ?? new(null, NotServed));
+
+    public async Task<WatchReply> WatchAsync(WatchRequest request)
+    {
+        if (system.Find(address.Shard) is not (_, var shard))
+        {
+            return new([], default, null, NotServed);
+        }
+
+        var history = shard.History;
+        var after = request.After is { Value: 0 } ? shard.First : request.After ?? history.UpTo;
+        if (after.Value > history.UpTo.Value)
+        {
+            var detail = $"shard {address.Shard} has never reached revision {after}: the token belongs to another system";
+            return new([], after, null, new(RejectionReason.InvalidArgument, detail));
+        }
+
+        if (request.Patience > TimeSpan.Zero && history.TryWait(request.Filter, after) is { } waiter)
+        {
+            if (history.UpTo == after)
+            {
+                await waiter.Changed.WaitAsync(request.Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            history.Leave(waiter);
+        }
+
+        var page = history.Read(request.Filter, after, request.MaxBytes);
+        return history.IsClosed ? new([], after, null, NotServed) : new(page.Revisions, page.UpTo, page.CompactedTo, null);
+    }
+
+    public Task<ReplicaStatus> GetStatusAsync()
+    {
+        var found = system.Find(address.Shard);
+        var leader = found?.Keyspace.FullPlaces[0] ?? new(system.Local);
+        var applied = found?.Shard.History.UpTo.Value ?? system.Ring.Version.Value;
+        var role = address.Place == leader ? "Leader" : "Follower";
+        return Task.FromResult(new ReplicaStatus(
+            address.ToString(), MemorySystem.SiloOf(address.Datacenter), "running", "", role, 1, leader.Datacenter, applied, applied,
+            applied, 1));
+    }
+
+    public Task<bool> TransferLeadershipAsync(DatacenterId to) => Task.FromResult(false);
+
+    private WriteResult Write(WriteRequest request) =>
+        system.Find(address.Shard) is not var (keyspace, shard) ? new Rejected(RejectionReason.UnknownKeyspace, Dropped)
+        : ClientRequests.DescribeOverQuota(address.Shard, request.Operation, shard.Bytes, keyspace.MaxShardBytes) is { } full
+            ? new Rejected(RejectionReason.QuotaExceeded, full)
+        : shard.Apply(new WriteCommand(request.Session, request.Sequence, request.Operation)).Result;
+
+    private ReadResult Read(ReadOnlyMemory<byte> key, ReadLevelKind level) => system.Find(address.Shard)?.Shard.Read<ReadResult>(
+        async state => new ReadServed(
+            await KeyValueReader.GetAsync(state, key), new(state.Applied.Value), TimeSpan.Zero, address.Datacenter, level)) ?? NotServed;
+}

@@ -1,0 +1,104 @@
+using MultiDc.Grains;
+using MultiDc.Raft;
+using MultiDc.Ring;
+using MultiDc.Server.Replication;
+using MultiDc.Server.StateMachine;
+using MultiDc.Server.Watching;
+using MultiDc.Storage;
+
+namespace MultiDc.TestingHost.InMemory;
+
+/// <summary>
+/// One shard: its state machine, the clock of its leases, and its recent changes. It applies each command at once, as a leader would that
+/// needs no other replica.
+/// </summary>
+internal sealed class MemoryShard : IDisposable
+{
+    // Timers accept no more than about 49 days.
+    private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(1);
+
+    private readonly Lock gate = new();
+    private readonly TimeProvider time;
+    private readonly MemoryState state;
+    private readonly KeyValueStateMachine machine;
+    private readonly LeaseClock leases;
+    private readonly ITimer timer;
+    private bool isDisposed;
+
+    public MemoryShard(KeyRange range, LogIndex first, TimeProvider time)
+    {
+        this.time = time;
+        First = new(first.Value);
+
+        // A real log begins with the empty entry of its first leader.
+        state = new(MemoryRows.Empty with { Applied = first.Value + 1 });
+        machine = new(state, range);
+        leases = new(time);
+        History.BeginAt(first);
+        History.Add([], state.Applied);
+        timer = time.CreateTimer(
+            static shard => ((MemoryShard)shard!).Run(static () => true), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>The revision after which the log began.</summary>
+    public Revision First { get; }
+
+    public ChangeHistory History { get; } = new();
+
+    /// <summary>The bytes of all keys and values.</summary>
+    public long Bytes => Run(() => machine.SizeChange);
+
+    public ApplyResult Apply(KeyValueCommand command) => Run(() => Commit(command));
+
+    public TReply Read<TReply>(Func<IReplicaState, ValueTask<TReply>> read) => Run(() => ResultOf(read(state)));
+
+    public LeaseReply ReadLease(LeaseId lease) => Run(() =>
+        new LeaseReply(ResultOf(KeyLeases.ReadAsync(state, lease, leases, time)), null) { Revision = new(state.Applied.Value) });
+
+    public void Dispose()
+    {
+        lock (gate)
+        {
+            isDisposed = true;
+            timer.Dispose();
+        }
+
+        History.Close();
+    }
+
+    private static T ResultOf<T>(ValueTask<T> task)
+    {
+        Invariant.Require(task.IsCompleted, "rows in memory never make a caller wait");
+        return task.GetAwaiter().GetResult();
+    }
+
+    // Expired leases end before every call, so what a test sees does not depend on when the timer runs. The timer is for watchers.
+    private T Run<T>(Func<T> act)
+    {
+        lock (gate)
+        {
+            while (leases.TakeDue(time.GetTimestamp(), long.MaxValue, 64) is { Count: > 0 } due)
+            {
+                Commit(new ExpireLeasesCommand([.. due]));
+            }
+
+            var result = act();
+            if (!isDisposed && leases.NextEnd is { } end)
+            {
+                var left = time.GetElapsedTime(time.GetTimestamp(), end);
+                timer.Change(TimeSpan.FromTicks(Math.Clamp(left.Ticks, 1, LongestTimer.Ticks)), Timeout.InfiniteTimeSpan);
+            }
+
+            return result;
+        }
+    }
+
+    private ApplyResult Commit(KeyValueCommand command)
+    {
+        var entry = new LogEntry(new(new(1), new(state.Applied.Value + 1)), EntryKind.Command, KeyValueCommandCodec.Encode(command));
+        var result = ResultOf(machine.ApplyAsync([entry]))[0];
+        leases.Take(false, machine.TakeLeaseChanges().Changes, time.GetTimestamp());
+        History.Add(machine.Changes, state.Applied);
+        return result;
+    }
+}

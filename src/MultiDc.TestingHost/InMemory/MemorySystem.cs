@@ -1,0 +1,141 @@
+using System.Diagnostics.CodeAnalysis;
+using MultiDc.Grains;
+using MultiDc.Ring;
+using MultiDc.Routing.Links;
+using MultiDc.Server.Placement;
+using MultiDc.Server.Ring;
+
+namespace MultiDc.TestingHost.InMemory;
+
+/// <summary>Stands where a client has its connections: it holds the ring and the shards, and gives out objects for their grains.</summary>
+internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, IDisposable
+{
+    private const string DefaultKeyspace = "default";
+
+    private readonly Lock gate = new();
+    private readonly TimeProvider time;
+    private readonly Dictionary<ShardId, MemoryShard> shards = [];
+    private volatile RingSnapshot ring;
+
+    public MemorySystem(TimeProvider time, int shardCount)
+    {
+        this.time = time;
+        ring = FirstNumbers.RingAt(time.GetUtcNow()) with
+        {
+            Members = [.. Datacenters.Select(static one => new RingMember(SiloOf(one), one, 1) { Protocol = SiloTopology.Protocol })],
+        };
+        if (Create(new(DefaultKeyspace, shardCount, [.. Datacenters])) is Rejected rejected)
+        {
+            throw new ArgumentException(rejected.Detail, nameof(shardCount));
+        }
+    }
+
+    public DatacenterId Local => Datacenters[0];
+
+    public IReadOnlyList<DatacenterId> Datacenters { get; } = [new("dc1"), new("dc2"), new("dc3")];
+
+    public RingSnapshot Ring => ring;
+
+    public static string SiloOf(DatacenterId datacenter) => $"{datacenter}/silo-1";
+
+    public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
+    {
+        link = Datacenters.Contains(datacenter) ? new Link(this, datacenter) : null;
+        return link is not null;
+    }
+
+    /// <summary>Finds a shard, and creates it when it is first used. Null if its keyspace was dropped.</summary>
+    public (KeyspaceDescriptor Keyspace, MemoryShard Shard)? Find(ShardId id)
+    {
+        lock (gate)
+        {
+            if (!ring.TryGetGroup(id.Keyspace, out var keyspace))
+            {
+                return null;
+            }
+
+            if (!shards.TryGetValue(id, out var shard))
+            {
+                shards[id] = shard = new(keyspace.RangeOf(id.Number), new(keyspace.FirstIndex), time);
+            }
+
+            return (keyspace, shard);
+        }
+    }
+
+    public void ForgetChanges() => ForEachShard(static shard => shard.History.EvictAll());
+
+    public void Dispose() => ForEachShard(static shard => shard.Dispose());
+
+    public Task<RingSnapshot?> GetSnapshotAsync(RingVersion newerThan) =>
+        Task.FromResult(ring is var now && now.Version.Value > newerThan.Value ? now : null);
+
+    public Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace) => Task.FromResult(Create(keyspace));
+
+    public Task<WriteResult> DefineKeyspaceAsync(KeyspaceDescriptor keyspace) => CreateKeyspaceAsync(keyspace);
+
+    public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change) =>
+        Task.FromResult(Change(() => ring.WithChange(keyspace, change)));
+
+    public Task<WriteResult> DropKeyspaceAsync(string keyspace, ulong? incarnation) => Task.FromResult(Change(() =>
+        keyspace == DefaultKeyspace
+            ? throw new ArgumentException($"keyspace '{keyspace}' is in the silos' configuration, which would create it again")
+            : ring.WithoutKeyspace(keyspace, incarnation)));
+
+    private WriteResult Create(KeyspaceDescriptor keyspace)
+    {
+        lock (gate)
+        {
+            return KeyspaceOrders.FindProblem(keyspace, Datacenters)
+                ?? (ring.TryGetKeyspace(keyspace.Name, out _) ? null : KeyspaceAdmission.FindExcess(ring, keyspace))
+                ?? Change(() => ring.WithKeyspace(keyspace with
+                {
+                    FirstIndex = FirstNumbers.IndexAt(ring, keyspace.FirstIndex, time.GetUtcNow()),
+                }));
+        }
+    }
+
+    private WriteResult Change(Func<RingSnapshot> next)
+    {
+        lock (gate)
+        {
+            try
+            {
+                ring = next();
+            }
+            catch (Exception exception) when (exception is KeyNotFoundException or ArgumentException)
+            {
+                var reason = exception is KeyNotFoundException ? RejectionReason.UnknownKeyspace : RejectionReason.InvalidArgument;
+                return new Rejected(reason, exception.Message);
+            }
+
+            foreach (var (id, dropped) in shards.Where(shard => !ring.TryGetGroup(shard.Key.Keyspace, out _)).ToArray())
+            {
+                shards.Remove(id);
+                dropped.Dispose();
+            }
+
+            return new Applied(new(ring.Version.Value));
+        }
+    }
+
+    private void ForEachShard(Action<MemoryShard> act)
+    {
+        lock (gate)
+        {
+            shards.Values.ToList().ForEach(act);
+        }
+    }
+
+    private sealed class Link(MemorySystem system, DatacenterId datacenter) : IDatacenterLink
+    {
+        public DatacenterId Datacenter => datacenter;
+
+        public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
+            where TGrain : class, IGrainWithStringKey
+        {
+            grain = system as TGrain ?? (ReplicaAddress.TryParse(key, out var address) ? new MemoryReplica(system, address) as TGrain : null);
+            return grain is not null;
+        }
+    }
+}
