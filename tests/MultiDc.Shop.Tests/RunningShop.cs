@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using MultiDc.Client;
 using MultiDc.Routing.Links;
+using MultiDc.TestingHost;
 
 namespace MultiDc.Shop.Tests;
 
@@ -13,28 +13,48 @@ internal sealed class RunningShop : IAsyncDisposable
 {
     private readonly WebApplication app;
     private readonly HttpClient http;
+    private readonly InMemoryMultiDc data;
+    private int writes;
 
-    private RunningShop(WebApplication app)
+    private RunningShop(WebApplication app, InMemoryMultiDc data)
     {
         this.app = app;
+        this.data = data;
+        Faults.OnWrite = (_, operation) =>
+        {
+            Interlocked.Increment(ref writes);
+            if (Before is { } before && before.Key == Encoding.UTF8.GetString(operation.Key.Span))
+            {
+                Before = null;
+                before.Do();
+            }
+
+            return null;
+        };
         http = new() { BaseAddress = new(app.Urls.Single()) };
     }
 
-    public MemoryClient Data { get; private init; } = null!;
+    public ClientFaults Faults => data.Faults;
+
+    /// <summary>Done once, just before a write of this key.</summary>
+    public (string Key, Action Do)? Before { get; set; }
+
+    /// <summary>How many writes were asked for.</summary>
+    public int Writes => writes;
 
     public FakeLinks Links { get; private init; } = null!;
 
     public static async Task<RunningShop> StartAsync(TimeProvider? time = null, string environment = "Production")
     {
-        var (data, links) = (new MemoryClient(), new FakeLinks());
+        var (data, links) = (new InMemoryMultiDc(), new FakeLinks());
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions { EnvironmentName = environment });
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddSingleton<IMultiDcClient>(data).AddSingleton<IDatacenterLinks>(links).AddSingleton(time ?? TimeProvider.System).AddShop();
+        data.AddTo(builder.Services).AddSingleton<IDatacenterLinks>(links).AddSingleton(time ?? TimeProvider.System).AddShop();
         var app = builder.Build();
         app.MapShop();
         await app.StartAsync();
-        return new(app) { Data = data, Links = links };
+        return new(app, data) { Links = links };
     }
 
     /// <summary>A GET, or with a body a POST.</summary>
@@ -74,5 +94,6 @@ internal sealed class RunningShop : IAsyncDisposable
     {
         http.Dispose();
         await app.DisposeAsync();
+        data.Dispose();
     }
 }

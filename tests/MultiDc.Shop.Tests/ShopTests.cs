@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.Extensions.Time.Testing;
+using MultiDc.TestingHost;
 
 namespace MultiDc.Shop.Tests;
 
@@ -82,24 +83,25 @@ public sealed class ShopTests
     {
         await using var shop = await RunningShop.StartAsync();
         await shop.DeliverAsync("apple", 9, "d1");
-        shop.Data.Before = ("stock/apple", () => Assert.Equal(200, shop.CheckOutAsync("ann").GetAwaiter().GetResult().Status));
+        shop.Before = ("stock/apple", () => Assert.Equal(200, shop.CheckOutAsync("ann").GetAwaiter().GetResult().Status));
         Assert.Equal("409 the cart is checked out", Problem(await shop.AddAsync("ann", "apple", 2, "r1")));
         Assert.Equal((200, """{"cart":"ann","checkedOut":true,"lines":{}}"""), await shop.AskAsync("/carts/ann"));
         Assert.Equal((200, """{"article":"apple","count":9,"inCarts":0,"free":9}"""), await shop.AskAsync("/stock/apple"));
     }
 
     [Theory]
-    [InlineData((int)Fate.AnswerLost)]
-    [InlineData((int)Fate.RequestLost)]
-    [InlineData((int)Fate.Late)]
-    public async Task A_write_that_may_have_happened_is_looked_for_and_made_once(int fate)
+    [InlineData(nameof(WriteFault.AnswerLost))]
+    [InlineData(nameof(WriteFault.RequestLost))]
+    [InlineData(nameof(WriteFault.Late))]
+    public async Task A_write_that_may_have_happened_is_looked_for_and_made_once(string name)
     {
+        var fault = (WriteFault)typeof(WriteFault).GetProperty(name)!.GetValue(null)!;
         await using var shop = await RunningShop.StartAsync();
         await shop.DeliverAsync("apple", 9, "d1");
         await shop.AddAsync("ann", "apple", 1, "r1");
-        shop.Data.Next((Fate)fate);
+        shop.Faults.NextWrites(fault);
         Assert.Equal((200, """{"cart":"ann","article":"apple","count":3}"""), await shop.AddAsync("ann", "apple", 2, "r2"));
-        shop.Data.Next(Fate.Answered, (Fate)fate);
+        shop.Faults.NextWrites(WriteFault.None, fault);
         Assert.Equal((200, """{"cart":"ann","checkedOut":true,"lines":{"apple":3}}"""), await shop.CheckOutAsync("ann"));
         Assert.Equal((200, """{"article":"apple","count":6,"inCarts":0,"free":6}"""), await shop.AskAsync("/stock/apple"));
     }
@@ -110,20 +112,20 @@ public sealed class ShopTests
         await using var shop = await RunningShop.StartAsync();
         await shop.DeliverAsync("apple", 9, "d1");
         await shop.AddAsync("ann", "apple", 1, "r1");
-        shop.Data.Next(Fate.Refused);
+        shop.Faults.NextWrites(WriteFault.Reject(RejectionReason.Unavailable));
         Assert.Equal("503 notDone", Outcome(await shop.AddAsync("ann", "apple", 2, "r2")));
 
         // One attempt without an answer, then a refusal: it may have happened.
-        shop.Data.Next(Fate.RequestLost, Fate.Refused);
+        shop.Faults.NextWrites(WriteFault.RequestLost, WriteFault.Reject(RejectionReason.Unavailable));
         Assert.Equal("503 unknown", Outcome(await shop.AddAsync("ann", "apple", 2, "r2")));
 
         // The cart is closed, the line not yet sold: there is no way back, so this is not "not done".
-        shop.Data.Next(Fate.Answered, Fate.Refused);
+        shop.Faults.NextWrites(WriteFault.None, WriteFault.Reject(RejectionReason.Unavailable));
         Assert.Equal("503 unknown", Outcome(await shop.CheckOutAsync("ann")));
         Assert.Equal((200, """{"cart":"ann","checkedOut":true,"lines":{"apple":1}}"""), await shop.CheckOutAsync("ann"));
         Assert.Equal((200, """{"article":"apple","count":8,"inCarts":0,"free":8}"""), await shop.AskAsync("/stock/apple"));
 
-        shop.Data.IsAway = true;
+        shop.Faults.IsUnavailable = true;
         Assert.Equal("503 notDone", Outcome(await shop.AskAsync("/stock/apple")));
         Assert.Equal("503 notDone", Outcome(await shop.AskAsync("/carts/ann")));
     }
@@ -134,10 +136,10 @@ public sealed class ShopTests
         var time = new FakeTimeProvider();
         await using var shop = await RunningShop.StartAsync(time);
         await shop.DeliverAsync("apple", 9, "d1");
-        shop.Data.Next(Fate.Answered, Fate.RequestLost);
-        shop.Data.Before = ("stock/apple", () => time.Advance(TimeSpan.FromSeconds(3)));
+        shop.Faults.NextWrites(WriteFault.None, WriteFault.RequestLost);
+        shop.Before = ("stock/apple", () => time.Advance(TimeSpan.FromSeconds(3)));
         Assert.Equal("503 unknown", Outcome(await shop.AddAsync("ann", "apple", 2, "r1")));
-        Assert.Equal(3, shop.Data.Writes);
+        Assert.Equal(3, shop.Writes);
     }
 
     [Theory]
@@ -168,7 +170,7 @@ public sealed class ShopTests
             await using var shop = await RunningShop.StartAsync(environment: environment);
             var answer = await shop.AskAsync(path, body, requestId);
             Assert.True(status == answer.Status, $"{environment}: {answer}");
-            Assert.Equal(0, shop.Data.Writes);
+            Assert.Equal(0, shop.Writes);
         }
     }
 
@@ -185,7 +187,7 @@ public sealed class ShopTests
     public async Task An_article_that_can_take_no_more_says_so()
     {
         await using var shop = await RunningShop.StartAsync();
-        shop.Data.Next(Fate.TooLarge);
+        shop.Faults.NextWrites(WriteFault.Reject(RejectionReason.InvalidArgument));
         Assert.Equal("507 the article cannot take more requests", Problem(await shop.DeliverAsync("apple", 1, "d1")));
     }
 
