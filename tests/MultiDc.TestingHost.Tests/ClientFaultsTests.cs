@@ -1,4 +1,3 @@
-using System.Reflection;
 using MultiDc.Client;
 using MultiDc.Grains;
 
@@ -113,7 +112,7 @@ public sealed class ClientFaultsTests : IDisposable
     {
         var map = Client.GetType().GetInterfaceMap(typeof(IMultiDcClient));
 
-        var defaults = map.TargetMethods.Where(static method => method.DeclaringType!.IsInterface).Select(static (MethodInfo method) => method.Name);
+        var defaults = map.TargetMethods.Where(static method => method.DeclaringType!.IsInterface).Select(static method => method.Name);
 
         Assert.Equal([nameof(IMultiDcClient.DeleteRangeAsync)], defaults);
     }

@@ -4,7 +4,7 @@ using MultiDc.Ring;
 
 namespace MultiDc.TestingHost.Tests;
 
-/// <summary>Calls of every kind, with the answers that a system must give. The client in memory and a real cluster both have them.</summary>
+/// <summary>Calls of every kind, with the answers that a system must give. In memory and in a cluster they are the same.</summary>
 internal static class Conversation
 {
     public static async Task HaveAsync(IMultiDcClient client)
@@ -28,7 +28,8 @@ internal static class Conversation
         Is(RejectionReason.PreconditionFailed, await client.CompareAndSetAsync("default", "{a}/1", null, "again"));
         Is(RejectionReason.NotAnInteger, await client.AddAsync("default", "{a}/1", 1));
         Is(RejectionReason.LeaseNotFound, await client.PutAsync("default", "{a}/1", "x", new LeaseId(1)));
-        var batch = await client.BatchAsync("default", [When.ModifiedAt("{a}/1", put.Revision)], [Do.Append("{a}/1", "+"), Do.Add("{a}/2", 2)]);
+        var batch = await client.BatchAsync(
+            "default", [When.ModifiedAt("{a}/1", put.Revision)], [Do.Append("{a}/1", "+"), Do.Add("{a}/2", 2)]);
         Assert.True(Assert.IsType<AppliedBatch>(batch).Succeeded);
         Assert.Equal(("one+", "2"), (await client.ValueAsync("{a}/1"), await client.ValueAsync("{a}/2")));
     }
@@ -61,7 +62,8 @@ internal static class Conversation
         Is(RejectionReason.UnknownKeyspace, await client.PutAsync("defualt", "k", "v"));
         Is(RejectionReason.InvalidArgument, await client.PutAsync("default", new string('k', KeyLimits.MaxKeyBytes + 1), "v"));
         Is(RejectionReason.InvalidArgument, await client.PutAsync("default", "k", new string('v', KeyLimits.MaxValueBytes + 1)));
-        Is(RejectionReason.InvalidArgument, await client.BatchAsync("default", [], Enumerable.Range(0, 20).Select(static i => Do.Delete($"{i}"))));
+        var ofManyShards = Enumerable.Range(0, 20).Select(static i => Do.Delete($"{i}"));
+        Is(RejectionReason.InvalidArgument, await client.BatchAsync("default", [], ofManyShards));
         Is(RejectionReason.InvalidArgument, await client.CreateKeyspaceAsync("multidc.mine", 1));
         Is(RejectionReason.UnknownDatacenter, await client.CreateKeyspaceAsync(new KeyspaceDescriptor("far", 1, [new("mars")])));
         Is(RejectionReason.InvalidArgument, await client.CreateKeyspaceAsync("default", 77));
@@ -81,7 +83,8 @@ internal static class Conversation
         Assert.True(await watch.MoveNextAsync());
 
         Assert.IsNotType<Rejected>(await client.DropKeyspaceAsync("orders"));
-        Assert.Equal(RejectionReason.UnknownKeyspace, (await Assert.ThrowsAsync<MultiDcUnavailableException>(watch.NextChangeAsync)).Reason);
+        var ended = await Assert.ThrowsAsync<MultiDcUnavailableException>(watch.NextChangeAsync);
+        Assert.Equal(RejectionReason.UnknownKeyspace, ended.Reason);
         Assert.IsType<Applied>(await client.CreateKeyspaceAsync("orders", 1));
         var after = Assert.IsType<Applied>(await client.CompareAndSetAsync("orders", "k", null, "new"));
         Assert.True(after.Revision.Value > before.Revision.Value, "revisions never go back");

@@ -110,7 +110,8 @@ internal sealed class FaultyClient(MultiDcClient real, ClientFaults faults) : IM
     {
         var replicas = await Inner.GetStatusAsync(cancellationToken).ConfigureAwait(false);
         return faults.IsUnavailable
-            ? [.. replicas.Select(static one => new ReplicaStatus(one.Replica, "", "unreachable", ClientFaults.Detail, "", 0, null, 0, 0, 0, 0))]
+            ? [.. replicas.Select(
+                static one => one with { State = "unreachable", Detail = ClientFaults.Detail, Role = "", Leader = null })]
             : replicas;
     }
 

@@ -1,8 +1,6 @@
 using MultiDc.Grains;
-using MultiDc.Ring;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Serving;
 using MultiDc.Server.StateMachine;
-using MultiDc.Server.Watching;
 
 namespace MultiDc.TestingHost.InMemory;
 
@@ -35,8 +33,8 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
 
     public Task<ReadResult> ReadByFollowerAsync(Grains.ReadRequest request) => ReadAsync(request);
 
-    public Task<ScanReply> ScanAsync(ScanRequest request) =>
-        Task.FromResult(system.Find(address.Shard)?.Shard.Read(state => KeyValueReader.ScanAsync(state, request)) ?? new([], false, NotServed));
+    public Task<ScanReply> ScanAsync(ScanRequest request) => Task.FromResult(
+        system.Find(address.Shard)?.Shard.Read(state => KeyValueReader.ScanAsync(state, request)) ?? new([], false, NotServed));
 
     public Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request) =>
         Task.FromResult(system.Find(address.Shard)?.Shard.ReadLease(request.Lease) ?? new(null, NotServed));

@@ -1,9 +1,8 @@
 using MultiDc.Grains;
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Server.Replication;
+using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
-using MultiDc.Server.Watching;
 using MultiDc.Storage;
 
 namespace MultiDc.TestingHost.InMemory;

@@ -2,7 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
-using MultiDc.Server.Placement;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Control;
 using MultiDc.Server.Ring;
 
 namespace MultiDc.TestingHost.InMemory;
@@ -134,7 +135,8 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, IDisposable
         public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
             where TGrain : class, IGrainWithStringKey
         {
-            grain = system as TGrain ?? (ReplicaAddress.TryParse(key, out var address) ? new MemoryReplica(system, address) as TGrain : null);
+            grain = system as TGrain
+                ?? (ReplicaAddress.TryParse(key, out var address) ? new MemoryReplica(system, address) as TGrain : null);
             return grain is not null;
         }
     }
