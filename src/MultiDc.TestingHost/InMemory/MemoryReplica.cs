@@ -58,7 +58,9 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
         {
             if (history.UpTo == after)
             {
+#pragma warning disable ORLEANS0014 // This class only has a grain's interface. It runs in no silo.
                 await waiter.Changed.WaitAsync(request.Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+#pragma warning restore ORLEANS0014
             }
 
             history.Leave(waiter);
