@@ -7,7 +7,8 @@ namespace MultiDc.EndToEnd.Tests.Local;
 /// What memory costs shows as pauses long after it was spent, so there are ceilings: about half as much again as was measured when they were set. What is
 /// allocated per operation hardly depends on how fast the machine is, but on how many operations travel together, hence on the number of clients.
 /// </summary>
-public sealed class AllocationTests(ITestOutputHelper output)
+[Collection(SmallSystemTests.Name)]
+public sealed class AllocationTests(SmallSystem system, ITestOutputHelper output)
 {
     private const double MaxBytesPerPut = 16_000;
     private const double MaxBytesPerGet = 5_000;
@@ -17,8 +18,7 @@ public sealed class AllocationTests(ITestOutputHelper output)
     [Fact]
     public async Task Puts_and_gets_of_64_clients_allocate_no_more_than_the_ceiling_over_all_silos()
     {
-        await using var local = new LocalDatacenters(output);
-        await local.DoAsync("up", "--no-build", "--loopback", "--silos", "1");
+        var local = await system.UseAsync(output);
         foreach (var (workload, ceiling) in new[] { ("put", MaxBytesPerPut), ("get", MaxBytesPerGet) })
         {
             // While a machine stands still, what silos do by themselves goes on, and hardly an operation: then it is measured again.

@@ -1,15 +1,12 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text.Json;
-using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Xunit.Abstractions;
 
 namespace MultiDc.EndToEnd.Tests.Local;
 
 /// <summary>The console of a running system, whose datacenters are lost while somebody looks at it.</summary>
 /// <remarks>MULTIDC_REWRITE=1 makes the picture in docs/monitoring.md again.</remarks>
-public sealed partial class ConsoleTests(ITestOutputHelper output)
+[Collection(SmallSystemTests.Name)]
+public sealed class ConsoleTests(SmallSystem system, ITestOutputHelper output)
 {
     private static readonly bool IsForPage = Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1";
 
@@ -19,10 +16,8 @@ public sealed partial class ConsoleTests(ITestOutputHelper output)
     [Fact]
     public async Task The_verdict_changes_when_a_datacenter_is_lost_and_when_it_is_back()
     {
-        await using var local = new LocalDatacenters(output);
-        await local.DoAsync("up", "--no-build", "--loopback", "--silos", "1", "--shards", "4", "--set", "Web:Address=127.0.0.1:0");
-        using var http =
-            new HttpClient { BaseAddress = new(AddressIn(await File.ReadAllTextAsync(Path.Combine(local.Folder, "dc1-a", "silo.log")))) };
+        var local = await system.UseAsync(output);
+        using var http = new HttpClient { BaseAddress = system.Console };
         await using var verdicts = ReadAsync(http).GetAsyncEnumerator();
         await WaitAsync(verdicts, static one => one.Survives);
         Assert.Equal("ready\n", await http.GetStringAsync("health/ready"));
@@ -38,17 +33,8 @@ public sealed partial class ConsoleTests(ITestOutputHelper output)
     [BrowserFact]
     public async Task In_a_browser_it_is_accessible_and_connects_again_by_itself()
     {
-        await using var local = new LocalDatacenters(output);
-        await local.DoAsync("up", "--no-build", "--loopback", "--silos", "1", "--shards", "4");
-        var address = $"127.0.0.1:{FindFreePort()}";
-        var file = Path.Combine(local.Folder, "dc1-a", "appsettings.json");
-        var settings = JsonNode.Parse(await File.ReadAllTextAsync(file))!;
-        settings["Web"] = new JsonObject { ["Address"] = address };
-        await File.WriteAllTextAsync(file, settings.ToJsonString());
-        await local.DoAsync("stop", "dc1-a");
-        await local.DoAsync("start", "dc1-a");
-
-        using var browser = Browser.Look($"http://{address}/");
+        var local = await system.UseAsync(output);
+        using var browser = Browser.Look(system.Console.ToString());
         var steps = new List<string>();
         while (await browser.StandardOutput.ReadLineAsync() is { } step)
         {
@@ -75,15 +61,6 @@ public sealed partial class ConsoleTests(ITestOutputHelper output)
         {
             File.Copy(Path.Combine(Browser.Folder, "light.png"), Path.Combine(Browser.Clone, "docs", "console.png"), overwrite: true);
         }
-    }
-
-    private static string AddressIn(string log) => Address().Matches(log)[^1].Groups[1].Value;
-
-    private static int FindFreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
     private static async IAsyncEnumerable<(bool Survives, string[] Reasons)> ReadAsync(HttpClient http)
@@ -123,7 +100,4 @@ public sealed partial class ConsoleTests(ITestOutputHelper output)
 
         throw new InvalidOperationException($"the stream has ended after {last}");
     }
-
-    [GeneratedRegex(@"the console is at (\S+)")]
-    private static partial Regex Address();
 }

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace MultiDc.EndToEnd.Tests.Local;
 
 /// <summary>A trial of infra/local/local.sh in a folder of its own; taken down when it is disposed.</summary>
-internal sealed class LocalDatacenters(ITestOutputHelper output) : IAsyncDisposable
+internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDisposable
 {
     private static readonly string Script = typeof(LocalDatacenters).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
         .Single(static a => a.Key == "LocalScript").Value!.Replace('\\', '/');
@@ -15,6 +15,9 @@ internal sealed class LocalDatacenters(ITestOutputHelper output) : IAsyncDisposa
 
     /// <summary>Why there can be no namespaces and no WAN here; null when there can.</summary>
     public static string? NotPermitted { get; } = Run(null, ["check"]) is { ExitCode: not 0 } check ? check.Error.Trim() : null;
+
+    /// <summary>The test that is told what is done. Null between the tests that share a trial.</summary>
+    public ITestOutputHelper? Output { get; set; } = output;
 
     /// <summary>The trial's own folder.</summary>
     public string Folder => folder.File("run");
@@ -31,7 +34,7 @@ internal sealed class LocalDatacenters(ITestOutputHelper output) : IAsyncDisposa
     public async Task<(int ExitCode, string Output, string Error)> TryAsync(params string[] arguments)
     {
         var result = await Task.Run(() => Run(Folder, arguments));
-        output.WriteLine($"local.sh {string.Join(' ', arguments)}: {result.ExitCode}\n{result.Output}{result.Error}");
+        Output?.WriteLine($"local.sh {string.Join(' ', arguments)}: {result.ExitCode}\n{result.Output}{result.Error}");
         return result;
     }
 
@@ -39,7 +42,7 @@ internal sealed class LocalDatacenters(ITestOutputHelper output) : IAsyncDisposa
     public async Task<HostProcess> DrillAsync(params string[] arguments)
     {
         var drill = await HostProcess.RunAsync(new Dictionary<string, string> { ["MULTIDC_LOCAL"] = Folder }, ["drill", .. arguments, "--script", Script]);
-        output.WriteLine(drill.Output);
+        Output?.WriteLine(drill.Output);
         return drill;
     }
 

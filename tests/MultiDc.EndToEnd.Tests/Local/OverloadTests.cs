@@ -7,15 +7,15 @@ namespace MultiDc.EndToEnd.Tests.Local;
 /// More than the system can do is asked of real silos, for a little while. Whether that causes an election, and how soon it is over, depends on what else this machine does, so only
 /// what holds on any machine is required: everything is answered, by a result, and nothing grows without bound. The drill itself judges the rest.
 /// </summary>
-public sealed class OverloadTests(ITestOutputHelper output)
+[Collection(SmallSystemTests.Name)]
+public sealed class OverloadTests(SmallSystem system, ITestOutputHelper output)
 {
     private const int Attempts = 3;
 
     [Fact]
     public async Task Several_times_the_capacity_is_answered_with_results_only_and_within_bounded_memory()
     {
-        await using var local = new LocalDatacenters(output);
-        await local.DoAsync("up", "--no-build", "--silos", "1", "--shards", "4");
+        var local = await system.UseAsync(output);
 
         // So many clients that it is the processors that limit them, and not the round trips: else several times as much is no overload.
         // How much that is is measured first. On a machine that did something else at that moment it is too little for an overload.
