@@ -2,10 +2,12 @@ using System.Text;
 
 namespace MultiDc.Raft.Tests;
 
-/// <summary>The figures of a replay; tests/run.sh prints them.</summary>
+/// <summary>The figures of a replay. This assembly prints them when it is run as a program.</summary>
 internal static class EtcdRaftReport
 {
-    public static string Write()
+    public static void Main() => Console.Write(Write());
+
+    private static string Write()
     {
         var report = new StringBuilder("etcd Raft cases\n");
         Verbatim(report, "quorum", () => QuorumCases.Answer);

@@ -49,9 +49,6 @@ public sealed class EtcdRaftTests
     [Fact]
     public void Every_cause_has_its_reason_in_the_table() => Assert.Equal(DifferenceCauses.Names, new DifferenceTable().Causes);
 
-    [Fact]
-    public void Figures() => File.WriteAllText(Path.Combine(AppContext.BaseDirectory, "etcd-raft.report.txt"), EtcdRaftReport.Write());
-
     private static void Replay(string kind, string file, Func<Directive, string> answer)
     {
         var directives = CaseFile.Read(EtcdRaftCases.PathOf(kind, file));
