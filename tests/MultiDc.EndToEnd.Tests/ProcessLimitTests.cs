@@ -8,8 +8,8 @@ namespace MultiDc.EndToEnd.Tests;
 /// <summary>A real silo under the limits of a small container.</summary>
 public sealed class ProcessLimitTests
 {
-    // Below the ports that the system gives to outgoing connections.
-    private const int FirstPort = 22900;
+    // Below the ports that the system gives to outgoing connections, and below those of test clusters.
+    private const int FirstPort = 21900;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 

@@ -7,6 +7,7 @@ namespace MultiDc.KnownBugs.Tests;
 /// The test build itself: with a bug awake a run fails, with none the same run is clean. Only bugs that nearly every seed finds, because
 /// the product's next change moves what each seed draws; "check" does it for all of them.
 /// </summary>
+[Trait("Tier", "system")]
 public sealed class TestBuildTests(ITestOutputHelper output)
 {
     private static readonly string[] Awake = ["01a", "02", "21b", "22a", "20b"];

@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace MultiDc.Simulation.Tests;
 
 /// <summary>One seed is one run: the same digest always, whatever else the machine does.</summary>
+[Trait("Tier", "quick")]
 public sealed class DeterminismTests
 {
     [Theory]
@@ -31,6 +32,7 @@ public sealed class DeterminismTests
     public void Another_seed_gives_another_digest() => Assert.NotEqual(new SimulationRun(6).Go().Digest, new SimulationRun(7).Go().Digest);
 
     [Fact]
+    [Trait("Tier", "system")]
     public async Task Another_process_under_other_load_gives_the_same_digest()
     {
         var here = new SimulationRun(8).Go().Digest;

@@ -6,30 +6,30 @@ namespace MultiDc.Simulation.Tests;
 /// <summary>Fresh seeds at every run of the tests, and every seed that ever failed.</summary>
 public sealed class SweepTests(ITestOutputHelper output)
 {
+    private const int QuickSeeds = 20;
     private const int FreshSeeds = 200;
 
-    [Fact]
-    public void Fresh_seeds_find_no_violation()
-    {
-        // MULTIDC_FIRST_SEED repeats a run of the tests; otherwise each begins elsewhere.
-        var first = ulong.TryParse(Environment.GetEnvironmentVariable("MULTIDC_FIRST_SEED"), CultureInfo.InvariantCulture, out var given)
+    // MULTIDC_FIRST_SEED repeats a run of the tests; otherwise each begins elsewhere.
+    private static readonly ulong First =
+        ulong.TryParse(Environment.GetEnvironmentVariable("MULTIDC_FIRST_SEED"), CultureInfo.InvariantCulture, out var given)
             ? given
             : 1_000_000 + ((ulong)TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() * 1000);
-        output.WriteLine($"seeds from {first}");
-        Sweep(new() { First = first, Seeds = FreshSeeds, Jobs = 2, AgainOneIn = 50 });
-    }
 
     [Fact]
-    public void Seeds_that_ever_failed_find_no_violation()
-    {
-        foreach (var seed in FailingSeeds.Read())
-        {
-            Sweep(new() { First = seed, Seeds = 1 });
-        }
-    }
+    public void Fresh_seeds_find_no_violation() => Sweep(new() { First = First, Seeds = QuickSeeds, Jobs = 2, AgainOneIn = 50 });
+
+    [Fact]
+    [Trait("Tier", "cluster")]
+    public void Many_more_fresh_seeds_find_no_violation() =>
+        Sweep(new() { First = First + QuickSeeds, Seeds = FreshSeeds - QuickSeeds, Jobs = 2, AgainOneIn = 50 });
+
+    [Fact]
+    public void Seeds_that_ever_failed_find_no_violation() => Parallel.ForEach(
+        FailingSeeds.Read(), new() { MaxDegreeOfParallelism = 2 }, seed => Sweep(new() { First = seed, Seeds = 1 }));
 
     private void Sweep(SweepOptions options)
     {
+        output.WriteLine($"seeds from {options.First}");
         var text = new StringWriter(CultureInfo.InvariantCulture);
         var report = new Sweep(options).Go(text);
         report.Print(text);

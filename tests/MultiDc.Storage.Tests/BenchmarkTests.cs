@@ -2,6 +2,7 @@ using System.Diagnostics;
 
 namespace MultiDc.Storage.Tests;
 
+[Trait("Tier", "system")]
 public sealed class BenchmarkTests : IDisposable
 {
     private readonly TemporaryFolder folders = new();

@@ -15,6 +15,7 @@ using Orleans.Runtime;
 namespace MultiDc.Web.Tests;
 
 /// <summary>The web face in somebody else's ASP.NET Core application.</summary>
+[Trait("Tier", "cluster")]
 public sealed class ApplicationTests
 {
     [Fact]

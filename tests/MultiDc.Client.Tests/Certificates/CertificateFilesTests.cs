@@ -6,6 +6,7 @@ using MultiDc.Routing.Certificates;
 namespace MultiDc.Client.Tests.Certificates;
 
 /// <summary>Certificates as they come: whole, damaged, too old, of others, and exchanged while the process runs.</summary>
+[Trait("Tier", "quick")]
 public sealed class CertificateFilesTests : IDisposable, ILogger
 {
     private const string Name = "east.dc.multidc";

@@ -11,7 +11,12 @@ namespace MultiDc.EndToEnd.Tests.Walk;
 internal sealed class Newcomer : IAsyncDisposable
 {
     private const string Done = "the command has ended with";
+    private const string Pack = "infra/pack.sh ";
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+
+    // Under tests/run.sh, prepare.sh has run that command before all tests.
+    private static readonly string? PreparedPackages =
+        Environment.GetEnvironmentVariable("TEST_RESULTS") is { } results ? Path.Combine(results, "packages") : null;
 
     private readonly ITestOutputHelper output;
     private readonly TemporaryFolder home = new();
@@ -93,6 +98,11 @@ internal sealed class Newcomer : IAsyncDisposable
             else if (step.Answer is { } answer)
             {
                 await AskAsync(step.Text, answer);
+            }
+            else if (step.Text.StartsWith(Pack, StringComparison.Ordinal) && Directory.Exists(PreparedPackages))
+            {
+                var (exitCode, text) = await DoAsync($"cp -R '{PreparedPackages}' {step.Text[Pack.Length..]}");
+                Assert.True(exitCode == 0, text);
             }
             else
             {

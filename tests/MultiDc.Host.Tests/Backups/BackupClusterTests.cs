@@ -12,6 +12,8 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Host.Tests.Backups;
 
 /// <summary>Three real datacenters that are backed up while they are written.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
 public sealed class BackupClusterTests
 {
     private const int Keys = 700;

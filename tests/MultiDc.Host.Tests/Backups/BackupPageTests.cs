@@ -11,6 +11,8 @@ using MultiDc.Host.Tests.Running;
 namespace MultiDc.Host.Tests.Backups;
 
 /// <summary>Runs the commands of docs/backup.md with a real silo, in another folder than the page names.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
 public sealed partial class BackupPageTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();

@@ -11,6 +11,8 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Host.Tests.Backups;
 
 /// <summary>A backup is restored into other systems, with TLS and rights, while an application goes on running.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
 public sealed class NewSystemTests : IDisposable
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);

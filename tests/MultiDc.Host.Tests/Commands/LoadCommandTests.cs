@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 
 namespace MultiDc.Host.Tests.Commands;
 
+[Trait("Tier", "quick")]
 public sealed class LoadCommandTests : IDisposable
 {
     private readonly CommandRun command = new(new());

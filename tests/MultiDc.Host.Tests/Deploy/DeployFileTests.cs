@@ -14,6 +14,7 @@ using MultiDc.Server.Hosting;
 namespace MultiDc.Host.Tests.Deploy;
 
 /// <summary>The files of infra/deploy fit each other, docs/deploy.md and the program.</summary>
+[Trait("Tier", "quick")]
 public sealed partial class DeployFileTests : IDisposable
 {
     private const string SettingsFolder = "/etc/multidc";

@@ -7,6 +7,8 @@ using MultiDc.Host.Tests.Running;
 namespace MultiDc.Host.Tests.Doctor;
 
 /// <summary>docs/doctor.md: its command with a real silo, its example from sample facts, and its list of checks.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
 public sealed partial class DoctorPageTests : IDisposable
 {
     private const int WidthOfPage = 120;

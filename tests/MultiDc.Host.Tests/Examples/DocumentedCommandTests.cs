@@ -10,6 +10,8 @@ namespace MultiDc.Host.Tests.Examples;
 /// <summary>
 /// Runs what docs/multidc.md shows, line by line, with a real silo. Whatever addresses a line names, only that silo is asked.
 /// </summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
 public sealed partial class DocumentedCommandTests : IDisposable
 {
     private const string Table = "sku,name\nA-1,Café\nA-2,Tea\n";

@@ -11,6 +11,8 @@ using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Host.Tests.Examples;
 
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
 public sealed class ReadmeHostingExampleTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();

@@ -9,6 +9,8 @@ namespace MultiDc.Host.Tests.Interface;
 /// CommandLine.Shipped.txt has what was released, CommandLine.Unshipped.txt what is different today. MULTIDC_REWRITE=1 writes the second;
 /// MULTIDC_REWRITE=release, at a release, the first.
 /// </summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "quick")]
 public sealed class CommandLineInterfaceTests
 {
     private const string Advice = "The command line has changed: bring back what was released (the lines with *REMOVED* below), "

@@ -4,6 +4,7 @@ using MultiDc.CommandLine.Output;
 
 namespace MultiDc.Host.Tests.Output;
 
+[Trait("Tier", "quick")]
 public sealed class ShownTests
 {
     [Theory]

@@ -6,6 +6,8 @@ using MultiDc.CommandLine;
 namespace MultiDc.Host.Tests.Running;
 
 /// <summary>A real silo, asked through the real command tree over TCP.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
 public sealed class EndToEndTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();

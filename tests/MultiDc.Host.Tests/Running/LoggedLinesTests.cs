@@ -7,6 +7,8 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Host.Tests.Running;
 
 /// <summary>What a silo's process logs, with the levels it has by default.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "system")]
 public sealed class LoggedLinesTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();

@@ -2,6 +2,7 @@ using MultiDc.CommandLine;
 
 namespace MultiDc.Host.Tests.Running;
 
+[Collection(Alone.Name)]
 public sealed class PoolThreadsTests
 {
     [Fact]

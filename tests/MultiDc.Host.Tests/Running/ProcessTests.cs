@@ -6,6 +6,8 @@ using MultiDc.Host.Silo;
 namespace MultiDc.Host.Tests.Running;
 
 /// <summary>What only a process of its own can show: signals, and a folder that another process holds.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "system")]
 public sealed class ProcessTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();

@@ -3,6 +3,7 @@ using MultiDc.Host.Silo;
 
 namespace MultiDc.Host.Tests.Running;
 
+[Collection(Alone.Name)]
 public sealed class RunConfigurationTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();

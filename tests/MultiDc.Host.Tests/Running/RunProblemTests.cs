@@ -4,6 +4,8 @@ using System.Net.Sockets;
 namespace MultiDc.Host.Tests.Running;
 
 /// <summary>What <c>multidc run</c> says when it cannot.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
 public sealed class RunProblemTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();

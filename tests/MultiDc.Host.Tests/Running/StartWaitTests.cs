@@ -9,6 +9,8 @@ using Npgsql;
 namespace MultiDc.Host.Tests.Running;
 
 /// <summary><c>multidc run</c> waits for causes that pass, because a supervisor does not restart it after 73 or 78.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
 public sealed class StartWaitTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();

@@ -6,6 +6,7 @@ using MultiDc.CommandLine;
 
 namespace MultiDc.Host.Tests.Running;
 
+[Collection(Alone.Name)]
 public sealed class TelemetryTests
 {
     [Theory]

@@ -5,6 +5,8 @@ using MultiDc.Host.Tests.Running;
 namespace MultiDc.Host.Tests.Stores;
 
 /// <summary><c>multidc store</c> over what a real silo left.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
 public sealed class StoreCommandTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();

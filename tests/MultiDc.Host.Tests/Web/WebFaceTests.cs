@@ -13,6 +13,8 @@ using MultiDc.Routing.Certificates;
 namespace MultiDc.Host.Tests.Web;
 
 /// <summary><c>multidc run --web</c> with a real silo.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
 public sealed class WebFaceTests : IDisposable
 {
     private const string Said = "the console is at ";

@@ -7,10 +7,11 @@ internal static class BuildCommand
 {
     public static Command Create()
     {
-        var command = new Command("build", "Make the test build.");
-        command.SetAction(static _ => KnownBugsCommand.RunAsync(static async repository =>
+        var withoutTests = new Option<bool>("--without-tests") { Description = "Only the product and the simulator." };
+        var command = new Command("build", "Make the test build.") { withoutTests };
+        command.SetAction(parsed => KnownBugsCommand.RunAsync(async repository =>
         {
-            await new TestBuild(repository, KnownBugFile.ReadAll(repository)).MakeAsync(Console.Out);
+            await new TestBuild(repository, KnownBugFile.ReadAll(repository)).MakeAsync(Console.Out, !parsed.GetValue(withoutTests));
             return KnownBugsCommand.Good;
         }));
         return command;

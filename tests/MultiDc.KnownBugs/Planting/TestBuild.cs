@@ -38,6 +38,9 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
     /// <summary>The simulator's program.</summary>
     public string Simulator => Path.Combine(Folder, "tests", "MultiDc.Simulation", "bin", "Release", "net10.0", "MultiDc.Simulation.dll");
 
+    // There from a good build until the next change of the copy.
+    private string BuiltMark => Path.Combine(Folder, "obj", "built");
+
     private IEnumerable<string> TestProjects => bugs.Select(static bug => bug.TestProject).OfType<string>().Distinct();
 
     /// <summary>Brings the copy up to date and builds it: the simulator and, unless told otherwise, the tests that show bugs.</summary>
@@ -50,20 +53,27 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
 
         Copy();
         string[] projects = [SimulationProject, .. TestProjects.Where(_ => withTests)];
-        output.WriteLine($"building {string.Join(", ", projects)} with {bugs.Count} bugs");
         WriteIfOther(AllFile, All(projects));
+        if (File.Exists(BuiltMark))
+        {
+            return;
+        }
+
+        output.WriteLine($"building {string.Join(", ", projects)} with {bugs.Count} bugs");
         var (code, said) = await Child.RunAsync(
             "dotnet",
             [
                 "build", Path.Combine(Folder, AllFile), "--configuration", "Release", "--verbosity", "quiet", "--nologo", "-clp:NoSummary",
                 "-p:RestoreLockedMode=true", "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false",
-                "-p:GenerateDocumentationFile=false", "-p:UseSharedCompilation=false",
+                "-p:GenerateDocumentationFile=false",
             ],
             Folder);
         if (code != 0)
         {
             throw new KnownBugException($"the test build does not compile:\n{said}");
         }
+
+        await File.WriteAllTextAsync(BuiltMark, "");
     }
 
     // Builds all of them in one go.
@@ -80,6 +90,7 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
 
     private void Copy()
     {
+        Directory.CreateDirectory(Path.GetDirectoryName(BuiltMark)!);
         var planted = PlantedSources.Plant(repository, bugs);
         var wanted = new HashSet<string> { AllFile };
         foreach (var file in Everything.Concat(TestProjects).Distinct().SelectMany(FilesOf))
@@ -104,6 +115,7 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
 
         foreach (var gone in FilesBelow(Folder).Where(file => !wanted.Contains(file)).ToArray())
         {
+            File.Delete(BuiltMark);
             File.Delete(Path.Combine(Folder, gone));
         }
     }
@@ -125,6 +137,7 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
         var copy = Prepare(file);
         if (!File.Exists(copy) || File.ReadAllText(copy) != text)
         {
+            File.Delete(BuiltMark);
             File.WriteAllText(copy, text);
         }
     }
@@ -134,6 +147,7 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
         var (original, copy) = (repository.PathOf(file), Prepare(file));
         if (!File.Exists(copy) || !File.ReadAllBytes(original).AsSpan().SequenceEqual(File.ReadAllBytes(copy)))
         {
+            File.Delete(BuiltMark);
             File.Copy(original, copy, overwrite: true);
             File.SetLastWriteTimeUtc(copy, TimeProvider.System.GetUtcNow().UtcDateTime);
         }

@@ -9,6 +9,7 @@ namespace MultiDc.Server.Tests.Access;
 
 /// <summary>A system that serves all the time, while its silos begin to check rights.</summary>
 [Collection(AccessTests.Name)]
+[Trait("Tier", "cluster")]
 public sealed class AccessChangeOverTests(AccessCluster shared, ITestOutputHelper output)
 {
     /// <summary>

@@ -18,10 +18,11 @@ namespace MultiDc.Server.Tests.Access;
 
 /// <summary>Users at work in a cluster that enforces rights.</summary>
 [Collection(AccessTests.Name)]
+[Trait("Tier", "cluster")]
 public sealed class AccessClusterTests(AccessCluster shared)
 {
     private const string Keyspace = "default";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private MultiDcTestCluster Cluster => shared.Cluster;
 

@@ -15,6 +15,7 @@ namespace MultiDc.Server.Tests.Access;
 /// line here fails. If it also has no rule in the product, the product refuses it.
 /// </summary>
 [Collection(AccessTests.Name)]
+[Trait("Tier", "cluster")]
 public sealed class AccessMatrixTests(AccessCluster shared, ITestOutputHelper output)
 {
     private const string Keyspace = "default";

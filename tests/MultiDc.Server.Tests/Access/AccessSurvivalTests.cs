@@ -13,6 +13,7 @@ namespace MultiDc.Server.Tests.Access;
 
 /// <summary>Rights and logins when datacenters are lost, and in a system that does not enforce them yet.</summary>
 [Collection(AccessTests.Name)]
+[Trait("Tier", "cluster")]
 public sealed class AccessSurvivalTests(AccessCluster shared)
 {
     private static readonly AccessRole Role = new("shop", "default", "", AccessRight.Write);

@@ -5,6 +5,7 @@ using MultiDc.Server.Tests.Cluster;
 namespace MultiDc.Server.Tests.Balancing;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class MovesUnderWayTests(SharedCluster shared)
 {
     /// <summary>The console asks again and again. There can be thousands of homes.</summary>

@@ -17,6 +17,7 @@ using Orleans.TestingHost;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>Two datacenters with an Orleans cluster each. The first one began alone, and its configuration never changes.</summary>
+[Trait("Tier", "cluster")]
 public sealed class AddedDatacenterTests : IAsyncLifetime
 {
     private const string SystemName = "growing";

@@ -7,6 +7,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>The shards of a keyspace get other replicas while clients write.</summary>
+[Trait("Tier", "cluster")]
 public sealed class AlteredReplicasTests(ITestOutputHelper output)
 {
     private const string Keyspace = "growing";

@@ -6,6 +6,7 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>MultiDc in an application with a request context and grain call filters of its own.</summary>
+[Trait("Tier", "cluster")]
 public sealed class ApplicationCallsTests
 {
     [Fact]

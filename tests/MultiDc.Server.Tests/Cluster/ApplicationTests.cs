@@ -8,6 +8,7 @@ namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>What an application does in its first hour, against real silos.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class ApplicationTests(SharedCluster shared)
 {
     private MultiDcTestCluster Cluster => shared.Cluster;

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace MultiDc.Server.Tests.Cluster;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class ClientTests(SharedCluster shared, ITestOutputHelper output)
 {
     private MultiDcTestCluster Cluster => shared.Cluster;

@@ -4,6 +4,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 
+[Trait("Tier", "cluster")]
 public sealed class ColdStartTests(ITestOutputHelper output)
 {
     /// <summary>While silos join they disagree about who is there, hence about each replica's place; every replica must find one home all the same.</summary>

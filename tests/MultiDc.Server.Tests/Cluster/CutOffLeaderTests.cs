@@ -12,6 +12,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class CutOffLeaderTests(SharedCluster shared, ITestOutputHelper output)
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(300);
@@ -97,6 +98,7 @@ public sealed class CutOffLeaderTests(SharedCluster shared, ITestOutputHelper ou
     [InlineData("write")]
     [InlineData("read")]
     [InlineData("read index")]
+    [Trait("Tier", "cluster")]
     public async Task The_first_of_two_activations_over_one_store_is_fenced_and_answers_nothing(string request)
     {
         await using var cluster = await BriefCluster.StartAsync(

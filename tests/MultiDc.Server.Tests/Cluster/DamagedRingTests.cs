@@ -8,6 +8,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>Rubbish stands where the ring's shard had the ring.</summary>
+[Trait("Tier", "cluster")]
 public sealed class DamagedRingTests
 {
     // Seldom, so that the silo which starts finds the damage. What fails on a busy machine is tried again.

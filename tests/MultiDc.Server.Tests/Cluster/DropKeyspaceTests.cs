@@ -14,6 +14,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>A keyspace is dropped: refused everywhere, erased from every store, and nothing of it is in the one that takes its name.</summary>
+[Trait("Tier", "cluster")]
 public sealed class DropKeyspaceTests
 {
     private static readonly MultiDcTestClusterOptions ThreeSilos = new() { SilosPerDatacenter = 1, ShardCount = 2 };

@@ -10,6 +10,7 @@ namespace MultiDc.Server.Tests.Cluster;
 /// <summary>
 /// A system is founded only when each datacenter reaches all others. So a first connection that goes wrong must not be the last.
 /// </summary>
+[Trait("Tier", "cluster")]
 public sealed class FirstConnectionTests : IAsyncLifetime
 {
     private readonly LoneSilos silos = new();

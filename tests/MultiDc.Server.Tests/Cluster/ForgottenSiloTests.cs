@@ -10,6 +10,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>A silo dies for good, and an operator says so.</summary>
+[Trait("Tier", "cluster")]
 public sealed class ForgottenSiloTests(ITestOutputHelper output)
 {
     private static readonly DatacenterId Dc2 = new("dc2");

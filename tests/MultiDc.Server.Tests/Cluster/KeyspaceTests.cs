@@ -6,6 +6,7 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class KeyspaceTests(SharedCluster shared)
 {
     private readonly MultiDcTestCluster cluster = shared.Cluster;

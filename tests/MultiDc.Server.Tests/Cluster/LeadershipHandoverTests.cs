@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 
 namespace MultiDc.Server.Tests.Cluster;
 
+[Trait("Tier", "cluster")]
 public sealed class LeadershipHandoverTests(ITestOutputHelper output)
 {
     private const int Attempts = 5;

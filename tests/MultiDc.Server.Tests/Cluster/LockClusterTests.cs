@@ -9,6 +9,7 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class LockClusterTests(SharedCluster shared)
 {
     private MultiDcTestCluster Cluster => shared.Cluster;

@@ -13,6 +13,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>A replica moves to another silo of its datacenter.</summary>
+[Trait("Tier", "cluster")]
 public sealed class MovedReplicaTests(ITestOutputHelper output)
 {
     private static readonly DatacenterId Dc2 = new("dc2");

@@ -5,6 +5,7 @@ using MultiDc.Ring;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>East began alone, and got two more datacenters. Then it loses its disk, and its configuration still has only itself.</summary>
+[Trait("Tier", "cluster")]
 public sealed class OldConfigurationTests
 {
     private static readonly string[] All = ["east", "west", "north"];

@@ -7,6 +7,7 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>A system with one datacenter, where no other datacenter would notice that the system is founded a second time.</summary>
+[Trait("Tier", "cluster")]
 public sealed class OneDatacenterTests
 {
     private const string Ring = "multidc.ring/0@dc1";

@@ -11,6 +11,7 @@ namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>A client that reaches the gateways of one datacenter and no others, as behind a firewall.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class OneGatewayTests(SharedCluster shared) : IAsyncLifetime
 {
     private ServiceProvider services = null!;

@@ -11,6 +11,7 @@ using Xunit.Abstractions;
 namespace MultiDc.Server.Tests.Cluster;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class OperationClusterTests(SharedCluster shared, ITestOutputHelper output)
 {
     // 100,000 by hand: MULTIDC_INCREMENTS.

@@ -8,6 +8,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class PlacementTests(SharedCluster shared, ITestOutputHelper output)
 {
     private MultiDcTestCluster Cluster => shared.Cluster;

@@ -12,6 +12,7 @@ namespace MultiDc.Server.Tests.Cluster;
 /// its switch, which must be seen.
 /// </summary>
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class ReadLevelTests(SharedCluster shared, ITestOutputHelper output)
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(500);
@@ -63,6 +64,7 @@ public sealed class ReadLevelTests(SharedCluster shared, ITestOutputHelper outpu
     }
 
     [Fact]
+    [Trait("Tier", "cluster")]
     public async Task Where_a_guarantee_is_broken_by_its_switch_that_is_seen()
     {
         await using var cluster = await BriefCluster.StartAsync(new()

@@ -12,6 +12,7 @@ using Orleans.Storage;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>The last ring, kept in grain storage.</summary>
+[Trait("Tier", "cluster")]
 public sealed class RingMemoryTests
 {
     private static readonly GrainId Grain = GrainId.Create("ring", "dc1");

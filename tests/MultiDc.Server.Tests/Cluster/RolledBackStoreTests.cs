@@ -7,6 +7,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>An older copy of a silo's data folder is put back: a backup, a snapshot of the virtual machine.</summary>
+[Trait("Tier", "cluster")]
 public sealed class RolledBackStoreTests(ITestOutputHelper output)
 {
     private static readonly MultiDcTestClusterOptions ThreeSilos = new() { SilosPerDatacenter = 1, ShardCount = 2 };

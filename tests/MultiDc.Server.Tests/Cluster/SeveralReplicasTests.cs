@@ -14,6 +14,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>Keyspaces with several replicas in a datacenter, each on a silo of its own.</summary>
+[Trait("Tier", "cluster")]
 public sealed class SeveralReplicasTests(ITestOutputHelper output)
 {
     private const string Keyspace = "spread";

@@ -5,6 +5,7 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>Replicas move between silos that share a store, as with PostgreSQL. Nothing is copied.</summary>
+[Trait("Tier", "cluster")]
 public sealed class SharedStoreMovesTests
 {
     private static readonly DatacenterId Dc2 = new("dc2");

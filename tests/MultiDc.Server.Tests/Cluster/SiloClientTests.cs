@@ -5,6 +5,7 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class SiloClientTests(SharedCluster shared)
 {
     [Fact]

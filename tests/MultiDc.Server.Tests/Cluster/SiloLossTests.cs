@@ -6,6 +6,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 
+[Trait("Tier", "cluster")]
 public sealed class SiloLossTests(ITestOutputHelper output)
 {
     [Fact]

@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace MultiDc.Server.Tests.Cluster;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class StaleReadTests(SharedCluster shared, ITestOutputHelper output)
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);

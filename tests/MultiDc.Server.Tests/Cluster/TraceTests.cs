@@ -6,6 +6,7 @@ namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>The spans of requests, as OpenTelemetry gets them.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class TraceTests(SharedCluster shared)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

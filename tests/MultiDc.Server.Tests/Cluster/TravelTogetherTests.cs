@@ -7,6 +7,7 @@ namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>Calls that carry many writes or reads, as clients make them when others are under way.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class TravelTogetherTests(SharedCluster shared)
 {
     private static readonly TimeSpan Patience = MultiDcTestCluster.Patience;

@@ -11,6 +11,7 @@ namespace MultiDc.Server.Tests.Cluster;
 /// A grain that calls another one of its silo while Orleans holds its activation's lock deadlocks with one that calls it in the same moment. That takes a rare moment; the call itself is
 /// seen in every start.
 /// </summary>
+[Trait("Tier", "cluster")]
 public sealed class UnlockedActivationTests(ITestOutputHelper output)
 {
     private static readonly MethodInfo Locked = Type.GetType("Orleans.Runtime.ActivationData, Orleans.Runtime", throwOnError: true)!

@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>Watches while leaders change and silos die: what each was told is compared with the log, event by event.</summary>
+[Trait("Tier", "cluster")]
 public sealed class WatchFaultTests(ITestOutputHelper output)
 {
     private const int Shards = 4;

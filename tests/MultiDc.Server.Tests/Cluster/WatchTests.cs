@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace MultiDc.Server.Tests.Cluster;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class WatchTests(SharedCluster shared, WatchTests.SmallCluster small, ITestOutputHelper output) : IClassFixture<WatchTests.SmallCluster>
 {
     /// <summary>One shard, little history, and watches that notice soon when a replica is cut off.</summary>

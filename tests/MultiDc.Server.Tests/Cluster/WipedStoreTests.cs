@@ -6,6 +6,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>A silo comes back under its old name with an empty data folder: its replicas are replaced, refilled, and count again.</summary>
+[Trait("Tier", "cluster")]
 public sealed class WipedStoreTests(ITestOutputHelper output)
 {
     private static readonly MultiDcTestClusterOptions ThreeSilos = new() { SilosPerDatacenter = 1, ShardCount = 2 };

@@ -14,6 +14,7 @@ using static MultiDc.Testing.Cluster.MultiDcTestCluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>Two datacenters that hold data and a witness, dc3.</summary>
+[Trait("Tier", "cluster")]
 public sealed class WitnessTests(ITestOutputHelper output)
 {
     private static readonly MultiDcTestClusterOptions TwoAndAWitness = new() { Witnesses = ["dc3"], SilosPerDatacenter = 1, ShardCount = 4 };

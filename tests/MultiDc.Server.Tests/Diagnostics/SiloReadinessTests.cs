@@ -7,6 +7,7 @@ using MultiDc.Storage;
 namespace MultiDc.Server.Tests.Diagnostics;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class SiloReadinessTests(SharedCluster shared)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

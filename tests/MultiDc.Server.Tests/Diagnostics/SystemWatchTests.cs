@@ -5,6 +5,7 @@ using MultiDc.Server.Tests.Cluster;
 namespace MultiDc.Server.Tests.Diagnostics;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class SystemWatchTests(SharedCluster shared)
 {
     /// <summary>Any silo of the cluster can be asked about each of its datacenters.</summary>

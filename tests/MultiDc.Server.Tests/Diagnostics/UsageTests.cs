@@ -7,6 +7,7 @@ using MultiDc.Server.Tests.Cluster;
 namespace MultiDc.Server.Tests.Diagnostics;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class UsageTests(SharedCluster shared)
 {
     [Fact]

@@ -6,6 +6,7 @@ using MultiDc.Server.Tests.Cluster;
 namespace MultiDc.Server.Tests.Examples;
 
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed partial class ReadmeExampleTests(SharedCluster shared)
 {
     // Where the regions are that its blocks are compared with; each file has tests that run them.

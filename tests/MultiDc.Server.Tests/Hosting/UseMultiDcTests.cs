@@ -15,6 +15,7 @@ using Orleans.Configuration;
 namespace MultiDc.Server.Tests.Hosting;
 
 /// <summary>What a silo of an application is made of; none of these is started.</summary>
+[Trait("Tier", "quick")]
 public sealed class UseMultiDcTests
 {
     private static readonly string[] ThreeDatacenters = ["east", "west", "north"];

@@ -15,6 +15,7 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Server.Tests.Links;
 
 /// <summary>Connections of a silo to datacenters that are not in its options.</summary>
+[Trait("Tier", "cluster")]
 public sealed class AddedDatacenterLinkTests : IAsyncLifetime
 {
     private static readonly DatacenterId East = new("east");

@@ -6,6 +6,7 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Server.Tests.Links;
 
 /// <summary>A gateway that greets and then hangs up, so that the start of an Orleans client never ends.</summary>
+[Trait("Tier", "cluster")]
 public sealed class HangingUpTests
 {
     [Fact]

@@ -10,6 +10,7 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Server.Tests.Links;
 
 /// <summary>Links to a datacenter with a cluster of its own, over real connections that are cut.</summary>
+[Trait("Tier", "cluster")]
 public sealed class RemoteLinkTests : IAsyncLifetime
 {
     private const int Attempts = 5;

@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace MultiDc.Server.Tests.Tls;
 
 /// <summary>A system that serves all the time, while its connections and certificates change.</summary>
+[Trait("Tier", "cluster")]
 public sealed class ChangeOverTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TestCertificates certificates = new("first");

@@ -6,6 +6,7 @@ namespace MultiDc.Server.Tests.Tls;
 
 /// <summary>A client with TLS, and silos without.</summary>
 [Collection(ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class PlainSiloTests(SharedCluster shared)
 {
     [Fact]

@@ -15,6 +15,7 @@ using Orleans.Configuration;
 namespace MultiDc.Server.Tests.Tls;
 
 /// <summary>Who is refused, and that both sides say why. The silo is real, and so are the certificates.</summary>
+[Trait("Tier", "cluster")]
 public sealed class RefusedConnectionTests : IAsyncLifetime, IDisposable
 {
     private readonly TestCertificates own = new("own");

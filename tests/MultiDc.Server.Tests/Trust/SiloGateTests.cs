@@ -81,6 +81,7 @@ public sealed class SiloGateTests
 
 /// <summary>An Orleans client that is no silo, at a real gateway.</summary>
 [Collection(Cluster.ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class StrangerAtTheGatewayTests(Cluster.SharedCluster shared)
 {
     [Fact]

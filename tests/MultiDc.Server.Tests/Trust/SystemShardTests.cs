@@ -8,6 +8,7 @@ namespace MultiDc.Server.Tests.Trust;
 
 /// <summary>What an Orleans client that is no silo may ask of a system shard: nothing but how its replicas are.</summary>
 [Collection(Cluster.ClusterTests.Name)]
+[Trait("Tier", "quick")]
 public sealed class SystemShardTests(Cluster.SharedCluster shared, ITestOutputHelper output)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -71,6 +72,7 @@ public sealed class SystemShardTests(Cluster.SharedCluster shared, ITestOutputHe
 }
 
 /// <summary>A system of one datacenter whose silos have no key.</summary>
+[Trait("Tier", "cluster")]
 public sealed class SystemShardWithoutKeyTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using MultiDc.Raft;
 namespace MultiDc.Storage.Tests;
 
 // A file system of a few megabytes, full for real.
+[Trait("Tier", "system")]
 public sealed class FullDiskTests : IDisposable
 {
     private const int MiB = 1024 * 1024;

@@ -5,6 +5,7 @@ using RocksDbSharp;
 
 namespace MultiDc.Storage.Tests;
 
+[Trait("Tier", "quick")]
 public sealed class InspectionTests : IDisposable
 {
     private const ulong Last = 9;

@@ -1,5 +1,6 @@
 namespace MultiDc.Storage.Tests;
 
+[Trait("Tier", "cluster")]
 public sealed class KillTests : IDisposable
 {
     private readonly TemporaryFolder folders = new();

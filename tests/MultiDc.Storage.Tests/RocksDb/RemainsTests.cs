@@ -6,6 +6,7 @@ using RocksDbSharp;
 namespace MultiDc.Storage.Tests;
 
 /// <summary>What is left of a store is not taken for an empty folder, and a refusal changes nothing.</summary>
+[Trait("Tier", "quick")]
 public sealed class RemainsTests : IDisposable
 {
     private const ulong EntriesOfRun = 20;
@@ -132,6 +133,7 @@ public sealed class RemainsTests : IDisposable
     [InlineData("write TORN OPTIONS")]
     [InlineData("write TORN 000004.log")]
     [InlineData("write TORN MULTIDC-MARK")]
+    [Trait("Tier", "system")]
     public async Task A_first_start_that_was_killed_half_way_starts(string fault)
     {
         var folder = folders.New();

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 namespace MultiDc.Web.Tests.Metrics;
 
 /// <summary>The alerts and dashboards of infra/monitoring.</summary>
+[Trait("Tier", "quick")]
 public sealed partial class AlertsTests
 {
     private static readonly string Root = MonitoringPageTests.FindRoot();
@@ -12,6 +13,7 @@ public sealed partial class AlertsTests
     private static string[] Alerts => All(Alert(), File.ReadAllText(Path.Combine(Folder, "alerts.yml")));
 
     [PrometheusFact]
+    [Trait("Tier", "system")]
     public void They_pass_the_tests_of_Prometheus_and_Alertmanager()
     {
         using var check = Process.Start(new ProcessStartInfo("bash", [Path.Combine(Folder, "check.sh")])
@@ -69,7 +71,7 @@ public sealed partial class AlertsTests
     private static partial Regex PartOfHistogram();
 }
 
-/// <summary>A test that needs promtool and amtool. <c>tests/run.sh</c> installs them.</summary>
+/// <summary>A test that needs promtool and amtool. <c>tests/run.sh --all</c> installs them.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class PrometheusFactAttribute : FactAttribute
 {

@@ -8,6 +8,7 @@ using Orleans.Streams;
 namespace MultiDc.Server.Tests.Access.Gateway;
 
 /// <summary>An application whose clients use Orleans' streams.</summary>
+[Trait("Tier", "cluster")]
 public sealed class StreamTests
 {
     private const string Provider = "news";

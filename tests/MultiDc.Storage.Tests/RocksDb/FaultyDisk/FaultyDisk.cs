@@ -9,7 +9,7 @@ internal static class FaultyDisk
 
     /// <summary>Why it cannot be had here; null when it can.</summary>
     public static string? Missing { get; } = OperatingSystem.IsLinux()
-        ? Finds("gcc") ? null : "gcc is not installed; tests/run.sh installs it as root"
+        ? Finds("gcc") ? null : "gcc is not installed; tests/run.sh --all installs it as root"
         : "LD_PRELOAD is Linux's";
 
     /// <summary>Runs the story in another process; what it printed, line by line, and how it ended.</summary>

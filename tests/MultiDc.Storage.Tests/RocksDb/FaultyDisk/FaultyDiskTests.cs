@@ -3,6 +3,7 @@ using System.Text;
 namespace MultiDc.Storage.Tests;
 
 // The real store over a real file system whose calls fail. After each fault the folder is opened again over a sound disk.
+[Trait("Tier", "system")]
 public sealed class FaultyDiskTests : IDisposable
 {
     private readonly TemporaryFolder folders = new();

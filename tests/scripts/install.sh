@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# Installs the Debian packages that the slow tests need, if they are missing. Does nothing unless it runs as root on Debian.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+[ "$(id -u)" -eq 0 ] && command -v apt-get >/dev/null || exit 0
+
+# What install_packages expects of its caller. It starts none of the packages' services.
+export missing=69
+say() { echo "$*"; }
+die() { echo "tests/scripts/install.sh: $2. Tests that need them will be skipped, or fail" >&2; exit "$1"; }
+is_one_of() { [[ " ${*:2} " == *" $1 "* ]]; }
+# shellcheck source=/dev/null
+source infra/local/packages.sh
+
+wanted=()
+find_postgres || wanted+=(postgresql)
+for each in gcc=gcc shellcheck=shellcheck redis-server=redis-server redis-cli=redis-tools ip=iproute2 \
+    promtool=prometheus amtool=prometheus-alertmanager chromium=chromium node=nodejs npm=npm; do
+    command -v "${each%=*}" >/dev/null || wanted+=("${each#*=}")
+done
+[ -e /usr/include/dlfcn.h ] || wanted+=(libc6-dev)
+[ ${#wanted[@]} -eq 0 ] || install_packages "${wanted[@]}"

@@ -1,0 +1,51 @@
+# Reads TRX files. Prints the ten slowest tests, why tests were skipped, each failure, and the counts. Fails if no test has passed.
+
+function plain(text) {
+    gsub(/&lt;/, "<", text); gsub(/&gt;/, ">", text); gsub(/&quot;/, "\"", text); gsub(/&#x[dD];|\r/, "", text); gsub(/&amp;/, "\\&", text)
+    return text
+}
+
+function attribute(key) {
+    return match($0, " " key "=\"[^\"]*") ? substr($0, RSTART + length(key) + 3, RLENGTH - length(key) - 3) : ""
+}
+
+/<UnitTestResult / {
+    outcome = attribute("outcome")
+    count[outcome]++
+    names[++tests] = plain(attribute("testName"))
+    split(attribute("duration"), time, ":")
+    seconds[tests] = time[1] * 3600 + time[2] * 60 + time[3]
+    lines = 0
+    if (outcome == "Failed") failures = failures "failed: " substr(names[tests], 1, 300) "\n"
+}
+
+/<\/Results>/ { outcome = "" }
+
+outcome != "" && /<Message>/ { isMessage = 1; sub(/.*<Message>/, "") }
+
+isMessage {
+    isMessage = !sub(/<\/Message>.*/, "")
+    if (outcome == "NotExecuted" && !told[$0]++) reasons = reasons "skipped: " plain($0) "\n"
+    if (outcome == "Failed" && ++lines <= 6 && $0 != "") failures = failures "    " substr(plain($0), 1, 200) "\n"
+}
+
+# Tests that a crash or a hang has cut off have no result. The runner tells of them.
+/<Text>.*(aborted|crashed|inactivity)/ && !/\[FAIL\]|\[SKIP\]/ {
+    sub(/.*<Text>/, ""); sub(/<\/Text>.*/, "")
+    failures = failures "cut off: " FILENAME ": " substr(plain($0), 1, 200) "\n"
+}
+
+END {
+    print "the slowest tests:"
+    for (place = 1; place <= 10 && place <= tests; place++) {
+        slowest = 1
+        for (test = 2; test <= tests; test++) if (seconds[test] > seconds[slowest]) slowest = test
+        name = names[slowest]
+        sub(/^MultiDc\./, "", name); sub(/\.Tests\./, ".", name)
+        printf "%6.1f s  %s\n", seconds[slowest], substr(name, 1, 130)
+        seconds[slowest] = -1
+    }
+
+    printf "%s%s%d passed, %d failed, %d skipped\n", reasons, failures, count["Passed"], count["Failed"], count["NotExecuted"]
+    exit count["Passed"] == 0 || count["Failed"] > 0
+}
