@@ -40,11 +40,10 @@ else
 fi
 [ $mode = quick ] || in_lanes prepare "$names" || die 1 "no test was run, because a preparation failed"
 
-# The simulator takes all processors, so tests that wait for elections must not run beside it.
-simulators=$(grep -xE 'Simulation|KnownBugs' <<<"$names" || true)
-others=$(grep -vxE 'Simulation|KnownBugs' <<<"$names" || true)
+# These take all processors, so tests that wait for elections must not run beside them.
+computing='Simulation|KnownBugs|Raft|Linearizability'
 code=0
-for group in "$simulators" "$others"; do
+for group in "$(grep -xE "$computing" <<<"$names")" "$(grep -vxE "$computing" <<<"$names")"; do
     in_lanes run_quick "$group" || code=1
     [ $mode = quick ] || in_lanes run_slow "$group" || code=1
 done

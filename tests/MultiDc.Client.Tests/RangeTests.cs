@@ -51,6 +51,7 @@ public sealed class RangeTests : IDisposable
     [InlineData("hashes", false)]
     [InlineData("ranges", true)]
     [InlineData("hashes", true)]
+    [Trait("Tier", "cluster")]
     public async Task A_range_is_scanned_and_counted_whatever_the_silos_know(string keyspace, bool isEarlier)
     {
         this.isEarlier = isEarlier;

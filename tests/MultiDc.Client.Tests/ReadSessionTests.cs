@@ -56,6 +56,7 @@ public sealed class ReadSessionTests
     [InlineData(60)]
     [InlineData(80)]
     [InlineData(500)]
+    [Trait("Tier", "cluster")]
     public void A_session_never_needs_less_than_a_twin_that_forgets_nothing(int shards)
     {
         for (var seed = 0; seed < 60; seed++)

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 
 namespace MultiDc.Linearizability.Tests;
 
+[Trait("Tier", "cluster")]
 public class BigHistoryTests(ITestOutputHelper output)
 {
     private static readonly Dictionary<string, Workload> Workloads = new()

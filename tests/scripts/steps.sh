@@ -8,7 +8,7 @@ die() {
 
 # The longest come first, so that the lanes end together.
 all_projects() {
-    printf '%s\n' Server EndToEnd Upgrade Host Storage tests/MultiDc.*.Tests/*.csproj | sed 's|^tests/MultiDc\.||; s|\.Tests/.*||' | awk '!seen[$0]++'
+    printf '%s\n' Server EndToEnd Upgrade Simulation Host Storage tests/MultiDc.*.Tests/*.csproj | sed 's|^tests/MultiDc\.||; s|\.Tests/.*||' | awk '!seen[$0]++'
 }
 
 # A project that gives a slow tier to its whole assembly is not even built.

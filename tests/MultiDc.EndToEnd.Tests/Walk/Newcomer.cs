@@ -11,10 +11,10 @@ namespace MultiDc.EndToEnd.Tests.Walk;
 internal sealed class Newcomer : IAsyncDisposable
 {
     private const string Done = "the command has ended with";
-    private const string Pack = "infra/pack.sh ";
+    private const string Pack = "dotnet pack infra/packages.slnf -c Release -o ";
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
-    // Under tests/run.sh, prepare.sh has run that command before all tests.
+    // Under tests/run.sh, prepare.sh has run that command before all tests, by infra/pack.sh.
     private static readonly string? PreparedPackages =
         Environment.GetEnvironmentVariable("TEST_RESULTS") is { } results ? Path.Combine(results, "packages") : null;
 

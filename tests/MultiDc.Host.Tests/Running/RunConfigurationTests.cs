@@ -1,3 +1,4 @@
+using System.Collections;
 using MultiDc.Host.Running;
 using MultiDc.Host.Silo;
 
@@ -8,7 +9,20 @@ public sealed class RunConfigurationTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();
 
-    public void Dispose() => folder.Dispose();
+    // Variables for the tests, such as MULTIDC_REWRITE, would count as settings.
+    private readonly DictionaryEntry[] hidden =
+    [
+        .. Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
+            .Where(static variable => ((string)variable.Key).StartsWith("MULTIDC_", StringComparison.Ordinal)),
+    ];
+
+    public RunConfigurationTests() => Array.ForEach(hidden, static one => Environment.SetEnvironmentVariable((string)one.Key, null));
+
+    public void Dispose()
+    {
+        Array.ForEach(hidden, static one => Environment.SetEnvironmentVariable((string)one.Key, (string?)one.Value));
+        folder.Dispose();
+    }
 
     [Fact]
     public void With_nothing_the_development_configuration_is_used_and_valid()

@@ -31,6 +31,7 @@ public sealed class MembershipClusterTests
     public void Seeds_that_failed_once_stay_well(ulong seed) => Run(seed);
 
     [Fact]
+    [Trait("Tier", "cluster")]
     public void Every_rare_branch_of_membership_is_reached()
     {
         var probes = new ProbeCounter();

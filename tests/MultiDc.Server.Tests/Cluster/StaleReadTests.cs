@@ -16,6 +16,7 @@ public sealed class StaleReadTests(SharedCluster shared, ITestOutputHelper outpu
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(300);
 
     [Fact]
+    [Trait("Tier", "cluster")]
     public async Task Each_datacenters_own_replica_serves_what_was_acknowledged_as_long_ago_as_the_bound()
     {
         var cluster = shared.Cluster;

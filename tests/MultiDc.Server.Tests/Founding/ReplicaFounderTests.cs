@@ -249,6 +249,7 @@ public sealed class ReplicaFounderTests
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
+    [Trait("Tier", "cluster")]
     public void Two_stores_of_one_datacenter_are_never_both_founded(int datacenters)
     {
         var (founded, neither) = (0, 0);

@@ -9,6 +9,7 @@ public sealed class PumpQuiescenceTests
     private static readonly RaftNodeOptions Quiesces = PumpGroup.PlainNode with { QuiesceAfterTicks = 20 };
 
     [Fact]
+    [Trait("Tier", "cluster")]
     public void A_thousand_idle_groups_take_no_tick_and_have_no_turn_while_time_passes()
     {
         var ticks = new CountedTicks();

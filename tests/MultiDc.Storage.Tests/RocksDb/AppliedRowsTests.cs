@@ -406,6 +406,7 @@ public sealed class AppliedRowsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "cluster")]
     public async Task Whoever_reads_beside_an_install_sees_time_go_forward()
     {
         const ulong Installs = 300;

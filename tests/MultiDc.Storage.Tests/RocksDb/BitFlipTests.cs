@@ -4,6 +4,7 @@ using RocksDbSharp;
 
 namespace MultiDc.Storage.Tests;
 
+[Trait("Tier", "cluster")]
 public sealed class BitFlipTests : IDisposable
 {
     private const ulong Last = 300;

@@ -2,6 +2,7 @@ using MultiDc.Raft;
 
 namespace MultiDc.Storage.Tests;
 
+[Trait("Tier", "cluster")]
 public sealed class DiskSpaceTests : IDisposable
 {
     private const long MiB = 1024 * 1024;

@@ -5,7 +5,7 @@ using RocksDbSharp;
 
 namespace MultiDc.Storage.Tests;
 
-[Trait("Tier", "quick")]
+[Trait("Tier", "cluster")]
 public sealed class InspectionTests : IDisposable
 {
     private const ulong Last = 9;

@@ -2,6 +2,7 @@ using MultiDc.Raft;
 
 namespace MultiDc.Storage.Tests;
 
+[Trait("Tier", "cluster")]
 public sealed class RecoveryMemoryTests : IDisposable
 {
     private readonly TemporaryFolder folders = new();

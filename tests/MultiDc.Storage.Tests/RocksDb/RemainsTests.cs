@@ -6,7 +6,7 @@ using RocksDbSharp;
 namespace MultiDc.Storage.Tests;
 
 /// <summary>What is left of a store is not taken for an empty folder, and a refusal changes nothing.</summary>
-[Trait("Tier", "quick")]
+[Trait("Tier", "cluster")]
 public sealed class RemainsTests : IDisposable
 {
     private const ulong EntriesOfRun = 20;
