@@ -12,7 +12,7 @@ internal static class ThisProgram
     {
         var executable = Environment.ProcessPath ?? throw new InvalidOperationException("the path of this executable is not known");
         return Path.GetFileNameWithoutExtension(executable) == "dotnet"
-            ? [executable, Assembly.GetEntryAssembly()!.Location]
+            ? [executable, Path.Combine(AppContext.BaseDirectory, $"{Assembly.GetEntryAssembly()!.GetName().Name}.dll")]
             : [executable];
     }
 }
