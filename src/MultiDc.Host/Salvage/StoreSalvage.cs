@@ -98,7 +98,7 @@ internal sealed class StoreSalvage(IStoppedStore store, SalvageWriter file, Prog
                 : null,
         };
         return address.Shard == ShardId.Ring
-            ? replica with { Ring = ValueOf(state, RingCopy.Key), Access = ValueOf(state, AccessKeeper.Key) }
+            ? replica with { Ring = ValueOf(state, RingShard.Key), Access = ValueOf(state, AccessKeeper.Key) }
             : replica with
             {
                 Keys = file.Add(EntriesOf(address, state)),

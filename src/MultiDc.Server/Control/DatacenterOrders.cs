@@ -50,6 +50,9 @@ internal sealed class DatacenterOrders(IDatacenterLinks links, SiloAuthenticator
                 FindObstacle(now, datacenter) is { } late ? throw new ArgumentException(late) : now.WithDatacenter(datacenter));
     }
 
+    /// <inheritdoc cref="SiloAuthenticator.Prove"/>
+    public ReadOnlyMemory<byte> Prove(Guid challenge) => gate.Prove(links.Local, challenge);
+
     /// <summary>Removes a datacenter that has no replicas any more, and is not in the configuration.</summary>
     public Task<OperatorReply> RemoveAsync(DatacenterId datacenter, RingChange change) =>
         datacenter == links.Local ? Task.FromResult(Refuse(

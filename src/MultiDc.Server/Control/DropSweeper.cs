@@ -1,4 +1,5 @@
-using Microsoft.Extensions.Hosting;
+using MultiDc.Ring;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas.Founding;
 using MultiDc.Server.Ring;
 
@@ -7,45 +8,26 @@ namespace MultiDc.Server.Control;
 /// <summary>
 /// Erases what the store still has of dropped keyspaces: when the silo learns that a keyspace was dropped, and after a start.
 /// </summary>
-internal sealed partial class DropSweeper(RingView policies, DroppedReplicas drops, TimeProvider time, ILogger<DropSweeper> logger) : BackgroundService
+internal sealed partial class DropSweeper(RingView view, DroppedReplicas drops, ILogger<DropSweeper> logger) : IBackgroundJob
 {
-    private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(5);
+    private RingVersion swept;
+    private bool mustRetry;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public TimeSpan? NextPause(Periods periods) => mustRetry ? periods.DropSweepRetry : periods.LocalCheck;
+
+    public async Task RunAsync(CancellationToken stoppingToken)
     {
-        using var changed = new SemaphoreSlim(0, 1);
-        using var watching = policies.WhenAnyDropped(() =>
+        var lastDrop = view.Ring.LastDrop;
+        if (lastDrop != swept || mustRetry)
         {
-            try
+            mustRetry = true;
+            if (await drops.SweepAsync(stoppingToken))
             {
-                changed.Release();
+                (swept, mustRetry) = (lastDrop, false);
             }
-            catch (SemaphoreFullException)
-            {
-                // The loop will run anyway.
-            }
-        });
-        if (policies.Ring.LastDrop.Value == 0)
-        {
-            await changed.WaitAsync(stoppingToken);
-        }
-
-        while (true)
-        {
-            var isDone = false;
-            try
-            {
-                isDone = await drops.SweepAsync(stoppingToken);
-            }
-            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
-            {
-                LogNotSwept(logger, exception);
-            }
-
-            await (isDone ? changed.WaitAsync(stoppingToken) : Task.Delay(RetryPeriod, time, stoppingToken));
         }
     }
 
     [LoggerMessage(1127, LogLevel.Warning, "Cannot search the store for replicas of dropped keyspaces")]
-    private static partial void LogNotSwept(ILogger logger, Exception exception);
+    public partial void LogFailure(Exception exception);
 }

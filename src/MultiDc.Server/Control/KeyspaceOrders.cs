@@ -13,7 +13,7 @@ namespace MultiDc.Server.Control;
 /// <summary>Creates, alters, drops, restores and erases keyspaces. Each order is one change of the ring.</summary>
 internal sealed partial class KeyspaceOrders(
     IDatacenterLinks links, DatacenterOrders datacenters, DroppedReplicaEndings endings, ISiloTopology topology,
-    IOptions<MultiDcOptions> options, TimeProvider time, ILogger<RingGrain> logger)
+    IOptions<MultiDcOptions> options, TimeProvider time, ILogger<KeyspaceOrders> logger)
 {
     private readonly SystemDatacenters system = new(links);
     private readonly ConcurrentDictionary<string, bool> withheld = [];

@@ -1,71 +1,45 @@
-using Microsoft.Extensions.Hosting;
 using MultiDc.Grains;
-using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas;
 using MultiDc.Server.Replicas.Founding;
-using MultiDc.Server.Replicas.Placement;
 using MultiDc.Server.Replicas.Transport;
 using MultiDc.Server.Ring;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Control;
 
-/// <summary>
-/// After a start, continues with the replicas that were moving here, and erases what is left of those that have moved away. A member that
-/// was cut off while its group removed it hears nothing of it, so it must look by itself now and then.
-/// </summary>
+/// <summary>After a start, continues with the replicas that were moving here, and erases what is left of those that have left.</summary>
 internal sealed partial class MoveSweeper(
-    IReplicaStore store, ReplicaRecords records, HomeClaims claims, LocalReplicas locals, ErasedReplicas erasures, ISiloStores stores,
-    ISiloTopology topology, IDatacenterLinks links, IGrainFactory grains, SiloAuthenticator gate, TimeProvider time,
-    ILogger<MoveSweeper> logger)
-    : BackgroundService
+    IReplicaStore store, SharedStore shared, ReplicaRecords records, HomeClaims claims, LocalReplicas locals, ErasedReplicas erasures,
+    IGrainFactory grains, SiloAuthenticator gate, TimeProvider time, ILogger<MoveSweeper> logger) : IBackgroundJob
 {
-    private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    // A sweep may have to wait for the ring.
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(CheckAsync(stoppingToken), SweepAsync(stoppingToken));
+    private int runs;
 
-    private async Task CheckAsync(CancellationToken stoppingToken)
+    public TimeSpan? NextPause(Periods periods) =>
+        TimeSpan.FromSeconds(Math.Min(Math.ScaleB(periods.FirstMoveSweep.TotalSeconds, runs), periods.LongestMoveSweep.TotalSeconds));
+
+    public async Task RunAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(CheckPeriod, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        runs++;
+
+        // Replicas do not move between silos that share a store, and those of the others are not this silo's business.
+        if ((await shared.FindOthersAsync()).Count > 0)
         {
-            locals.CheckMembership();
+            return;
         }
-    }
 
-    private async Task SweepAsync(CancellationToken stoppingToken)
-    {
-        for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        foreach (var name in await store.ListReplicasAsync(stoppingToken))
         {
-            await Task.Delay(pause, time, stoppingToken);
-            try
+            if (ReplicaAddress.TryParse(name.Value, out var replica) && !locals.Contains(replica))
             {
-                // Replicas do not move between silos that share a store, and those of the others are not this silo's business.
-                var ids = await stores.GetStoresAsync(topology.SilosOf(links.Local));
-                if (ids.Count(id => id == records.StoreId) > 1)
-                {
-                    continue;
-                }
-
-                foreach (var name in await store.ListReplicasAsync(stoppingToken))
-                {
-                    if (ReplicaAddress.TryParse(name.Value, out var replica) && !locals.Contains(replica))
-                    {
-                        await SweepAsync(replica, stoppingToken);
-                    }
-                }
-            }
-            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
-            {
-                LogNotSwept(logger, exception.Message);
+                await SweepAsync(replica, stoppingToken);
             }
         }
     }
+
+    public void LogFailure(Exception exception) => LogNotSwept(logger, exception.Message);
 
     private async Task SweepAsync(ReplicaAddress replica, CancellationToken stoppingToken)
     {

@@ -1,4 +1,3 @@
-using System.Text;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
@@ -27,9 +26,7 @@ internal sealed class ReplicaMover(
         var register = new ReplicaHomes(records);
         try
         {
-            var ring = await records.GetAsync(Encoding.UTF8.GetString(RingCopy.Key)) is { } bytes
-                ? RingSnapshotJson.Deserialize(bytes.Span)
-                : RingSnapshot.Empty;
+            var ring = await records.GetRingAsync();
             if (ring.Members.FirstOrDefault(static member => member.Protocol == 0) is { } earlier)
             {
                 return Refuse(

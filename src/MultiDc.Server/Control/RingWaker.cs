@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Hosting;
 using MultiDc.Grains;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
@@ -11,52 +10,43 @@ namespace MultiDc.Server.Control;
 /// also saves the ring, and the fact that there is one.
 /// </summary>
 internal sealed partial class RingWaker(
-    IGrainFactory grains, IDatacenterLinks links, ReplicaRecords records, RingView policies, StoredRing stored, SiloAuthenticator gate,
-        TimeProvider time,
-        ILogger<RingWaker> logger) : BackgroundService
+    IGrainFactory grains, IDatacenterLinks links, ReplicaRecords records, RingView view, SiloAuthenticator gate, TimeProvider time,
+    ILogger<RingWaker> logger) : IBackgroundJob
 {
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    private bool hasRun;
+    private bool hasSeenRing;
+
+    public TimeSpan? NextPause(Periods periods) => hasRun ? periods.RingCall : TimeSpan.Zero;
+
+    public async Task RunAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(Period, time);
-        var ringSeen = false;
-        do
+        hasRun = true;
+        if (view.HasRingReplica)
         {
-            try
-            {
-                if (policies.HasRingReplica)
-                {
-                    var replica = grains.GetGrain<IReplicaGrain>(new ReplicaAddress(ShardId.Ring, links.Local).ToString());
-                    await gate.Sign(replica).GetStatusAsync().WaitAsync(Period, time, stoppingToken);
-                }
-
-                var ring = await grains.GetGrain<IRingGrain>(links.Local.Value).GetSnapshotAsync(default).WaitAsync(Period, time, stoppingToken);
-                if (ring is not null)
-                {
-                    policies.Learn(ring);
-                }
-
-                if (ring is not null && !ringSeen)
-                {
-                    // Only after a replica of the ring's shard was activated in this datacenter. If that was new, it has begun its founding
-                    // by then.
-                    await records.SetRingSeenAsync();
-                    ringSeen = true;
-                }
-
-                if (ring is not null)
-                {
-                    await stored.KeepAsync(ring).AsTask().WaitAsync(Period, time, stoppingToken);
-                }
-            }
-            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
-            {
-                LogNotWoken(logger, exception.Message);
-            }
+            var replica = grains.GetGrain<IReplicaGrain>(new ReplicaAddress(ShardId.Ring, links.Local).ToString());
+            await gate.Sign(replica).GetStatusAsync().WaitAsync(Patience, time, stoppingToken);
         }
-        while (await timer.WaitForNextTickAsync(stoppingToken));
+
+        var ring = await grains.GetGrain<IRingGrain>(links.Local.Value).GetSnapshotAsync(default).WaitAsync(Patience, time, stoppingToken);
+        if (ring is null)
+        {
+            return;
+        }
+
+        view.Learn(ring);
+        if (!hasSeenRing)
+        {
+            // Only after a replica of the ring's shard was activated in this datacenter. If that was new, it has begun its founding by then.
+            await records.SetRingSeenAsync();
+            hasSeenRing = true;
+        }
+
+        await view.StoreAsync(ring).AsTask().WaitAsync(Patience, time, stoppingToken);
     }
+
+    public void LogFailure(Exception exception) => LogNotWoken(logger, exception.Message);
 
     [LoggerMessage(1120, LogLevel.Debug, "Cannot activate the ring: {Reason}")]
     private static partial void LogNotWoken(ILogger logger, string reason);

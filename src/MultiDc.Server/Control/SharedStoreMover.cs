@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Hosting;
 using MultiDc.Grains;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas;
@@ -8,47 +7,35 @@ using MultiDc.Server.Replicas.Transport;
 namespace MultiDc.Server.Control;
 
 /// <summary>
-/// Where silos share a store, hashing decides which one runs a replica. If silos come or are drained, this service lets the replicas that
+/// Where silos share a store, hashing decides which one runs a replica. If silos come or are drained, this job lets the replicas that
 /// belong elsewhere leave this silo, one after the other. Each one is called afterwards, because nobody else may call it for long.
 /// </summary>
 internal sealed partial class SharedStoreMover(
     SharedStore store, DatacenterSiloChooser chooser, LocalReplicas locals, ILocalSiloDetails self, IGrainFactory grains,
     SiloAuthenticator gate, TimeProvider time, ILogger<SharedStoreMover> logger)
-    : BackgroundService
+    : IBackgroundJob
 {
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    private (long, long)? settled;
+
+    public TimeSpan? NextPause(Periods periods) => periods.LocalCheck;
+
+    public async Task RunAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(Period, time);
-        (long, long)? settled = null;
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        var view = chooser.View;
+        if (view != settled && (await store.FindOthersAsync()).Count > 0)
         {
-            var view = chooser.View;
-            if (view == settled)
+            foreach (var replica in locals.All)
             {
-                continue;
-            }
-
-            try
-            {
-                if ((await store.FindOthersAsync()).Count > 0)
-                {
-                    foreach (var replica in locals.All)
-                    {
-                        await MoveAsync(replica, stoppingToken);
-                    }
-                }
-
-                settled = view;
-            }
-            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
-            {
-                LogNotMoved(logger, exception.Message);
+                await MoveAsync(replica, stoppingToken);
             }
         }
+
+        settled = view;
     }
+
+    public void LogFailure(Exception exception) => LogNotMoved(logger, exception.Message);
 
     private async Task MoveAsync(ReplicaAddress replica, CancellationToken stoppingToken)
     {

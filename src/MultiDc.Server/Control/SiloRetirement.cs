@@ -32,9 +32,7 @@ internal sealed partial class SiloRetirement(
         var isWriting = false;
         try
         {
-            var ring = await records.GetAsync(System.Text.Encoding.UTF8.GetString(RingCopy.Key)) is { } bytes
-                ? RingSnapshotJson.Deserialize(bytes.Span)
-                : RingSnapshot.Empty;
+            var ring = await records.GetRingAsync();
             var registered = await register.ListAsync(links.Local, ring);
             var settings = await records.GetAsync(BalanceSettings.KeyOf(links.Local)) is { } stored
                 ? BalanceSettings.Deserialize(stored.Span)

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
@@ -15,29 +14,17 @@ namespace MultiDc.Server.Control;
 internal sealed partial class StoreRegistrar(
     IGrainFactory grains, IDatacenterLinks links, ILocalSiloDetails silo, ReplicaRecords records, LocalReplicas locals,
     SiloAuthenticator gate, RingView policies, IOptions<MultiDcOptions> options, TimeProvider time, ILogger<StoreRegistrar> logger)
-    : BackgroundService
+    : IBackgroundJob
 {
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(15);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = new PeriodicTimer(Period, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-        {
-            try
-            {
-                if (await RegisterAsync(stoppingToken))
-                {
-                    return;
-                }
-            }
-            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
-            {
-                LogNotRegistered(logger, exception.Message);
-            }
-        }
-    }
+    private volatile bool isDone;
+
+    public TimeSpan? NextPause(Periods periods) => isDone ? null : periods.RingCall;
+
+    public async Task RunAsync(CancellationToken stoppingToken) => isDone = await RegisterAsync(stoppingToken);
+
+    public void LogFailure(Exception exception) => LogNotRegistered(logger, exception.Message);
 
     private async Task<bool> RegisterAsync(CancellationToken stoppingToken)
     {

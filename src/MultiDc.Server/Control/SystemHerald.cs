@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Hosting;
 using MultiDc.Grains;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
@@ -12,38 +11,38 @@ namespace MultiDc.Server.Control;
 /// its disks, and have the configuration from the time when it was alone (<see cref="LoneFounding"/>).
 /// </summary>
 internal sealed partial class SystemHerald(
-    IDatacenterLinks links, RingView policies, StoredRing stored, SiloAuthenticator gate, TimeProvider time, ILogger<SystemHerald> logger)
-    : BackgroundService
+    IDatacenterLinks links, RingView policies, SiloAuthenticator gate, TimeProvider time, ILogger<SystemHerald> logger)
+    : IBackgroundJob
 {
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     // Each connection brings a description of its own.
     private readonly Dictionary<DatacenterId, SystemDescription> settled = [];
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public TimeSpan? NextPause(Periods periods) => periods.Herald;
+
+    public async Task RunAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(Period, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        foreach (var datacenter in links.Datacenters)
         {
-            foreach (var datacenter in links.Datacenters)
+            if (links.TryGetLink(datacenter, out var link) && link is { IsUp: true, System: { } system }
+                && !system.Datacenters.Contains(links.Local) && !ReferenceEquals(settled.GetValueOrDefault(datacenter), system)
+                && await TellAsync(link, stoppingToken))
             {
-                if (links.TryGetLink(datacenter, out var link) && link is { IsUp: true, System: { } system }
-                    && !system.Datacenters.Contains(links.Local) && !ReferenceEquals(settled.GetValueOrDefault(datacenter), system)
-                    && await TellAsync(link, stoppingToken))
-                {
-                    settled[datacenter] = system;
-                }
+                settled[datacenter] = system;
             }
         }
     }
+
+    [LoggerMessage(1361, LogLevel.Warning, "Cannot look for datacenters that do not know this system")]
+    public partial void LogFailure(Exception exception);
 
     // False if it must be told again.
     private async Task<bool> TellAsync(IDatacenterLink link, CancellationToken stoppingToken)
     {
         try
         {
-            var ring = policies.Ring is { Version.Value: > 0 } known ? known : await stored.GetAsync();
+            var ring = policies.Ring is { Version.Value: > 0 } known ? known : await policies.GetStoredAsync();
             if (ring?.RingShard is not { Datacenters: var all } || !all.Contains(links.Local) || !all.Contains(link.Datacenter)
                 || !link.TryGetGrain<ISystemHeraldGrain>(new ReplicaAddress(ShardId.Ring, link.Datacenter).ToString(), out var there))
             {

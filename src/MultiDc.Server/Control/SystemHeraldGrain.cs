@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
 using MultiDc.Ring;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas.Founding;
@@ -42,13 +41,12 @@ internal interface ISystemHeraldGrain : IGrainWithStringKey
 [DatacenterPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
 internal sealed partial class SystemHeraldGrain(
     LoneFounding founding, ReplicaRecords records, SystemShards shards, DatacenterSiloChooser chooser, ILocalSiloDetails silo,
-    SiloAuthenticator gate, ILogger<SystemHerald> logger) : Grain, ISystemHeraldGrain
+    ILogger<SystemHerald> logger) : Grain, ISystemHeraldGrain
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     public async Task<HeraldReply> TellAsync(ImmutableArray<DatacenterId> others, SiloCredential credential)
     {
-        gate.Require(credential);
         founding.Hear(others);
         if (await chooser.HasMovedAsync(this.GetPrimaryKeyString(), silo.SiloAddress))
         {
@@ -57,13 +55,13 @@ internal sealed partial class SystemHeraldGrain(
         }
 
         if (!await records.HasSeenRingAsync()
-            || await shards.GetRecords(Patience).GetAsync(Encoding.UTF8.GetString(RingCopy.Key)) is not { } stored)
+            || await shards.GetRecords(Patience).GetRingAsync() is not { Version.Value: > 0 } stored)
         {
             return HeraldReply.Waits;
         }
 
         // A ring that has once listed its own shard does so for ever, and this one was read after the caller's.
-        if (RingSnapshotJson.Deserialize(stored.Span).RingShard is not null)
+        if (stored.RingShard is not null)
         {
             return HeraldReply.Belongs;
         }

@@ -26,13 +26,10 @@ internal interface IDatacenterReportGrain : IGrainWithStringKey
 /// <remarks>Every silo has an activation of its own, as with <see cref="Serving.PingGrain"/>.</remarks>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
 internal sealed class DatacenterReportGrain(
-    ISiloTopology topology, UsageClient silos, BalanceMemory balance, IDatacenterLinks links, SiloAuthenticator gate) : Grain,
-    IDatacenterReportGrain
+    ISiloTopology topology, UsageClient silos, BalanceMemory balance, IDatacenterLinks links) : Grain, IDatacenterReportGrain
 {
     public async Task<DatacenterReport> ReportAsync(ImmutableArray<ReportMark> marks, bool withMoves, SiloCredential credential)
     {
-        gate.Require(credential);
-
         // In an Orleans cluster with several datacenters, a silo answers for the others too. It does not know what moves there.
         var datacenter = new DatacenterId(this.GetPrimaryKeyString());
         var isOwn = datacenter == links.Local;

@@ -3,10 +3,7 @@ using MultiDc.Client.Health;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Control.Balancing;
 using MultiDc.Server.Replicas;
-using MultiDc.Server.Replicas.Placement;
-using MultiDc.Server.Replicas.Transport;
 using MultiDc.Server.Ring;
-using MultiDc.Storage;
 
 namespace MultiDc.Server.Diagnostics;
 
@@ -16,22 +13,12 @@ namespace MultiDc.Server.Diagnostics;
 /// others can be used all the same. They may still be catching up. It says no while a replica is broken.
 /// </summary>
 internal sealed class SiloReadiness(
-    IReplicaStore store, ISiloCondition condition, ReplicaRecords records, LocalReplicas locals, DatacenterSiloChooser chooser,
-    RingView policies, SystemShards shards, IDatacenterLinks links, ILocalSiloDetails silo, IHostApplicationLifetime lifetime,
-    BrokenReplicas broken, TimeProvider time) : IDisposable
+    ISiloCondition condition, ReplicaStartup startup, RingView policies, SystemShards shards, IDatacenterLinks links,
+    ILocalSiloDetails silo, IHostApplicationLifetime lifetime, BrokenReplicas broken, TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan SettingsPeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SettingsPatience = TimeSpan.FromMilliseconds(500);
 
-    private static readonly TimeSpan LongestStart = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan StorePatience = TimeSpan.FromSeconds(1);
-
-    // A replica that has run once is not looked for again. When all have, nothing is: new keyspaces, elections and moves are no reason to
-    // take the silo out of service.
-    private readonly HashSet<string> settled = [];
-    private readonly long createdAt = time.GetTimestamp();
-    private bool hasStarted;
-    private Task<int>? counting;
     private readonly SemaphoreSlim looking = new(1);
     private volatile bool isLeaving;
     private long settingsReadAt;
@@ -72,8 +59,7 @@ internal sealed class SiloReadiness(
         try
         {
             await ReadSettingsAsync(cancellationToken);
-            return isLeaving && !ignoresDrain ? "operators drain the silo"
-                : hasStarted ? null : await DescribeMissingAsync(cancellationToken);
+            return isLeaving && !ignoresDrain ? "operators drain the silo" : await startup.DescribeMissingAsync(cancellationToken);
         }
         finally
         {
@@ -103,58 +89,4 @@ internal sealed class SiloReadiness(
             // The next question tries it again.
         }
     }
-
-    // The store can hang as long as its disk does. Then the question ends all the same, and the next one asks for the same count.
-    private async Task<string?> DescribeMissingAsync(CancellationToken cancellationToken)
-    {
-        if (time.GetElapsedTime(createdAt) > LongestStart)
-        {
-            hasStarted = true;
-            return null;
-        }
-
-        counting ??= Task.Run(CountMissingAsync, CancellationToken.None);
-        try
-        {
-            var missing = await counting.WaitAsync(StorePatience, time, cancellationToken);
-            hasStarted = missing == 0;
-            return hasStarted ? null : $"{missing} {(missing == 1 ? "replica does" : "replicas do")} not run yet";
-        }
-        catch (TimeoutException)
-        {
-            return "the silo's store does not answer yet";
-        }
-        finally
-        {
-            counting = counting.IsCompleted ? null : counting;
-        }
-    }
-
-    private async Task<int> CountMissingAsync()
-    {
-        var missing = 0;
-        foreach (var name in await store.ListReplicasAsync())
-        {
-            if (settled.Contains(name.Value))
-            {
-                continue;
-            }
-
-            if (!ReplicaAddress.TryParse(name.Value, out var replica) || locals.Contains(replica) || await IsGoneAsync(replica))
-            {
-                settled.Add(name.Value);
-            }
-            else
-            {
-                missing++;
-            }
-        }
-
-        return missing;
-    }
-
-    // Silos that share a store have the replicas of all.
-    private async Task<bool> IsGoneAsync(ReplicaAddress replica) =>
-        policies.HasDropped(replica.Shard.Keyspace) || await records.IsDroppedAsync(replica) || await records.IsErasedAsync(replica)
-        || await records.GetReplacedByAsync(replica) is not null || await chooser.IsElsewhereAsync(replica.ToString(), silo.SiloAddress);
 }

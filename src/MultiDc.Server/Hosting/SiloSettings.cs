@@ -9,7 +9,7 @@ namespace MultiDc.Server.Hosting;
 /// <summary>The settings of a silo, from the configuration section <c>MultiDc</c> and from code.</summary>
 /// <param name="Options">The options of the silo.</param>
 /// <param name="Client">The options of the client for the silo's grains and endpoints.</param>
-/// <param name="IsForDevelopment">True if nothing is configured. The silo is then the only one of a datacenter for development.</param>
+/// <param name="IsForDevelopment">True if no system is named. The silo is then the only one of a datacenter for development.</param>
 internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions Client, bool IsForDevelopment)
 {
     // The same name as that of 'multidc run' without configuration, so that clients find either.
@@ -24,6 +24,7 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
         Require(SettingsSection.Bind(section, options, typeof(MultiDcClientOptions)));
         Require(SettingsSection.Bind(section, client, typeof(MultiDcOptions)));
 
+        var hasConfiguredFolder = !string.IsNullOrEmpty(options.DataFolder);
         var (keyspaces, preferred) = (options.Keyspaces.ToArray(), options.PreferredLeaderDatacenters.ToArray());
         LastWord.Configure(options, configure);
         LastWord.RemoveReplaced(options.Keyspaces, keyspaces, static keyspace => keyspace.Name);
@@ -34,12 +35,13 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
             options.Keyspaces.Add(new() { Name = "default" });
         }
 
-        var isForDevelopment = NamesNoSystem(options);
+        var isForDevelopment = !hasConfiguredFolder && NamesNoSystem(options);
         if (isForDevelopment)
         {
             options.Datacenter = DevelopmentDatacenter;
             options.Datacenters.Add(new() { Name = DevelopmentDatacenter });
-            options.DataFolder = Path.GetFullPath(Path.Combine("data", DevelopmentDatacenter));
+            options.DataFolder = Path.GetFullPath(
+                string.IsNullOrEmpty(options.DataFolder) ? Path.Combine("data", DevelopmentDatacenter) : options.DataFolder);
         }
 
         var problems = new MultiDcOptionsValidator().Validate(null, options) is { Failed: true } invalid ? invalid.Failures : [];
@@ -47,9 +49,10 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
         return new(options, client, isForDevelopment);
     }
 
-    // Each of these settings counts. Otherwise a silo that has lost a part of its configuration would start as another system.
+    // Each of these settings counts, and a folder in the configuration. Otherwise a silo that has lost a part of its configuration would
+    // start as another system. A folder in code does not count: StoreCheck looks into it.
     private static bool NamesNoSystem(MultiDcOptions options) =>
-        options is { Datacenter: "", Datacenters.Count: 0, DataFolder: "", SiloKey: "" }
+        options is { Datacenter: "", Datacenters.Count: 0, SiloKey: "" }
         && options.ClusterId == new MultiDcOptions().ClusterId;
 
     private static void Require(IReadOnlyCollection<string> problems, string prefix = "MultiDc options: ")

@@ -41,9 +41,13 @@ internal sealed class RefillRate : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bytesPerSecond);
         (this.bytesPerSecond, this.time, this.metrics) = (bytesPerSecond, time, metrics);
+        ConfiguredBytesPerSecond = bytesPerSecond;
         (free, countedAt) = (MaxFree, time.GetTimestamp());
         timer = time.CreateTimer(static rate => ((RefillRate)rate!).LetGo(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
+
+    /// <summary>The rate that it began with.</summary>
+    public long ConfiguredBytesPerSecond { get; }
 
     /// <summary>The rate. It can be changed at any time.</summary>
     public long BytesPerSecond

@@ -1,4 +1,3 @@
-using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas.Openings;
 using MultiDc.Server.Replicas.Replacements;
@@ -11,10 +10,8 @@ namespace MultiDc.Server.Replicas;
 /// other replicas must accept the opening. Both go on while the replica runs, and may end with a refusal.
 /// </summary>
 internal sealed class GroupEntry(
-    ReplicaActivation activation, PeerRecords memory, GroupAdmission admission, HomeClaims claims, ReplicaRecords records,
-    IDatacenterLinks links, SiloAuthenticator gate, RingView policies, ReplicaMetrics metrics, TimeProvider time,
-    ILogger<GroupEntry> logger)
-    : IAsyncDisposable
+    ReplicaActivation activation, PeerRecords memory, GroupAdmission admission, GroupContacts contacts, HomeClaims claims,
+    ReplicaRecords records, ILogger<GroupEntry> logger) : IAsyncDisposable
 {
     private static readonly TimeSpan PlacementCheck = TimeSpan.FromSeconds(1);
 
@@ -38,12 +35,10 @@ internal sealed class GroupEntry(
     /// </returns>
     public async Task<OpenResult?> EnterAsync(Opened opened)
     {
-        places = new(address, opened, links, policies, () => memory.Known);
-        joiner = new(address, opened, places, claims, records.StoreId, links, gate.Own, time, logger)
-        {
-            AskSelf = isWitness => admission.AdmitAsync(activation.Running?.Pump, address.Place, records.StoreId, isWitness),
-            Seated = TakeSeat,
-        };
+        places = contacts.FindPlaces(address, opened, () => memory.Known);
+        joiner = contacts.NewJoiner(
+            address, opened, places, isWitness => admission.AdmitAsync(activation.Running?.Pump, address.Place, records.StoreId, isWitness),
+            TakeSeat, logger);
         joiner.Start();
         var joined = await WaitAsync(opened, ReplicaPhase.Joining, joiner.Member, joiner.Refused, () => joiner.Detail);
         if (joined is not Opened)
@@ -51,10 +46,7 @@ internal sealed class GroupEntry(
             return joined;
         }
 
-        presenter = new(address, opened, places, records, links, gate.Own, metrics, time, logger)
-        {
-            FindSuccessor = FindSuccessorAsync,
-        };
+        presenter = contacts.NewHandshake(address, opened, places, FindSuccessorAsync, logger);
         presenter.Start();
 
         // The group may have removed the replica, because its move was given up. Only the leader that it asks to join says so.

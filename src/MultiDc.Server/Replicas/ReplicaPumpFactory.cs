@@ -5,16 +5,13 @@ using MultiDc.Server.Hosting;
 using MultiDc.Server.Pump;
 using MultiDc.Server.Replicas.Openings;
 using MultiDc.Server.Ring;
-using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Replicas;
 
 /// <summary>Runs replicas with the services that all replicas of the silo share.</summary>
 internal sealed class ReplicaPumpFactory(
-    IOptions<MultiDcOptions> options, RingView policies, ReplicaRecords records, RollbackDetector judge, IRaftTransport transport,
-    ITickSource ticks, PumpScheduler scheduler, HistoryBudget budget, RefillBudget refillBudget, RefillRate refillRate,
-    LogBudget logBudget, IDatacenterLinks links, SiloAuthenticator gate, TimeProvider time, ReplicaMetrics metrics,
-    ILogger<ReplicaPump> logger)
+    IOptions<MultiDcOptions> options, RingView policies, ReplicaRecords records, RollbackDetector judge, PumpResources shared,
+    IDatacenterLinks links, SiloAuthenticator gate, TimeProvider time, ReplicaMetrics metrics, ILogger<ReplicaPump> logger)
 {
     /// <summary>Starts the pump of an opening that may take part in its group.</summary>
     /// <param name="self">The replica.</param>
@@ -58,7 +55,7 @@ internal sealed class ReplicaPumpFactory(
                 UnsafeReadsWithoutReadIndex = options.Value.UnsafeReadsWithoutReadIndex,
             },
             Storage = opened.Storage,
-            Transport = transport,
+            Transport = shared.Transport,
 
             // Replicas must draw different election timeouts. Unlike a test, a production run need not be repeatable.
             Random = new SeededRandomSource(BitConverter.ToUInt64(Guid.NewGuid().ToByteArray())),
@@ -66,9 +63,9 @@ internal sealed class ReplicaPumpFactory(
             Metrics = metrics,
             Logger = logger,
             AskAboutLeases = peers.GetRemainingLeasesAsync,
-            LogBudget = logBudget,
-            RefillBudget = refillBudget,
-            RefillRate = refillRate,
+            LogBudget = shared.Log,
+            RefillBudget = shared.Refills,
+            RefillRate = shared.RefillRate,
             PreferredLeaders = () => policies.LeadersOf(address.Shard.Keyspace),
             History = new(
                 new()
@@ -77,7 +74,7 @@ internal sealed class ReplicaPumpFactory(
                     MaxWaiting = options.Value.MaxWaitingWatchers,
                     UnsafeResumeFromNow = options.Value.UnsafeWatchesResumeFromNow,
                 },
-                budget,
+                shared.History,
                 metrics),
             Heard = (message, termAtMatch) =>
             {
@@ -87,7 +84,7 @@ internal sealed class ReplicaPumpFactory(
                 }
             },
         });
-        pump.Start(scheduler, ticks);
+        pump.Start(shared.Scheduler, shared.Ticks);
 
         // An idle group has no ticks, so its leader would not move by itself.
         var watching = policies.WhenLeadersChange(address.Shard.Keyspace, pump.Wake);

@@ -4,9 +4,7 @@ using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas.Founding;
-using MultiDc.Server.Replicas.Openings;
 using MultiDc.Server.Replicas.Transport;
-using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Replicas;
 
@@ -15,9 +13,8 @@ namespace MultiDc.Server.Replicas;
 /// part, until the first one's successor does the same. For drills, see <see cref="MultiDcOptions.UnsafeSecondActivationPeriod"/>.
 /// </summary>
 internal sealed partial class SecondActivations(
-    ReplicaFounder founder, ReplicaRecords records, ReplicaPumpFactory pumps, LocalReplicas locals, IDatacenterLinks links,
-    SiloAuthenticator gate, RingView policies,
-    IOptions<MultiDcOptions> options, TimeProvider time, ReplicaMetrics metrics, ILogger<SecondActivations> logger) : BackgroundService
+    ReplicaFounder founder, GroupContacts contacts, ReplicaPumpFactory pumps, LocalReplicas locals, IDatacenterLinks links,
+    IOptions<MultiDcOptions> options, TimeProvider time, ILogger<SecondActivations> logger) : BackgroundService
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
@@ -54,8 +51,9 @@ internal sealed partial class SecondActivations(
         try
         {
             var known = opened.Known;
-            var places = new GroupPlaces(replica, opened, links, policies, () => known);
-            await using var presenting = new RejoinHandshake(replica, opened, places, records, links, gate.Own, metrics, time, logger);
+            var places = contacts.FindPlaces(replica, opened, () => known);
+            await using var presenting =
+                contacts.NewHandshake(replica, opened, places, static () => Task.FromResult<NotHere?>(null), logger);
             presenting.Start();
             await Task.WhenAny(presenting.Accepted, presenting.Refused, Task.Delay(Patience, time, stoppingToken));
             if (!presenting.Accepted.IsCompleted)

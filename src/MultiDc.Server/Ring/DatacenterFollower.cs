@@ -13,7 +13,7 @@ namespace MultiDc.Server.Ring;
 /// newest one.
 /// </summary>
 internal sealed partial class DatacenterFollower(
-    DatacenterLinks links, RingView policies, StoredRing stored, ILogger<DatacenterFollower> logger)
+    DatacenterLinks links, RingView policies, ILogger<DatacenterFollower> logger)
     : BackgroundService, IHostedLifecycleService
 {
     private readonly Dictionary<DatacenterId, RingDatacenter> followed = [];
@@ -22,7 +22,7 @@ internal sealed partial class DatacenterFollower(
     {
         try
         {
-            if (await stored.GetAsync() is { } ring)
+            if (await policies.GetStoredAsync() is { } ring)
             {
                 await FollowAsync(ring.AddedDatacenters);
             }

@@ -10,7 +10,7 @@ namespace MultiDc.Server.Ring;
 /// read from the ring's shard replaces it, whatever its version. A ring in grain storage counts only if this store wrote it.
 /// </summary>
 internal sealed partial class RingMemory(
-    ReplicaRecords records, StoredRing stored, TimeProvider time, ILogger<RingMemory> logger,
+    ReplicaRecords records, RingView view, TimeProvider time, ILogger<RingMemory> logger,
         [FromKeyedServices(RingMemory.StorageName)] IGrainStorage? storage = null)
 {
     /// <summary>The name of the grain storage. If none with this name is registered, only the store keeps the ring.</summary>
@@ -34,7 +34,7 @@ internal sealed partial class RingMemory(
     {
         try
         {
-            return await stored.GetAsync().AsTask().WaitAsync(Patience, time);
+            return await view.GetStoredAsync().AsTask().WaitAsync(Patience, time);
         }
         catch (Exception exception)
         {
@@ -68,7 +68,7 @@ internal sealed partial class RingMemory(
         try
         {
             // Do not wait long: a changed ring must reach callers soon. If the store is slow, it saves the next one.
-            await stored.KeepAsync(ring).AsTask().WaitAsync(Patience, time);
+            await view.StoreAsync(ring).AsTask().WaitAsync(Patience, time);
         }
         catch (Exception exception)
         {

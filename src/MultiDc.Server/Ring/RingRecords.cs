@@ -1,5 +1,6 @@
 using System.Text;
 using MultiDc.Grains;
+using MultiDc.Ring;
 using MultiDc.Routing.Shards;
 using MultiDc.Server.StateMachine;
 
@@ -12,6 +13,11 @@ internal sealed class RingRecords(ShardRouter router, Func<IReadOnlyList<Replica
     private const string NoRecord = "none";
 
     public async Task<ReadOnlyMemory<byte>?> GetAsync(string key) => (await ReadAsync(key)).Entry?.Value;
+
+    /// <summary>Reads the ring linearizably. It is empty if none was written yet.</summary>
+    /// <exception cref="RingUnavailableException">The ring's shard does not answer now.</exception>
+    public async Task<RingSnapshot> GetRingAsync() =>
+        await GetAsync(Encoding.UTF8.GetString(RingShard.Key)) is { } bytes ? RingSnapshotJson.Deserialize(bytes.Span) : RingSnapshot.Empty;
 
     /// <summary>Returns the revision of the ring's shard, linearizably. While it stays the same, no record changes.</summary>
     /// <exception cref="RingUnavailableException">The ring's shard does not answer now.</exception>

@@ -8,10 +8,12 @@ using MultiDc.Server.Hosting;
 namespace MultiDc.Server.Ring;
 
 /// <summary>
-/// The options of keyspaces, as this silo knows them from the newest ring that it has seen. They lag behind the ring's shard by a refresh
-/// or two. So nothing on which replicas must agree may depend on them.
+/// What this silo knows of the ring: the newest one that it has seen, and the copy in its store. It lags behind the ring's shard by a
+/// refresh or two. So nothing on which replicas must agree may depend on it; <see cref="RingShard"/> reads linearizably.
 /// </summary>
-internal sealed class RingView(IOptions<MultiDcOptions> options)
+/// <param name="options">The silo's options.</param>
+/// <param name="stored">The copy in the store. Null: the view lives in memory only.</param>
+internal sealed class RingView(IOptions<MultiDcOptions> options, StoredRing? stored = null)
 {
     private readonly Lock learning = new();
     private readonly ImmutableArray<DatacenterTag> configuredLeaders = Tags(options.Value.PreferredLeaderDatacenters.Select(static name => new DatacenterId(name)));
@@ -52,6 +54,12 @@ internal sealed class RingView(IOptions<MultiDcOptions> options)
     /// <summary>The newest ring that this silo has seen. Its version is zero if it has seen none.</summary>
     public RingSnapshot Ring => known.Ring;
 
+    /// <summary>The ring in the silo's store, which may be of an earlier process. Null if there is none.</summary>
+    public ValueTask<RingSnapshot?> GetStoredAsync() => stored?.GetAsync() ?? default;
+
+    /// <summary>Saves a ring from the ring's shard in the silo's store, unless a newer one is there.</summary>
+    public ValueTask StoreAsync(RingSnapshot ring) => stored?.KeepAsync(ring) ?? default;
+
     /// <summary>True if this silo's datacenter was added to the system, and the ring does not list it any more.</summary>
     public bool IsRemovedFrom(RingSnapshot ring) => wasAdded && !Lists(ring);
 
@@ -77,9 +85,6 @@ internal sealed class RingView(IOptions<MultiDcOptions> options)
 
         return watching;
     }
-
-    /// <summary>Calls back, from any thread, when any keyspace is dropped. Dispose of the result to stop that.</summary>
-    public IDisposable WhenAnyDropped(Action dropped) => Watch(new(static (before, after) => before.Ring.LastDrop != after.Ring.LastDrop, dropped));
 
     /// <summary>
     /// Calls back, from any thread, when operators have added or removed a datacenter, and when the first ring is known: they may have done

@@ -151,7 +151,7 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
         // Without a ring, the shard would be less protected than with an older one.
         var entry = activation.Running is { } replica
             ? await replica.Pump.ReadOwnStateAsync(
-                state => KeyValueReader.GetAsync(state, RingCopy.Key), static _ => null, mayBeRewound: true)
+                state => KeyValueReader.GetAsync(state, RingShard.Key), static _ => null, mayBeRewound: true)
             : null;
         try
         {

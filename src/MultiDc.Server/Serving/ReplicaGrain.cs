@@ -9,7 +9,6 @@ using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas;
 using MultiDc.Server.Replicas.Placement;
 using MultiDc.Server.Ring;
-using MultiDc.Server.Ring.Membership;
 using MultiDc.Storage;
 using Orleans.Concurrency;
 using Orleans.GrainDirectory;
@@ -25,9 +24,8 @@ namespace MultiDc.Server.Serving;
 /// </summary>
 [DatacenterPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), KeepAlive, Immovable, Reentrant]
 internal sealed class ReplicaGrain(
-    SiloAuthenticator gate, IDatacenterLinks links, ILocalSiloDetails silo, MembershipTableRepair membership, ReplicaRecords records,
-    DatacenterSiloChooser chooser,
-    SeatForwarder door, FormerSeats formerSeats, AccessGate access, LeaseOwners owners, TimeProvider time, ReplicaMetrics metrics)
+    SiloAuthenticator gate, IDatacenterLinks links, ReplicaRecords records, DatacenterSiloChooser chooser, SeatForwarder door,
+    FormerSeats formerSeats, AccessGate access, LeaseOwners owners, TimeProvider time, ReplicaMetrics metrics)
     : Grain, IReplicaGrain, IReplicaPeerGrain, IIncomingGrainCallFilter, IDisposable
 {
     private ReplicaAddress address;
@@ -35,6 +33,7 @@ internal sealed class ReplicaGrain(
     private ClientRequests requests = null!;
     private OwnStateReads ownReads = null!;
     private PeerRequests peerRequests = null!;
+    private StatusRequests status = null!;
     private SystemShardGate? systemGate;
     private ReplicaAccess? clientAccess;
     private ReplicaAddress? occupant;
@@ -56,7 +55,7 @@ internal sealed class ReplicaGrain(
             systemGate = Names.IsSystemKeyspace(address.Shard.Keyspace) ? NewSystemGate(() => ReadRingAsync(member)) : null;
             occupant = member;
             door.Open(address, this);
-            if (await chooser.IsElsewhereAsync(key, silo.SiloAddress))
+            if (await chooser.IsElsewhereAsync(key, GrainContext.Address.SiloAddress!))
             {
                 DeactivateOnIdle();
             }
@@ -68,6 +67,7 @@ internal sealed class ReplicaGrain(
         requests = ActivatorUtilities.CreateInstance<ClientRequests>(ServiceProvider, address, lifecycle.Activation);
         ownReads = ActivatorUtilities.CreateInstance<OwnStateReads>(ServiceProvider, address, lifecycle.Activation, requests);
         peerRequests = ActivatorUtilities.CreateInstance<PeerRequests>(ServiceProvider, address, lifecycle);
+        status = ActivatorUtilities.CreateInstance<StatusRequests>(ServiceProvider, lifecycle);
         systemGate = Names.IsSystemKeyspace(address.Shard.Keyspace) ? NewSystemGate(ownReads.ReadRingAsync) : null;
         if (!address.IsSeat())
         {
@@ -184,52 +184,21 @@ internal sealed class ReplicaGrain(
         ? new ReplicaWatches(address, replica.Pump, replica.Freshness, time, metrics) { First = replica.FirstRevision }.WatchAsync(request)
         : Task.FromResult(new WatchReply([], request.After ?? default, null, lifecycle.Activation.NotServed));
 
-    public Task<ReplicaStatus> GetStatusAsync()
-    {
-        var now = lifecycle.Running?.Pump.Status;
-        var leader = now?.Leader?.Seat();
-        return Task.FromResult(new ReplicaStatus(
-            address.Seat().ToString(),
-            silo.Name,
-            lifecycle.Activation.Phase,
-            lifecycle.Activation.Detail.Length > 0 ? lifecycle.Activation.Detail : membership.Problem ?? "",
-            now?.Configuration.IsWitness(lifecycle.Memory.Self.Id) == true ? "Witness" : (now?.Role ?? RaftRole.Follower).ToString(),
-            now?.Term.Value ?? 0,
-            leader?.Datacenter,
-            now?.Commit.Value ?? 0,
-            now?.Applied.Value ?? 0,
-            now?.Last.Value ?? 0,
-            now?.Epoch.Value ?? 0)
-        {
-            LeaderOrdinal = leader is { IsFirst: false } further ? further.Ordinal : 0,
-        });
-    }
+    public Task<ReplicaStatus> GetStatusAsync() => Task.FromResult(status.GetStatus());
 
     public Task<bool> TransferLeadershipAsync(DatacenterId to) => lifecycle.Running is { } replica
         ? replica.TransferLeadershipAsync(to)
         : Task.FromResult(false);
 
-    public Task DeliverAsync(ReplicaFrame frame, SiloCredential credential)
-    {
-        gate.Require(credential);
-        return peerRequests.TakeAsync(frame);
-    }
+    public Task DeliverAsync(ReplicaFrame frame, SiloCredential credential) => peerRequests.TakeAsync(frame);
 
-    public Task<SnapshotChunkReply> DeliverChunkAsync(SnapshotChunk chunk, SiloCredential credential)
-    {
-        gate.Require(credential);
-        return lifecycle.Running is { } replica ? replica.TakeChunkAsync(chunk) : Task.FromResult(new SnapshotChunkReply(false));
-    }
+    public Task<SnapshotChunkReply> DeliverChunkAsync(SnapshotChunk chunk, SiloCredential credential) =>
+        lifecycle.Running is { } replica ? replica.TakeChunkAsync(chunk) : Task.FromResult(new SnapshotChunkReply(false));
 
-    public Task<ArrivedPart?> GetArrivedAsync(SiloCredential credential)
-    {
-        gate.Require(credential);
-        return Task.FromResult(lifecycle.Running?.Pump.Arrived);
-    }
+    public Task<ArrivedPart?> GetArrivedAsync(SiloCredential credential) => Task.FromResult(lifecycle.Running?.Pump.Arrived);
 
     public Task<long?> GetSizeAsync(SiloCredential credential)
     {
-        gate.Require(credential);
         var size = lifecycle.Running?.Pump.Size;
         if (size is { Bytes: null })
         {
@@ -239,15 +208,11 @@ internal sealed class ReplicaGrain(
         return Task.FromResult(size?.Bytes);
     }
 
-    public async Task<ulong?> GetReadIndexAsync(TimeSpan timeout, SiloCredential credential)
-    {
-        gate.Require(credential);
-        return lifecycle.Running is { } replica ? (await replica.TellReadIndexAsync(timeout))?.Value : null;
-    }
+    public async Task<ulong?> GetReadIndexAsync(TimeSpan timeout, SiloCredential credential) =>
+        lifecycle.Running is { } replica ? (await replica.TellReadIndexAsync(timeout))?.Value : null;
 
     public async Task<ImmutableArray<RemainingLease>> GetRemainingLeasesAsync(SiloCredential credential)
     {
-        gate.Require(credential);
         return lifecycle.Running is { } replica
             ? await replica.Pump.GetRemainingLeasesAsync()
             : throw new InvalidOperationException($"replica {address} is not running");
@@ -256,13 +221,11 @@ internal sealed class ReplicaGrain(
     public Task<IntroductionReply> IntroduceAsync(
         DatacenterId from, Guid storeId, ImmutableArray<DatacenterId> witnesses, SiloCredential credential, int ordinal)
     {
-        gate.Require(credential);
         return peerRequests.IntroduceAsync(new(from, Math.Max(1, ordinal)), storeId, witnesses.IsDefault ? [] : witnesses);
     }
 
     public async Task<PresentationReply> PresentAsync(DatacenterId from, Presentation presentation, SiloCredential credential)
     {
-        gate.Require(credential);
         var other = GroupMember.Of(address.Shard, from, presentation.Member, presentation.StoreId);
         var reply = await peerRequests.PresentAsync(other, presentation);
         if (reply.Verdict == PresentationVerdict.Accepted)
@@ -273,34 +236,19 @@ internal sealed class ReplicaGrain(
         return reply;
     }
 
-    public Task<JoinReply> JoinAsync(DatacenterId from, Guid storeId, bool isWitness, SiloCredential credential, int ordinal)
-    {
-        gate.Require(credential);
-        return peerRequests.JoinAsync(new(from, Math.Max(1, ordinal)), storeId, isWitness);
-    }
+    public Task<JoinReply> JoinAsync(DatacenterId from, Guid storeId, bool isWitness, SiloCredential credential, int ordinal) =>
+        peerRequests.JoinAsync(new(from, Math.Max(1, ordinal)), storeId, isWitness);
 
-    public Task<JoinReply> GiveUpJoiningAsync(DatacenterId datacenter, int ordinal, Guid storeId, SiloCredential credential)
-    {
-        gate.Require(credential);
-        return lifecycle.Admission.GiveUpAsync(lifecycle.Running?.Pump, new(datacenter, ordinal), storeId);
-    }
+    public Task<JoinReply> GiveUpJoiningAsync(DatacenterId datacenter, int ordinal, Guid storeId, SiloCredential credential) =>
+        lifecycle.Admission.GiveUpAsync(lifecycle.Running?.Pump, new(datacenter, ordinal), storeId);
 
-    public Task<ImmutableArray<string>> GetSeatsAsync(SiloCredential credential)
-    {
-        gate.Require(credential);
-        return Task.FromResult(lifecycle.Running?.Seats ?? default);
-    }
+    public Task<ImmutableArray<string>> GetSeatsAsync(SiloCredential credential) => Task.FromResult(lifecycle.Running?.Seats ?? default);
 
     public Task<JoinReply> SetReplicasAsync(KeyspaceDescriptor keyspace, SiloCredential credential)
     {
-        gate.Require(credential);
         formerSeats.Learn(keyspace);
         return lifecycle.Admission.SetReplicasAsync(lifecycle.Running?.Pump, lifecycle.Memory.Members, keyspace);
     }
 
-    public Task<bool> EndIfDroppedAsync(SiloCredential credential)
-    {
-        gate.Require(credential);
-        return peerRequests.EndIfDroppedAsync();
-    }
+    public Task<bool> EndIfDroppedAsync(SiloCredential credential) => peerRequests.EndIfDroppedAsync();
 }

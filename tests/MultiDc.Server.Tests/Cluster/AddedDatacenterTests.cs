@@ -69,9 +69,9 @@ public sealed class AddedDatacenterTests : IAsyncLifetime
         await UntilAsync("a client hears of west", () => Task.FromResult(seenOutside.Datacenters), static all => all.Contains(West));
 
         // West has no home to register for a replica of the ring, so its silo does not ask the ring again and again.
-        var registrar = west.Services.GetServices<IHostedService>().OfType<StoreRegistrar>().Single();
-        await UntilAsync("west's store is registered", () => Task.FromResult(registrar.ExecuteTask),
-            static task => task?.IsCompleted == true);
+        var registrar = west.Services.GetServices<IBackgroundJob>().OfType<StoreRegistrar>().Single();
+        await UntilAsync("west's store is registered", () => Task.FromResult(registrar.NextPause(Basics.Periods.Default)),
+            static pause => pause is null);
 
         // The ring's own shard stays where it was. A second voter that knows nothing would endanger it.
         var ring = west.Services.GetRequiredService<IGrainFactory>()

@@ -82,7 +82,7 @@ public sealed class DamagedRingTests
         await cluster.WaitUntilAllRunAsync();
         Assert.IsType<Applied>(await cluster.SettledAsync(() => cluster.Client.CreateKeyspaceAsync("newest", 1)));
         await DamageAsync(
-            cluster, isMissing ? new DeleteOperation(RingCopy.Key) : new PutOperation(RingCopy.Key, "rubbish"u8.ToArray()),
+            cluster, isMissing ? new DeleteOperation(RingShard.Key) : new PutOperation(RingShard.Key, "rubbish"u8.ToArray()),
             "dc1", "dc2", "dc3");
         var last = cluster.Silo("dc1/silo-1");
         var others = cluster.Silos.Where(silo => silo != last).ToArray();
@@ -112,7 +112,7 @@ public sealed class DamagedRingTests
     }
 
     private static Task<int> DamageAsync(MultiDcTestCluster cluster, params string[] datacenters) =>
-        DamageAsync(cluster, new PutOperation(RingCopy.Key, "rubbish"u8.ToArray()), datacenters);
+        DamageAsync(cluster, new PutOperation(RingShard.Key, "rubbish"u8.ToArray()), datacenters);
 
     // As a silo: nobody else can. Returns how often it may have been written.
     private static async Task<int> DamageAsync(MultiDcTestCluster cluster, WriteOperation damage, params string[] datacenters)

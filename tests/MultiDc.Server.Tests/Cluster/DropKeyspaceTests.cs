@@ -67,10 +67,11 @@ public sealed class DropKeyspaceTests
         await away.CrashAsync();
 
         await DropAsync(cluster, keyspace);
-        await CreateAsync(cluster, keyspace);
         await ErasedAsync(cluster, "orders", cluster.Silos.Where(silo => silo != away));
 
+        // A keyspace is created only while all its datacenters are up.
         await away.StartAsync();
+        await CreateAsync(cluster, keyspace);
         await ErasedAsync(cluster, "orders", [away]);
         Assert.IsType<Applied>(await cluster.Clients[new("dc3")].PutAsync("orders", "k9", "v", Patience));
         Assert.Equal(["k9"], await ScanAsync(cluster.Clients[new("dc3")]));

@@ -85,7 +85,9 @@ public sealed class RingMemoryTests
     }
 
     // What the silo's own store keeps is StoredRingTests' matter.
-    private static StoredRing NothingStored() => new(new MemoryReplicaStore(MultiDcTestCluster.NewDisk()));
+    private static RingView NothingStored() => new(
+        Microsoft.Extensions.Options.Options.Create(new Server.Hosting.MultiDcOptions()),
+        new(new MemoryReplicaStore(MultiDcTestCluster.NewDisk())));
 
     /// <summary>A grain storage that outlives silos, with ETags.</summary>
     private sealed class KeptInMemory : IGrainStorage

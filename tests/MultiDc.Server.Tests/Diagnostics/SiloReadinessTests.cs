@@ -18,7 +18,8 @@ public sealed class SiloReadinessTests(SharedCluster shared)
     {
         var services = shared.Cluster.Silos[0].Services;
         var store = new HangingStore(services.GetRequiredService<IReplicaStore>());
-        using var readiness = ActivatorUtilities.CreateInstance<SiloReadiness>(services, (IReplicaStore)store);
+        var startup = ActivatorUtilities.CreateInstance<ReplicaStartup>(services, (IReplicaStore)store);
+        using var readiness = ActivatorUtilities.CreateInstance<SiloReadiness>(services, startup);
         try
         {
             for (var i = 0; i < 2; i++)

@@ -140,5 +140,7 @@ public sealed class WitnessFoundingTests
     }
 
     private static Task CheckAtStart(FoundingWorld world, string datacenter) =>
-        new WitnessCheck(new(world.Current[new(datacenter)]), world.LinksOf(datacenter)).StartingAsync(CancellationToken.None);
+        new StoreCheck(
+            world.Current[new(datacenter)], new(world.Current[new(datacenter)]), world.LinksOf(datacenter), new(new(), new(), false))
+            .StartingAsync(CancellationToken.None);
 }

@@ -40,21 +40,21 @@ public sealed class DropSweeperTests
         var policies = new RingView(Options.Create(new MultiDcOptions()));
         var dropped = Full.WithoutKeyspace("a", null);
         policies.Learn(isKnownBefore ? dropped : Full);
-        using var sweeper =
-            new DropSweeper(policies, new(store, records, new(store, records), policies, erased), new FakeTimeProvider(),
-            NullLogger<DropSweeper>.Instance);
-        await sweeper.StartAsync(default);
+        var sweeper =
+            new DropSweeper(policies, new(store, records, new(store, records), policies, erased), NullLogger<DropSweeper>.Instance);
+        await sweeper.RunAsync(default);
         policies.Learn(dropped);
+        await sweeper.RunAsync(default);
         await erased.NextAsync();
         await erased.NextAsync();
         await RequireAsync(isErased: true, ofA);
         await RequireAsync(isErased: false, ofB, ofC);
 
         policies.Learn(dropped.WithoutKeyspace("b", null));
+        await sweeper.RunAsync(default);
         await erased.NextAsync();
         await RequireAsync(isErased: true, [.. ofA, ofB]);
         await RequireAsync(isErased: false, ofC);
-        await sweeper.StopAsync(default);
 
         async Task RequireAsync(bool isErased, params ReplicaAddress[] replicas)
         {

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
@@ -140,7 +141,7 @@ public sealed class UseMultiDcTests
     public void A_misspelled_setting_is_refused_and_those_of_clients_are_known()
     {
         Assert.StartsWith(
-            "MultiDc options: MultiDc:Wieght is not a setting (did you mean Weight?). Known settings: Access, ClusterId, ",
+            "MultiDc options: MultiDc:Wieght is not a setting (did you mean Weight?). Known settings: Access, Application, ClusterId, ",
             RefusalOf("MultiDc:Wieght"),
             StringComparison.Ordinal);
         Assert.DoesNotContain("Unsafe", RefusalOf("MultiDc:Wieght"), StringComparison.Ordinal);
@@ -208,6 +209,46 @@ public sealed class UseMultiDcTests
         Assert.Equal(("dc1", Path.GetFullPath("data/dc1")), (options.Datacenter, options.DataFolder));
         Assert.Equal("dc1", Assert.Single(options.Datacenters).Name);
         Assert.Equal(("dc1", "multidc"), NamesOf(host));
+    }
+
+    [Fact]
+    public void A_folder_in_code_is_that_of_the_silo_for_development()
+    {
+        using var host = Build(static options => options.DataFolder = "elsewhere");
+        Assert.Equal(("dc1", Path.GetFullPath("elsewhere")), (OptionsOf(host).Datacenter, OptionsOf(host).DataFolder));
+    }
+
+    [Theory]
+    [InlineData("east")]
+    [InlineData("dc1", "dc2", "dc3")]
+    public async Task The_silo_for_development_refuses_the_store_of_another_system(params string[] datacenters)
+    {
+        var store = new MemoryReplicaStore(Testing.Cluster.MultiDcTestCluster.NewDisk());
+        DatacenterId[] all = [.. datacenters.Select(static name => new DatacenterId(name))];
+        var ring = new ReplicaAddress(ShardId.Ring, all[0]);
+        await (await store.OpenAsync(new(ring.ToString()), new(new Basics.GroupMembers([.. all]).Configuration)))!.DisposeAsync();
+        await store.PutRecordAsync(
+            $"founded/{ring}", new Basics.ShardDescriptor(MultiDc.Ring.KeyRange.OfKeys(default, null), [.. all], []).Serialize());
+        using var host = Build(
+            static options => options.DataFolder = "elsewhere", before: silo => silo.Services.AddSingleton<IReplicaStore>(store));
+
+        var check = ActivatorUtilities.CreateInstance<StoreCheck>(host.Services);
+        var refused = await Assert.ThrowsAsync<OptionsValidationException>(() => check.StartingAsync(default));
+        Assert.Contains($"a system with the datacenter '{datacenters.First(static name => name != "dc1")}'", refused.Message);
+    }
+
+    [Theory]
+    [InlineData(null, null, false, true)]
+    [InlineData("Orleans", LogLevel.Information, true, true)]
+    [InlineData(null, LogLevel.Debug, true, true)]
+    [InlineData(null, LogLevel.Error, false, false)]
+    public void The_silo_for_development_is_quiet_unless_the_application_says_otherwise(
+        string? category, LogLevel? level, bool informs, bool warns)
+    {
+        using var host = Build(static _ => { }, after: silo => silo.ConfigureLogging(logging =>
+            logging.AddConsole().SetMinimumLevel(LogLevel.Information).AddFilter(category, level ?? LogLevel.Information)));
+        var orleans = host.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Orleans.Runtime.Catalog");
+        Assert.Equal((informs, warns), (orleans.IsEnabled(LogLevel.Information), orleans.IsEnabled(LogLevel.Warning)));
     }
 
     // The address is one for documentation. It is refused before anything is opened.

@@ -73,10 +73,10 @@ public sealed class AddedDatacenterLinkTests : IAsyncLifetime
     public async Task A_silo_follows_the_ring_and_after_a_restart_the_last_one_in_its_store()
     {
         using var stored = new StoredRing(new MemoryReplicaStore(MultiDcTestCluster.NewDisk()));
-        var policies = new RingView(Options.Create(new MultiDcOptions()));
+        var policies = new RingView(Options.Create(new MultiDcOptions()), stored);
         var ring = RingSnapshot.Empty.WithDatacenter(new(West, [Gateway])).WithDatacenter(new(East, [Gateway]));
         await stored.KeepAsync(ring);
-        using var follower = new DatacenterFollower(links, policies, stored, NullLogger<DatacenterFollower>.Instance);
+        using var follower = new DatacenterFollower(links, policies, NullLogger<DatacenterFollower>.Instance);
         await follower.StartingAsync(default);
         Assert.Equal([East, West], links.Datacenters);
         links.TryGetLink(West, out var first);
@@ -100,10 +100,10 @@ public sealed class AddedDatacenterLinkTests : IAsyncLifetime
     public async Task A_silo_that_was_down_when_the_last_added_datacenter_was_removed_forgets_it_too()
     {
         using var stored = new StoredRing(new MemoryReplicaStore(MultiDcTestCluster.NewDisk()));
-        var policies = new RingView(Options.Create(new MultiDcOptions()));
+        var policies = new RingView(Options.Create(new MultiDcOptions()), stored);
         var ring = RingSnapshot.Empty.WithDatacenter(new(West, [Gateway]));
         await stored.KeepAsync(ring);
-        using var follower = new DatacenterFollower(links, policies, stored, NullLogger<DatacenterFollower>.Instance);
+        using var follower = new DatacenterFollower(links, policies, NullLogger<DatacenterFollower>.Instance);
         await follower.StartingAsync(default);
         await follower.StartAsync(default);
         Assert.Equal([East, West], links.Datacenters);

@@ -105,14 +105,13 @@ public sealed class DroppedKeyspaceTests
         var ring = RingSnapshot.Empty.WithKeyspace(new("a", 1, [Ber])).WithKeyspace(new("b", 1, [Ber]));
         var policies = new RingView(Options.Create(new MultiDcOptions()));
         policies.Learn(ring);
-        var (dropped, any, late) = (0, 0, 0);
+        var (dropped, late) = (0, 0);
         using var watching = policies.WhenDropped("a", () => dropped++);
-        using var watchingAny = policies.WhenAnyDropped(() => any++);
         policies.Learn(ring = ring.WithoutKeyspace("b", null));
-        Assert.Equal((0, 1), (dropped, any));
+        Assert.Equal(0, dropped);
         policies.Learn(ring = ring.WithoutKeyspace("a", null));
         policies.Learn(ring.WithKeyspace(new("a", 1, [Ber])));
-        Assert.Equal((1, 2), (dropped, any));
+        Assert.Equal(1, dropped);
         policies.WhenDropped("a", () => late++).Dispose();
         Assert.Equal(1, late);
         Assert.True(policies.HasDropped("a"));

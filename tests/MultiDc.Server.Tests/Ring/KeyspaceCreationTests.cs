@@ -30,7 +30,7 @@ public sealed class KeyspaceCreationTests : IDatacenterLinks, ISiloTopology, IDi
         loggers = LoggerFactory.Create(logging => log.AddTo(logging, "east"));
         var options = Options.Create(new MultiDcOptions { Keyspaces = { new() { Name = "configured", ShardCount = 1 } } });
         orders = new(
-            this, new(this, TestGate.Open, null!), null!, this, options, new FakeTimeProvider(), loggers.CreateLogger<RingGrain>());
+            this, new(this, TestGate.Open, null!), null!, this, options, new FakeTimeProvider(), loggers.CreateLogger<KeyspaceOrders>());
     }
 
     DatacenterId IDatacenterLinks.Local => Old.Datacenters[0];

@@ -7,6 +7,7 @@ using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas.Transport;
 using MultiDc.Server.Serving;
 using MultiDc.Testing.Cluster;
+using Orleans.Serialization.Invocation;
 
 namespace MultiDc.Server.Tests.Trust;
 
@@ -47,34 +48,25 @@ public sealed class SiloGateTests
         Assert.All(SiloOnly.SelectMany(static type => type.GetMethods()).Where(TakesCredential), static method => Assert.Single(method.GetParameters(), static parameter => parameter.ParameterType == typeof(SiloCredential)));
     }
 
-    [Theory]
-    [InlineData(typeof(ReplicaGrain))]
-    [InlineData(typeof(RingGrain))]
-    [InlineData(typeof(RaftReceiverGrain))]
-    [InlineData(typeof(DatacenterReportGrain))]
-    [InlineData(typeof(SystemHeraldGrain))]
-    public async Task Every_method_between_silos_looks_at_it_before_all_else(Type grain)
+    /// <summary>Goes over the requests that Orleans has generated, which are what the filter sees.</summary>
+    [Fact]
+    public void The_filter_refuses_every_method_between_silos_to_a_stranger_and_none_to_a_silo()
     {
         var gate = TestGate.Of(new('k', 32));
-        var constructor = grain.GetConstructors().Single();
-        var options = Options.Create(new MultiDcOptions());
-        var needed = constructor.GetParameters().Select(object? (parameter) =>
-            parameter.ParameterType == typeof(SiloAuthenticator) ? gate : parameter.ParameterType == typeof(IOptions<MultiDcOptions>) ? options : null);
-        var instance = constructor.Invoke([.. needed]);
-        foreach (var method in SiloOnly.Where(type => type.IsAssignableFrom(grain)).SelectMany(static type => type.GetMethods()).Where(TakesCredential))
+        var filter = new Server.Access.SiloCallFilter(gate);
+        var requests = typeof(SiloAuthenticator).Assembly.GetTypes()
+            .Where(static type => typeof(IInvokable).IsAssignableFrom(type) && !type.IsAbstract)
+            .Select(static type => (IInvokable)Activator.CreateInstance(type)!)
+            .Where(static request => SiloOnly.Contains(request.GetInterfaceType())).ToLookup(static one => TakesCredential(one.GetMethod()));
+        Assert.Equal(SiloOnly.Sum(static type => type.GetMethods().Length) - 1, requests[true].Count());
+        filter.Require(Assert.Single(requests[false]));
+        foreach (var request in requests[true])
         {
-            var arguments = method.GetParameters().Select(static parameter => parameter.ParameterType.IsValueType ? Activator.CreateInstance(parameter.ParameterType) : null).ToArray();
-            await Assert.ThrowsAsync<UnauthorizedAccessException>(async () =>
-            {
-                try
-                {
-                    await (Task)method.Invoke(instance, arguments)!;
-                }
-                catch (TargetInvocationException exception)
-                {
-                    throw exception.InnerException!;
-                }
-            });
+            var position = request.GetMethod().GetParameters().Single(static one => one.ParameterType == typeof(SiloCredential)).Position;
+            request.SetArgument(position, TestGate.Of(new('j', 32)).Own);
+            Assert.Throws<UnauthorizedAccessException>(() => filter.Require(request));
+            request.SetArgument(position, gate.Own);
+            filter.Require(request);
         }
     }
 }

@@ -17,8 +17,8 @@ public sealed class SystemShardGateTests
     private static readonly DatacenterId A = new("a");
     private static readonly DatacenterId B = new("b");
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-    private static readonly ReadRequest Read = new(RingCopy.Key, Patience);
-    private static readonly WriteRequest Rubbish = WriteOf(new PutOperation(RingCopy.Key, "rubbish"u8.ToArray()));
+    private static readonly ReadRequest Read = new(RingShard.Key, Patience);
+    private static readonly WriteRequest Rubbish = WriteOf(new PutOperation(RingShard.Key, "rubbish"u8.ToArray()));
 
     private readonly SystemShardGate gate;
     private RingSnapshot? ring;
@@ -34,7 +34,7 @@ public sealed class SystemShardGateTests
         ring = ring.WithMembersOf(B, [Member("s1", B, 1), Member("s2", B, 0)]);
         Assert.True(await TakesAsync("ReadAsync", Read));
         Assert.True(await TakesAsync("WriteAsync", WriteOf(new CompareAndSetOperation(
-            RingCopy.Key, RingSnapshotJson.Serialize(ring), RingSnapshotJson.Serialize(ring.WithKeyspace(new("more", 1, [A])))))));
+            RingShard.Key, RingSnapshotJson.Serialize(ring), RingSnapshotJson.Serialize(ring.WithKeyspace(new("more", 1, [A])))))));
 
         // But no more than that.
         Assert.False(await TakesAsync("WriteAsync", Rubbish));

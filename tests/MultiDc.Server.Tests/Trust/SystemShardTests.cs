@@ -17,15 +17,15 @@ public sealed class SystemShardTests(Cluster.SharedCluster shared, ITestOutputHe
     private static readonly object[] Requests =
     [
         new OpenSessionRequest(Patience),
-        new WriteRequest(new(1), new(1), new PutOperation(RingCopy.Key, "rubbish"u8.ToArray()), Patience),
-        new WriteManyRequest([new WriteRequest(new(1), new(1), new PutOperation(RingCopy.Key, "rubbish"u8.ToArray()), Patience)]),
-        new ReadRequest(RingCopy.Key, Patience),
-        new ReadManyRequest([new ReadRequest(RingCopy.Key, Patience)]),
-        new StaleReadRequest(RingCopy.Key, null, Patience),
-        new ReadAtLeastRequest(RingCopy.Key, default, Patience),
+        new WriteRequest(new(1), new(1), new PutOperation(RingShard.Key, "rubbish"u8.ToArray()), Patience),
+        new WriteManyRequest([new WriteRequest(new(1), new(1), new PutOperation(RingShard.Key, "rubbish"u8.ToArray()), Patience)]),
+        new ReadRequest(RingShard.Key, Patience),
+        new ReadManyRequest([new ReadRequest(RingShard.Key, Patience)]),
+        new StaleReadRequest(RingShard.Key, null, Patience),
+        new ReadAtLeastRequest(RingShard.Key, default, Patience),
         new ScanRequest(default, null, 10, Patience),
         new LeaseReadRequest(new(1), Patience),
-        new WatchRequest(new(RingCopy.Key, false), null, 1024, Patience, TimeSpan.Zero, Patience),
+        new WatchRequest(new(RingShard.Key, false), null, 1024, Patience, TimeSpan.Zero, Patience),
         new DatacenterId("dc1"),
     ];
 
@@ -84,11 +84,11 @@ public sealed class SystemShardWithoutKeyTests
         await cluster.WaitUntilAllRunAsync();
         var ring = new ReplicaAddress(ShardId.Ring, new("dc1"));
         await Assert.ThrowsAsync<UnauthorizedAccessException>(
-            () => cluster.Replica(ring).ReadAsync(new(RingCopy.Key, TimeSpan.FromSeconds(2))));
+            () => cluster.Replica(ring).ReadAsync(new(RingShard.Key, TimeSpan.FromSeconds(2))));
 
         // Anybody could make the credential of a system without a key.
         await Assert.ThrowsAsync<UnauthorizedAccessException>(
-            () => cluster.ReplicaAsSilo(ring.ToString()).ReadAsync(new(RingCopy.Key, TimeSpan.FromSeconds(2))));
+            () => cluster.ReplicaAsSilo(ring.ToString()).ReadAsync(new(RingShard.Key, TimeSpan.FromSeconds(2))));
         Assert.IsType<Applied>(await cluster.SettledAsync(() => cluster.Client.CreateKeyspaceAsync("more", 1)));
     }
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Text;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
@@ -253,9 +252,7 @@ internal sealed partial class Balancer(
 
     private async Task<BalanceView> LookAsync(RingRecords records, BalanceSettings settings)
     {
-        var ring = await records.GetAsync(Encoding.UTF8.GetString(RingCopy.Key)) is { } bytes
-            ? RingSnapshotJson.Deserialize(bytes.Span)
-            : RingSnapshot.Empty;
+        var ring = await records.GetRingAsync();
         var registered = await new ReplicaHomes(records).ListAsync(links.Local, ring);
         var running = topology.SilosOf(links.Local);
         var ids = await stores.GetStoresAsync(running);

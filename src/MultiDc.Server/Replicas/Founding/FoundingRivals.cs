@@ -1,4 +1,3 @@
-
 namespace MultiDc.Server.Replicas.Founding;
 
 /// <summary>What a silo has of the ring's shard, when another silo is about to found it.</summary>
@@ -39,6 +38,9 @@ internal sealed class FoundingRivals(Func<Task<IReadOnlyList<Rival>>> find, Func
     private readonly HashSet<string> givenUp = [];
     private volatile bool isStanding;
     private volatile bool hasFounder;
+
+    /// <summary>Knows of rivals in datacenters that the configuration does not list. Null: there can be none.</summary>
+    public LoneFounding? Lone { get; init; }
 
     /// <summary>True while this silo is about to found the shard, or has founded it.</summary>
     public bool IsStanding => isStanding;

@@ -35,8 +35,7 @@ namespace MultiDc.Server.Replicas.Founding;
 /// </summary>
 internal sealed partial class ReplicaFounder(
     IReplicaStore store, ReplicaRecords records, HomeClaims claims, Introductions introductions, IDatacenterLinks links, IGrainFactory grains,
-    FoundingTurns turns, TimeProvider time, ILogger<ReplicaFounder> logger, FoundingRivals? rivals = null,
-    LoneFounding? lone = null)
+    FoundingTurns turns, TimeProvider time, ILogger<ReplicaFounder> logger, FoundingRivals? rivals = null)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
@@ -261,8 +260,8 @@ internal sealed partial class ReplicaFounder(
             return await ReplaceRingAsync(replica, found, FoundedByOthers(replica));
         }
 
-        var isListening = isOnlyOne && lone?.IsListening() == true;
-        if (isOnlyOne && rivals is not null && (await rivals.FindAsync() ?? lone?.Objection) is { } rival)
+        var isListening = isOnlyOne && rivals?.Lone?.IsListening() == true;
+        if (isOnlyOne && rivals is not null && (await rivals.FindAsync() ?? rivals.Lone?.Objection) is { } rival)
         {
             if (toldRival != rival)
             {

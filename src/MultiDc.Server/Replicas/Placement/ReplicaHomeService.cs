@@ -1,9 +1,7 @@
 using System.Collections.Immutable;
-using Microsoft.Extensions.Options;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
-using MultiDc.Server.Hosting;
 using MultiDc.Server.Placement;
 using MultiDc.Server.Pump;
 using MultiDc.Server.Replicas.Founding;
@@ -17,8 +15,7 @@ namespace MultiDc.Server.Replicas.Placement;
 /// <inheritdoc/>
 internal sealed class ReplicaHomeService(
     GrainId id, Silo silo, ILoggerFactory loggers, ReplicaRecords records, HomeClaims claims, DatacenterSiloChooser chooser,
-    LocalReplicas locals, RingView policies, StoredRing stored, FoundingRivals rivals, IDatacenterLinks links,
-    RefillRate refillRate, IOptions<MultiDcOptions> options)
+    LocalReplicas locals, RingView policies, FoundingRivals rivals, IDatacenterLinks links, RefillRate refillRate)
     : GrainService(id, silo, loggers), IReplicaHomeService
 {
     public async Task<ReplicaHolding> GetHoldingAsync(string replica) =>
@@ -39,7 +36,7 @@ internal sealed class ReplicaHomeService(
         !await records.HasSeenRingAsync() && rivals.GiveUp(FoundingRivals.NameOf(links.Local, silo));
 
     public async Task<RingSnapshot?> GetRingAsync() =>
-        RingMender.FindNewest([policies.Ring, await stored.GetAsync() is { } last ? last with { KnowsDropped = false } : null]);
+        RingMender.FindNewest([policies.Ring, await policies.GetStoredAsync() is { } last ? last with { KnowsDropped = false } : null]);
 
     public Task ReleaseAsync(string replica) =>
         ReplicaAddress.TryParse(replica, out var address) ? locals.LeaveAsync(address) : Task.CompletedTask;
@@ -59,7 +56,7 @@ internal sealed class ReplicaHomeService(
 
     public Task SetRefillRateAsync(long? bytesPerSecond)
     {
-        refillRate.BytesPerSecond = bytesPerSecond ?? options.Value.RefillBytesPerSecond;
+        refillRate.BytesPerSecond = bytesPerSecond ?? refillRate.ConfiguredBytesPerSecond;
         return Task.CompletedTask;
     }
 

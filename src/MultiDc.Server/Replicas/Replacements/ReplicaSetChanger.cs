@@ -135,7 +135,7 @@ internal sealed partial class ReplicaSetChanger(
         }
 
         var records = shards.GetRecords(Patience);
-        if (await records.GetAsync(Encoding.UTF8.GetString(RingCopy.Key)) is not { } stored)
+        if (await records.GetAsync(Encoding.UTF8.GetString(RingShard.Key)) is not { } stored)
         {
             return [];
         }

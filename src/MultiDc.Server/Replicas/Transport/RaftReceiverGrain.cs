@@ -14,7 +14,7 @@ namespace MultiDc.Server.Replicas.Transport;
 /// it has one is never disposed of completely.)
 /// </summary>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
-internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grains, SiloAuthenticator gate) : Grain, IRaftReceiverGrain
+internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grains) : Grain, IRaftReceiverGrain
 {
     private readonly GrainReferences references = new(grains);
 
@@ -24,7 +24,6 @@ internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grai
 
     public Task ReceiveAsync(RaftParcel parcel, SiloCredential credential)
     {
-        gate.Require(credential);
         var datacenter = new DatacenterId(this.GetPrimaryKeyString());
         foreach (var frame in parcel.Frames)
         {

@@ -6,13 +6,13 @@ using MultiDc.Server.Basics;
 namespace MultiDc.Server.Ring;
 
 /// <summary>
-/// A datacenter's copy of the ring. The ring itself is one key in the replicated shard <see cref="ShardId.Ring"/>. A change reads it
-/// linearizably, creates the next snapshot, and writes that by compare-and-set. So all datacenters may write at the same time, and none is
-/// a single point of failure.
+/// Reads and changes the ring for an activation of the ring grain. The ring is one key in the replicated shard <see cref="ShardId.Ring"/>.
+/// A change reads it linearizably, creates the next snapshot, and writes that by compare-and-set. So all datacenters may write at the same
+/// time, and none is a single point of failure. What was read goes to the silo's <see cref="RingView"/>.
 /// </summary>
-internal sealed partial class RingCopy(
+internal sealed partial class RingShard(
     SystemShards shards, IDatacenterLinks links, RingMemory memory, RingView policies, SiloAuthenticator gate, TimeProvider time,
-    ILogger<RingCopy> logger)
+    ILogger<RingShard> logger)
 {
     /// <summary>The key of the ring in the ring's shard.</summary>
     public static readonly byte[] Key = "ring"u8.ToArray();

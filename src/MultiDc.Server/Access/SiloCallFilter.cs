@@ -1,0 +1,49 @@
+using System.Collections.Concurrent;
+using MultiDc.Server.Basics;
+using Orleans.Serialization.Invocation;
+using Orleans.Services;
+
+namespace MultiDc.Server.Access;
+
+/// <summary>
+/// Checks the <see cref="SiloCredential"/> of every call between silos. Those are the calls to the grain interfaces of this assembly. A
+/// method that has no credential is refused, so none can forget it.
+/// </summary>
+internal sealed class SiloCallFilter(SiloAuthenticator authenticator) : IIncomingGrainCallFilter
+{
+    private const int NoCredential = -1;
+
+    // The position of the credential among the arguments, by the type of the request. Null: anybody may call.
+    private readonly ConcurrentDictionary<Type, int?> positions = new();
+
+    public Task Invoke(IIncomingGrainCallContext context)
+    {
+        Require(context.Request);
+        return context.Invoke();
+    }
+
+    /// <exception cref="UnauthorizedAccessException">Only silos of this system may make the call, and the caller is none.</exception>
+    public void Require(IInvokable request)
+    {
+        if (positions.GetOrAdd(request.GetType(), static (_, request) => FindCredential(request), request) is { } position)
+        {
+            authenticator.Require(position == NoCredential ? default : (SiloCredential)request.GetArgument(position)!);
+        }
+    }
+
+    private static int? FindCredential(IInvokable request)
+    {
+        // Grain services have had no credential since the first release. ClientCallFilter keeps clients from them.
+        var called = request.GetInterfaceType();
+        if (called?.Assembly != typeof(SiloCallFilter).Assembly || typeof(IGrainService).IsAssignableFrom(called))
+        {
+            return null;
+        }
+
+        // A datacenter proves to strangers that it has the key, because they show their credential only to those that do.
+        var method = request.GetMethod();
+        return called == typeof(IHomeRegisterGrain) && method.Name == nameof(IHomeRegisterGrain.ProveAsync)
+            ? null
+            : Array.FindIndex(method.GetParameters(), static parameter => parameter.ParameterType == typeof(SiloCredential));
+    }
+}

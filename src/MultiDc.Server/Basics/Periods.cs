@@ -1,0 +1,39 @@
+using MultiDc.Server.Control;
+
+namespace MultiDc.Server.Basics;
+
+/// <summary>How often a silo's background jobs run. Tests can register other periods before MultiDc. Time limits are not here.</summary>
+internal sealed record Periods
+{
+    /// <summary>The periods of a silo in production.</summary>
+    public static Periods Default { get; } = new();
+
+    /// <summary>For tests. The jobs that cost calls each time keep their periods.</summary>
+    public static Periods Short { get; } = new()
+    {
+        LocalCheck = TimeSpan.FromMilliseconds(250),
+        MembershipCheck = TimeSpan.FromMilliseconds(500),
+        FirstMoveSweep = TimeSpan.FromSeconds(3),
+    };
+
+    /// <summary>Of jobs that only compare numbers in memory while nothing has changed.</summary>
+    public TimeSpan LocalCheck { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Between two calls of the ring grain.</summary>
+    public TimeSpan RingCall { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Between two looks for a datacenter that does not know this system. It must be well below the founding delay.</summary>
+    public TimeSpan Herald { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Between two checks that this silo's replicas are still members of their groups.</summary>
+    public TimeSpan MembershipCheck { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>Before the first search for replicas that have moved. The pause then doubles.</summary>
+    public TimeSpan FirstMoveSweep { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>The longest pause between two such searches.</summary>
+    public TimeSpan LongestMoveSweep { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Before another attempt to erase the replicas of dropped keyspaces.</summary>
+    public TimeSpan DropSweepRetry { get; init; } = TimeSpan.FromSeconds(5);
+}

@@ -1,0 +1,31 @@
+using MultiDc.Grains;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas;
+using MultiDc.Server.Ring.Membership;
+
+namespace MultiDc.Server.Serving;
+
+/// <summary>Tells callers how a replica is.</summary>
+internal sealed class StatusRequests(ReplicaLifecycle lifecycle, ILocalSiloDetails silo, MembershipTableRepair membership)
+{
+    public ReplicaStatus GetStatus()
+    {
+        var now = lifecycle.Running?.Pump.Status;
+        var leader = now?.Leader?.Seat();
+        return new(
+            lifecycle.Activation.Address.Seat().ToString(),
+            silo.Name,
+            lifecycle.Activation.Phase,
+            lifecycle.Activation.Detail.Length > 0 ? lifecycle.Activation.Detail : membership.Problem ?? "",
+            now?.Configuration.IsWitness(lifecycle.Memory.Self.Id) == true ? "Witness" : (now?.Role ?? RaftRole.Follower).ToString(),
+            now?.Term.Value ?? 0,
+            leader?.Datacenter,
+            now?.Commit.Value ?? 0,
+            now?.Applied.Value ?? 0,
+            now?.Last.Value ?? 0,
+            now?.Epoch.Value ?? 0)
+        {
+            LeaderOrdinal = leader is { IsFirst: false } further ? further.Ordinal : 0,
+        };
+    }
+}
