@@ -48,6 +48,19 @@ public sealed partial class TidyTests
         Assert.True(broken.Length == 0, $"these lines are wider than {WidestLine} columns; break them: {string.Join(", ", broken)}");
     }
 
+    [Theory]
+    [InlineData("src/README.md")]
+    [InlineData("src/CHANGING.md")]
+    [InlineData("src/MultiDc.Server/README.md")]
+    public void The_files_that_a_page_about_the_code_names_exist(string page)
+    {
+        string[] files = [.. SourceFiles("src").Concat(SourceFiles("tests")).Select(static file => file.Replace('\\', '/'))];
+        string[] named = [.. NamedFile().Matches(File.ReadAllText(Repository.PathOf(page))).Select(static name => name.Groups[1].Value)];
+        Assert.NotEmpty(named);
+        Assert.All(named, name => Assert.Contains(
+            files, file => file.EndsWith($"/{name}", StringComparison.Ordinal) || file.EndsWith($".{name}", StringComparison.Ordinal)));
+    }
+
     /// <summary>Counted from 1; 0 if there is none.</summary>
     private static int FirstWideLine(string file) => Array.FindIndex(File.ReadAllLines(file), static line => line.Length > WidestLine) + 1;
 
@@ -57,6 +70,9 @@ public sealed partial class TidyTests
 
     [GeneratedRegex(@"\[LoggerMessage\(\s*(EventId = )?(?<id>\d*)")]
     private static partial Regex LogMessage();
+
+    [GeneratedRegex(@"`([\w./]+\.cs)`")]
+    private static partial Regex NamedFile();
 
     [GeneratedRegex(@"[\\/](bin|obj)[\\/]")]
     private static partial Regex BuildOutput();
