@@ -10,17 +10,19 @@ namespace MultiDc;
 /// <remarks>The bits are on the wire, in the log and in the state. The lower 60 are milliseconds.</remarks>
 internal static class KeyExpiry
 {
-    /// <summary>The first <see cref="Ring.RingMember.Protocol"/> whose shards have a clock.</summary>
-    public const int FirstProtocol = 3;
-
     /// <summary>The longest time to live. Part of the replicated contract.</summary>
     public static readonly TimeSpan MaxLength = TimeSpan.FromDays(366);
 
+    private const int FirstProtocol = 3;
     private const int KindShift = 60;
     private const ulong MillisecondsMask = (1UL << KindShift) - 1;
     private const ulong LengthKind = 2;
     private const ulong LengthIfAbsentKind = 3;
     private const ulong DeadlineKind = 4;
+
+    /// <summary>True if the ring lists silos, and the shards of all of them have a clock.</summary>
+    public static bool IsKnownToAll(Ring.RingSnapshot? ring) =>
+        ring?.Members is { IsEmpty: false } silos && silos.All(static silo => silo.Protocol >= FirstProtocol);
 
     /// <summary>For a put: the key ends after this time.</summary>
     /// <param name="length">The time.</param>

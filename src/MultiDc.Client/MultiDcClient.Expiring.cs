@@ -17,7 +17,7 @@ internal sealed partial class MultiDcClient
         }
 
         var sharing = operation is ExpiringPutOperation put && put.TimeToLive.Length <= SharedLeases.MaxLength ? put : null;
-        if (sharing is null || ShardsHaveClocks)
+        if (sharing is null || KeyExpiry.IsKnownToAll(ring.Known))
         {
             var sent = ExpiringOperations.ForSilos(operation);
             var result = await WriteAsync(keyspace, sent, deadline.Remaining, cancellationToken).ConfigureAwait(false);
@@ -34,7 +34,4 @@ internal sealed partial class MultiDcClient
                 $"a time to live in a batch, of a counter, or of more than {SharedLeases.MaxLength.TotalHours} hours needs release 0.3.0 "
                     + "on all silos. Upgrade the others");
     }
-
-    private bool ShardsHaveClocks =>
-        ring.Known?.Members is { IsEmpty: false } silos && silos.All(static silo => silo.Protocol >= KeyExpiry.FirstProtocol);
 }

@@ -40,6 +40,27 @@ public sealed class InMemoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_counter_counts_one_window_and_the_batch_of_a_lock_takes_a_value_for_a_year()
+    {
+        var shop = Client.Keyspace("default");
+        await using (var held = await multiDc.Locks.AcquireAsync("default", "order", Minute))
+        {
+            Assert.IsType<AppliedBatch>(await held.BatchAsync(null, [Do.PutValue("{order}/total", 7, TimeToLive.MaxLength)]));
+        }
+
+        Assert.Equal(1, await shop.AddAsync("requests", 1, Minute));
+        time.Advance(Minute);
+        Assert.Equal(2, await shop.AddAsync("requests", 1, Minute));
+        time.Advance(Minute / 100);
+        Assert.Equal(1, await shop.AddAsync("requests", 1, Minute));
+
+        time.Advance(TimeToLive.MaxLength - (2 * Minute));
+        Assert.Equal(7, await shop.GetValueAsync<int?>("{order}/total"));
+        time.Advance(72 * Minute);
+        Assert.Null(await shop.GetValueAsync<int?>("{order}/total"));
+    }
+
+    [Fact]
     public async Task A_lease_tells_its_time_and_lives_on_when_it_is_renewed()
     {
         var lease = Assert.IsType<Applied>(await Client.GrantLeaseAsync("default", "k", 2 * Minute)).LeaseOf();

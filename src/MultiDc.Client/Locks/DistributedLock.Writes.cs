@@ -57,8 +57,8 @@ public sealed partial class DistributedLock
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(then);
-        var batch = Lease.Holding.Protect(conditions, then);
-        if ((OperationLimits.DescribeProblem(batch) ?? Lease.Holding.DescribeStranger(batch)) is { } problem)
+        var batch = (BatchOperation)Values.ValuePutOperation.Serialize(Lease.Holding.Protect(conditions, then), Lease.Client);
+        if ((Expiring.ExpiringOperations.DescribeProblem(batch) ?? Lease.Holding.DescribeStranger(batch)) is { } problem)
         {
             return new Rejected(RejectionReason.InvalidArgument, problem);
         }

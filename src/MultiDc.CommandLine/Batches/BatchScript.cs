@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using MultiDc.Client;
+using MultiDc.Client.Expiring;
 using MultiDc.Grains;
 
 namespace MultiDc.CommandLine.Batches;
@@ -84,7 +85,7 @@ internal sealed class BatchScript
             (section == BatchSection.Then ? then : otherwise).Add(OperationOf(words));
         }
 
-        bytes = OperationLimits.BytesOf(ToBatch());
+        bytes = OperationLimits.BytesOf(ExpiringOperations.ForSilos(ToBatch()));
     }
 
     private static Compare ConditionOf(Word[] words) => words switch
@@ -103,6 +104,8 @@ internal sealed class BatchScript
     {
         [{ Text: "get" }, var key] => Do.Get(key.Text),
         [{ Text: "put" }, var key, var value] => Do.Put(key.Text, value.Text),
+        [{ Text: "put" }, var key, var value, { Text: "ttl" }, var seconds] => Do.Put(key.Text, value.Text, TimeOf(seconds)),
+        [{ Text: "add" }, var key, var number, { Text: "ttl" }, var seconds] => Do.Add(key.Text, SignedOf(number), TimeOf(seconds)),
         [{ Text: "delete" }, var key] => Do.Delete(key.Text),
         [{ Text: "add" }, var key, var number] => Do.Add(key.Text, SignedOf(number)),
         [{ Text: "append" }, var key, var value] => Do.Append(key.Text, value.Text),
@@ -125,6 +128,12 @@ internal sealed class BatchScript
     private static long SignedOf(Word word) => long.TryParse(word.Text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
         ? number
         : throw new BatchStatementException($"'{word.Text}' is no whole number from {long.MinValue} to {long.MaxValue}");
+
+    private static TimeSpan TimeOf(Word word) =>
+        double.TryParse(word.Text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
+            && seconds >= TimeToLive.MinLength.TotalSeconds && seconds <= TimeToLive.MaxLength.TotalSeconds
+            ? TimeSpan.FromSeconds(seconds)
+            : throw new BatchStatementException($"'{word.Text}' is no time to live: 1 to {TimeToLive.MaxLength.TotalSeconds} seconds");
 
     private static byte[] Bytes(Word word) => Encoding.UTF8.GetBytes(word.Text);
 

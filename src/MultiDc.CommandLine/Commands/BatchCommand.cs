@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using MultiDc.Client.Expiring;
 using MultiDc.CommandLine.Batches;
 using MultiDc.CommandLine.Loading;
 using MultiDc.CommandLine.Output;
@@ -23,6 +24,7 @@ internal static class BatchCommand
 
         Conditions: exists KEY, absent KEY, value KEY = VALUE; version KEY, created KEY or modified KEY with =, < or > and a number.
         Operations: get KEY, put KEY VALUE, delete KEY, add KEY NUMBER, append KEY VALUE, max KEY NUMBER.
+        After a put or an add, 'ttl SECONDS' sets a time to live. An add sets it only if it creates the key.
         In a file, each line is if, then or else, followed by one of these. A comment begins with #. Put words with spaces in double quotes.
         """;
 
@@ -66,7 +68,7 @@ internal static class BatchCommand
             {
                 var own = parsed.GetValue(session);
                 var client = work.ClientIn(own);
-                var result = (script.DescribeExcess() ?? OperationLimits.DescribeProblem(batch)) is { } problem
+                var result = (script.DescribeExcess() ?? ExpiringOperations.DescribeProblem(batch)) is { } problem
                     ? new Rejected(RejectionReason.InvalidArgument, problem)
                     : await client.WriteAsync(parsed.GetRequiredValue(keyspace), batch, work.Remaining, cancellationToken).ConfigureAwait(false);
                 work.Results.Batch(batch, result, own?.Token);

@@ -16,8 +16,8 @@ internal static class PutCommand
         var session = ReadLevelOption.CreateSession();
         var timeToLive = new Option<double?>("--ttl")
         {
-            Description = "The time to live: the key is removed after so many seconds, from 1 second to 22 hours. It is never removed "
-                + "earlier, and often up to a tenth of the time later.",
+            Description = "The time to live: the key is removed after so many seconds, from 1 second to 366 days. It is never removed "
+                + "earlier, and often up to a hundredth of the time later.",
             HelpName = "seconds",
         };
         timeToLive.RequireRange(TimeToLive.MinLength.TotalSeconds, TimeToLive.MaxLength.TotalSeconds);

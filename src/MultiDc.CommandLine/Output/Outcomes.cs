@@ -31,9 +31,9 @@ internal static partial class Outcomes
     public static string NameOf(WriteOperation operation) => operation switch
     {
         GetOperation => "get",
-        PutOperation => "put",
+        PutOperation or Client.ExpiringPutOperation => "put",
         DeleteOperation => "delete",
-        AddOperation => "add",
+        AddOperation or Client.ExpiringAddOperation => "add",
         AppendOperation => "append",
         MaxOperation => "max",
         _ => throw new System.Diagnostics.UnreachableException(),

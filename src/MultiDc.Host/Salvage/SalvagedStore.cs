@@ -45,7 +45,7 @@ internal sealed record SalvagedReplica(string Name, SalvagedKind Kind, ulong Las
     /// <summary>Where its keys are in the file.</summary>
     public SalvagedKeys Keys { get; init; }
 
-    /// <summary>The time to live of each lease, in milliseconds.</summary>
+    /// <summary>The time that each lease and deadline had left at most, in milliseconds.</summary>
     public IReadOnlyDictionary<ulong, ulong> Leases { get; init; } = new Dictionary<ulong, ulong>();
 
     /// <summary>The number of shards of its keyspace, if its range tells that.</summary>

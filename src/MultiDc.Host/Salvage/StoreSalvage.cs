@@ -102,9 +102,7 @@ internal sealed class StoreSalvage(IStoppedStore store, SalvageWriter file, Prog
             : replica with
             {
                 Keys = file.Add(EntriesOf(address, state)),
-                Leases = state.Rows(StateRows.FirstLease, StateRows.AfterLeases).ToDictionary(
-                    static row => StateRows.LeaseOfRow(row.Key.Span).Value,
-                    static row => StateRows.DecodeLease(row.Value.Span).TtlMilliseconds),
+                Leases = StateRows.ReadTimesLeft(state.Rows),
             };
     }
 

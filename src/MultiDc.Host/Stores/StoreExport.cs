@@ -94,6 +94,13 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
             return;
         }
 
+        if (command is StoredKeyExpiry keys)
+        {
+            json.WriteString("op", "expireKeys");
+            json.WriteNumber("clockMilliseconds", keys.ClockMilliseconds);
+            return;
+        }
+
         if (command is not StoredWrite write)
         {
             json.WriteString("op", "openSession");
@@ -113,7 +120,11 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
         JsonLine.Write(output, json =>
         {
             var content = Read(() => StoredContent.OfRow(row));
-            json.WriteString("type", content switch { StoredEntry => "key", StoredSession => "session", StoredGuard => "guard", StoredLease => "lease", StoredBoundKey => "boundKey", _ => "row" });
+            json.WriteString("type", content switch
+            {
+                StoredEntry => "key", StoredSession => "session", StoredGuard => "guard", StoredLease => "lease",
+                StoredBoundKey => "boundKey", StoredClock => "clock", _ => "row",
+            });
             json.WriteString("replica", replica.Value);
             switch (content)
             {
@@ -150,6 +161,9 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
                 case StoredBoundKey bound:
                     json.WriteNumber("lease", bound.Lease.Value);
                     JsonLine.WriteBytes(json, "key", bound.Key.Span);
+                    break;
+                case StoredClock clock:
+                    json.WriteNumber("milliseconds", clock.Milliseconds);
                     break;
                 case StoredGuard guard:
                     json.WriteString("name", guard.Name);

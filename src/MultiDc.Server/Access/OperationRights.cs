@@ -84,14 +84,14 @@ internal static class OperationRights
         return rights.HasSome(AccessRight.Write) ? null : new(AccessRight.Write, batch.Key);
     }
 
-    /// <summary>The leases that a write renews, ends, or binds a key to.</summary>
+    /// <summary>The leases that a write renews, ends, or binds a key to. A time to live is none: it affects only its key.</summary>
     public static IEnumerable<LeaseId> LeasesOf(WriteOperation? operation) => operation switch
     {
         RevokeLeaseOperation revoke => [revoke.Lease],
         KeepAliveOperation { Leases.IsDefault: false } keep => keep.Leases.Take(LeaseLimits.MaxLeasesOfCall),
-        PutOperation { Lease.Value: > 0 } put => [put.Lease],
+        PutOperation { Lease.Value: > 0 } put when !KeyExpiry.IsTime(put.Lease) => [put.Lease],
         BatchOperation { Then.IsDefault: false, Else.IsDefault: false } batch => batch.Then.Concat(batch.Else).OfType<PutOperation>()
-            .Where(static put => put.Lease.Value > 0).Select(static put => put.Lease),
+            .Where(static put => put.Lease.Value > 0 && !KeyExpiry.IsTime(put.Lease)).Select(static put => put.Lease),
         _ => [],
     };
 

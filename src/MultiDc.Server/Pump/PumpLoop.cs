@@ -61,6 +61,7 @@ internal sealed class PumpLoop
         writer = new(setup, Node, Arrivals, compaction, traces, inbox.WakeAgain);
         placement = new(setup, Node);
         KeyLeases = new(setup, Node, stateMachine, inbox, turns, background, stopping.Token);
+        Clock = new(setup.Time, Node, stateMachine, inbox, turns);
         Lease = new(Node, storage, readClock, usesLeases && storage.CanBeReadAnywhere);
         Size = new(storage.State, stateMachine, turns);
         Status = new(setup, Node);
@@ -86,6 +87,8 @@ internal sealed class PumpLoop
     public SnapshotArrivals Arrivals { get; }
 
     public KeyLeases KeyLeases { get; }
+
+    public ShardClock Clock { get; }
 
     public int OpenProposals => proposals.Count;
 
@@ -196,6 +199,7 @@ internal sealed class PumpLoop
             Status.Publish();
             placement.Follow();
             KeyLeases.Keep();
+            Clock.Keep();
             ExpectTicks();
             refillStreams.Begin();
             compaction.BeginIfLarge();
@@ -518,6 +522,7 @@ internal sealed class PumpLoop
         inbox.Close();
         Ticks.Dispose();
         KeyLeases.Dispose();
+        Clock.Dispose();
         stopping.Cancel();
         await background.WhenAllAsync();
         if (writer.CurrentWrite is { } write)

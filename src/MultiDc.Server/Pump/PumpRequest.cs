@@ -56,12 +56,13 @@ internal sealed class ProposeAlone(Func<RaftNode, ProposalResult> propose) : Pro
 }
 
 /// <summary>A command whose result is returned together with others.</summary>
+/// <param name="clock">Proposes it.</param>
 /// <param name="payload">The command.</param>
 /// <param name="decisions">Collects the results.</param>
 /// <param name="write">The index of the write among them.</param>
-internal sealed class ProposeTogether(ReadOnlyMemory<byte> payload, WriteDecisions decisions, int write) : ProposeRequest
+internal sealed class ProposeTogether(ShardClock clock, ReadOnlyMemory<byte> payload, WriteDecisions decisions, int write) : ProposeRequest
 {
-    public override ProposalResult ProposeTo(RaftNode node) => node.Propose(payload);
+    public override ProposalResult ProposeTo(RaftNode node) => clock.Propose(payload);
 
     protected override void Report(ApplyResult result) => decisions.Decide(write, result.Result);
 }

@@ -142,7 +142,7 @@ internal sealed class ReplicaPump : IAsyncDisposable
     /// <param name="patience">The time after which the caller waits no more, so that the command is not proposed. Null: no limit.</param>
     /// <param name="trace">Null if nobody records one.</param>
     public Task<ApplyResult> ProposeAsync(ReadOnlyMemory<byte> payload, TimeSpan? patience = null, WriteTrace? trace = null) =>
-        ProposeAsync(node => node.Propose(payload), patience, trace, payload.Length);
+        ProposeAsync(_ => loop.Clock.Propose(payload), patience, trace, payload.Length);
 
     /// <summary>Proposes a command whose result is returned together with others.</summary>
     /// <param name="payload">The command.</param>
@@ -151,7 +151,7 @@ internal sealed class ReplicaPump : IAsyncDisposable
     /// <param name="write">The index of the write among them.</param>
     /// <param name="trace">Null if nobody records one.</param>
     public void Propose(ReadOnlyMemory<byte> payload, TimeSpan? patience, WriteDecisions decisions, int write, WriteTrace? trace) =>
-        HandIn(new ProposeTogether(payload, decisions, write)
+        HandIn(new ProposeTogether(loop.Clock, payload, decisions, write)
         {
             GivenUpAt = GivenUpAt(patience),
             Trace = trace,
@@ -246,7 +246,11 @@ internal sealed class ReplicaPump : IAsyncDisposable
 
     /// <summary>Reads a lease on keys, linearizably. Always on the pump's turn, because the clock of the leases belongs to it.</summary>
     public Task<LeaseReply> ReadLeaseAsync(LeaseId lease) => ReadOnTurnAsync(
-        async state => new LeaseReply(await loop.KeyLeases.ReadAsync(state, lease), null) { Revision = new(state.Applied.Value) },
+        async state => new LeaseReply(
+            ShardClock.Describe(lease, loop.Clock.Read()) ?? await loop.KeyLeases.ReadAsync(state, lease), null)
+        {
+            Revision = new(state.Applied.Value),
+        },
         static rejected => new LeaseReply(null, rejected));
 
     /// <summary>Returns the remaining time of all leases on keys by this replica's clock, whoever leads.</summary>

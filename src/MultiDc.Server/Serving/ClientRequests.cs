@@ -165,7 +165,11 @@ internal sealed class ClientRequests(
 
     private WriteCommand CommandOf(WriteRequest request, byte[]? ticket) => new(
         request.Session, request.Sequence,
-        request.Operation is GrantLeaseOperation grant ? owners.WithOwner(grant, address.Shard, ticket) : request.Operation);
+        request.Operation is GrantLeaseOperation grant ? owners.WithOwner(grant, address.Shard, ticket) : request.Operation)
+    {
+        // Without the clock the write finds no such lease, on silos of every release.
+        ClockMilliseconds = KeyExpiry.IsUsedBy(request.Operation) && KeyExpiry.IsKnownToAll(policies.Ring) ? 0 : null,
+    };
 
     private WriteTrace? TraceOf(WriteRequest request) => WriteTrace.Begin(request.TraceParent, address, time);
 
@@ -174,6 +178,8 @@ internal sealed class ClientRequests(
     private Rejected? RefusalOf(WriteRequest request) =>
         (OperationLimits.DescribeProblem(request.Operation) ?? policies.DescribeProblem(address.Shard.Keyspace, request.Operation)) is { } problem ? new(RejectionReason.InvalidArgument, problem)
         : DescribeOverQuota(request.Operation) is { } full ? new(RejectionReason.QuotaExceeded, full)
+        : KeyExpiry.IsUsedBy(request.Operation) && policies.Ring.Members.IsEmpty
+            ? new(RejectionReason.NotReady, "this silo does not know yet whether all silos can keep a time to live")
         : null;
 
     private async Task<ApplyResult> ProposeAsync(KeyValueCommand command, TimeSpan timeout, WriteTrace? trace = null)

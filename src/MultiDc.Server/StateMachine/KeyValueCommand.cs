@@ -5,7 +5,20 @@ namespace MultiDc.Server.StateMachine;
 /// <summary>
 /// A command in the log of a shard. Its effect depends only on the command and the state: not on clocks, configuration or chance.
 /// </summary>
-internal abstract record KeyValueCommand;
+internal abstract record KeyValueCommand
+{
+    /// <summary>
+    /// The leader's reading of the shard's clock, which the pump fills in. Null if the command needs none. Only a write and an
+    /// <see cref="ExpireKeysCommand"/> can have one. Release 0.2.0 cannot read such a command.
+    /// </summary>
+    public ulong? ClockMilliseconds { get; init; }
+}
+
+/// <summary>Advances the shard's clock, and deletes the first keys whose deadlines have passed.</summary>
+internal sealed record ExpireKeysCommand : KeyValueCommand
+{
+    public ExpireKeysCommand(ulong clockMilliseconds) => ClockMilliseconds = clockMilliseconds;
+}
 
 /// <summary>Opens a session. Its number is the index of this log entry.</summary>
 internal sealed record OpenSessionCommand : KeyValueCommand

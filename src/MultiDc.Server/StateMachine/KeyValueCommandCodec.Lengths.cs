@@ -14,6 +14,8 @@ internal static partial class KeyValueCommandCodec
 
     private static int LengthOf(KeyValueCommand command) => VersionAndKind + command switch
     {
+        ExpireKeysCommand => Number,
+        WriteCommand { ClockMilliseconds: not null } => Number + LengthOf(command with { ClockMilliseconds = null }),
         ExpireLeasesCommand expire => Length + (expire.Leases.Length * 2 * Number),
         WriteCommand write => SessionAndSequence + LengthOf(write.Operation.Guard, write.Operation) + LengthOf(write.Operation),
         _ => 0,

@@ -11,6 +11,8 @@ namespace MultiDc.Server.StateMachine;
 /// write, version 1       version (1), kind (1), session (8, little-endian), sequence (8), key length (4), key, the rest of the operation
 /// write, version 2       the same, with the guard before the key: its name with its length (-1: no guard), and its token (8)
 /// expiry of leases       version (1), kind (1), number of leases (4), for each its id (8) and the index of its last renewal (8)
+/// write with the clock   version (1), kind (1), the shard's clock in milliseconds (8), a write from its version on
+/// expiry of keys         version (1), kind (1), the shard's clock in milliseconds (8)
 /// </code>
 /// The rest of a put is its value with its length. A compare-and-set also has the expected value with its length, where -1 means absent.
 /// Writes use version 1 if it can hold them.
@@ -53,6 +55,20 @@ internal static partial class KeyValueCommandCodec
 
         // Since release 0.3.0.
         GrantOwnedLease = 17,
+        WriteWithClock = 18,
+        ExpireKeys = 19,
+    }
+
+    /// <summary>True if the command has a <see cref="KeyValueCommand.ClockMilliseconds"/>.</summary>
+    public static bool HasClock(ReadOnlySpan<byte> payload) =>
+        payload is [LatestVersion, (byte)Kind.WriteWithClock or (byte)Kind.ExpireKeys, ..];
+
+    /// <summary>A copy of such a command with another reading of the clock.</summary>
+    public static ReadOnlyMemory<byte> WithClock(ReadOnlySpan<byte> payload, ulong milliseconds)
+    {
+        var copy = payload.ToArray();
+        BinaryPrimitives.WriteUInt64LittleEndian(copy.AsSpan(VersionAndKind), milliseconds);
+        return copy;
     }
 
     public static ReadOnlyMemory<byte> Encode(KeyValueCommand command)
@@ -93,6 +109,17 @@ internal static partial class KeyValueCommandCodec
 
     private static void Write(ArrayBufferWriter<byte> writer, KeyValueCommand command)
     {
+        if (command.ClockMilliseconds is { } clock)
+        {
+            writer.WriteByte(LatestVersion);
+            writer.WriteByte((byte)(command is ExpireKeysCommand ? Kind.ExpireKeys : Kind.WriteWithClock));
+            writer.WriteUInt64(clock);
+            if (command is ExpireKeysCommand)
+            {
+                return;
+            }
+        }
+
         if (command is ExpireLeasesCommand expire)
         {
             WriteExpiry(writer, expire);
@@ -140,6 +167,15 @@ internal static partial class KeyValueCommandCodec
         if (kind == Kind.ExpireLeases && version > FirstVersion)
         {
             return ReadExpiry(ref rest);
+        }
+
+        if (HasClock(payload.Span))
+        {
+            var clock = FieldBytes.ReadUInt64(ref rest);
+            return kind == Kind.ExpireKeys && rest.IsEmpty ? new ExpireKeysCommand(clock)
+                : kind == Kind.WriteWithClock && !HasClock(rest.Span) && Decode(rest) is WriteCommand write
+                    ? write with { ClockMilliseconds = clock }
+                : throw new FormatException($"{rest.Length} bytes after the clock in a command of kind {(byte)kind}");
         }
 
         if (kind is Kind.Get or Kind.Fence || (version == FirstVersion && kind > Kind.CompareAndSet))

@@ -104,18 +104,23 @@ internal sealed partial class KeyValueStateMachine
             return false;
         }
 
-        foreach (var row in await RowsOfBoundKeysAsync(lease))
+        await DeleteBoundKeysAsync(
+            await RowsOfBoundKeysAsync(StateRows.BoundKey(lease, default), StateRows.AfterBoundKeys(lease), LeaseLimits.MaxKeysOfLease));
+        changed[StateRows.LeaseKey(lease)] = null;
+        leaseChanges.Add(new(lease, null));
+        CountLease(record.Owner, -1);
+        return true;
+    }
+
+    private async ValueTask DeleteBoundKeysAsync(ReadOnlyMemory<byte>[] bound)
+    {
+        foreach (var row in bound)
         {
             var key = StateRows.BoundKeyOfRow(row).Key;
             NoteWritten(key, await HeadAsync(StateRows.EntryKey(key.Span)), null, default);
             changed[row] = null;
             changed[StateRows.EntryKey(key.Span)] = null;
         }
-
-        changed[StateRows.LeaseKey(lease)] = null;
-        leaseChanges.Add(new(lease, null));
-        CountLease(record.Owner, -1);
-        return true;
     }
 
     private void Renew(LeaseId lease, LeaseRecord record)
@@ -133,7 +138,7 @@ internal sealed partial class KeyValueStateMachine
             return SessionOutcome.Applied;
         }
 
-        if (!to.IsNone)
+        if (!to.IsNone && !TryBindToDeadline(key, to, changes))
         {
             if (await LeaseAsync(to) is not { } next)
             {
@@ -149,7 +154,11 @@ internal sealed partial class KeyValueStateMachine
             changes[StateRows.LeaseKey(to)] = StateRows.Encode(next with { Keys = next.Keys + 1 });
         }
 
-        if (!from.IsNone)
+        if (KeyExpiry.IsDeadline(from))
+        {
+            changes[StateRows.BoundKey(from, key.Span)] = null;
+        }
+        else if (!from.IsNone)
         {
             Invariant.Require(await LeaseAsync(from) is { Keys: > 0 }, "a key is bound to a lease that counts it");
             var last = (await LeaseAsync(from))!.Value;
@@ -163,30 +172,35 @@ internal sealed partial class KeyValueStateMachine
     private async ValueTask<LeaseRecord?> LeaseAsync(LeaseId lease) =>
         await CurrentAsync(StateRows.LeaseKey(lease)) is { } row ? StateRows.DecodeLease(row.Span) : null;
 
-    private async ValueTask<IReadOnlyCollection<ReadOnlyMemory<byte>>> RowsOfBoundKeysAsync(LeaseId lease)
+    /// <summary>The first rows from one key up to another. They do not depend on which entries are applied together.</summary>
+    private async ValueTask<ReadOnlyMemory<byte>[]> RowsOfBoundKeysAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> after, int max)
     {
-        var (first, after) = (StateRows.BoundKey(lease, default), StateRows.AfterBoundKeys(lease));
-        var rows = new HashSet<ReadOnlyMemory<byte>>(ByteMemoryComparer.Instance);
+        var rows = new List<ReadOnlyMemory<byte>>();
         using var view = state.OpenView();
         await foreach (var row in view.ScanAsync(first, after))
         {
-            rows.Add(row.Key);
+            if (!changed.ContainsKey(row.Key))
+            {
+                rows.Add(row.Key);
+            }
+
+            if (rows.Count == max)
+            {
+                break;
+            }
         }
 
         // The store does not contain the changes of the current batch of entries yet.
         foreach (var (row, value) in changed)
         {
-            if (row.Span.StartsWith(first.Span) && value is null)
-            {
-                rows.Remove(row);
-            }
-            else if (row.Span.StartsWith(first.Span))
+            if (value is not null && row.Span.SequenceCompareTo(first.Span) >= 0 && row.Span.SequenceCompareTo(after.Span) < 0)
             {
                 rows.Add(row);
             }
         }
 
         // In the order of the keys, so that watchers get the same order from all replicas.
-        return [.. rows.Order(Comparer<ReadOnlyMemory<byte>>.Create(static (one, other) => one.Span.SequenceCompareTo(other.Span)))];
+        rows.Sort(static (one, other) => one.Span.SequenceCompareTo(other.Span));
+        return [.. rows.Take(max)];
     }
 }

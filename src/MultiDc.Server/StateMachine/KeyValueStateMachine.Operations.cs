@@ -111,6 +111,12 @@ internal sealed partial class KeyValueStateMachine
         var row = StateRows.EntryKey(operation.Key.Span);
         switch (operation)
         {
+            case PutOperation put when DeadlineFor(put.Lease) is { } deadline:
+                var head = await HeadAsync(row);
+                return head is not null && KeyExpiry.IsOnlyIfAbsent(put.Lease)
+                    ? (SessionOutcome.Applied, NoResult)
+                    : (await WriteAsync(index, put.Key, row, head, put.Value, deadline, changes), NoResult);
+
             case PutOperation put:
                 return (await WriteAsync(index, put.Key, row, await HeadAsync(row), put.Value, put.Lease, changes), NoResult);
 

@@ -42,6 +42,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         sessions.Load(known);
         await LoadGuardsAsync(view);
         await LoadLeasesAsync(view);
+        await LoadClockAsync();
     }
 
     /// <summary>Applies committed entries, in order.</summary>
@@ -55,7 +56,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         for (var i = 0; i < entries.Count; i++)
         {
             results[i] = entries[i].Kind == EntryKind.Command
-                ? await ApplyAsync(entries[i].Index, KeyValueCommandCodec.Decode(entries[i].Payload))
+                ? await ApplyAsync(entries[i].Id, KeyValueCommandCodec.Decode(entries[i].Payload))
                 : new(new Applied(new(entries[i].Index.Value)));
             TellChanges(new(entries[i].Index.Value));
         }
@@ -72,8 +73,10 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         return results;
     }
 
-    private async ValueTask<ApplyResult> ApplyAsync(LogIndex index, KeyValueCommand command)
+    private async ValueTask<ApplyResult> ApplyAsync(EntryId entry, KeyValueCommand command)
     {
+        var index = entry.Index;
+        SetClock(entry, command);
         switch (command)
         {
             case OpenSessionCommand:
@@ -87,6 +90,10 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
                     await ExpireAsync(lease, renewedAt);
                 }
 
+                return new(new Applied(new(index.Value)));
+
+            case ExpireKeysCommand:
+                await ExpireKeysAsync();
                 return new(new Applied(new(index.Value)));
 
             case WriteCommand write:

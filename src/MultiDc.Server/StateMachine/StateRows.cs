@@ -10,7 +10,9 @@ namespace MultiDc.Server.StateMachine;
 /// 0x30 name         guard: version (1), token (8), index of the write that raised it (8)
 /// 0x40 lease (8)    lease: version (1), time to live in milliseconds (8), index of the last renewal (8), number of keys (4)
 /// 0x41 lease (8) key  the key is bound to the lease: version (1)
+/// 0x42              the shard's clock: version (1), milliseconds (8)
 /// </code>
+/// A deadline is a lease without a row of its own, see <see cref="KeyExpiry"/>.
 /// Numbers are big-endian in row keys, and little-endian in rows.
 /// An entry with a lease has version 2, with the lease (8) before the value. A session has version 2 if its outcome needs it: that version
 /// has more outcomes, and can end with a <see cref="WriteAnswer"/>.

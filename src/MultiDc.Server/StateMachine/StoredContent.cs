@@ -13,6 +13,7 @@ public abstract record StoredContent
         [StateRows.EntryPrefix, ..] => new StoredEntry(StateRows.DecodeEntry(StateRows.KeyOfEntryRow(row.Key), row.Value)),
         var key when StateRows.IsLeaseRow(key) => LeaseOf(StateRows.LeaseOfRow(key), StateRows.DecodeLease(row.Value.Span)),
         var key when StateRows.IsBoundKeyRow(key) => BoundKeyOf(StateRows.BoundKeyOfRow(row.Key), row.Value.Span),
+        var key when key.SequenceEqual(StateRows.ClockKey.Span) => new StoredClock(StateRows.DecodeClock(row.Value.Span)),
         var key when StateRows.IsGuardRow(key) => GuardOf(StateRows.NameOfGuardRow(key), StateRows.DecodeGuard(row.Value.Span)),
         var key => SessionOf(StateRows.SessionOfRow(key), StateRows.DecodeSession(row.Value.Span), StateRows.DecodeAnswer(row.Value)),
     };
@@ -23,6 +24,7 @@ public abstract record StoredContent
     {
         OpenSessionCommand => new StoredSessionOpening(),
         ExpireLeasesCommand expire => new StoredLeaseExpiry([.. expire.Leases.Select(static lease => lease.Lease)]),
+        ExpireKeysCommand expire => new StoredKeyExpiry(expire.ClockMilliseconds!.Value),
         WriteCommand write => new StoredWrite(write.Session, write.Sequence, write.Operation),
         _ => throw new System.Diagnostics.UnreachableException(),
     };
@@ -91,6 +93,14 @@ public sealed record StoredBoundKey(LeaseId Lease, ReadOnlyMemory<byte> Key) : S
 /// <summary>A command: these leases expire, unless they were renewed meanwhile.</summary>
 /// <param name="Leases">The leases.</param>
 public sealed record StoredLeaseExpiry(IReadOnlyList<LeaseId> Leases) : StoredContent;
+
+/// <summary>A row: the shard's clock, by which keys with a time to live end.</summary>
+/// <param name="Milliseconds">Its last reading.</param>
+public sealed record StoredClock(ulong Milliseconds) : StoredContent;
+
+/// <summary>A command: the shard's clock advances, and keys whose time to live is over are deleted.</summary>
+/// <param name="ClockMilliseconds">The reading of the clock.</param>
+public sealed record StoredKeyExpiry(ulong ClockMilliseconds) : StoredContent;
 
 /// <summary>A command: a session is opened.</summary>
 public sealed record StoredSessionOpening : StoredContent;

@@ -22,11 +22,13 @@ internal sealed class MemoryShard : IDisposable
     private readonly KeyValueStateMachine machine;
     private readonly LeaseClock leases;
     private readonly ITimer timer;
+    private readonly long startedAt;
     private bool isDisposed;
 
     public MemoryShard(KeyRange range, LogIndex first, TimeProvider time)
     {
         this.time = time;
+        startedAt = time.GetTimestamp();
         First = new(first.Value);
 
         // A real log begins with the empty entry of its first leader.
@@ -47,12 +49,18 @@ internal sealed class MemoryShard : IDisposable
     /// <summary>The bytes of all keys and values.</summary>
     public long Bytes => Run(() => machine.SizeChange);
 
-    public ApplyResult Apply(KeyValueCommand command) => Run(() => Commit(command));
+    private ulong ClockMilliseconds => (ulong)time.GetElapsedTime(startedAt).TotalMilliseconds;
+
+    public ApplyResult Apply(KeyValueCommand command) =>
+        Run(() => Commit(command is Server.StateMachine.WriteCommand ? command with { ClockMilliseconds = ClockMilliseconds } : command));
 
     public TReply Read<TReply>(Func<IReplicaState, ValueTask<TReply>> read) => Run(() => ResultOf(read(state)));
 
     public LeaseReply ReadLease(LeaseId lease) => Run(() =>
-        new LeaseReply(ResultOf(KeyLeases.ReadAsync(state, lease, leases, time)), null) { Revision = new(state.Applied.Value) });
+    {
+        var status = ShardClock.Describe(lease, ClockMilliseconds) ?? ResultOf(KeyLeases.ReadAsync(state, lease, leases, time));
+        return new LeaseReply(status, null) { Revision = new(state.Applied.Value) };
+    });
 
     public void Dispose()
     {
@@ -71,7 +79,7 @@ internal sealed class MemoryShard : IDisposable
         return task.GetAwaiter().GetResult();
     }
 
-    // Expired leases end before every call, so what a test sees does not depend on when the timer runs. The timer is for watchers.
+    // Expired leases and keys end before every call, so what a test sees does not depend on when the timer runs. The timer is for watchers.
     private T Run<T>(Func<T> act)
     {
         lock (gate)
@@ -81,10 +89,19 @@ internal sealed class MemoryShard : IDisposable
                 Commit(new ExpireLeasesCommand([.. due]));
             }
 
-            var result = act();
-            if (!isDisposed && leases.NextEnd is { } end)
+            while (machine.FirstDeadline <= ClockMilliseconds)
             {
-                var left = time.GetElapsedTime(time.GetTimestamp(), end);
+                Commit(new ExpireKeysCommand(ClockMilliseconds));
+            }
+
+            var result = act();
+            TimeSpan?[] waits =
+            [
+                leases.NextEnd is { } end ? time.GetElapsedTime(time.GetTimestamp(), end) : null,
+                machine.FirstDeadline is { } deadline ? TimeSpan.FromMilliseconds(deadline) - time.GetElapsedTime(startedAt) : null,
+            ];
+            if (!isDisposed && waits.Min() is { } left)
+            {
                 timer.Change(TimeSpan.FromTicks(Math.Clamp(left.Ticks, 1, LongestTimer.Ticks)), Timeout.InfiniteTimeSpan);
             }
 

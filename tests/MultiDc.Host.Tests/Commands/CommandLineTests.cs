@@ -19,6 +19,9 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("batch default if k Version Equal 0 then put k 'v' then get k else add k 5", "batch", "--if", "absent k", "--then", "put k v", "--then", "get k", "--else", "add k 5")]
     [InlineData("batch other if k Value Equal 'a b' then append k '\t\"#\\' then max k -3 then delete k", "batch", "--keyspace", "other", "--if", "value k = \"a b\"", "--then", @"append k ""\t\""#\\""", "--then", "max k -3", "--then", "delete k")]
     [InlineData("batch default if k Version Greater 0 if k CreateRevision Less 7 if k ModifyRevision Greater 18446744073709551615 then get k", "batch", "--if", "exists k", "--if", "created k < 7", "--if", "modified k > 18446744073709551615", "--then", "get k")]
+    [InlineData(
+        "batch default then put k 'v' for 30.00:00:00 then add n 1 for 00:01:00",
+        "batch", "--then", "put k v ttl 2592000", "--then", "add n 1 ttl 60")]
     [InlineData("scan default 'pre'", "scan", "pre")]
     [InlineData("scan default ''", "scan")]
     [InlineData("watch default key 'k' from now", "watch", "k", "--limit", "1")]

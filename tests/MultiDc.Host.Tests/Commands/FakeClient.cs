@@ -207,6 +207,8 @@ internal sealed class FakeClient : IMultiDcClient
     private static string Describe(WriteOperation operation) => operation switch
     {
         PutOperation put => $"put {Text(put.Key)} '{Text(put.Value)}'",
+        ExpiringPutOperation put => $"put {Text(put.Key)} '{Text(put.Value)}' for {put.TimeToLive.Length}",
+        ExpiringAddOperation add => $"add {Text(add.Key)} {add.Delta} for {add.TimeToLive.Length}",
         AppendOperation append => $"append {Text(append.Key)} '{Text(append.Value)}'",
         AddOperation add => $"add {Text(add.Key)} {add.Delta}",
         MaxOperation max => $"max {Text(max.Key)} {max.Number}",

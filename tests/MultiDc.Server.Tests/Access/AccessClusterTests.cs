@@ -112,6 +112,20 @@ public sealed class AccessClusterTests(AccessCluster shared)
     }
 
     [Fact]
+    public async Task A_user_with_one_prefix_gives_his_keys_a_time_to_live()
+    {
+        await GrantAsync(new("cache", Keyspace, "eu/", AccessRight.Write));
+        await KnowReleasesAsync();
+        var (shop, month) = (ClientOf("cache").Keyspace(Keyspace), TimeSpan.FromDays(30));
+        var revision = await shop.PutAsync("eu/{t}a", "1", month);
+        Assert.NotNull(await shop.TryPutAsync("eu/{t}a", "2", revision, month));
+        Assert.Equal("2!", await shop.UpdateStringAsync("eu/{t}a", static text => text + "!"));
+        Assert.Equal(1, await shop.AddAsync("eu/{t}n", 1, month));
+        var refused = await Assert.ThrowsAsync<MultiDcRejectedException>(() => shop.AddAsync("us/{t}n", 1, month));
+        Assert.Contains("multidc access grant", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_refusal_tells_no_key_of_a_lease()
     {
         await GrantAsync(new("curious", Keyspace, "eu/", AccessRight.Write));

@@ -53,6 +53,32 @@ public sealed class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
+    public async Task A_counter_and_a_step_of_a_batch_end_with_their_time_to_live()
+    {
+        var (shop, second) = (Cluster.Client.Keyspace("default"), TimeSpan.FromSeconds(1));
+        var batch = await shop.BatchAsync([Do.Add("{window}n", 5, second), Do.Add("{window}n", 1), Do.PutValue("{window}v", 7, second)]);
+        Assert.Equal([5, 6, null], batch.Results.Select(static step => step.Number));
+        var ended = await shop.WatchPrefixAsync("{window}", WatchStart.After(batch.Revision)).SelectMany(static one => one.Events).Take(2)
+            .ToArrayAsync().AsTask().WaitAsync(MultiDcTestCluster.Patience);
+        Assert.Equal([("{window}n", null), ("{window}v", null)], ended.Select(static change => (change.KeyText(), change.ValueText())));
+        Assert.Equal(1, await shop.AddAsync("{window}n", 1, second));
+    }
+
+    [Fact]
+    public async Task Updates_from_two_datacenters_at_once_count_once_each_and_keep_the_time_to_live()
+    {
+        MultiDcKeyspace[] shops = [Cluster.Client.Keyspace("default"), Other.Keyspace("default")];
+        await shops[0].PutValueAsync("updated", 0, TimeToLive.MaxLength);
+        var before = (await shops[0].GetEntryAsync("updated"))!;
+        var sums = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => shops[i % 2].UpdateAsync<int>("updated", static n => n + 1)));
+        Assert.Equal(Enumerable.Range(1, 20), sums.Order());
+        var after = (await shops[1].GetEntryAsync("updated"))!;
+        Assert.Equal((false, before.Lease), (after.Lease.IsNone, after.Lease));
+        Assert.False(await shops[0].TryDeleteAsync("updated", before.ModifyRevision));
+        Assert.True(await shops[0].TryDeleteAsync("updated", after.ModifyRevision));
+    }
+
+    [Fact]
     public async Task A_range_is_scanned_in_both_directions_counted_and_deleted()
     {
         var keys = Enumerable.Range(0, 600).Select(static i => $"range/{i:000}").ToArray();

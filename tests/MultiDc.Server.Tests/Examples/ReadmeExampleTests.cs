@@ -38,25 +38,25 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         using var locks = new MultiDcLocks(client, TimeProvider.System, Random.Shared.NextDouble);
         var examples = new ReadmeExamples(client, locks);
 
-        await client.PutAsync("default", "cart/42", "2 items");
-        await examples.CompareAndSetAsync();
-        Assert.Equal("3 items", await examples.ReadAsync());
+        var shop = client.Keyspace("default");
+        Assert.Equal("hello", await ReadmeExamples.HandleAsync(client, CancellationToken.None));
+        Assert.Equal("""{"owner":"Ada","items":3}""", await shop.GetStringAsync("cart/42"));
 
-        Assert.True(Assert.IsType<AppliedBatch>(await examples.AddAndBatchAsync()).Succeeded);
-        var again = Assert.IsType<AppliedBatch>(await examples.AddAndBatchAsync());
-        Assert.False(again.Succeeded);
-        Assert.Equal("by card", again.Results[0].Entry!.ValueText());
-        Assert.Equal("2", Assert.IsType<ReadServed>(await client.GetAsync("default", "visits")).Entry!.ValueText());
-        Assert.Equal("-30", Assert.IsType<ReadServed>(await client.GetAsync("default", "{order-42}/total")).Entry!.ValueText());
+        Assert.True((await ReadmeExamples.BatchAsync(shop)).Succeeded);
+        var again = await ReadmeExamples.BatchAsync(shop);
+        Assert.Equal((false, """{"owner":"Ada","items":3}"""), (again.Succeeded, again.Results[0].Entry!.ValueText()));
+        Assert.Equal(-30, await shop.GetNumberAsync("{order-42}/total"));
 
-        await examples.ValueAsync();
-        Assert.Equal("""{"owner":"Ada","items":3}""", Assert.IsType<ReadServed>(await client.GetAsync("default", "cart/42"))
-            .Entry!.ValueText());
-        await examples.TimeToLiveAsync();
-        Assert.False(Assert.IsType<ReadServed>(await client.GetAsync("default", "session/7")).Entry!.Lease.IsNone);
-        await client.PutAsync("default", "order/2026-01-31", "tea");
-        await client.PutAsync("default", "order/2026-02-01", "tea");
-        Assert.Equal((1, new DeletedKeys(1)), await examples.RangeAsync());
+        Assert.Equal((1, 2), (await ReadmeExamples.TimeToLiveAsync(shop), await ReadmeExamples.TimeToLiveAsync(shop)));
+        var session = await client.GetLeaseAsync("default", "session/7", (await shop.GetEntryAsync("session/7"))!.Lease);
+        Assert.Equal(30, Math.Round(session.Lease!.Remaining.TotalDays));
+
+        await shop.PutAsync("order/2026-01-31", "tea");
+        await shop.PutAsync("order/2026-02-01", "tea");
+        Assert.Equal((1, 1), await ReadmeExamples.RangeAsync(shop));
+
+        await shop.PutAsync("state", "open");
+        Assert.Equal("paid", await ReadmeExamples.OutcomesAsync(client));
 
         await examples.LockAsync(static () => { });
         Assert.Equal("yes", Assert.IsType<ReadServed>(await client.GetAsync("default", "{order-42}/shipped")).Entry!.ValueText());

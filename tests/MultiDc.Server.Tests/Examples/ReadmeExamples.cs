@@ -1,87 +1,78 @@
 using MultiDc.Client;
 using MultiDc.Client.Locks;
-using MultiDc.Grains;
 
 namespace MultiDc.Server.Tests.Examples;
 
 /// <summary>What README.md and docs show, word for word: each region is one of its blocks.</summary>
 internal sealed class ReadmeExamples(IMultiDcClient carts, MultiDcLocks locks)
 {
-    public async Task CompareAndSetAsync()
+    public static async Task<string?> HandleAsync(IMultiDcClient client, CancellationToken cancellationToken)
     {
-        #region compare and set
-        switch (await carts.CompareAndSetAsync("default", "cart/42", expected: "2 items", value: "3 items"))
+        #region handle
+        var shop = client.Keyspace("default");
+
+        await shop.PutAsync("greeting", "hello", cancellationToken);
+        string? greeting = await shop.GetStringAsync("greeting");           // null if the key is absent
+
+        await shop.PutValueAsync("cart/42", new Cart("Ada", Items: 2));     // stored as {"owner":"Ada","items":2}
+        await shop.UpdateAsync<Cart>("cart/42", cart => cart! with { Items = cart.Items + 1 });
+        await foreach (var cart in shop.ScanValuesAsync<Cart>("cart/")) { /* cart.Value, cart.Stored.KeyText() */ }
+        #endregion
+        return greeting;
+    }
+
+    public static async Task<AppliedBatch> BatchAsync(MultiDcKeyspace shop)
+    {
+        #region batch
+        var paid = await shop.BatchAsync(
+            conditions: [When.Absent("{order-42}/paid")],
+            then: [Do.PutValue("{order-42}/paid", new Cart("Ada", Items: 3)), Do.Add("{order-42}/total", -30)],
+            otherwise: [Do.Get("{order-42}/paid")]);
+        if (!paid.Succeeded) { /* paid.Results[0].Entry */ }
+        #endregion
+        return paid;
+    }
+
+    public static async Task<long> TimeToLiveAsync(MultiDcKeyspace shop)
+    {
+        #region time to live
+        await shop.PutAsync("session/7", "Ada", TimeSpan.FromDays(30));
+        long requests = await shop.AddAsync("requests/ada", 1, TimeSpan.FromHours(1));   // counts for an hour, then begins again
+        #endregion
+        return requests;
+    }
+
+    public static async Task<(long Count, long Deleted)> RangeAsync(MultiDcKeyspace shop)
+    {
+        #region range
+        var january = KeyInterval.Between("order/2026-01", "order/2026-02");   // or KeyInterval.OfPrefix("order/")
+        await foreach (var order in shop.ScanAsync(january, backwards: true)) { /* the last one first */ }
+
+        long count = await shop.CountAsync(january);                           // no value crosses the network
+        long deleted = await shop.DeleteRangeAsync(january);
+        #endregion
+        return (count, deleted);
+    }
+
+    public static async Task<string?> OutcomesAsync(IMultiDcClient client)
+    {
+        string? state = null;
+        #region outcomes
+        switch (await client.CompareAndSetAsync("default", "state", expected: "open", value: "paid"))
         {
             case Applied applied:   /* happened, once, durably */ break;
             case Rejected rejected: /* did not and never will: rejected.Reason */ break;
             case Unknown unknown:   /* may have happened: read to find out */ break;
         }
-        #endregion
-    }
 
-    public async Task<string?> ReadAsync()
-    {
-        string? items = null;
-        #region read
-        switch (await carts.GetAsync("default", "cart/42"))
+        switch (await client.GetAsync("default", "state"))
         {
-            case ReadServed { Entry: { } entry }: items = entry.ValueText(); break;   // and since when: entry.ModifyRevision
+            case ReadServed { Entry: { } entry }: state = entry.ValueText(); break;   // and since when: entry.ModifyRevision
             case ReadServed:                      /* there is no such key */ break;
             case ReadRejected rejected:           /* nobody could tell: rejected.Reason */ break;
         }
         #endregion
-        return items;
-    }
-
-    public async Task<WriteResult> AddAndBatchAsync()
-    {
-        #region add
-        if (await carts.AddAsync("default", "visits", 1) is AppliedNumber visits)
-        {
-            Console.WriteLine(visits.Number);
-        }
-        #endregion
-
-        #region batch
-        var paid = await carts.BatchAsync("default",
-            conditions: [When.Absent("{order-42}/paid")],
-            then: [Do.Put("{order-42}/paid", "by card"), Do.Add("{order-42}/total", -30), Do.Get("{order-42}/lines")],
-            otherwise: [Do.Get("{order-42}/paid")]);
-        if (paid is AppliedBatch { Succeeded: false } already) { /* already.Results[0].Entry */ }
-        #endregion
-        return paid;
-    }
-
-    public async Task ValueAsync()
-    {
-        #region value
-        await carts.PutValueAsync("default", "cart/42", new Cart("Ada", Items: 2));   // stored as {"owner":"Ada","items":2}
-
-        if (await carts.GetValueAsync<Cart>("default", "cart/42") is { Entry: { } entry })
-        {
-            // Only if nobody has changed the cart since it was read.
-            await carts.CompareAndSetValueAsync("default", "cart/42", expected: entry, value: entry.Value with { Items = 3 });
-        }
-        #endregion
-    }
-
-    public async Task TimeToLiveAsync()
-    {
-        #region time to live
-        await carts.PutAsync("default", "session/7", "Ada", new TimeToLive(TimeSpan.FromMinutes(20)));
-        #endregion
-    }
-
-    public async Task<(long Count, DeletedKeys Deleted)> RangeAsync()
-    {
-        #region range
-        var january = KeyInterval.Between("order/2026-01", "order/2026-02");   // or KeyInterval.OfPrefix("order/")
-        await foreach (var order in carts.ScanRangeAsync("default", january, backwards: true)) { /* the last one first */ }
-
-        var count = await carts.CountAsync("default", january);                // no value crosses the network
-        var deleted = await carts.DeleteRangeAsync("default", january);        // deleted.Count, deleted.IsComplete
-        #endregion
-        return (count, deleted);
+        return state;
     }
 
     public async Task LockAsync(Action stop)

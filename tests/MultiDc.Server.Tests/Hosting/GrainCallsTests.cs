@@ -94,8 +94,8 @@ public sealed class GrainCallsTests : IDisposable
             .Concat(type.GetProperties(All).Where(static one => one.IsDefined(typeof(IdAttribute))).Select(static one => one.PropertyType))
             .Concat(type.GetFields(All).Where(static one => one.IsDefined(typeof(IdAttribute))).Select(static one => one.FieldType))
 
-            // The client turns a put with a time to live into other operations.
-            .Concat(Product.Where(other => other.IsSubclassOf(type) && other != typeof(ExpiringPutOperation)));
+            // The client turns its own operations, such as a put with a time to live, into others.
+            .Concat(Product.Where(other => other.IsSubclassOf(type) && other.Assembly != typeof(ExpiringPutOperation).Assembly));
     }
 
     private T Send<T>(T exception)
