@@ -1,0 +1,49 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using MultiDc.Client.Hosting;
+using Orleans.Storage;
+
+namespace MultiDc.OrleansProviders;
+
+/// <summary>The options of a grain storage. They are named like the storage.</summary>
+public sealed class MultiDcStorageOptions : MultiDcProviderOptions, IStorageProviderSerializerOptions
+{
+    /// <summary>Converts state to bytes. Default: the keyed serializer with the storage's name, else the silo's default, JSON.</summary>
+    public IGrainStorageSerializer GrainStorageSerializer { get; set; } = null!;
+
+    /// <summary>
+    /// The name of the grain storage that had the state until now. A state that MultiDc does not have is copied from there when it is first
+    /// read. That storage is only read. No silo may write to it any more.
+    /// </summary>
+    public string? CopyFrom { get; set; }
+
+    internal override IEnumerable<string> OwnProblems(IServiceProvider services, string name)
+    {
+        if (name == "multidc" && services.HostsMultiDc())
+        {
+            yield return "A silo with UseMultiDc keeps its list of keyspaces in the storage named 'multidc', and needs that list to "
+                + "reach MultiDc. Give this storage another name.";
+        }
+
+        if (string.IsNullOrEmpty(CopyFrom))
+        {
+            yield break;
+        }
+
+        if (!services.GetRequiredService<IServiceProviderIsKeyedService>().IsKeyedService(typeof(IGrainStorage), CopyFrom))
+        {
+            yield return $"CopyFrom is '{CopyFrom}', but no grain storage has this name. Add the former provider under this name.";
+        }
+
+        var all = services.GetRequiredService<IOptionsMonitor<MultiDcStorageOptions>>();
+        HashSet<string> visited = [name];
+        for (var source = CopyFrom; !string.IsNullOrEmpty(source); source = all.Get(source).CopyFrom)
+        {
+            if (!visited.Add(source))
+            {
+                yield return $"CopyFrom leads back to the storage '{source}'. Name the former provider there.";
+                yield break;
+            }
+        }
+    }
+}

@@ -1,0 +1,80 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders;
+using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.Hosting;
+using Orleans.Configuration;
+using Orleans.Providers;
+using Orleans.Runtime.Hosting;
+using Orleans.Storage;
+
+namespace Orleans.Hosting;
+
+/// <summary>Adds grain storage in MultiDc to a silo.</summary>
+public static class MultiDcGrainStorageExtensions
+{
+    /// <summary>Keeps the state of grains in MultiDc, unless they name another storage.</summary>
+    public static ISiloBuilder AddMultiDcGrainStorageAsDefault(this ISiloBuilder builder) =>
+        builder.AddMultiDcGrainStorageAsDefault(static (MultiDcStorageOptions _) => { });
+
+    /// <inheritdoc cref="AddMultiDcGrainStorageAsDefault(ISiloBuilder)"/>
+    public static ISiloBuilder AddMultiDcGrainStorageAsDefault(this ISiloBuilder builder, Action<MultiDcStorageOptions> configureOptions) =>
+        builder.AddMultiDcGrainStorageAsDefault(options => options.Configure(configureOptions));
+
+    /// <inheritdoc cref="AddMultiDcGrainStorageAsDefault(ISiloBuilder)"/>
+    public static ISiloBuilder AddMultiDcGrainStorageAsDefault(
+        this ISiloBuilder builder, Action<OptionsBuilder<MultiDcStorageOptions>> configureOptions) =>
+        builder.AddMultiDcGrainStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, configureOptions);
+
+    /// <summary>Adds a grain storage in MultiDc. Streams keep their subscriptions in the one named <c>PubSubStore</c>.</summary>
+    public static ISiloBuilder AddMultiDcGrainStorage(this ISiloBuilder builder, string name) =>
+        builder.AddMultiDcGrainStorage(name, static (MultiDcStorageOptions _) => { });
+
+    /// <inheritdoc cref="AddMultiDcGrainStorage(ISiloBuilder, string)"/>
+    public static ISiloBuilder AddMultiDcGrainStorage(
+        this ISiloBuilder builder, string name, Action<MultiDcStorageOptions> configureOptions) =>
+        builder.AddMultiDcGrainStorage(name, options => options.Configure(configureOptions));
+
+    /// <inheritdoc cref="AddMultiDcGrainStorage(ISiloBuilder, string)"/>
+    public static ISiloBuilder AddMultiDcGrainStorage(
+        this ISiloBuilder builder, string name, Action<OptionsBuilder<MultiDcStorageOptions>> configureOptions) =>
+        builder.ConfigureServices(services => services.AddMultiDcGrainStorage(name, configureOptions));
+
+    /// <summary>Keeps the state of grains in MultiDc, unless they name another storage.</summary>
+    public static IServiceCollection AddMultiDcGrainStorageAsDefault(this IServiceCollection services) =>
+        services.AddMultiDcGrainStorageAsDefault(static (MultiDcStorageOptions _) => { });
+
+    /// <inheritdoc cref="AddMultiDcGrainStorageAsDefault(IServiceCollection)"/>
+    public static IServiceCollection AddMultiDcGrainStorageAsDefault(
+        this IServiceCollection services, Action<MultiDcStorageOptions> configureOptions) =>
+        services.AddMultiDcGrainStorageAsDefault(options => options.Configure(configureOptions));
+
+    /// <inheritdoc cref="AddMultiDcGrainStorageAsDefault(IServiceCollection)"/>
+    public static IServiceCollection AddMultiDcGrainStorageAsDefault(
+        this IServiceCollection services, Action<OptionsBuilder<MultiDcStorageOptions>> configureOptions) =>
+        services.AddMultiDcGrainStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, configureOptions);
+
+    /// <summary>Adds a grain storage in MultiDc. Streams keep their subscriptions in the one named <c>PubSubStore</c>.</summary>
+    public static IServiceCollection AddMultiDcGrainStorage(this IServiceCollection services, string name) =>
+        services.AddMultiDcGrainStorage(name, static (MultiDcStorageOptions _) => { });
+
+    /// <inheritdoc cref="AddMultiDcGrainStorage(IServiceCollection, string)"/>
+    public static IServiceCollection AddMultiDcGrainStorage(
+        this IServiceCollection services, string name, Action<MultiDcStorageOptions> configureOptions) =>
+        services.AddMultiDcGrainStorage(name, options => options.Configure(configureOptions));
+
+    /// <inheritdoc cref="AddMultiDcGrainStorage(IServiceCollection, string)"/>
+    public static IServiceCollection AddMultiDcGrainStorage(
+        this IServiceCollection services, string name, Action<OptionsBuilder<MultiDcStorageOptions>> configureOptions)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        services.AddProvider($"grain storage '{name}'", name, configureOptions);
+        services.ConfigureNamedOptionForLogging<MultiDcStorageOptions>(name);
+        services.TryAddEnumerable(ServiceDescriptor.Transient<
+            IPostConfigureOptions<MultiDcStorageOptions>, DefaultStorageProviderSerializerOptionsConfigurator<MultiDcStorageOptions>>());
+        services.AddOrderedDeactivation();
+        return services.AddGrainStorage(
+            name, static (provider, name) => new MultiDcGrainStorage(provider, provider.OptionsOf<MultiDcStorageOptions>(name)));
+    }
+}

@@ -1,0 +1,61 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders;
+using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.Reminders;
+using Orleans.Configuration;
+
+namespace Orleans.Hosting;
+
+/// <summary>Adds reminders in MultiDc to a silo.</summary>
+public static class MultiDcReminderExtensions
+{
+    // A cluster can take a reminder over only when it has read it. Orleans' default is five minutes.
+    private static readonly TimeSpan RefreshPeriod = TimeSpan.FromSeconds(30);
+
+    /// <summary>Keeps reminders in MultiDc. If several clusters share them, only one of them fires each tick.</summary>
+    public static ISiloBuilder UseMultiDcReminderService(this ISiloBuilder builder) =>
+        builder.UseMultiDcReminderService(static (MultiDcReminderTableOptions _) => { });
+
+    /// <inheritdoc cref="UseMultiDcReminderService(ISiloBuilder)"/>
+    public static ISiloBuilder UseMultiDcReminderService(this ISiloBuilder builder, Action<MultiDcReminderTableOptions> configureOptions) =>
+        builder.UseMultiDcReminderService(options => options.Configure(configureOptions));
+
+    /// <inheritdoc cref="UseMultiDcReminderService(ISiloBuilder)"/>
+    public static ISiloBuilder UseMultiDcReminderService(
+        this ISiloBuilder builder, Action<OptionsBuilder<MultiDcReminderTableOptions>> configureOptions) =>
+        builder.ConfigureServices(services => services.UseMultiDcReminderService(configureOptions));
+
+    /// <summary>Keeps reminders in MultiDc. If several clusters share them, only one of them fires each tick.</summary>
+    public static IServiceCollection UseMultiDcReminderService(this IServiceCollection services) =>
+        services.UseMultiDcReminderService(static (MultiDcReminderTableOptions _) => { });
+
+    /// <inheritdoc cref="UseMultiDcReminderService(IServiceCollection)"/>
+    public static IServiceCollection UseMultiDcReminderService(
+        this IServiceCollection services, Action<MultiDcReminderTableOptions> configureOptions) =>
+        services.UseMultiDcReminderService(options => options.Configure(configureOptions));
+
+    /// <inheritdoc cref="UseMultiDcReminderService(IServiceCollection)"/>
+    public static IServiceCollection UseMultiDcReminderService(
+        this IServiceCollection services, Action<OptionsBuilder<MultiDcReminderTableOptions>> configureOptions)
+    {
+        services.AddProvider("reminder service", Options.DefaultName, configureOptions);
+        services.ConfigureFormatter<MultiDcReminderTableOptions>();
+        services.AddReminders();
+        services.AddSingleton<IReminderTable, MultiDcReminderTable>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, TickFilter>());
+        services.AddOrderedDeactivation();
+
+        // It comes first, so that the application's own setting wins.
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ReminderOptions>>(static provider =>
+            new ConfigureOptions<ReminderOptions>(reminders =>
+            {
+                if (provider.OptionsOf<MultiDcReminderTableOptions>(Options.DefaultName).ClaimTicks)
+                {
+                    reminders.RefreshReminderListPeriod = RefreshPeriod;
+                }
+            })));
+        return services;
+    }
+}

@@ -1,0 +1,71 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.Hosting;
+using Orleans.Providers;
+using Orleans.Storage;
+
+[assembly: RegisterProvider("MultiDc", "GrainStorage", "Silo", typeof(StorageBuilder))]
+[assembly: RegisterProvider("MultiDc", "Reminders", "Silo", typeof(ReminderBuilder))]
+[assembly: RegisterProvider("MultiDc", "GrainDirectory", "Silo", typeof(DirectoryBuilder))]
+[assembly: RegisterProvider("MultiDc", "Clustering", "Silo", typeof(ClusteringBuilder))]
+[assembly: RegisterProvider("MultiDc", "Clustering", "Client", typeof(ClusteringBuilder))]
+
+namespace MultiDc.OrleansProviders.Hosting;
+
+/// <summary>Adds a provider whose section of the configuration says <c>"ProviderType": "MultiDc"</c>.</summary>
+internal abstract partial class ProviderBuilder
+{
+    protected static Action<OptionsBuilder<TOptions>> From<TOptions>(IConfigurationSection section)
+        where TOptions : MultiDcProviderOptions => builder => builder.Configure<IServiceProvider>((options, services) =>
+    {
+        section.Bind(options);
+        List<string> known = ["ProviderType", .. typeof(TOptions).GetProperties().Select(static property => property.Name)];
+        if (options is MultiDcStorageOptions storage)
+        {
+            known.Add("SerializerKey");
+            if (section["SerializerKey"] is { Length: > 0 } key)
+            {
+                storage.GrainStorageSerializer = services.GetKeyedService<IGrainStorageSerializer>(key)
+                    ?? throw new OrleansConfigurationException(
+                        $"{section.Path}:SerializerKey is '{key}', but no IGrainStorageSerializer has this key. Add a keyed one.");
+            }
+        }
+
+        foreach (var setting in section.GetChildren().Where(child => !known.Contains(child.Key, StringComparer.OrdinalIgnoreCase)))
+        {
+            LogIgnored(services.GetRequiredService<ILogger<ProviderBuilder>>(), setting.Path, string.Join(", ", known));
+        }
+    });
+
+    [LoggerMessage(6302, LogLevel.Warning, "The setting {Setting} is ignored. This provider knows: {Known}")]
+    private static partial void LogIgnored(ILogger logger, string setting, string known);
+}
+
+internal sealed class StorageBuilder : ProviderBuilder, IProviderBuilder<ISiloBuilder>
+{
+    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
+        builder.AddMultiDcGrainStorage(name!, From<MultiDcStorageOptions>(configurationSection));
+}
+
+internal sealed class ReminderBuilder : ProviderBuilder, IProviderBuilder<ISiloBuilder>
+{
+    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
+        builder.UseMultiDcReminderService(From<MultiDcReminderTableOptions>(configurationSection));
+}
+
+internal sealed class DirectoryBuilder : ProviderBuilder, IProviderBuilder<ISiloBuilder>
+{
+    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
+        builder.AddMultiDcGrainDirectory(name!, From<MultiDcGrainDirectoryOptions>(configurationSection));
+}
+
+internal sealed class ClusteringBuilder : ProviderBuilder, IProviderBuilder<ISiloBuilder>, IProviderBuilder<IClientBuilder>
+{
+    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
+        builder.UseMultiDcClustering(From<MultiDcClusteringOptions>(configurationSection));
+
+    public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection) =>
+        builder.UseMultiDcClustering(From<MultiDcClusteringOptions>(configurationSection));
+}

@@ -1,0 +1,99 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using MultiDc.Client;
+using MultiDc.OrleansProviders.Shared;
+
+namespace MultiDc.OrleansProviders.Reminders;
+
+/// <summary>Keeps each reminder under one key. A scan that fails throws: Orleans stops the reminders that a read leaves out.</summary>
+internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<MultiDcReminderTableOptions> options) : IReminderTable
+{
+    private readonly ProviderConnection connection = new(services, options.Value);
+
+    // It must not wait for MultiDc, whose replicas may need this very silo. Orleans repeats a first read that fails.
+    public Task StartAsync(CancellationToken cancellationToken) =>
+        cancellationToken.IsCancellationRequested ? Task.FromCanceled(cancellationToken) : Task.CompletedTask;
+
+    public Task<ReminderTableData> ReadRows(GrainId grainId) => ReadRows(grainId, CancellationToken.None);
+
+    public Task<ReminderTableData> ReadRows(uint begin, uint end) => ReadRows(begin, end, CancellationToken.None);
+
+    public Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) => ReadRow(grainId, reminderName, CancellationToken.None);
+
+    public Task<string?> UpsertRow(ReminderEntry entry) => UpsertRow(entry, CancellationToken.None);
+
+    public Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag) =>
+        RemoveRow(grainId, reminderName, eTag, CancellationToken.None);
+
+    public Task TestOnlyClearTable() => TestOnlyClearTable(CancellationToken.None);
+
+    public Task<ReminderTableData> ReadRows(GrainId grainId, CancellationToken cancellationToken) =>
+        ReadAsync([KeyInterval.OfPrefix(connection.Keys.RemindersOf(grainId))], cancellationToken);
+
+    // Orleans' ranges leave out their beginning, include their end, and wrap around if they do not rise.
+    public Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken) => ReadAsync(
+        begin < end ? [Hashes(begin + 1, end)]
+        : begin == uint.MaxValue ? [Hashes(0, end)]
+        : [Hashes(begin + 1, uint.MaxValue), Hashes(0, end)],
+        cancellationToken);
+
+    public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken)
+    {
+        var key = connection.Keys.Reminder(grainId, reminderName);
+        var entry = await connection.Keyspace.GetEntryAsync(key, cancellationToken).ConfigureAwait(false);
+        return entry is null ? null : StoredReminder.Read(entry);
+    }
+
+    public async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
+    {
+        // The cluster that registers a reminder has its grain, so it should fire it.
+        var silo = services.GetService<IGrainContextAccessor>()?.GrainContext?.Address.SiloAddress;
+        var result = await connection.Keyspace.BatchAsync(
+            [
+                Do.PutBytes(connection.Keys.Reminder(entry.GrainId, entry.ReminderName), StoredValue.OfJson(StoredReminder.Of(entry))),
+                Do.PutBytes(connection.Keys.LastTick(entry.GrainId, entry.ReminderName), StoredValue.OfJson(new LastTick(null, silo))),
+            ],
+            cancellationToken).ConfigureAwait(false);
+        return result.Revision.ToString();
+    }
+
+    public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag, CancellationToken cancellationToken)
+    {
+        if (string.IsNullOrEmpty(eTag))
+        {
+            return false;
+        }
+
+        var key = connection.Keys.Reminder(grainId, reminderName);
+        var result = await connection.Keyspace.BatchAsync(
+            [Conditions.HasETag(key, eTag)], [Do.Delete(key), Do.Delete(connection.Keys.LastTick(grainId, reminderName))],
+            cancellationToken).ConfigureAwait(false);
+        return result.Succeeded;
+    }
+
+    public async Task TestOnlyClearTable(CancellationToken cancellationToken)
+    {
+        foreach (var prefix in new[] { connection.Keys.AllReminders, connection.Keys.AllTicks })
+        {
+            await connection.Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix(prefix), cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    // A slash follows the hash in each key, and the digit 0 is the next character after the slash.
+    private KeyInterval Hashes(uint first, uint last) =>
+        KeyInterval.Between(connection.Keys.RemindersAt(first), $"{connection.Keys.RemindersAt(last)}0");
+
+    private async Task<ReminderTableData> ReadAsync(KeyInterval[] intervals, CancellationToken cancellationToken)
+    {
+        List<ReminderEntry> rows = [];
+        foreach (var keys in intervals)
+        {
+            await foreach (var entry in connection.Keyspace.ScanAsync(keys, cancellationToken).ConfigureAwait(false))
+            {
+                rows.Add(StoredReminder.Read(entry));
+            }
+        }
+
+        return new(rows);
+    }
+}

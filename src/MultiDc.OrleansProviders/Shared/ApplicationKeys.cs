@@ -1,0 +1,68 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Unicode;
+
+namespace MultiDc.OrleansProviders.Shared;
+
+/// <summary>
+/// The keys of one application. All begin with its name, so that one right covers them. The braces keep the keys of one grain, or of one
+/// cluster, in one shard, so that a batch can change them together. This is a stored format.
+/// </summary>
+internal sealed class ApplicationKeys(string application)
+{
+    // With these, the longest key is below the limit of 1,024 bytes.
+    private const int MaxGrainBytes = 600;
+    private const int MaxNameBytes = 250;
+    private const int ReadableRunes = 40;
+
+    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    public string AllReminders => $"{application}/reminders/";
+
+    public string AllTicks => $"{application}/ticks/";
+
+    public string State(GrainId grain, string name) => $"{application}/state/{{{Part(grain)}}}/{Part(name)}";
+
+    /// <summary>Exists if this state must not be copied from another provider any more.</summary>
+    public string CopyMark(GrainId grain, string name) => $"{application}/copied/{{{Part(grain)}}}/{Part(name)}";
+
+    /// <summary>Reminders are sorted by the grain's hash, because silos ask for ranges of hashes.</summary>
+    public string RemindersAt(uint hash) => $"{AllReminders}{hash:X8}";
+
+    public string RemindersOf(GrainId grain) => $"{RemindersAt(grain.GetUniformHashCode())}/{{{Part(grain)}}}/";
+
+    public string Reminder(GrainId grain, string name) => RemindersOf(grain) + Part(name);
+
+    public string LastTick(GrainId grain, string name) => $"{AllTicks}{{{Part(grain)}}}/{Part(name)}";
+
+    public string Cluster(string clusterId) => $"{application}/clusters/{{{Part(clusterId)}}}/";
+
+    public string MembershipTable(string clusterId) => $"{Cluster(clusterId)}table";
+
+    public string Heartbeat(string clusterId, SiloAddress silo) => $"{Cluster(clusterId)}alive/{Part(silo.ToParsableString())}";
+
+    public string Activation(string clusterId, GrainId grain) => $"{application}/directory/{Part(clusterId)}/{Part(grain)}";
+
+    private static string Part(GrainId grain) => Shorten($"{Escape(grain.Type.AsSpan())}/{Escape(grain.Key.AsSpan())}", MaxGrainBytes);
+
+    private static string Part(string name) => Shorten(Escape(Strict.GetBytes(name)), MaxNameBytes);
+
+    // The ids of grains are bytes, which need not be text.
+    private static string Escape(ReadOnlySpan<byte> part)
+    {
+        var isText = Utf8.IsValid(part);
+        var escaped = new StringBuilder(part.Length);
+        foreach (var c in (isText ? Encoding.UTF8 : Encoding.Latin1).GetString(part))
+        {
+            var isSpecial = c is '%' or '/' or '{' or '}' or < ' ' || (!isText && !char.IsAscii(c));
+            _ = isSpecial ? escaped.Append($"%{(int)c:X2}") : escaped.Append(c);
+        }
+
+        return escaped.ToString();
+    }
+
+    // No escaped text contains %%, so a shortened part never equals a whole one.
+    private static string Shorten(string part, int maxBytes) => Encoding.UTF8.GetByteCount(part) <= maxBytes
+        ? part
+        : $"{string.Concat(part.EnumerateRunes().Take(ReadableRunes))}%%{Convert.ToHexString(SHA256.HashData(Strict.GetBytes(part)))}";
+}

@@ -1,0 +1,37 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Client;
+using MultiDc.Client.Hosting;
+
+namespace MultiDc.OrleansProviders.Shared;
+
+/// <summary>The keyspace and the keys that a provider's options name.</summary>
+internal sealed class ProviderConnection(IServiceProvider services, MultiDcProviderOptions options)
+{
+    private readonly IConfiguration? configuration = services.GetService<IConfiguration>();
+
+    /// <summary>Null if neither the options nor the configuration name the application.</summary>
+    public string? Application => NullIfEmpty(options.Application) ?? NullIfEmpty(configuration?["MultiDc:Application"]);
+
+    public ApplicationKeys Keys => field ??= new(Application ?? "default");
+
+    /// <summary>
+    /// The keyspace, with linearizable reads whatever its default is. The client is found at the first use: Orleans creates providers
+    /// while it creates the silo, and the client of a silo with MultiDc needs that silo.
+    /// </summary>
+    public MultiDcKeyspace Keyspace => field ??= services.GetMultiDcClient(options.ServiceKey, FindConnectionString())
+        .Keyspace(options.Keyspace).WithReadLevel(ReadLevel.Linearizable);
+
+    /// <summary>True if options or configuration say where MultiDc is.</summary>
+    public bool IsConfigured =>
+        options.ServiceKey is not (null or "") || FindConnectionString() is not null
+        || configuration?.GetConnectionString("multidc") is not null || configuration?.GetSection("MultiDc:Datacenters").Exists() == true;
+
+    private string? FindConnectionString() =>
+        NullIfEmpty(options.ConnectionString) is { } text ? text
+        : NullIfEmpty(options.ConnectionName) is not { } name ? null
+        : NullIfEmpty(configuration?.GetConnectionString(name)) ?? throw new InvalidOperationException(
+            $"ConnectionName is '{name}', but the configuration has no ConnectionStrings:{name}. Add it, or correct the name.");
+
+    private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
+}
