@@ -15,6 +15,9 @@ internal sealed class FaultyClient(MultiDcClient real, ClientFaults faults) : IM
 
     public IValueSerializer ValueSerializer => real.ValueSerializer;
 
+    // Not those of the real client: they have no grains for operators, and calls through them would pass the faults by.
+    public Routing.Links.IDatacenterLinks? Links => null;
+
     public IMultiDcClient InSession(ReadSession session) => new FaultyClient((MultiDcClient)real.InSession(session), faults);
 
     public Task<ReadResult> GetAsync(string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) =>
