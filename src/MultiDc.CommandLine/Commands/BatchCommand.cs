@@ -4,7 +4,6 @@ using MultiDc.Client.Expiring;
 using MultiDc.CommandLine.Batches;
 using MultiDc.CommandLine.Loading;
 using MultiDc.CommandLine.Output;
-using MultiDc.Grains;
 
 namespace MultiDc.CommandLine.Commands;
 
