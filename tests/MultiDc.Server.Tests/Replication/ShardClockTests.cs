@@ -55,9 +55,14 @@ public sealed class ShardClockTests
         HandOver(group, behind);
 
         // The next leader gets the put, but does not learn that it is committed.
-        group.Network.Rule = static parcel => parcel.Message is AppendAccepted ? Fate.Hold : Fate.Deliver;
+        group.Network.Rule = parcel => parcel.Message switch
+        {
+            AppendAccepted => Fate.Hold,
+            PreVoteRequest when parcel.From != ahead.Address.Datacenter => Fate.Drop,
+            _ => Fate.Deliver,
+        };
         _ = Put(behind, "k", TimeSpan.FromMinutes(10));
-        group.Run();
+        group.Tick(4);
         PumpGroup.Crash(behind);
         for (var i = 0; i < 1000 && ahead.Pump!.Status.Role != RaftRole.Leader; i++)
         {

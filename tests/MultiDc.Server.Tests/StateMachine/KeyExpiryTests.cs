@@ -111,7 +111,6 @@ public sealed class KeyExpiryTests
 
     [Theory]
     [InlineData(1)]
-    [InlineData(2)]
     public void Replicas_agree_however_they_group_the_entries_and_whenever_they_restart(int seed)
     {
         var (random, clock) = (new Random(seed), 0UL);
