@@ -65,6 +65,18 @@ public sealed class AccessClusterTests(AccessCluster shared)
 
         Assert.Null(await locks.GetHolderAsync(Keyspace, "eu/stock"));
 
+        var plain = locks.WithoutGuards(new() { TimeToLive = TimeSpan.FromMinutes(5) });
+        await using (var held = await plain.AcquireAsync("eu/{order-1}"))
+        await using (await plain.AcquireSemaphoreAsync("eu/exports", 2))
+        {
+            Assert.IsType<AppliedBatch>(await held.PutAsync("eu/{order-1}/shipped", "yes"));
+            Assert.Null(await plain.TryAcquireAsync("eu/{order-1}", TimeSpan.FromMilliseconds(100)));
+        }
+
+        Assert.Null(await plain.GetHolderAsync("eu/{order-1}"));
+        var foreign = await Assert.ThrowsAsync<MultiDcUnavailableException>(() => plain.AcquireAsync("us/{order-1}"));
+        Assert.Equal(RejectionReason.AccessDenied, foreign.Reason);
+
         // The lease of another user's key, which this one could guess.
         var lease = Assert.IsType<Applied>(await Cluster.Client.GrantLeaseAsync(Keyspace, "us/{x}", TimeSpan.FromMinutes(5))).LeaseOf();
         Assert.IsType<Applied>(await Cluster.Client.WriteAsync(Keyspace, new PutOperation(Bytes("us/{x}"), Bytes("1")) { Lease = lease }));

@@ -13,6 +13,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
     private static readonly string[] Sources =
     [
         "tests/MultiDc.Server.Tests/Examples/ReadmeExamples.cs",
+        "tests/MultiDc.Server.Tests/Examples/ConnectingExamples.cs",
         "tests/MultiDc.Host.Tests/Examples/ReadmeHostingExamples.cs",
         "tests/MultiDc.Storage.Postgres.Tests/ReadmeExampleTests.cs",
         "tests/MultiDc.Web.Tests/ApplicationTests.cs",
@@ -58,7 +59,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         await shop.PutAsync("state", "open");
         Assert.Equal("paid", await ReadmeExamples.OutcomesAsync(client));
 
-        await examples.LockAsync(static () => { });
+        await ConnectingExamples.LockAsync(locks.WithoutGuards(), static () => { });
         Assert.Equal("yes", Assert.IsType<ReadServed>(await client.GetAsync("default", "{order-42}/shipped")).Entry!.ValueText());
 
         Assert.Equal("host-7", (await examples.SemaphoreAndElectionAsync())?.Holder);
@@ -90,7 +91,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         return string.Join('\n', lines.Select(line => line.Length == 0 ? line : line[indent..]));
     }
 
-    private static string SourceText(string path) => File.ReadAllText(Path.Combine(Root(), path));
+    internal static string SourceText(string path) => File.ReadAllText(Path.Combine(Root(), path));
 
     private static string Root()
     {

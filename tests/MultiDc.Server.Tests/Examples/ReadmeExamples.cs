@@ -75,15 +75,6 @@ internal sealed class ReadmeExamples(IMultiDcClient carts, MultiDcLocks locks)
         return state;
     }
 
-    public async Task LockAsync(Action stop)
-    {
-        #region lock
-        await using var held = await locks.AcquireAsync("default", "order-42", ttl: TimeSpan.FromSeconds(10));
-        await held.PutAsync("{order-42}/shipped", "yes");   // FencingTokenStale, if this process does not hold the lock any more
-        held.Lost.Register(stop);                           // cancelled before the shard gives it to another, if this process runs
-        #endregion
-    }
-
     public async Task<LockHolder?> SemaphoreAndElectionAsync()
     {
         #region semaphore and election

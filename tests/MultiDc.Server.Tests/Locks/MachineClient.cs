@@ -69,6 +69,8 @@ internal sealed class MachineShard(FakeTimeProvider time)
 
     public HistoryPage Changes(WatchFilter filter, Revision after) => history.Read(filter, after, int.MaxValue);
 
+    public int CountRows() => machine.Rows().Length;
+
     public KeyValueEntry? Read(ReadOnlyMemory<byte> key) => ReadServed(key).Entry;
 
     public ReadServed ReadServed(ReadOnlyMemory<byte> key)

@@ -1,0 +1,63 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using MultiDc.Client;
+using MultiDc.Client.Hosting;
+using MultiDc.Client.Locks;
+
+namespace MultiDc.Server.Tests.Examples;
+
+/// <summary>What docs/connecting.md and docs/locks.md show, word for word: each region is one block.</summary>
+internal static class ConnectingExamples
+{
+    public static void AddClients(IHostApplicationBuilder builder)
+    {
+        #region two systems
+        builder.AddMultiDcClient("shop");           // ConnectionStrings:shop
+        builder.AddKeyedMultiDcClient("archive");   // a second system
+        #endregion
+    }
+
+    public static async Task<string> WithoutHostAsync(string connectionString)
+    {
+        #region without a host
+        await using var client = await MultiDcConnection.ConnectAsync(connectionString);
+        await client.Keyspace("default").PutAsync("greeting", "hello");
+        await using var held = await client.Locks.AcquireAsync("import");
+        #endregion
+        return held.Name;
+    }
+
+    public static void AddLibrary(IHostApplicationBuilder builder)
+    {
+        #region library
+        builder.Services.TryAddMultiDcClient();
+        builder.Services.AddSingleton(provider => provider.GetMultiDcClient().Keyspace("default"));
+        #endregion
+    }
+
+    public static async Task LockAsync(IMultiDcLocks locks, Action stop)
+    {
+        #region lock
+        await using var held = await locks.AcquireAsync("order-42");
+        await held.PutAsync("{order-42}/shipped", "yes");   // FencingTokenStale, if this process does not hold the lock any more
+        held.Lost.Register(stop);                           // cancelled before the shard gives it to another, if this process runs
+        #endregion
+    }
+
+    public static async Task<bool> TryLockAsync(IMultiDcLocks locks)
+    {
+        #region lock with options
+        var patient = locks.With(new() { Keyspace = "default", TimeToLive = TimeSpan.FromMinutes(1) });
+        await using var report = await patient.TryAcquireAsync("report", TimeSpan.FromSeconds(20));   // null, if it stays taken
+        #endregion
+        return report is not null;
+    }
+}
+
+#region keyed service
+internal sealed class Archiver(IMultiDcClient shop, [FromKeyedServices("archive")] IMultiDcClient archive)
+{
+    public async Task CopyAsync(string key) =>
+        await archive.Keyspace("default").PutAsync(key, await shop.Keyspace("default").GetStringAsync(key) ?? "");
+}
+#endregion
