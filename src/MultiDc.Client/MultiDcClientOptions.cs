@@ -29,11 +29,6 @@ public sealed class MultiDcClientOptions : MultiDcTopologyOptions
     /// <summary>Converts values of .NET types. Can only be set in code. Default: <see cref="JsonValueSerializer.Web"/>.</summary>
     public IValueSerializer ValueSerializer { get; set; } = JsonValueSerializer.Web;
 
-    /// <summary>
-    /// The name of the application. The providers for Orleans and ASP.NET Core begin their keys with it. The client itself does not use it.
-    /// </summary>
-    public string Application { get; set; } = "";
-
     /// <summary>One sentence for each setting of the configuration that is ignored.</summary>
     internal IReadOnlyList<string> Ignored { get; set; } = [];
 

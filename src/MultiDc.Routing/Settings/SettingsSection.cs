@@ -20,7 +20,7 @@ internal static class SettingsSection
     /// <returns>The problems, in sentences for the operator. Empty if there are none.</returns>
     public static IReadOnlyList<string> Bind(IConfigurationSection section, object options, params Type[] others)
     {
-        Type[] types = [options.GetType(), .. others];
+        Type[] types = [.. WithProviders(options.GetType()), .. others];
         var problems = section.GetChildren().SelectMany(setting => Mistakes(setting, types, DescribeWithAllKnown)).ToList();
         if (problems.Count == 0)
         {
@@ -46,7 +46,7 @@ internal static class SettingsSection
     {
         return [.. section.GetChildren()
             .Where(setting => !others.Contains(setting.Key, StringComparer.OrdinalIgnoreCase))
-            .SelectMany(setting => Mistakes(setting, [type], DescribeWithNearest))];
+            .SelectMany(setting => Mistakes(setting, WithProviders(type), DescribeWithNearest))];
 
         string DescribeWithNearest(IConfigurationSection setting, IEnumerable<string> known)
         {
@@ -55,6 +55,9 @@ internal static class SettingsSection
             return $"{setting.Path} is not a setting (did you mean {nearest}?)";
         }
     }
+
+    private static Type[] WithProviders(Type type) =>
+        type.IsAssignableTo(typeof(MultiDcTopologyOptions)) ? [type, typeof(ProviderSettings)] : [type];
 
     private static string DescribeWithAllKnown(IConfigurationSection setting, IEnumerable<string> known)
     {
@@ -123,4 +126,10 @@ internal static class SettingsSection
 
     private static PropertyInfo? Find(Type type, string name) =>
         Array.Find(type.GetProperties(), p => p.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>What the providers for Orleans and ASP.NET Core read from the section <c>MultiDc</c> themselves.</summary>
+    private abstract class ProviderSettings
+    {
+        public abstract string Application { get; }
+    }
 }
