@@ -25,7 +25,9 @@ public sealed class LocksWithoutGuardsTests : IDisposable
 
     public void Dispose() => guarded.Dispose();
 
+    // It needs no cluster, but is too long for the quick tier.
     [Fact]
+    [Trait("Tier", "cluster")]
     public async Task More_names_than_a_shard_has_guards_leave_no_row_behind()
     {
         await (await locks.AcquireAsync("first")).DisposeAsync();
