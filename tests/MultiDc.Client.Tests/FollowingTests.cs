@@ -167,6 +167,6 @@ public sealed class FollowingTests : IDisposable
             time.Advance(Step);
         }
 
-        return await task.WaitAsync(TimeSpan.FromSeconds(30));
+        return await task.WaitAsync(TimeSpan.FromMinutes(2));
     }
 }

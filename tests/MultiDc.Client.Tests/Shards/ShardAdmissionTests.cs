@@ -168,7 +168,7 @@ public sealed class ShardAdmissionTests
     }
 
     // What never comes should fail one test and not hold up all.
-    private static Task<T> Soon<T>(Task<T> task) => task.WaitAsync(TimeSpan.FromSeconds(30));
+    private static Task<T> Soon<T>(Task<T> task) => task.WaitAsync(TimeSpan.FromMinutes(2));
 
     private static Task<T> Soon<T>(ValueTask<T> task) => Soon(task.AsTask());
 

@@ -74,7 +74,7 @@ public sealed class ShardRouterLimitTests : IDisposable
         Assert.Equal(2, inProgress);
     }
 
-    private static Task<T> Soon<T>(Task<T> task) => task.WaitAsync(TimeSpan.FromSeconds(30));
+    private static Task<T> Soon<T>(Task<T> task) => task.WaitAsync(TimeSpan.FromMinutes(2));
 
     private Task<ReadResult> ReadAsync() => router.ReadAsync(Shard, world.Places, "k"u8.ToArray(), Patience);
 

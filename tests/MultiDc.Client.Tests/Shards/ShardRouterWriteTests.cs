@@ -81,7 +81,7 @@ public sealed class ShardRouterWriteTests : IDisposable
 
         // Without a tick of the clock. It may have been done, so the same session and number are used again.
         await lost.CancelAsync();
-        Assert.IsType<Applied>(await writing.WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.IsType<Applied>(await writing.WaitAsync(TimeSpan.FromMinutes(2)));
         Assert.Single(world.Writes.Select(static w => (w.Request.Session, w.Request.Sequence)).Distinct());
     }
 

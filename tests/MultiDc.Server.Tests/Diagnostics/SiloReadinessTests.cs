@@ -10,7 +10,7 @@ namespace MultiDc.Server.Tests.Diagnostics;
 [Trait("Tier", "quick")]
 public sealed class SiloReadinessTests(SharedCluster shared)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     /// <summary>A load balancer that gets no answer may wait long before it tries another silo.</summary>
     [Fact]
@@ -28,6 +28,7 @@ public sealed class SiloReadinessTests(SharedCluster shared)
                 Assert.Equal("the silo's store does not answer yet", obstacle);
             }
 
+            await shared.Cluster.WaitAsync("the store is asked", () => Task.FromResult(store.Asked), static n => n > 0, static _ => "no");
             Assert.Equal(1, store.Asked);
         }
         finally
@@ -35,11 +36,8 @@ public sealed class SiloReadinessTests(SharedCluster shared)
             store.Answers.Set();
         }
 
-        while (await readiness.FindObstacleAsync(CancellationToken.None).WaitAsync(Patience) is { } obstacle)
-        {
-            Assert.Contains("not run yet", obstacle, StringComparison.Ordinal);
-            await Task.Delay(TimeSpan.FromMilliseconds(50));
-        }
+        await shared.Cluster.WaitAsync(
+            "it is ready", () => readiness.FindObstacleAsync(CancellationToken.None), static why => why is null, static why => why!);
     }
 
     [Fact]

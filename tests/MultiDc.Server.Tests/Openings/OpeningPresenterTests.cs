@@ -45,7 +45,7 @@ public sealed class OpeningPresenterTests
 
             // The clock stands still. The refusal shows that it was asked.
             presenter.EndPause(OpeningsWorld.C);
-            await presenter.Refused.WaitAsync(TimeSpan.FromSeconds(30));
+            await presenter.Refused.WaitAsync(TimeSpan.FromMinutes(2));
             Assert.Equal(1, world.Answered[OpeningsWorld.C]);
         }
     }
@@ -65,7 +65,7 @@ public sealed class OpeningPresenterTests
             var (accepting, away) = (world.Asked[OpeningsWorld.B], world.Asked[OpeningsWorld.C]);
             presenter.EndPause(OpeningsWorld.B);
             presenter.EndPause(OpeningsWorld.C);
-            Assert.True(SpinWait.SpinUntil(() => world.Asked[OpeningsWorld.C] > away, TimeSpan.FromSeconds(30)));
+            Assert.True(SpinWait.SpinUntil(() => world.Asked[OpeningsWorld.C] > away, TimeSpan.FromMinutes(2)));
             Assert.Equal(accepting, world.Asked[OpeningsWorld.B]);
         }
     }

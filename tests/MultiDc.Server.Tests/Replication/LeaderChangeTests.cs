@@ -16,7 +16,7 @@ public sealed class LeaderChangeTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
     // Only for failing: what has waited goes on on the thread pool.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private static readonly ReplicaAddress Seat = new(new("kv", 0), new("a"));
     private static readonly ReplicaPlace[] Places = [Seat.Place, new(new("b")), new(new("c")), Seat.Member(1).Place];

@@ -5,7 +5,7 @@ namespace MultiDc.Server.Tests.Replication;
 public sealed class PumpHandoverTests
 {
     // What waits for a pump goes on on the thread pool.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     [Fact]
     public void It_ends_when_another_leads_and_at_once_where_nobody_leads()

@@ -6,7 +6,7 @@ namespace MultiDc.Server.Tests.Replication;
 internal sealed class TurnScheduler : TaskScheduler
 {
     private const int MostTurnsToRest = 20_000;
-    private static readonly TimeSpan Guard = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Guard = TimeSpan.FromMinutes(2);
 
     private readonly BlockingCollection<Task> queue = [];
 

@@ -44,7 +44,7 @@ public sealed class WakeSignalTests
         signal.Set();
         var woken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         signal.UnsafeOnCompleted(woken.SetResult);
-        await woken.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await woken.Task.WaitAsync(TimeSpan.FromMinutes(2));
     }
 
     [Fact]

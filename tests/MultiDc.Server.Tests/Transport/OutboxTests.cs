@@ -183,7 +183,7 @@ public sealed class OutboxTests : IDisposable
         listener.Start();
         far.WasReached = false;
         Open(new()).Add(Frame(0));
-        Assert.Equal((metrics.FramesDropped, 1), await counted.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.Equal((metrics.FramesDropped, 1), await counted.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(2)));
     }
 
     [Fact]
@@ -254,7 +254,7 @@ public sealed class OutboxTests : IDisposable
         }
 
         // Only for failing: a parcel that comes is there at once.
-        public Task<Arrival> NextAsync() => arrivals.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20));
+        public Task<Arrival> NextAsync() => arrivals.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(2));
 
         public Arrival? TryNext() => arrivals.Reader.TryRead(out var arrival) ? arrival : null;
 

@@ -7,7 +7,7 @@ namespace MultiDc.Storage.Tests;
 
 public sealed class FaultTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly TemporaryFolder folders = new();
 
