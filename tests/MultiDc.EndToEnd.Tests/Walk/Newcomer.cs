@@ -107,7 +107,7 @@ internal sealed class Newcomer : IAsyncDisposable
             else
             {
                 // The clone was built before. With another home, all of it would be built anew, and come to depend on this one.
-                var inClone = step.Text.StartsWith("infra/", StringComparison.Ordinal) ? asBefore : "";
+                var inClone = step.Text.Contains("infra/", StringComparison.Ordinal) ? asBefore : "";
                 var (exitCode, text) = await DoAsync(inClone + step.Text);
                 Assert.True(exitCode == 0, $"{step.Text} ended with {exitCode}: {text}");
             }
