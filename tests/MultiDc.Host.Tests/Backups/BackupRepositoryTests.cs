@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using MultiDc.Backup;
 using MultiDc.Ring;
 
@@ -10,7 +11,8 @@ public sealed class BackupRepositoryTests : IAsyncLifetime
     private readonly MemorySystem system = new(TimeProvider.System);
     private readonly BackupRepository backups;
 
-    public BackupRepositoryTests() => backups = new(Path.Combine(folder.Path, "backups"));
+    // The clock stands still, so only a new step or keyspace causes a report.
+    public BackupRepositoryTests() => backups = new(Path.Combine(folder.Path, "backups"), new FakeTimeProvider());
 
     public async Task InitializeAsync()
     {
