@@ -43,7 +43,10 @@ public static class MultiDcReminderExtensions
         services.AddProvider("reminder service", Options.DefaultName, configureOptions);
         services.ConfigureFormatter<MultiDcReminderTableOptions>();
         services.AddReminders();
-        services.AddSingleton<IReminderTable, MultiDcReminderTable>();
+        services.TryAddSingleton<MultiDcReminderTable>();
+        services.AddSingleton<IReminderTable>(static provider => provider.GetRequiredService<MultiDcReminderTable>());
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
+            static provider => provider.GetRequiredService<MultiDcReminderTable>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, TickFilter>());
         services.AddOrderedDeactivation();
 

@@ -6,9 +6,15 @@ using MultiDc.OrleansProviders.Shared;
 namespace MultiDc.OrleansProviders.Reminders;
 
 /// <summary>Keeps each reminder under one key. A scan that fails throws: Orleans stops the reminders that a read leaves out.</summary>
-internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<MultiDcReminderTableOptions> options) : IReminderTable
+internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<MultiDcReminderTableOptions> options)
+    : IReminderTable, ILifecycleParticipant<ISiloLifecycle>
 {
     private readonly ProviderConnection connection = new(services, options.Value);
+
+    // Null in a host that was not started, such as a tool. That belongs to no cluster.
+    private SiloAddress? silo;
+
+    public void Participate(ISiloLifecycle lifecycle) => silo = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
 
     // It must not wait for MultiDc, whose replicas may need this very silo. Orleans repeats a first read that fails.
     public Task StartAsync(CancellationToken cancellationToken) =>
@@ -47,7 +53,6 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     public async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
     {
         // The cluster that registers a reminder has its grain, so it should fire it.
-        var silo = services.GetService<IGrainContextAccessor>()?.GrainContext?.Address.SiloAddress;
         var result = await connection.Keyspace.BatchAsync(
             [
                 Do.PutBytes(connection.Keys.Reminder(entry.GrainId, entry.ReminderName), StoredValue.OfJson(StoredReminder.Of(entry))),
