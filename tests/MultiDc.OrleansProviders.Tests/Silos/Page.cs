@@ -1,0 +1,93 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
+using MultiDc.Server.Hosting;
+
+namespace MultiDc.OrleansProviders.Tests.Silos;
+
+/// <summary>The code of docs/orleans.md, word for word.</summary>
+internal static partial class Page
+{
+    public static string Text { get; } = File.ReadAllText(Given.PathOf("docs/orleans.md"));
+
+    /// <summary>The page's blocks of JSON, one over the other, and then these settings.</summary>
+    public static IConfiguration Settings(int blocks, params string[] settings)
+    {
+        var builder = new ConfigurationBuilder();
+        foreach (var block in Json().Matches(Text).Take(blocks))
+        {
+            builder.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(block.Groups[1].Value)));
+        }
+
+        return builder.AddCommandLine(settings).Build();
+    }
+
+    public static void Develop(HostApplicationBuilder builder)
+    {
+        #region The development silo
+        builder.UseOrleans(silo => silo.UseLocalhostClustering().UseMultiDc().AddMultiDcGrainStorageAsDefault());
+        #endregion
+    }
+
+    public static void Connect(HostApplicationBuilder builder)
+    {
+        #region A silo that connects
+        builder.UseOrleans(silo => silo
+            .UseMultiDcClustering()
+            .AddMultiDcGrainStorageAsDefault()
+            .UseMultiDcReminderService()
+            .UseMultiDcGrainDirectoryAsDefault());
+        #endregion
+    }
+
+    public static void ConnectClient(HostApplicationBuilder builder)
+    {
+        #region Its client
+        builder.UseOrleansClient(client => client.UseMultiDcClustering());
+        #endregion
+    }
+
+    public static void AddStreams(ISiloBuilder silo)
+    {
+        #region Streams
+        silo.AddMemoryStreams("events").AddMultiDcGrainStorage("PubSubStore");
+        #endregion
+    }
+
+    public static void CopyAtActivation(ISiloBuilder silo)
+    {
+        #region CopyFrom
+        silo.AddMultiDcGrainStorageAsDefault(options => options.CopyFrom = "former");
+        #endregion
+    }
+
+    public static async Task<GrainStateCopyResult> CopyTheRestAsync(IServiceProvider services, IGrainFactory grains, string[] customers)
+    {
+        #region The copy
+        var ids = customers.Select(customer => grains.GetGrain<ICartGrain>(customer).GetGrainId());
+        var result = await services.CopyGrainStateToMultiDcAsync<List<string>>(from: "former", to: "Default", stateName: "cart", ids);
+        #endregion
+        return result;
+    }
+
+    [GeneratedRegex("^```json\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
+    private static partial Regex Json();
+}
+
+#region The grain
+public interface ICartGrain : IGrainWithStringKey
+{
+    Task<int> AddAsync(string item);
+}
+
+public sealed class CartGrain([PersistentState("cart")] IPersistentState<List<string>> cart) : Grain, ICartGrain
+{
+    public async Task<int> AddAsync(string item)
+    {
+        cart.State.Add(item);
+        await cart.WriteStateAsync();   // returns when a majority of datacenters has it on disk
+        return cart.State.Count;
+    }
+}
+#endregion
