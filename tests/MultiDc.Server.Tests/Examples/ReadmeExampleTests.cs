@@ -41,7 +41,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         var examples = new ReadmeExamples(client, locks);
 
         var shop = client.Keyspace("default");
-        Assert.Equal("hello", await ReadmeExamples.HandleAsync(client, CancellationToken.None));
+        Assert.Equal("hello", await ReadmeExamples.HandleAsync(client));
         Assert.Equal("""{"owner":"Ada","items":3}""", await shop.GetStringAsync("cart/42"));
 
         Assert.True((await ReadmeExamples.BatchAsync(shop)).Succeeded);

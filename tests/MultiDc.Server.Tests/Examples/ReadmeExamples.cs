@@ -6,8 +6,9 @@ namespace MultiDc.Server.Tests.Examples;
 /// <summary>What README.md and docs show, word for word: each region is one of its blocks.</summary>
 internal sealed class ReadmeExamples(IMultiDcClient carts, MultiDcLocks locks)
 {
-    public static async Task<string?> HandleAsync(IMultiDcClient client, CancellationToken cancellationToken)
+    public static async Task<string?> HandleAsync(IMultiDcClient client)
     {
+        var cancellationToken = CancellationToken.None;
         #region handle
         var shop = client.Keyspace("default");
 
