@@ -107,8 +107,8 @@ public sealed partial class DistributedLock : IHeldLock
         }
         finally
         {
+            // The source of Lost has nothing to free. Its disposal would drop the callbacks that have not run yet.
             await timer.DisposeAsync().ConfigureAwait(false);
-            lost.Dispose();
         }
     }
 
