@@ -1,0 +1,46 @@
+using Microsoft.Extensions.Caching.Distributed;
+using MultiDc.Client;
+
+namespace MultiDc.AspNetCore.Caching;
+
+/// <summary>When an entry of the cache ends. Times are ticks of UTC. Pure.</summary>
+/// <param name="EndTicks">The entry is gone from this time on, unless a read slides it before.</param>
+/// <param name="LatestEndTicks">The absolute expiration. No read slides the entry past it.</param>
+/// <param name="WindowTicks">The sliding expiration. Zero if there is none.</param>
+internal readonly record struct Expiry(long EndTicks, long LatestEndTicks, long WindowTicks)
+{
+    private const long Never = long.MaxValue;
+
+    /// <exception cref="ArgumentOutOfRangeException">The absolute expiration has passed.</exception>
+    public static Expiry Of(DistributedCacheEntryOptions options, DateTimeOffset now)
+    {
+        if (options.AbsoluteExpiration <= now)
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(options), options.AbsoluteExpiration, "The absolute expiration must be in the future.");
+        }
+
+        var latest = Math.Min(options.AbsoluteExpiration?.UtcTicks ?? Never, After(now, options.AbsoluteExpirationRelativeToNow?.Ticks));
+        return new(Math.Min(latest, After(now, options.SlidingExpiration?.Ticks)), latest, options.SlidingExpiration?.Ticks ?? 0);
+    }
+
+    public bool HasEnded(DateTimeOffset now) => now.UtcTicks >= EndTicks;
+
+    /// <summary>The expiry after a read. Null if it stays.</summary>
+    public Expiry? SlidAt(DateTimeOffset now)
+    {
+        // Each slide is a write. A request reads and refreshes its session within milliseconds, and must not write twice.
+        var leastStep = Math.Clamp(WindowTicks / 100, 1, TimeSpan.TicksPerSecond);
+        var end = Math.Min(LatestEndTicks, After(now, WindowTicks));
+        return WindowTicks > 0 && end - EndTicks >= leastStep ? this with { EndTicks = end } : null;
+    }
+
+    /// <summary>The time after which MultiDc may delete the key. Null if it cannot count that far, so that the key must stay.</summary>
+    public TimeSpan? TimeToLiveAt(DateTimeOffset now)
+    {
+        var left = TimeSpan.FromTicks(Math.Max(EndTicks - now.UtcTicks, TimeToLive.MinLength.Ticks));
+        return left <= TimeToLive.MaxLength ? left : null;
+    }
+
+    private static long After(DateTimeOffset now, long? ticks) => ticks < Never - now.UtcTicks ? now.UtcTicks + ticks.Value : Never;
+}

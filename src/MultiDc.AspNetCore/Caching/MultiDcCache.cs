@@ -1,0 +1,127 @@
+using System.Buffers;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Logging;
+using MultiDc.AspNetCore.Shared;
+using MultiDc.Client;
+
+namespace MultiDc.AspNetCore.Caching;
+
+/// <summary>
+/// The distributed cache. A key's time to live only frees its space, because MultiDc deletes it somewhat late. The reader decides whether
+/// an entry has ended, by the time in the value and its own clock.
+/// </summary>
+internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCacheOptions options, TimeProvider time, ILogger logger)
+    : IBufferDistributedCache
+{
+    private readonly string prefix = $"{options.Application}/cache/";
+    private readonly MultiDcKeyspace reader =
+        keyspace.WithReadLevel(options.MaxStaleness is { } bound ? ReadLevel.BoundedStaleness(bound) : ReadLevel.Linearizable);
+
+    public byte[]? Get(string key) => Blocking.Wait(() => GetAsync(key));
+
+    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
+        (await ReadAsync(key, isRefresh: false, token).ConfigureAwait(false))?.Payload.ToArray();
+
+    public bool TryGet(string key, IBufferWriter<byte> destination) => Blocking.Wait(() => TryGetAsync(key, destination).AsTask());
+
+    public async ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        if (await ReadAsync(key, isRefresh: false, token).ConfigureAwait(false) is not { } found)
+        {
+            return false;
+        }
+
+        destination.Write(found.Payload.Span);
+        return true;
+    }
+
+    public void Refresh(string key) => Blocking.Wait(() => RefreshAsync(key));
+
+    public Task RefreshAsync(string key, CancellationToken token = default) => ReadAsync(key, isRefresh: true, token);
+
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => Blocking.Wait(() => SetAsync(key, value, options));
+
+    public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        return SetAsync(key, new ReadOnlySequence<byte>(value), options, token).AsTask();
+    }
+
+    public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) =>
+        Blocking.Wait(() => SetAsync(key, value, options).AsTask());
+
+    public async ValueTask SetAsync(
+        string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        var stored = KeyOf(key, token);
+        if (value.Length > CacheValue.MaxPayloadBytes)
+        {
+            throw new ArgumentException(
+                $"The cache entry '{stored}' has {value.Length} bytes, and MultiDc holds at most {CacheValue.MaxPayloadBytes}. " +
+                "Split or compress it.",
+                nameof(value));
+        }
+
+        var now = time.GetUtcNow();
+        var expiry = Expiry.Of(options, now);
+        await keyspace.PutAsync(stored, CacheValue.Encode(expiry, value), expiry.TimeToLiveAt(now), token).ConfigureAwait(false);
+    }
+
+    public void Remove(string key) => Blocking.Wait(() => RemoveAsync(key));
+
+    public async Task RemoveAsync(string key, CancellationToken token = default) =>
+        await keyspace.DeleteAsync(KeyOf(key, token), token).ConfigureAwait(false);
+
+    private async Task<CacheValue?> ReadAsync(string key, bool isRefresh, CancellationToken token)
+    {
+        var stored = KeyOf(key, token);
+        if (await reader.GetEntryAsync(stored, token).ConfigureAwait(false) is not { } entry)
+        {
+            return null;
+        }
+
+        if (CacheValue.Decode(entry.Value) is not { } value)
+        {
+            LogUnknownFormat(logger, stored);
+            return null;
+        }
+
+        var now = time.GetUtcNow();
+        if (value.Expiry.HasEnded(now))
+        {
+            return null;
+        }
+
+        if (value.Expiry.SlidAt(now) is { } slid)
+        {
+            try
+            {
+                // If the revision has changed, another caller has set, slid or removed the entry, and that must stay.
+                var bytes = CacheValue.Encode(slid, new(value.Payload));
+                await keyspace.TryPutAsync(stored, bytes, entry.ModifyRevision, slid.TimeToLiveAt(now), token).ConfigureAwait(false);
+            }
+            catch (MultiDcException exception) when (!isRefresh)
+            {
+                LogNotSlid(logger, exception.Message);
+            }
+        }
+
+        return value;
+    }
+
+    private string KeyOf(string key, CancellationToken token)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        token.ThrowIfCancellationRequested();
+        return KeyText.Join(prefix, key, KeyLimits.MaxKeyBytes);
+    }
+
+    [LoggerMessage(6400, LogLevel.Warning,
+        "The key '{Key}' counts as a miss, because it has no format of this cache. Another program or a later release has written it")]
+    private static partial void LogUnknownFormat(ILogger logger, string key);
+
+    [LoggerMessage(6401, LogLevel.Warning, "A cache entry was read, but its sliding expiration may not have moved: {Problem}")]
+    private static partial void LogNotSlid(ILogger logger, string problem);
+}

@@ -1,0 +1,183 @@
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.KeyManagement;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+using MultiDc.AspNetCore.Caching;
+using MultiDc.AspNetCore.Configuration;
+using MultiDc.AspNetCore.DataProtection;
+using MultiDc.AspNetCore.Shared;
+using MultiDc.AspNetCore.Singletons;
+using MultiDc.Client;
+using MultiDc.Client.Hosting;
+
+namespace MultiDc.AspNetCore;
+
+/// <summary>
+/// Keeps the shared state of a web farm in MultiDc. Each part uses the host's client. If the host has none, it gets one from its
+/// configuration.
+/// </summary>
+public static class MultiDcAspNetCoreExtensions
+{
+    /// <summary>
+    /// Registers <see cref="IDistributedCache"/> and <see cref="IBufferDistributedCache"/>, which sessions and HybridCache use. It replaces
+    /// a cache that was registered before.
+    /// </summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="configure">Sets the options.</param>
+    public static IServiceCollection AddMultiDcCache(this IServiceCollection services, Action<MultiDcCacheOptions>? configure = null)
+    {
+        AddOptions(services, Options.DefaultName, configure);
+        services.TryAddSingleton(static provider =>
+        {
+            var options = provider.GetRequiredService<IOptions<MultiDcCacheOptions>>().Value;
+            return new MultiDcCache(options.KeyspaceIn(provider), options, TimeOf(provider), LoggerOf<MultiDcCache>(provider));
+        });
+        services.AddSingleton<IDistributedCache>(static provider => provider.GetRequiredService<MultiDcCache>());
+        services.AddSingleton<IBufferDistributedCache>(static provider => provider.GetRequiredService<MultiDcCache>());
+        return services;
+    }
+
+    /// <summary>
+    /// Keeps the keys that protect cookies in MultiDc. Processes that start at the same moment get the same first key. The keys are not
+    /// encrypted, unless you also call one of the methods <c>ProtectKeysWith</c>.
+    /// </summary>
+    /// <remarks>
+    /// If the application has a name (<see cref="MultiDcApplicationOptions.Application"/>), it is also the default of
+    /// <see cref="DataProtectionBuilderExtensions.SetApplicationName"/>.
+    /// </remarks>
+    /// <param name="builder">The result of <c>AddDataProtection</c>.</param>
+    /// <param name="configure">Sets the options.</param>
+    public static IDataProtectionBuilder PersistKeysToMultiDc(
+        this IDataProtectionBuilder builder, Action<MultiDcDataProtectionOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        AddOptions(builder.Services, Options.DefaultName, configure);
+        builder.Services.AddOptions<KeyManagementOptions>().Configure<IServiceProvider, IOptions<MultiDcDataProtectionOptions>>(
+            static (keys, provider, options) => keys.XmlRepository = new MultiDcXmlRepository(
+                options.Value.KeyspaceIn(provider), options.Value.Application!, LoggerOf<MultiDcXmlRepository>(provider)));
+
+        // ASP.NET Core's default is the application's folder, so processes in different folders would reject each other's cookies.
+        // Applications without a name keep that default: it is all that separates them.
+        builder.Services.AddOptions<DataProtectionOptions>().PostConfigure<IServiceProvider, IOptions<MultiDcDataProtectionOptions>>(
+            static (protection, provider, options) =>
+            {
+                var isDefault = protection.ApplicationDiscriminator == provider.GetApplicationUniqueIdentifier();
+                if (isDefault && options.Value.Application != ApplicationKeys.Unnamed)
+                {
+                    protection.ApplicationDiscriminator = options.Value.Application;
+                }
+            });
+        return builder;
+    }
+
+    /// <summary>
+    /// Adds a hosted service that runs in one process of the application at a time, over all datacenters. It is stopped when its process
+    /// loses the place, and another process then starts it.
+    /// </summary>
+    /// <remarks>
+    /// Each start creates a new <typeparamref name="TService"/> in a new scope. If its constructor takes a
+    /// <see cref="Client.Locks.IHeldLock"/>, it gets the lock that holds the place, for writes that a paused process must not make.
+    /// </remarks>
+    /// <typeparam name="TService">The service, usually a <see cref="BackgroundService"/>.</typeparam>
+    /// <param name="services">The application's services.</param>
+    /// <param name="name">The service's name. Of all services with this name, one runs.</param>
+    /// <param name="configure">Sets the options.</param>
+    /// <exception cref="ArgumentException">The name is empty, or another service of this host has it.</exception>
+    public static IServiceCollection AddMultiDcSingletonService<TService>(
+        this IServiceCollection services, string name, Action<MultiDcSingletonOptions>? configure = null)
+        where TService : class, IHostedService
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        if (services.Any(service => service.ServiceType == typeof(SingletonRunner) && name.Equals(service.ServiceKey)))
+        {
+            throw new ArgumentException($"Two singleton services are named '{name}', and only one would run. Rename one.", nameof(name));
+        }
+
+        AddOptions(services, name, configure);
+        services.AddKeyedSingleton(name, (provider, _) => new SingletonRunner(
+            name,
+            typeof(TService),
+            provider,
+            provider.GetRequiredService<IOptionsMonitor<MultiDcSingletonOptions>>().Get(name),
+            TimeOf(provider),
+            LoggerOf<SingletonRunner>(provider)));
+        return services.AddSingleton<IHostedService>(provider => provider.GetRequiredKeyedService<SingletonRunner>(name));
+    }
+
+    /// <summary>
+    /// Adds the settings in the keys <c>APPLICATION/{config}/Section:Key</c>. They are loaded by this call, and again after each change
+    /// while the host runs. The settings that one batch changes are reloaded together.
+    /// </summary>
+    /// <remarks>
+    /// The host's services do not exist yet. So this call connects by itself, with the configuration that was added before it. The running
+    /// host uses its own client.
+    /// </remarks>
+    /// <param name="builder">The host's builder.</param>
+    /// <param name="configure">Sets the options.</param>
+    /// <exception cref="InvalidOperationException">The settings cannot be read, and are not optional.</exception>
+    /// <exception cref="FormatException">A setting is not text, or two differ only in case.</exception>
+    public static IHostApplicationBuilder AddMultiDcConfiguration(
+        this IHostApplicationBuilder builder, Action<MultiDcConfigurationOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var options = ConfigurationOptionsOf(configure, builder.Configuration);
+        var settings = new MultiDcSettings(options);
+        settings.LoadFirst(() => StartingClient.ReadAsync(builder, options, settings.ReadAtStartAsync));
+        builder.Configuration.Add(new SettingsSource(() => settings));
+        builder.Services.TryAddMultiDcClient();
+        builder.Services.AddSingleton<IHostedService>(provider => new SettingsService(
+            settings, options.ClientIn(provider), TimeOf(provider), LoggerOf<MultiDcSettings>(provider)));
+        return builder;
+    }
+
+    /// <summary>
+    /// Adds the same settings as <see cref="AddMultiDcConfiguration"/>, for a program without a host. They are reloaded until the
+    /// configuration is disposed of.
+    /// </summary>
+    /// <param name="builder">The configuration's builder.</param>
+    /// <param name="client">The client. The caller disposes of it, after the configuration.</param>
+    /// <param name="configure">Sets the options. It has no configuration to take the application's name from.</param>
+    /// <param name="logger">Is told why settings cannot be reloaded.</param>
+    public static IConfigurationBuilder AddMultiDc(
+        this IConfigurationBuilder builder, IMultiDcClient client, Action<MultiDcConfigurationOptions>? configure = null,
+        ILogger? logger = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(client);
+        var options = ConfigurationOptionsOf(configure, null);
+        return builder.Add(new SettingsSource(() => new SettingsWithoutHost(options, client, logger ?? NullLogger.Instance)));
+    }
+
+    private static void AddOptions<TOptions>(IServiceCollection services, string name, Action<TOptions>? configure)
+        where TOptions : MultiDcApplicationOptions
+    {
+        services.TryAddMultiDcClient();
+        services.AddOptions<TOptions>(name)
+            .Configure(options => configure?.Invoke(options))
+            .PostConfigure<IServiceProvider>(static (options, provider) => options.Complete(provider.GetService<IConfiguration>()))
+            .ValidateOnStart();
+        services.AddSingleton<IValidateOptions<TOptions>>(new OptionRules<TOptions>(name, static options => options.Problems()));
+    }
+
+    private static MultiDcConfigurationOptions ConfigurationOptionsOf(
+        Action<MultiDcConfigurationOptions>? configure, IConfiguration? configuration)
+    {
+        var options = new MultiDcConfigurationOptions();
+        configure?.Invoke(options);
+        options.Complete(configuration);
+        return options.Problems().ToArray() is { Length: > 0 } problems
+            ? throw new OptionsValidationException(Options.DefaultName, typeof(MultiDcConfigurationOptions), problems)
+            : options;
+    }
+
+    private static TimeProvider TimeOf(IServiceProvider provider) => provider.GetService<TimeProvider>() ?? TimeProvider.System;
+
+    private static ILogger LoggerOf<T>(IServiceProvider provider) => provider.GetService<ILogger<T>>() ?? NullLogger<T>.Instance;
+}

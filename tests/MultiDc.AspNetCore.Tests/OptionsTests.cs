@@ -1,0 +1,86 @@
+using Medallion.Threading;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using MultiDc.Medallion;
+
+namespace MultiDc.AspNetCore.Tests;
+
+public sealed class OptionsTests : IDisposable
+{
+    private readonly MemoryFarm farm = new();
+
+    public void Dispose() => farm.Dispose();
+
+    [Theory]
+    [InlineData("code", "setting", "code")]
+    [InlineData(null, "setting", "setting")]
+    [InlineData(null, null, "default")]
+    public async Task The_application_begins_every_key(string? option, string? setting, string expected)
+    {
+        var process = farm.Build(host =>
+        {
+            host.Configuration["MultiDc:Application"] = setting;
+            host.Services.AddMultiDcCache(o => o.Application = option).AddMultiDcLockProvider(o => o.Application = option);
+        });
+        await process.Get<IDistributedCache>().SetStringAsync("a", "1");
+        Assert.Equal([$"{expected}/cache/a"], await farm.KeysAsync());
+        Assert.Equal($"{expected}/lock/a", process.Get<IDistributedLockProvider>().CreateLock("a").Name);
+    }
+
+    [Fact]
+    public async Task Every_part_can_use_a_keyed_client_and_another_keyspace()
+    {
+        using var elsewhere = new InMemoryMultiDc();
+        await elsewhere.Client.CreateKeyspaceAsync("web", 1);
+        var web = elsewhere.Client.Keyspace("web");
+        await web.PutAsync("shop/{config}/A", "1");
+        var process = await farm.StartAsync(host =>
+        {
+            host.Services.AddKeyedSingleton("far", elsewhere.Client);
+            host.AddMultiDcConfiguration(Far);
+            host.Services.AddMultiDcCache(Far).AddMultiDcSingletonService<Idle>("idle", Far).AddDataProtection().PersistKeysToMultiDc(Far);
+            host.Services.AddMultiDcLockProvider(static o => (o.ServiceKey, o.Keyspace) = ("far", "web"));
+            Assert.Equal("1", host.Configuration["A"]);
+        });
+
+        await process.Get<IDistributedCache>().SetStringAsync("a", "1");
+        await using var held = await process.Get<IDistributedLockProvider>().AcquireLockAsync("a");
+        await Eventually.HoldsAsync(async () => await web.CountAsync("multidc.lock/") == 2);
+        Assert.Equal((1, 2), (await web.CountAsync("shop/cache/"), await web.CountAsync("shop/{keys}/")));
+        Assert.Empty(await farm.KeysAsync());
+
+        static void Far(MultiDcApplicationOptions options) => (options.ServiceKey, options.Keyspace) = ("far", "web");
+    }
+
+    [Fact]
+    public async Task Wrong_options_stop_the_start_and_name_the_remedy()
+    {
+        await RefusedAsync("Application", static host => host.Services.AddMultiDcCache(static o => o.Application = "a/b"));
+        await RefusedAsync("Keyspace", static host => host.Services.AddMultiDcCache(static o => o.Keyspace = "My Cache"));
+        await RefusedAsync("MaxStaleness", static host => host.Services.AddMultiDcCache(static o => o.MaxStaleness = TimeSpan.Zero));
+        await RefusedAsync("ConnectionStrings:x", static host => host.Services.AddMultiDcCache(static o => o.ConnectionName = "x"));
+        await RefusedAsync(
+            "Application", static host => host.Services.AddDataProtection().PersistKeysToMultiDc(static o => o.Application = "{a}"));
+        await RefusedAsync("TimeToLive", static host => host.Services.AddMultiDcLockProvider(static o => o.TimeToLive = TimeSpan.Zero));
+        await RefusedAsync(
+            "TimeToLive", static host => host.Services.AddMultiDcSingletonService<Idle>("a", static o => o.TimeToLive = TimeSpan.MaxValue));
+        await RefusedAsync("StartTimeout", static host => host.AddMultiDcConfiguration(static o => o.StartTimeout = TimeSpan.Zero));
+
+        async Task RefusedAsync(string text, Action<HostApplicationBuilder> configure) =>
+            Assert.Contains(text, (await Assert.ThrowsAsync<OptionsValidationException>(() => farm.StartAsync(configure))).Message);
+    }
+
+    [Fact]
+    public void Two_singleton_services_cannot_share_a_name()
+    {
+        var services = new ServiceCollection().AddMultiDcSingletonService<Idle>("a").AddMultiDcSingletonService<Idle>("b");
+        Assert.Contains("Rename", Assert.Throws<ArgumentException>(() => services.AddMultiDcSingletonService<Idle>("a")).Message);
+    }
+
+    private sealed class Idle : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
+    }
+}
