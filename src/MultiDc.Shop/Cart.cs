@@ -7,6 +7,7 @@ namespace MultiDc.Shop;
 /// decides. The cart only helps to find its lines. Articles are never removed, and a checkout cannot be undone, see
 /// <see cref="StockItem"/>.
 /// </summary>
+[GenerateSerializer, Immutable]
 internal sealed record Cart(ImmutableHashSet<string> Articles, bool CheckedOut)
 {
     public static readonly Cart None = new([], false);

@@ -1,16 +1,37 @@
+using System.Net;
+using System.Net.Sockets;
 using MultiDc.Client.Hosting;
 using MultiDc.Routing.Links;
+using MultiDc.Server.Hosting;
 using MultiDc.Shop;
 
 // A web app with the stock and carts of a shop. It runs in every datacenter. Each one uses its own datacenter first, and another one if
 // that fails.
 var builder = WebApplication.CreateBuilder(args);
-builder.Services.AddMultiDcClient(builder.Configuration);
+if (builder.Configuration.GetSection("MultiDc").Exists() || builder.Configuration.GetConnectionString("multidc") is not null)
+{
+    // Each shop is an Orleans cluster of one silo. Nobody connects to that silo, so any port will do.
+    builder.UseOrleans(static silo => silo.UseLocalhostClustering(siloPort: FindFreePort(), gatewayPort: 0));
+    builder.AddMultiDcClient();
+}
+else
+{
+    // For development, the shop's own silo hosts MultiDc.
+    builder.UseOrleans(static silo => silo.UseLocalhostClustering().UseMultiDc());
+}
+
 builder.Services.AddShop();
 
 var app = builder.Build();
 app.MapShop();
 
 // Connect now, so that the first customer does not have to wait for it.
-_ = app.Services.GetRequiredService<IDatacenterLinks>();
+app.Lifetime.ApplicationStarted.Register(() => app.Services.GetRequiredService<IDatacenterLinks>());
 app.Run();
+
+static int FindFreePort()
+{
+    using var listener = new TcpListener(IPAddress.Loopback, 0);
+    listener.Start();
+    return ((IPEndPoint)listener.LocalEndpoint).Port;
+}

@@ -28,4 +28,5 @@ internal enum ShopOutcome
 /// <summary>How a request changes a value.</summary>
 /// <param name="Outcome">The outcome.</param>
 /// <param name="Value">The new value, or the old one if nothing changes.</param>
-internal readonly record struct Change<T>(ShopOutcome Outcome, T Value);
+[GenerateSerializer, Immutable]
+internal readonly record struct Change<T>([property: Id(0)] ShopOutcome Outcome, [property: Id(1)] T Value);

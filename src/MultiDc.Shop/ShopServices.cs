@@ -1,6 +1,9 @@
+using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders;
+
 namespace MultiDc.Shop;
 
-/// <summary>Registers the services of the shop, except for the client of MultiDc.</summary>
+/// <summary>Registers the services of the shop, except for its silo and the client of MultiDc.</summary>
 internal static class ShopServices
 {
     public static IServiceCollection AddShop(this IServiceCollection services)
@@ -9,6 +12,9 @@ internal static class ShopServices
             .Validate(static options => Names.IsKeyspace(options.Keyspace), $"Shop:Keyspace is no keyspace name: {Names.Rule}")
             .Validate(static options => options.Patience > TimeSpan.Zero, "Shop:Patience must be longer than nothing")
             .ValidateOnStart();
+        services.AddMultiDcGrainStorageAsDefault(static (OptionsBuilder<MultiDcStorageOptions> options) =>
+            options.Configure<IOptions<ShopOptions>>(static (storage, shop) =>
+                (storage.Application, storage.Keyspace) = ("shop", shop.Value.Keyspace)));
         services.AddSingleton<ShopStore>();
         services.AddProblemDetails();
         services.AddValidation();

@@ -1,16 +1,17 @@
 using System.Text.Json;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
+using Orleans.Storage;
 
 namespace MultiDc.Shop;
 
 /// <summary>
-/// The shop's data in MultiDc, with the keys <c>stock/ARTICLE</c> and <c>cart/NAME</c>. Each change reads a value, decides, and writes the
-/// new value by compare-and-set. If the outcome is unknown, the shop looks for the request id in the value, and repeats the change if it is
-/// missing.
+/// The shop's data in MultiDc, with a grain for each cart, and the key <c>stock/ARTICLE</c> for each article. Each change reads a value,
+/// decides, and writes the new value unless another was faster. If the outcome is unknown, the shop looks for the change in the value, and
+/// repeats it if it is missing.
 /// </summary>
 /// <exception cref="ShopUnavailableException">No majority of datacenters answered in time.</exception>
-internal sealed class ShopStore(IMultiDcClient client, IOptions<ShopOptions> options, TimeProvider time)
+internal sealed class ShopStore(IMultiDcClient client, IGrainFactory grains, IOptions<ShopOptions> options, TimeProvider time)
 {
     private readonly string keyspace = options.Value.Keyspace;
 
@@ -23,7 +24,7 @@ internal sealed class ShopStore(IMultiDcClient client, IOptions<ShopOptions> opt
     public async Task<Change<StockItem>> AddToCartAsync(string cart, string article, string requestId, int count, CancellationToken stop)
     {
         var deadline = NewDeadline(stop);
-        var (named, _) = await ChangeAsync(CartKey(cart), Cart.None, all => all.With(article), deadline);
+        var (named, _) = await ChangeCartAsync(cart, all => all.With(article), grain => grain.AddAsync(article), deadline);
 
         // A cart that is checked out cannot change. But a repeated request that was in time gets the same answer again.
         return await ChangeAsync(
@@ -36,7 +37,7 @@ internal sealed class ShopStore(IMultiDcClient client, IOptions<ShopOptions> opt
     public async Task<CartView> GetCartAsync(string cart, CancellationToken stop)
     {
         var deadline = NewDeadline(stop);
-        var (articles, checkedOut) = await ReadAsync(CartKey(cart), Cart.None, deadline);
+        var (articles, checkedOut) = await ReadCartAsync(cart, deadline);
         var lines = await Task.WhenAll(articles.Select(async article => (article, (await ReadAsync(StockKey(article), StockItem.None, deadline)).LineOf(cart).Count)));
         return View(cart, checkedOut, lines);
     }
@@ -48,7 +49,7 @@ internal sealed class ShopStore(IMultiDcClient client, IOptions<ShopOptions> opt
     public async Task<(ShopOutcome Outcome, CartView Bought)> CheckOutAsync(string cart, CancellationToken stop)
     {
         var deadline = NewDeadline(stop);
-        var (outcome, closed) = await ChangeAsync(CartKey(cart), Cart.None, static all => all.Closed(), deadline);
+        var (outcome, closed) = await ChangeCartAsync(cart, static all => all.Closed(), static grain => grain.CloseAsync(), deadline);
         if (outcome != ShopOutcome.Done)
         {
             return (outcome, View(cart, false, []));
@@ -62,12 +63,55 @@ internal sealed class ShopStore(IMultiDcClient client, IOptions<ShopOptions> opt
 
     private static string StockKey(string article) => $"stock/{article}";
 
-    private static string CartKey(string cart) => $"cart/{cart}";
-
     private static CartView View(string cart, bool checkedOut, IEnumerable<(string Article, long Count)> lines) =>
         new(cart, checkedOut, lines.Where(static line => line.Count > 0).OrderBy(static line => line.Article, StringComparer.Ordinal).ToDictionary(static line => line.Article, static line => line.Count));
 
     private Deadline NewDeadline(CancellationToken stop) => new(time, options.Value.Patience, stop);
+
+    // It reads first. So a request that finds no majority has not begun to write, and can say that nothing happened.
+    private async Task<Change<Cart>> ChangeCartAsync(
+        string cart, Func<Cart, Change<Cart>> decide, Func<ICartGrain, Task<Change<Cart>>> apply, Deadline deadline)
+    {
+        while (true)
+        {
+            var before = await ReadCartAsync(cart, deadline);
+            var change = decide(before);
+            if (change.Outcome != ShopOutcome.Done || ReferenceEquals(change.Value, before))
+            {
+                return change;
+            }
+
+            try
+            {
+                return await apply(grains.GetGrain<ICartGrain>(cart)).WaitAsync(deadline.Remaining, time, deadline.Stop);
+            }
+            catch (InconsistentStateException inconsistent)
+            {
+                // Another shop was faster, or the write had no answer. So read again.
+                deadline.MayHaveHappened |= inconsistent.InnerException is MultiDcOutcomeUnknownException;
+            }
+            catch (MultiDcRejectedException rejected) when (rejected.Reason == RejectionReason.InvalidArgument && !deadline.MayHaveHappened)
+            {
+                return new(ShopOutcome.Full, before);
+            }
+            catch (Exception exception) when (exception is OrleansException or TimeoutException)
+            {
+                throw new ShopUnavailableException(deadline.MayHaveHappened || exception is not MultiDcRejectedException, exception.Message);
+            }
+        }
+    }
+
+    private async Task<Cart> ReadCartAsync(string cart, Deadline deadline)
+    {
+        try
+        {
+            return await grains.GetGrain<ICartGrain>(cart).GetAsync().WaitAsync(deadline.Remaining, time, deadline.Stop);
+        }
+        catch (Exception exception) when (exception is OrleansException or TimeoutException)
+        {
+            throw new ShopUnavailableException(deadline.MayHaveHappened, exception.Message);
+        }
+    }
 
     private async Task<Change<T>> ChangeAsync<T>(string key, T none, Func<T, Change<T>> decide, Deadline deadline)
         where T : class

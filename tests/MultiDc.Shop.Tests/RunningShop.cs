@@ -1,25 +1,35 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using MultiDc.Client;
 using MultiDc.Routing.Links;
 using MultiDc.TestingHost;
+using Orleans.Hosting;
 
 namespace MultiDc.Shop.Tests;
 
 /// <summary>The web app on a free port of this machine, over a keyspace in memory.</summary>
 internal sealed class RunningShop : IAsyncDisposable
 {
+    /// <summary>The time limit of a request. It outlasts a machine that stands still.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
     private readonly WebApplication app;
     private readonly HttpClient http;
     private readonly InMemoryMultiDc data;
+    private readonly bool ownsData;
     private int writes;
 
-    private RunningShop(WebApplication app, InMemoryMultiDc data)
+    private RunningShop(WebApplication app, InMemoryMultiDc data, bool ownsData)
     {
         this.app = app;
         this.data = data;
+        this.ownsData = ownsData;
         Faults.OnWrite = (_, operation) =>
         {
             Interlocked.Increment(ref writes);
@@ -36,6 +46,9 @@ internal sealed class RunningShop : IAsyncDisposable
 
     public ClientFaults Faults => data.Faults;
 
+    /// <summary>The keyspace with the shop's data.</summary>
+    public MultiDcKeyspace Keyspace => data.Client.Keyspace("default");
+
     /// <summary>Done once, just before a write of this key.</summary>
     public (string Key, Action Do)? Before { get; set; }
 
@@ -44,17 +57,24 @@ internal sealed class RunningShop : IAsyncDisposable
 
     public FakeLinks Links { get; private init; } = null!;
 
-    public static async Task<RunningShop> StartAsync(TimeProvider? time = null, string environment = "Production")
+    /// <summary>Starts a shop. With <paramref name="beside"/>, it has the data of that one, as a shop in another datacenter has.</summary>
+    public static async Task<RunningShop> StartAsync(
+        TimeProvider? time = null, string environment = "Production", RunningShop? beside = null)
     {
-        var (data, links) = (new InMemoryMultiDc(), new FakeLinks());
+        var (data, links) = (beside?.data ?? new InMemoryMultiDc(), new FakeLinks());
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions { EnvironmentName = environment });
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        data.AddTo(builder.Services).AddSingleton<IDatacenterLinks>(links).AddSingleton(time ?? TimeProvider.System).AddShop();
+        builder.Configuration["Shop:Patience"] = $"{Patience}";
+        builder.UseOrleans(static silo => silo.UseLocalhostClustering(FindFreePort(), gatewayPort: 0));
+        data.AddTo(builder.Services).AddSingleton<IDatacenterLinks>(links).AddShop();
+
+        // The silo keeps the real clock.
+        builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<ShopStore>(services, time ?? TimeProvider.System));
         var app = builder.Build();
         app.MapShop();
         await app.StartAsync();
-        return new(app, data) { Links = links };
+        return new(app, data, ownsData: beside is null) { Links = links };
     }
 
     /// <summary>A GET, or with a body a POST.</summary>
@@ -93,7 +113,18 @@ internal sealed class RunningShop : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         http.Dispose();
+        await app.StopAsync();
         await app.DisposeAsync();
-        data.Dispose();
+        if (ownsData)
+        {
+            data.Dispose();
+        }
+    }
+
+    private static int FindFreePort()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

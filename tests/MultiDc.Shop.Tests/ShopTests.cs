@@ -5,7 +5,8 @@ using MultiDc.TestingHost;
 namespace MultiDc.Shop.Tests;
 
 /// <summary>The shop as its callers see it: over HTTP, with a keyspace whose writes fare as the test says.</summary>
-public sealed class ShopTests
+[Trait("Tier", "cluster")]
+public sealed class ShopTests(EmptyShops empty) : IClassFixture<EmptyShops>
 {
     [Fact]
     public async Task What_is_delivered_can_be_put_into_carts_taken_out_and_bought()
@@ -137,7 +138,7 @@ public sealed class ShopTests
         await using var shop = await RunningShop.StartAsync(time);
         await shop.DeliverAsync("apple", 9, "d1");
         shop.Faults.NextWrites(WriteFault.None, WriteFault.RequestLost);
-        shop.Before = ("stock/apple", () => time.Advance(TimeSpan.FromSeconds(3)));
+        shop.Before = ("stock/apple", () => time.Advance(RunningShop.Patience));
         Assert.Equal("503 unknown", Outcome(await shop.AddAsync("ann", "apple", 2, "r1")));
         Assert.Equal(3, shop.Writes);
     }
@@ -165,9 +166,8 @@ public sealed class ShopTests
     [InlineData("/nothing", null, null, 404)]
     public async Task Wrong_input_is_refused_with_a_problem_and_changes_nothing(string path, string? body, string? requestId, int status)
     {
-        foreach (var environment in new[] { "Production", "Development" })
+        foreach (var (environment, shop) in empty.ByEnvironment)
         {
-            await using var shop = await RunningShop.StartAsync(environment: environment);
             var answer = await shop.AskAsync(path, body, requestId);
             Assert.True(status == answer.Status, $"{environment}: {answer}");
             Assert.Equal(0, shop.Writes);
