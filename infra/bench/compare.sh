@@ -40,7 +40,7 @@ source "$here/grain.sh"
 source "$here/dotnext.sh"
 source "$here/turns.sh"
 
-rounds=5 seconds=10 warm_up=5 settle=1 keys=10000 value_bytes=256 shards=8 connections=3 silo_connections=32 postgres_connections=64 build=1
+rounds=5 seconds=10 warm_up=5 settle=1 load_seconds=20 keys=10000 value_bytes=256 shards=8 connections=3 silo_connections=32 postgres_connections=64 build=1
 networks=(loopback wan)
 workloads=(put get ycsb-b)
 client_counts=(1 64 256)
@@ -53,12 +53,14 @@ usage() {
 usage: compare.sh [OPTION...]      measures MultiDc, etcd and others by turns; prints a table, writes raw results and plots
 
   --networks "loopback wan"        loopback: no delay; wan: 10, 25 and 40 ms through infra/local's WAN (as root); default: both
-  --workloads "put get ycsb-b"     as "multidc bench --help" lists them
+  --workloads "put get ycsb-b"     as "multidc bench --help" lists them; also "activate", for the systems of grains: gets that activate their grain
   --clients "1 64 256"             logical clients, in one process
   --systems "multidc etcd"         also: grain (Orleans grains with their state in one PostgreSQL), postgres (with two synchronous standbys),
-                                   dotnext (the Raft of DotNext.Net.Cluster), ping (the no-op Orleans call of MultiDc's silos, the ceiling)
+                                   dotnext (the Raft of DotNext.Net.Cluster), ping (the no-op Orleans call of MultiDc's silos, the ceiling),
+                                   grain-redis and grain-multidc (the grains of "grain" with their state in Redis, or in MultiDc)
   --rounds N                       turns of each system; figures are medians; default: 5
   --seconds S  --warm-up S         of each turn; default: 10 and 5
+  --load-seconds S                 of writes to each system before the first turn; default: 20
   --settle S                       pause after each turn, for what is written behind; default: 1
   --keys N  --value-bytes N        default: 10000 and 256
   --shards N                       of MultiDc's keyspace; default: 8
@@ -79,7 +81,7 @@ take_options() {
         case $1 in
             --help | -h) usage && exit 0 ;;
             --no-build) build=0 && shift && continue ;;
-            --networks | --workloads | --clients | --systems | --rounds | --seconds | --warm-up | --settle | --keys | --value-bytes | --shards | --connections | --postgres-connections | --silo-connections | --set | --results)
+            --networks | --workloads | --clients | --systems | --rounds | --seconds | --warm-up | --settle | --load-seconds | --keys | --value-bytes | --shards | --connections | --postgres-connections | --silo-connections | --set | --results)
                 [ $# -ge 2 ] || die $wrong_usage "$1 needs a value"
                 ;;
             *) die $wrong_usage "'$1' is no option; \"compare.sh --help\" lists them" ;;
@@ -93,11 +95,11 @@ take_option() {
     case $1 in
         --rounds | --keys | --shards | --connections | --postgres-connections | --silo-connections) [[ $2 =~ ^[1-9][0-9]*$ ]] || die $wrong_usage "$1 '$2' is no positive whole number" ;;
         --value-bytes) [[ $2 =~ ^[0-9]+$ ]] || die $wrong_usage "$1 '$2' is no whole number" ;;
-        --seconds | --warm-up | --settle) [[ $2 =~ ^[0-9]+(\.[0-9]+)?$ ]] || die $wrong_usage "$1 '$2' is no number of seconds" ;;
+        --seconds | --warm-up | --settle | --load-seconds) [[ $2 =~ ^[0-9]+(\.[0-9]+)?$ ]] || die $wrong_usage "$1 '$2' is no number of seconds" ;;
         --set) [[ $2 == ?*=* ]] || die $wrong_usage "--set '$2' is not of the form Section:Key=Value" ;;
         --networks) require_words "$1" "$2" loopback wan ;;
-        --systems) require_words "$1" "$2" multidc etcd grain postgres dotnext ping ;;
-        --workloads) require_words "$1" "$2" put get ycsb-a ycsb-b ycsb-c ycsb-f ;;
+        --systems) require_words "$1" "$2" multidc etcd grain grain-redis grain-multidc postgres dotnext ping ;;
+        --workloads) require_words "$1" "$2" put get activate ycsb-a ycsb-b ycsb-c ycsb-f ;;
         --clients) [[ $2 =~ ^\ *[1-9][0-9]*(\ +[1-9][0-9]*)*\ *$ ]] || die $wrong_usage "--clients '$2' is no list of positive whole numbers" ;;
     esac
     case $1 in
@@ -105,6 +107,7 @@ take_option() {
         --seconds) seconds=$2 ;;
         --warm-up) warm_up=$2 ;;
         --settle) settle=$2 ;;
+        --load-seconds) load_seconds=$2 ;;
         --keys) keys=$2 ;;
         --value-bytes) value_bytes=$2 ;;
         --shards) shards=$2 ;;
@@ -144,12 +147,16 @@ build_all() {
 
 main() {
     take_options "$@"
+    if is_one_of activate "${workloads[@]}" && [[ " ${systems[*]}" != *" grain"* ]]; then
+        die $wrong_usage "the workload 'activate' needs one of the systems grain, grain-redis and grain-multidc"
+    fi
+
     results=$(realpath -m "${results:-$here/results/$(date -u +%Y%m%dT%H%M%SZ)}")
     [ $build -eq 0 ] || build_all
     [ -x "$comparison" ] || die $missing "$comparison is not built: leave out --no-build"
     local system
     for system in "${systems[@]}"; do
-        case $system in multidc | ping) ;; *) "require_$system" ;; esac
+        case $system in multidc | ping) ;; *) "require_${system/-/_}" ;; esac
     done
 
     mkdir -p "$results"

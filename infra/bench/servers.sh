@@ -52,7 +52,7 @@ stop_servers() {
 # Processor time of all systems but the one under load, in clock ticks.
 ticks_of_others() {
     local pids=() file other each
-    if [ "$system" != multidc ] && [ "$system" != ping ]; then
+    if ! is_one_of "$system" multidc ping grain-multidc; then
         for file in "$MULTIDC_LOCAL"/dc?-a.pid; do pids+=("$(cut -d' ' -f1 "$file")"); done
     fi
 

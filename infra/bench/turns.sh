@@ -13,7 +13,7 @@ bring_up() {
     "$local_sh" -q up "${options[@]}" >&2 || die $broken "MultiDc did not come up"
     local system
     for system in "${systems[@]}"; do
-        case $system in multidc | ping) ;; *) "start_$system" ;; esac
+        case $system in multidc | ping) ;; *) "start_${system/-/_}" ;; esac
     done
 
     wait_for_leaders
@@ -37,16 +37,17 @@ take_down() {
 bench() {
     local system=$1 workload=$2
     shift 2
+    [ "$workload" != activate ] || { workload="get" && set -- --activate "$@"; }
     case $system in
         multidc) "$local_sh" multidc dc1 bench "$workload" --json "$@" ;;
         ping) "$local_sh" multidc dc1 bench ping --json "$@" ;;
-        *) "bench_$system" "$workload" --json "$@" ;;
+        *) "bench_${system/-/_}" "$workload" --json "$@" ;;
     esac 2>>"$results/progress.log"
 }
 
 # For long enough that .NET has compiled what is busy for good: it does so while a program runs, for a quarter of a minute at this load.
 load_keys() {
-    [ "$1" = ping ] || bench "$1" put --keys "$keys" --value-bytes "$value_bytes" --clients 64 --warm-up 0 --seconds 20 >/dev/null || die $broken "keys could not be loaded into $1; see $results/progress.log"
+    [ "$1" = ping ] || bench "$1" put --keys "$keys" --value-bytes "$value_bytes" --clients 64 --warm-up 0 --seconds "$load_seconds" >/dev/null || die $broken "keys could not be loaded into $1; see $results/progress.log"
 }
 
 take_turns() {
@@ -66,6 +67,7 @@ take_turns() {
 take_turn() {
     # A ping is a ping whatever the others do.
     [ "$system" != ping ] || [ "$workload" = "${workloads[0]}" ] || return 0
+    [[ $workload != activate || $system = grain* ]] || return 0
     local name=$workload file idle
     [ "$system" != ping ] || name=ping
     mkdir -p "$results/$network"

@@ -70,6 +70,16 @@ public sealed class GrainTests : IAsyncLifetime
         Assert.Equal([1], await grain.GetAsync());
     }
 
+    [Fact]
+    public async Task A_get_that_activates_never_answers_from_memory()
+    {
+        target.GetsActivate = true;
+        await target.PutAsync(0, Key, new byte[256], CancellationToken.None);
+        await server.KillAsync();
+        await Assert.ThrowsAnyAsync<Exception>(async () => await target.GetAsync(0, Key, CancellationToken.None));
+        await server.RestartAsync();
+    }
+
     // Free a moment ago.
     private static (IPEndPoint Silo, IPEndPoint Gateway) FreePorts()
     {

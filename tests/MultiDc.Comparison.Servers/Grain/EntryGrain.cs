@@ -4,8 +4,11 @@ namespace MultiDc.Comparison.Servers.Grain;
 /// <remarks>As Orleans' documentation has it: persistent state that was read when the grain awoke and is written whole.</remarks>
 internal sealed class EntryGrain([PersistentState("entry")] IPersistentState<EntryState> entry) : Orleans.Grain, IEntryGrain
 {
+    private bool wasCalled;
+
     public async Task PutAsync(byte[] value)
     {
+        wasCalled = true;
         entry.State.Value = value;
         try
         {
@@ -19,7 +22,23 @@ internal sealed class EntryGrain([PersistentState("entry")] IPersistentState<Ent
         }
     }
 
-    public Task<byte[]?> GetAsync() => Task.FromResult(entry.RecordExists ? entry.State.Value : null);
+    public Task<byte[]?> GetAsync()
+    {
+        wasCalled = true;
+        return Task.FromResult(entry.RecordExists ? entry.State.Value : null);
+    }
+
+    public async Task<byte[]?> GetAndLeaveAsync()
+    {
+        // An earlier turn has left this activation. An answer from its memory would cost nothing.
+        if (wasCalled)
+        {
+            await entry.ReadStateAsync();
+        }
+
+        DeactivateOnIdle();
+        return await GetAsync();
+    }
 
     public Task PingAsync() => Task.CompletedTask;
 }

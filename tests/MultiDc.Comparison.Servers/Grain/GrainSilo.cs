@@ -5,16 +5,17 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using Orleans.Configuration;
 using Orleans.Providers;
+using StackExchange.Redis;
 
 namespace MultiDc.Comparison.Servers.Grain;
 
-/// <summary>A silo as an Orleans application has it: defaults, and grain storage in a database by Orleans' own provider.</summary>
+/// <summary>A silo as an Orleans application has it: defaults, and one provider of grain storage.</summary>
 internal static class GrainSilo
 {
     /// <summary>The cluster's name, and its service's.</summary>
     public const string Cluster = "comparison";
 
-    public static IHost Build(IPEndPoint silo, int gatewayPort, IPEndPoint primary, string connectionString)
+    public static IHost Build(IPEndPoint silo, int gatewayPort, IPEndPoint primary, string connectionString, Store store = Store.Postgres)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
@@ -26,9 +27,25 @@ internal static class GrainSilo
             // The first silo's memory: memberships take no part in an operation.
             orleans.UseDevelopmentClustering(primary);
             orleans.ConfigureEndpoints(silo.Address, silo.Port, gatewayPort, listenOnAnyHostAddress: false);
-            orleans.AddAdoNetGrainStorageAsDefault(storage => (storage.Invariant, storage.ConnectionString) = ("Npgsql", connectionString));
+            AddStorage(orleans, store, connectionString);
             orleans.Services.AddKeyedSingleton<IControllable, SiloUseTeller>(SiloUseTeller.Name);
         });
         return builder.Build();
     }
+
+    private static ISiloBuilder AddStorage(ISiloBuilder silo, Store store, string connection) => store switch
+    {
+        Store.Redis => silo.AddRedisGrainStorageAsDefault(storage => storage.ConfigurationOptions = ConfigurationOptions.Parse(connection)),
+        Store.MultiDc => silo.AddMultiDcGrainStorageAsDefault(
+            storage => (storage.Application, storage.ConnectionString) = (Cluster, connection)),
+        _ => silo.AddAdoNetGrainStorageAsDefault(storage => (storage.Invariant, storage.ConnectionString) = ("Npgsql", connection)),
+    };
+}
+
+/// <summary>Where the grains keep their state.</summary>
+internal enum Store
+{
+    Postgres,
+    Redis,
+    MultiDc,
 }

@@ -12,6 +12,10 @@ internal interface IEntryGrain : IGrainWithStringKey
     [Alias("Get")]
     Task<byte[]?> GetAsync();
 
+    /// <summary>Returns the value as the store has it, and ends the activation. So the next call pays for a new one.</summary>
+    [Alias("GetAndLeave")]
+    Task<byte[]?> GetAndLeaveAsync();
+
     /// <summary>Does nothing.</summary>
     [Alias("Ping")]
     Task PingAsync();

@@ -7,20 +7,33 @@ using Orleans.Runtime;
 
 namespace MultiDc.Comparison.Commands;
 
-/// <summary><c>grain WORKLOAD --gateway ADDRESS:PORT</c>: what <c>multidc bench</c> does, to grains whose state is in PostgreSQL.</summary>
+/// <summary><c>grain WORKLOAD --gateway ADDRESS:PORT</c>: what <c>multidc bench</c> does, to grains with stored state.</summary>
 internal static class GrainCommand
 {
     public static Command Create()
     {
         var gateway = EndPointOption.Several("--gateway", "Where clients reach a silo; repeat it for all silos.");
-        var postgres = PostgresOptions.Server("--postgres", "Where the silos keep the grains' state.");
-        var postgresPid = new Option<int>("--postgres-pid") { Description = "PostgreSQL's main process on this machine, to learn what it uses.", HelpName = "id", Required = true };
+        var postgres = PostgresOptions.Server("--postgres", "Where the silos keep the grains' state, if that is PostgreSQL.");
+        postgres.Required = false;
+        var storePid = new Option<int[]>("--store-pid", "--postgres-pid")
+        {
+            Description = "The store's main process on this machine, to learn what it uses; repeat it for a store with several.",
+            HelpName = "id",
+            Required = true,
+        };
+        var activate = new Option<bool>("--activate") { Description = "Each get activates its grain, which then reads the store." };
         return SystemCommand.Create(
             "grain",
-            [gateway, postgres, postgresPid],
+            [gateway, postgres, storePid, activate],
             scans: false,
-            (parsed, timeout, stop) =>
-                GrainTarget.ConnectAsync(parsed.GetRequiredValue(gateway), new PostgresServer(parsed.GetRequiredValue(postgres), parsed.GetRequiredValue(postgresPid)), timeout, stop),
+            async (parsed, timeout, stop) =>
+            {
+                var processes = parsed.GetRequiredValue(storePid);
+                var database = parsed.GetValue(postgres) is { } connection ? new PostgresServer(connection, processes[0]) : null;
+                var target = await GrainTarget.ConnectAsync(parsed.GetRequiredValue(gateway), database, timeout, stop);
+                (target.StoreProcesses, target.GetsActivate) = (processes, parsed.GetValue(activate));
+                return target;
+            },
             static exception => exception is OrleansException or NpgsqlException or TimeoutException);
     }
 }

@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Comparison.Postgres;
+using MultiDc.Comparison.Processes;
 using MultiDc.Comparison.Servers.Grain;
 using MultiDc.Trials.Bench;
 using Orleans.Configuration;
@@ -10,15 +11,15 @@ using Orleans.Runtime;
 
 namespace MultiDc.Comparison.Grain;
 
-/// <summary>An Orleans grain for each key, whose state is in one PostgreSQL, through one Orleans client that all logical clients share.</summary>
+/// <summary>An Orleans grain for each key, through one Orleans client that all logical clients share.</summary>
 internal sealed class GrainTarget : IBenchTarget, IAsyncDisposable
 {
     private readonly IHost host;
     private readonly IClusterClient client;
-    private readonly PostgresServer database;
+    private readonly PostgresServer? database;
     private readonly TimeSpan timeout;
 
-    private GrainTarget(IHost host, PostgresServer database, TimeSpan timeout)
+    private GrainTarget(IHost host, PostgresServer? database, TimeSpan timeout)
     {
         (this.host, this.database, this.timeout) = (host, database, timeout);
         client = host.Services.GetRequiredService<IClusterClient>();
@@ -26,14 +27,24 @@ internal sealed class GrainTarget : IBenchTarget, IAsyncDisposable
 
     public string Name => "grain";
 
+    /// <summary>The processes of a store other than PostgreSQL, on this machine.</summary>
+    public IReadOnlyList<int> StoreProcesses { get; set; } = [];
+
+    /// <summary>True if each get activates its grain, which reads the store.</summary>
+    public bool GetsActivate { get; set; }
+
     /// <summary>Connects.</summary>
     /// <param name="gateways">Those of all silos.</param>
-    /// <param name="database">Where the silos keep the grains' state.</param>
+    /// <param name="database">Where the silos keep the grains' state. Null: in another store.</param>
     /// <param name="timeout">When an operation is given up.</param>
     /// <param name="cancellationToken">The user gave up.</param>
-    public static async Task<GrainTarget> ConnectAsync(IReadOnlyList<IPEndPoint> gateways, PostgresServer database, TimeSpan timeout, CancellationToken cancellationToken)
+    public static async Task<GrainTarget> ConnectAsync(IReadOnlyList<IPEndPoint> gateways, PostgresServer? database, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        await database.RequireDurableAsync(synchronousStandbys: 0, cancellationToken).ConfigureAwait(false);
+        if (database is not null)
+        {
+            await database.RequireDurableAsync(synchronousStandbys: 0, cancellationToken).ConfigureAwait(false);
+        }
+
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
         builder.UseOrleansClient(orleans =>
         {
@@ -53,7 +64,8 @@ internal sealed class GrainTarget : IBenchTarget, IAsyncDisposable
     }
 
     public async ValueTask<OperationOutcome> GetAsync(int number, ReadOnlyMemory<byte> key, CancellationToken cancellationToken) =>
-        await GrainOf(key).GetAsync().WaitAsync(timeout, cancellationToken).ConfigureAwait(false) is null ? OperationOutcome.Absent : OperationOutcome.Done;
+        await (GetsActivate ? GrainOf(key).GetAndLeaveAsync() : GrainOf(key).GetAsync())
+            .WaitAsync(timeout, cancellationToken).ConfigureAwait(false) is null ? OperationOutcome.Absent : OperationOutcome.Done;
 
     public ValueTask<OperationOutcome> ScanAsync(int number, ReadOnlyMemory<byte> after, int limit, CancellationToken cancellationToken) =>
         throw new NotSupportedException("grains are in no order");
@@ -69,11 +81,14 @@ internal sealed class GrainTarget : IBenchTarget, IAsyncDisposable
         var silos = await client.GetGrain<IManagementGrain>(0)
             .SendControlCommandToProvider<SiloUseTeller>(SiloUseTeller.Name, command: 0, arg: null, cancellationToken)
             .ConfigureAwait(false);
+        ServerUsage[] store = database is null
+            ? [.. StoreProcesses.Select(static id => new ServerUsage($"store {id}", ServerProcess.ReadProcessorTime(id), null, null, null))]
+            : [await database.GetUsageAsync(cancellationToken).ConfigureAwait(false) with { AllocatedBytes = 0 }];
         return
         [
             // Silos flush nothing themselves, and the database has no managed heap.
             .. silos.Cast<SiloUse>().Select(static silo => new ServerUsage($"silo {silo.ProcessId}", silo.ProcessorTime, silo.AllocatedBytes, DiskBytes: null, Flushes: 0)),
-            await database.GetUsageAsync(cancellationToken).ConfigureAwait(false) with { AllocatedBytes = 0 },
+            .. store,
         ];
     }
 
@@ -81,7 +96,10 @@ internal sealed class GrainTarget : IBenchTarget, IAsyncDisposable
     {
         await host.StopAsync().ConfigureAwait(false);
         host.Dispose();
-        await database.DisposeAsync().ConfigureAwait(false);
+        if (database is not null)
+        {
+            await database.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     private IEntryGrain GrainOf(ReadOnlyMemory<byte> key) => client.GetGrain<IEntryGrain>(Encoding.ASCII.GetString(key.Span));

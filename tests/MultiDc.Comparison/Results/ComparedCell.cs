@@ -3,11 +3,11 @@ namespace MultiDc.Comparison.Results;
 /// <summary>The turns of all systems in one cell.</summary>
 internal sealed record ComparedCell(Cell Cell, IReadOnlyDictionary<string, IReadOnlyList<TurnFigures>> Systems)
 {
-    /// <summary>What others are compared with.</summary>
-    public const string Yardstick = "etcd";
+    private static readonly string[] Workloads = ["put", "get", "activate", "ycsb-a", "ycsb-b", "ycsb-c", "ycsb-f", "ping"];
+    private static readonly string[] Order = ["etcd", "multidc"];
 
-    private static readonly string[] Workloads = ["put", "get", "ycsb-a", "ycsb-b", "ycsb-c", "ycsb-f", "ping"];
-    private static readonly string[] Order = [Yardstick, "multidc"];
+    /// <summary>What others are compared with. Without etcd, that is Orleans' own grain storage.</summary>
+    public string Yardstick => Systems.ContainsKey("etcd") ? "etcd" : "grain";
 
     /// <summary>In the order of a table.</summary>
     public static IReadOnlyList<ComparedCell> Of(IEnumerable<Turn> turns) =>

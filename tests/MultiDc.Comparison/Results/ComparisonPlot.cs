@@ -55,7 +55,7 @@ internal static class ComparisonPlot
                 var value = cell.Median(system, figure) ?? 0;
                 var length = greatest > 0 ? Math.Min(1, value / greatest) * PanelWidth : 0;
                 output.WriteLine($"""<rect x="{x}" y="{y}" width="{Number(Math.Max(1, length))}" height="{BarHeight - 3}" fill="{ColourOf(systems, system)}"/>""");
-                var ratio = system != ComparedCell.Yardstick && cell.Ratio(system, figure) is { } times ? $" ×{times.ToString("0.00", CultureInfo.InvariantCulture)}" : "";
+                var ratio = system != cell.Yardstick && cell.Ratio(system, figure) is { } times ? $" ×{times.ToString("0.00", CultureInfo.InvariantCulture)}" : "";
                 Text(output, (int)(x + length + 5), y + 11, $"{value.ToString(value < 100 ? "0.0" : "n0", CultureInfo.InvariantCulture)}{ratio}{(value > greatest ? " (cut)" : "")}", "font-size=\"11\"");
                 y += BarHeight;
             }

@@ -51,7 +51,7 @@ internal static class ComparisonTable
                 text += $" ({Round(turns.Min(static turn => turn.OperationsPerSecond))} to {Round(turns.Max(static turn => turn.OperationsPerSecond))})";
             }
 
-            return column.Ratio && system != ComparedCell.Yardstick && cell.Ratio(system, column.Figure) is { } ratio ? $"{text} **×{ratio.ToString("0.00", CultureInfo.InvariantCulture)}**" : text;
+            return column.Ratio && system != cell.Yardstick && cell.Ratio(system, column.Figure) is { } ratio ? $"{text} **×{ratio.ToString("0.00", CultureInfo.InvariantCulture)}**" : text;
         });
         output.WriteLine($"| {cell.Cell.Workload} | {cell.Cell.Clients} | {system} | {turns.Count} | {string.Join(" | ", figures)} |");
     }
