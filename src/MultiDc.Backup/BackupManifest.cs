@@ -44,6 +44,11 @@ internal sealed record BackupManifest(
 {
     public const int Format = 1;
 
+    // The same lines, with a time to live of more than a day. Release 0.2.0 must refuse these: it would cut the time to 22 hours.
+    private const int FormatWithLongTimes = 2;
+
+    private static readonly TimeSpan LongestTimeOfFirstFormat = TimeSpan.FromHours(25);
+
     /// <summary>How the files of backups are written. What is missing or null in them is an error.</summary>
     public static readonly JsonSerializerOptions Json = new()
     {
@@ -79,7 +84,9 @@ internal sealed record BackupManifest(
     public void Write(BackupFolder folder)
     {
         using var content = new MemoryStream();
-        Line(new BackupLine("backup", Format, Id, ClusterId, StartedAt, From, To, IsExact, Access));
+        var limit = (To > StartedAt ? To : StartedAt) + LongestTimeOfFirstFormat;
+        var format = Keyspaces.Any(keyspace => keyspace.Leases.Values.Any(end => end > limit)) ? FormatWithLongTimes : Format;
+        Line(new BackupLine("backup", format, Id, ClusterId, StartedAt, From, To, IsExact, Access));
         foreach (var keyspace in Keyspaces)
         {
             Line(new KeyspaceLine(
@@ -114,9 +121,10 @@ internal sealed record BackupManifest(
             var lines = Encoding.UTF8.GetString(content).Split('\n');
             line = 1;
             var head = Parse<BackupLine>(lines[0], "backup");
-            if (head.Format != Format)
+            if (head.Format is not (Format or FormatWithLongTimes))
             {
-                throw new BackupDamagedException($"{file} has format {head.Format}, and this version of multidc reads format {Format}");
+                throw new BackupDamagedException(
+                    $"{file} has format {head.Format}, and this version of multidc reads formats {Format} and {FormatWithLongTimes}");
             }
 
             if (lines is not [.., var last, ""] || !last.StartsWith("""{"type":"end",""", StringComparison.Ordinal))

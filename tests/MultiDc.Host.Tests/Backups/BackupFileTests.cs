@@ -28,6 +28,19 @@ public sealed class BackupFileTests : IDisposable
             Assert.Equal(File.ReadAllBytes(Path.Combine(Golden, file)), File.ReadAllBytes(Path.Combine(run.Path, file))));
     }
 
+    [Fact]
+    public void A_time_to_live_that_an_earlier_release_would_cut_makes_it_format_2()
+    {
+        var first = Store();
+        var keyspace = first.Keyspaces[0];
+        var longer = keyspace with { Leases = keyspace.Leases.ToDictionary(static lease => lease.Key, _ => first.To.AddDays(90)) };
+        (first with { Id = "2026-12-23T00-00-00Z", Keyspaces = [longer] }).Write(run.Folder);
+
+        var file = Path.Combine(run.Path, "backups", "2026-12-23T00-00-00Z.jsonl");
+        Assert.StartsWith("""{"type":"backup","format":2,"id":""", File.ReadAllText(file), StringComparison.Ordinal);
+        Assert.Equal(first.To.AddDays(90), run.Newest.Keyspaces[0].Leases.Values.Distinct().Single());
+    }
+
     private static string[] FilesIn(string folder) =>
     [
         .. Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Select(file => Path.GetRelativePath(folder, file))
@@ -127,10 +140,10 @@ public sealed class BackupFileTests : IDisposable
             Assert.True(cut.ExitCode == 7 && cut.Error.Contains(file, StringComparison.Ordinal), $"{at}: {cut}");
         }
 
-        var later = Encoding.UTF8.GetString(whole).Replace("\"format\":1,\"id\"", "\"format\":2,\"id\"", StringComparison.Ordinal);
+        var later = Encoding.UTF8.GetString(whole).Replace("\"format\":1,\"id\"", "\"format\":3,\"id\"", StringComparison.Ordinal);
         await File.WriteAllTextAsync(file, later);
         Assert.Equal(
-            $"multidc: {file} has format 2, and this version of multidc reads format 1\n", (await run.RunAsync("list")).Error);
+            $"multidc: {file} has format 3, and this version of multidc reads formats 1 and 2\n", (await run.RunAsync("list")).Error);
     }
 
     [Fact]
