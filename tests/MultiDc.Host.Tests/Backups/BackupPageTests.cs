@@ -63,17 +63,9 @@ public sealed partial class BackupPageTests : IDisposable
         Assert.Contains("undamaged: 5 keys of 2 keyspaces", await RunAsync(ports, "backup verify /backup/shop"), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task The_program_of_the_page_is_the_one_that_runs_here()
-    {
-        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "backup.md"));
-        var source = await File.ReadAllTextAsync(Repository.PathOf("tests", "MultiDc.Host.Tests", "Backups", "BackupPageTests.cs"));
-        var program = Assert.Single(Program().Matches(page)).Groups[1].Value;
-        Assert.Contains($"{{\n{program}}}\n", source.Replace("\n        ", "\n").Replace("\n    }\n", "\n}\n"), StringComparison.Ordinal);
-    }
-
     private static async Task BackUpAsync(IMultiDcClient client, string folder, CancellationToken cancellationToken)
     {
+        #region from an application
         var backups = new BackupRepository(folder);
         var created = await backups.CreateAsync(
             client,
@@ -83,6 +75,7 @@ public sealed partial class BackupPageTests : IDisposable
 
         var restored = await backups.RestoreAsync(client, new() { Keyspaces = ["default"], NewName = "copy" }, cancellationToken);
         Console.WriteLine($"{restored.Keyspaces[0].Written} keys of {restored.Backup.From}");
+        #endregion
     }
 
     /// <summary>Runs a command line that must succeed, and writes its output to a file if it says so.</summary>
@@ -119,9 +112,6 @@ public sealed partial class BackupPageTests : IDisposable
 
     [GeneratedRegex("^```\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
     private static partial Regex Block();
-
-    [GeneratedRegex("^```csharp\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex Program();
 
     [GeneratedRegex(" +#.*$")]
     private static partial Regex Comment();
