@@ -80,7 +80,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
     // What the README shows and the pages under docs/ do. Whole programs are built and run by MultiDc.EndToEnd.Tests/Walk.
     private static IEnumerable<string> Blocks() => Directory.GetFiles(Path.Combine(Root(), "docs"), "*.md").Order(StringComparer.Ordinal).Prepend("README.md")
         .SelectMany(static page => Code().Matches(SourceText(page))).Select(static m => Unindented(m.Groups[1].Value))
-        .Where(static block => !block.EndsWith("Run();", StringComparison.Ordinal));
+        .Where(static block => !block.Contains("Run();", StringComparison.Ordinal));
 
     private static string Unindented(string text)
     {
