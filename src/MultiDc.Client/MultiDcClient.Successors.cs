@@ -4,7 +4,7 @@ using MultiDc.Ring;
 namespace MultiDc.Client;
 
 /// <summary>Keyspaces that were dropped and created again since this client read the ring.</summary>
-internal sealed partial class MultiDcClient
+internal sealed partial class MultiDcClient : IBindableClient
 {
     // Null: writes go to the keyspace that has the name now.
     private StrongBox<KeyspaceDescriptor?>? bound;
@@ -18,6 +18,8 @@ internal sealed partial class MultiDcClient
     /// </summary>
     public MultiDcClient BindToFirstKeyspace() =>
         new(links, ring, router, options, time, jitter, expiringPuts) { session = session, detours = detours, bound = new() };
+
+    IMultiDcClient IBindableClient.BindToFirstKeyspace() => BindToFirstKeyspace();
 
     private bool MayWriteTo(KeyspaceDescriptor keyspace) => bound is null || (bound.Value ??= keyspace).Group == keyspace.Group;
 

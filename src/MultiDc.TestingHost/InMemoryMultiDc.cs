@@ -25,9 +25,14 @@ public sealed class InMemoryMultiDc : IDisposable
     /// <param name="valueSerializer">Converts values of .NET types. Null: <see cref="JsonValueSerializer.Web"/>.</param>
     /// <exception cref="ArgumentException">A keyspace cannot have this number of shards.</exception>
     public InMemoryMultiDc(TimeProvider? time = null, int shardCount = 8, IValueSerializer? valueSerializer = null)
+        : this(new MemorySystem(time ?? TimeProvider.System).WithDefaultKeyspace(shardCount), valueSerializer)
     {
-        time ??= TimeProvider.System;
-        system = new(time, shardCount);
+    }
+
+    internal InMemoryMultiDc(MemorySystem system, IValueSerializer? valueSerializer)
+    {
+        this.system = system;
+        var time = system.Time;
         var options = new MultiDcClientOptions
         {
             ValueSerializer = valueSerializer ?? JsonValueSerializer.Web,
@@ -54,14 +59,30 @@ public sealed class InMemoryMultiDc : IDisposable
     /// <summary>Decides which calls of <see cref="Client"/> fail, and how.</summary>
     public ClientFaults Faults { get; } = new();
 
+    internal MultiDcClient RealClient => client;
+
     /// <summary>Creates another client of the same data, as another process would have.</summary>
     /// <param name="faults">Decides which of its calls fail. Null: none.</param>
     public IMultiDcClient CreateClient(ClientFaults? faults = null) => new FaultyClient(client, faults ?? new());
 
-    /// <summary>Registers <see cref="Client"/> and <see cref="Locks"/>, in place of those that the application has registered.</summary>
+    /// <summary>
+    /// Registers <see cref="IMultiDcClient"/>, <see cref="IMultiDcLocks"/> and <see cref="MultiDcLocks"/>, in place of those that the
+    /// application has registered.
+    /// </summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="serviceKey">The key of a keyed client. Null: the client without a key.</param>
     /// <returns><paramref name="services"/>.</returns>
-    public IServiceCollection AddTo(IServiceCollection services) =>
-        services.RemoveAll<IMultiDcClient>().RemoveAll<MultiDcLocks>().AddSingleton(Client).AddSingleton(Locks);
+    public IServiceCollection AddTo(IServiceCollection services, object? serviceKey = null)
+    {
+        Replace(Client);
+        Replace(Locks);
+        Replace(Locks.WithoutGuards());
+        return services;
+
+        void Replace<T>(T service)
+            where T : class =>
+            (serviceKey is null ? services.RemoveAll<T>() : services.RemoveAllKeyed<T>(serviceKey)).AddKeyedSingleton(serviceKey, service);
+    }
 
     /// <summary>
     /// Forgets all changes so far, as replicas do when their memory is full. A watch that has not received them ends with

@@ -24,6 +24,7 @@ public sealed class SharedStoreTests(ITestOutputHelper output)
 
         await using var cluster = await MultiDcTestCluster.StartAsync(new()
         {
+            SilosPerDatacenter = 2,
             Datacenters = datacenters,
             ShardCount = 4,
             Stores = TestStores.PerDatacenter,

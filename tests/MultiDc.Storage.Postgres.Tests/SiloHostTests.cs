@@ -38,7 +38,7 @@ public sealed class SiloHostTests
         var grains = host.Services.GetRequiredService<IGrainFactory>();
         await MultiDc.Testing.Cluster.Poll.UntilAsync(
             "the replica leads", () => grains.GetGrain<Grains.IReplicaGrain>("default/0@dc1").GetStatusAsync(), static status => status is { State: "running", Role: "Leader" },
-            static status => $"{status}", MultiDc.Testing.Cluster.MultiDcTestCluster.Patience);
+            static status => $"{status}", MultiDcTestCluster.Patience);
         await host.StopAsync();
 
         await using var store = await PostgresTestStore.OpenAsync(connectionString);

@@ -1,6 +1,8 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Client;
+using MultiDc.Client.Hosting;
 using MultiDc.Client.Locks;
 using MultiDc.Ring;
 
@@ -96,6 +98,17 @@ public sealed class InMemoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_lock_of_a_dropped_keyspace_does_not_write_to_its_successor()
+    {
+        await Client.CreateKeyspaceAsync("jobs", 1);
+        var held = await multiDc.Locks.AcquireAsync("jobs", "job", Minute);
+        await Client.DropKeyspaceAsync("jobs");
+        await Client.CreateKeyspaceAsync("jobs", 1);
+
+        Assert.Equal(RejectionReason.UnknownKeyspace, Assert.IsType<Rejected>(await held.PutAsync("{job}/result", "stale")).Reason);
+    }
+
+    [Fact]
     public async Task A_watch_survives_a_jump_of_the_clock()
     {
         await using var watch = Client.WatchPrefixAsync("default", "", timeout: 10 * Minute).GetAsyncEnumerator();
@@ -145,10 +158,14 @@ public sealed class InMemoryTests : IDisposable
     public async Task It_replaces_the_client_of_an_application_and_all_its_replicas_run()
     {
         using var other = new InMemoryMultiDc();
-        await using var services = multiDc.AddTo(other.AddTo(new ServiceCollection())).BuildServiceProvider();
+        var application = other.AddTo(new ServiceCollection().AddMultiDcClient(new ConfigurationBuilder().Build()), "other");
+        await using var services = multiDc.AddTo(application).BuildServiceProvider();
 
         Assert.Same(Client, Assert.Single(services.GetServices<IMultiDcClient>()));
         Assert.Same(multiDc.Locks, services.GetRequiredService<MultiDcLocks>());
+        Assert.Same(other.Client, services.GetRequiredKeyedService<IMultiDcClient>("other"));
+        await using var held = await services.GetRequiredService<IMultiDcLocks>().AcquireAsync("job");
+        Assert.NotNull(await multiDc.Locks.WithoutGuards().GetHolderAsync("job"));
         var replicas = await Client.GetStatusAsync();
         Assert.Equal((27, 9), (replicas.Count(static one => one.State == "running"), replicas.Count(static one => one.Role == "Leader")));
     }

@@ -229,7 +229,7 @@ public sealed class MultiDcLocks : IDisposable
                     return held = await HoldAsync(contest, attempt, won, ttl, cancellationToken).ConfigureAwait(false);
                 }
 
-                if (problem is { Reason: RejectionReason.UnknownKeyspace } && attempt.Client is MultiDcClient { BoundKeyspace: not null })
+                if (problem is { Reason: RejectionReason.UnknownKeyspace } && attempt.Client is IBindableClient { BoundKeyspace: not null })
                 {
                     // The lease has ended with its keyspace. The next attempt finds out whether there is a new one.
                     (attempt, problem) = (NewAttempt(contest, ttl, holder), new(RejectionReason.Unavailable, problem.Detail));
@@ -299,7 +299,7 @@ public sealed class MultiDcLocks : IDisposable
     }
 
     private AcquireAttempt NewAttempt(Contest contest, TimeSpan ttl, string holder) =>
-        new((client as MultiDcClient)?.BindToFirstKeyspace() ?? client, time, jitter, contest, ttl, $"{Guid.NewGuid():N} {holder}");
+        new((client as IBindableClient)?.BindToFirstKeyspace() ?? client, time, jitter, contest, ttl, $"{Guid.NewGuid():N} {holder}");
 
     private async Task<DistributedLock> HoldAsync(
         Contest contest, AcquireAttempt attempt, WonPlace won, TimeSpan ttl, CancellationToken cancellationToken)
@@ -329,7 +329,7 @@ public sealed class MultiDcLocks : IDisposable
     // founded anew may have the same names, with another number of shards.
     private static async Task<string> GroupOfAsync(IMultiDcClient client, string keyspace, string key, CancellationToken cancellationToken)
     {
-        var descriptor = (client as MultiDcClient)?.BoundKeyspace;
+        var descriptor = (client as IBindableClient)?.BoundKeyspace;
         if (descriptor is null && await client.GetRingAsync(cancellationToken).ConfigureAwait(false) is { } ring)
         {
             _ = ring.TryGetKeyspace(keyspace, out descriptor);

@@ -9,14 +9,24 @@ namespace MultiDc.TestingHost.InMemory;
 /// Passes calls on to the real client, unless a fault decides otherwise. Faults are above that client, because it would retry until its
 /// time limit. The deletion of a range is the interface's own, so each of its writes can have a fault.
 /// </summary>
-internal sealed class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcClient
+internal class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcClient, IBindableClient
 {
+    /// <summary>For our own tests, which derive from this class to answer single calls in their own way.</summary>
+    protected FaultyClient(InMemoryMultiDc multiDc, ClientFaults faults)
+        : this(multiDc.RealClient, faults)
+    {
+    }
+
     private IMultiDcClient Inner => real;
 
     public IValueSerializer ValueSerializer => real.ValueSerializer;
 
     // Not those of the real client: they have no grains for operators, and calls through them would pass the faults by.
     public Routing.Links.IDatacenterLinks? Links => null;
+
+    public KeyspaceDescriptor? BoundKeyspace => real.BoundKeyspace;
+
+    public IMultiDcClient BindToFirstKeyspace() => new FaultyClient(real.BindToFirstKeyspace(), faults);
 
     public IMultiDcClient InSession(ReadSession session) => new FaultyClient((MultiDcClient)real.InSession(session), faults);
 

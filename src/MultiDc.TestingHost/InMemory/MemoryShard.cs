@@ -23,6 +23,7 @@ internal sealed class MemoryShard : IDisposable
     private readonly LeaseClock leases;
     private readonly ITimer timer;
     private readonly long startedAt;
+    private (SessionId Id, ulong Sequence) own;
     private bool isDisposed;
 
     public MemoryShard(KeyRange range, LogIndex first, TimeProvider time)
@@ -53,6 +54,13 @@ internal sealed class MemoryShard : IDisposable
 
     public ApplyResult Apply(KeyValueCommand command) =>
         Run(() => Commit(command is Server.StateMachine.WriteCommand ? command with { ClockMilliseconds = ClockMilliseconds } : command));
+
+    /// <summary>Writes without a client, and whatever the keyspace's limits are. Our own tests prepare states with it.</summary>
+    public WriteResult Write(WriteOperation operation) => Run(() =>
+    {
+        own = (own.Sequence == 0 ? Commit(OpenSessionCommand.Instance).Session!.Value : own.Id, own.Sequence + 1);
+        return Apply(new Server.StateMachine.WriteCommand(own.Id, new(own.Sequence), operation)).Result;
+    });
 
     public TReply Read<TReply>(Func<IReplicaState, ValueTask<TReply>> read) => Run(() => ResultOf(read(state)));
 

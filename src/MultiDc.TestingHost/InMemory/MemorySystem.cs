@@ -18,26 +18,29 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, IDisposable
     private readonly Dictionary<ShardId, MemoryShard> shards = [];
     private volatile RingSnapshot ring;
 
-    public MemorySystem(TimeProvider time, int shardCount)
+    public MemorySystem(TimeProvider time)
     {
         this.time = time;
         ring = FirstNumbers.RingAt(time.GetUtcNow()) with
         {
             Members = [.. Datacenters.Select(static one => new RingMember(SiloOf(one), one, 1) { Protocol = SiloTopology.Protocol })],
         };
-        if (Create(new(DefaultKeyspace, shardCount, [.. Datacenters])) is Rejected rejected)
-        {
-            throw new ArgumentException(rejected.Detail, nameof(shardCount));
-        }
     }
+
+    public TimeProvider Time => time;
 
     public DatacenterId Local => Datacenters[0];
 
-    public IReadOnlyList<DatacenterId> Datacenters { get; } = [new("dc1"), new("dc2"), new("dc3")];
+    public IReadOnlyList<DatacenterId> Datacenters { get; set; } = [new("dc1"), new("dc2"), new("dc3")];
 
     public RingSnapshot Ring => ring;
 
     public static string SiloOf(DatacenterId datacenter) => $"{datacenter}/silo-1";
+
+    public MemorySystem WithDefaultKeyspace(int shardCount) =>
+        Create(new(DefaultKeyspace, shardCount, [.. Datacenters])) is Rejected rejected
+            ? throw new ArgumentException(rejected.Detail, nameof(shardCount))
+            : this;
 
     public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
     {

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Server.Control.Balancing;
 using MultiDc.Server.Tests.Cluster;
+using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Server.Tests.Balancing;
 

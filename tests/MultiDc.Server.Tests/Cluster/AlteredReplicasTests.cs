@@ -2,7 +2,8 @@ using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.Testing.Cluster.ClusterSettling;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 

@@ -1,12 +1,11 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>
-/// Clusters whose end does not matter. When all silos stop at once, each waits until the others have answered its last calls. Some of them
-/// have already stopped, so that takes up to 30 s. Tests that stop silos in good order need a <see cref="MultiDcTestCluster"/> as it is.
+/// Clusters whose tests see the founding, and do not depend on how silos stop. A silo that stops waits up to 30 s for the answers of those
+/// that have stopped before. Tests that stop silos in good order need a <see cref="MultiDcTestCluster"/> as it is.
 /// </summary>
 internal static class BriefCluster
 {
@@ -18,6 +17,7 @@ internal static class BriefCluster
         options ??= new();
         return MultiDcTestCluster.StartAsync(options with
         {
+            WaitsForFounding = false,
             ConfigureSilo = silo =>
             {
                 silo.Services.Configure<HostOptions>(static host => host.ShutdownTimeout = Patience);

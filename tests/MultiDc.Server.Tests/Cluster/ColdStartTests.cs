@@ -1,6 +1,6 @@
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 
@@ -11,7 +11,7 @@ public sealed class ColdStartTests(ITestOutputHelper output)
     [Fact]
     public async Task Six_silos_that_start_at_once_found_every_replica_once()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ElectWhileStarting = true });
+        await using var cluster = await BriefCluster.StartAsync(new() { SilosPerDatacenter = 2, ElectWhileStarting = true });
         var all = await cluster.WaitUntilAllRunAsync();
         foreach (var status in all)
         {

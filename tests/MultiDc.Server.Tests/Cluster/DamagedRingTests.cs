@@ -3,7 +3,7 @@ using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Server.Ring;
 using MultiDc.Testing.Cluster;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 

@@ -9,7 +9,7 @@ using MultiDc.Server.Replicas.Founding;
 using MultiDc.Server.Ring;
 using MultiDc.Storage;
 using MultiDc.Testing.Cluster;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 
@@ -81,7 +81,7 @@ public sealed class DropKeyspaceTests
     [Fact]
     public async Task All_replicas_of_each_datacenter_end_and_are_erased_and_the_name_is_free_for_as_many()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1 });
+        await using var cluster = await BriefCluster.StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 1 });
         await cluster.WaitUntilAllRunAsync();
         var keyspace = TwoTwoOne(2);
         await FillAsync(cluster, keyspace);
@@ -105,7 +105,7 @@ public sealed class DropKeyspaceTests
     [Fact]
     public async Task One_of_two_replicas_in_each_of_two_datacenters_is_no_majority_of_five()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1 });
+        await using var cluster = await BriefCluster.StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 1 });
         await cluster.WaitUntilAllRunAsync();
         var keyspace = TwoTwoOne(1);
         await FillAsync(cluster, keyspace);

@@ -5,7 +5,7 @@ using MultiDc.Ring;
 using MultiDc.Server.Basics;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 
@@ -18,7 +18,7 @@ public sealed class ForgottenSiloTests(ITestOutputHelper output)
     [Fact]
     public async Task The_other_silo_takes_the_replicas_over_and_a_store_that_returns_is_refused()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 4 });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 4 });
         var (dead, other, lost) = await ChooseAsync(cluster);
         var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Client, 40);
@@ -54,7 +54,8 @@ public sealed class ForgottenSiloTests(ITestOutputHelper output)
     [Fact]
     public async Task A_silo_that_was_never_registered_is_forgotten_by_its_store()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1, ReplaceLostStores = false });
+        await using var cluster = await BriefCluster.StartAsync(
+            new() { ExtraSiloIn = ["dc2"], ShardCount = 1, ReplaceLostStores = false });
         var (dead, other, lost) = await ChooseAsync(cluster);
         await dead.CrashAsync();
         var store = dead.Disk.Identity.StoreId;
@@ -68,7 +69,7 @@ public sealed class ForgottenSiloTests(ITestOutputHelper output)
     [Fact]
     public async Task A_silo_with_the_last_copy_of_a_shard_is_not_forgotten()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1 });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 1 });
         await cluster.WaitUntilAllRunAsync();
         await cluster.WaitAsync(
             "a keyspace with one replica", () => cluster.Client.CreateKeyspaceAsync(new KeyspaceDescriptor("solo", 1, [Dc2])),

@@ -8,7 +8,7 @@ using MultiDc.Server.Control.Balancing;
 using MultiDc.Server.Ring;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 
@@ -21,7 +21,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     [Fact]
     public async Task A_replica_moves_there_and_back()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 2 });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 2 });
         var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Client, 40);
         var before = (await cluster.WaitUntilAllRunAsync()).Single(static s => s.Replica == "default/0@dc2");
@@ -43,7 +43,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     [Fact]
     public async Task All_replicas_of_a_shard_move_at_the_same_time()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1 });
+        await using var cluster = await BriefCluster.StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 1 });
         var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Client, 20);
         for (var round = 0; round < 2; round++)
@@ -65,7 +65,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     [Fact]
     public async Task All_replicas_leave_a_silo_that_is_drained()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 4 });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 4 });
         var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Client, 40);
         await cluster.WaitUntilAllRunAsync();
@@ -128,7 +128,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     [Fact]
     public async Task The_only_replica_of_a_shard_moves_although_it_never_hears_that_it_is_removed()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1, Datacenters = ["dc1"] });
+        await using var cluster = await BriefCluster.StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 1, Datacenters = ["dc1"] });
         var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Client, 10);
         var seat = new ReplicaAddress(new("default", 0), new("dc1"));
@@ -147,7 +147,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     [Fact]
     public async Task Restarting_every_silo_moves_nothing()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 4 });
+        await using var cluster = await BriefCluster.StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 4 });
         await cluster.WaitUntilAllRunAsync();
         var operators = cluster.Grains.GetGrain<IOperatorGrain>("dc1");
         DatacenterId[] datacenters = [.. cluster.Options.Datacenters.Select(static name => new DatacenterId(name))];
@@ -193,7 +193,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     [Fact]
     public async Task A_voter_whose_silo_was_forgotten_by_mistake_keeps_what_it_has_acknowledged()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1 });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 1 });
         var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Client, 10);
         var seat = new ReplicaAddress(new("default", 0), Dc2);
@@ -226,7 +226,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     [Fact]
     public async Task Replicas_of_a_shard_that_move_in_two_datacenters_at_once_are_a_majority_without_the_third()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1 });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2", "dc3"], ShardCount = 1 });
         var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Client, 20);
         var before = await cluster.WaitUntilAllRunAsync();
@@ -263,7 +263,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     [Fact]
     public async Task The_rings_own_leader_moves_and_its_successor_leads()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1 });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 1 });
         await cluster.WaitUntilAllRunAsync();
         var seat = new ReplicaAddress(ShardId.Ring, Dc2);
         foreach (var datacenter in new DatacenterId[] { new("dc1"), new("dc3") })
@@ -298,7 +298,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     [Fact]
     public async Task A_silo_that_was_down_while_its_replica_moved_erases_its_copy_when_it_is_back()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1 });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 1 });
         await new AcknowledgedWrites().WriteAsync(cluster.Client, 10);
         var seat = new ReplicaAddress(new("default", 0), Dc2);
         var from = cluster.Silo((await cluster.WaitUntilAllRunAsync()).Single(s => s.Replica == seat.ToString()).Silo);

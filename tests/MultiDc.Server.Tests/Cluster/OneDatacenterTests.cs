@@ -88,7 +88,7 @@ public sealed class OneDatacenterTests
     public async Task If_the_founder_never_comes_back_an_operator_says_so_and_a_new_system_begins()
     {
         await using var cluster = await BriefCluster.StartAsync(
-            new() { Datacenters = ["dc1"], ShardCount = 1, InitiallyDown = ["dc1/silo-2"] });
+            new() { SilosPerDatacenter = 2, Datacenters = ["dc1"], ShardCount = 1, InitiallyDown = ["dc1/silo-2"] });
         await cluster.WaitUntilAllRunAsync();
         await cluster.Silo("dc1/silo-1").StopAsync();
         await cluster.Silo("dc1/silo-2").StartAsync();

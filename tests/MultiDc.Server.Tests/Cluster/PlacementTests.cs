@@ -3,7 +3,7 @@ using MultiDc.Grains;
 using MultiDc.Testing.Cluster;
 using Orleans.Runtime;
 using Xunit.Abstractions;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 

@@ -2,7 +2,7 @@ using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 

@@ -9,7 +9,7 @@ using MultiDc.Testing.Cluster;
 using Orleans.Hosting;
 using Orleans.Runtime;
 using Xunit.Abstractions;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 
@@ -25,7 +25,7 @@ public sealed class SeveralReplicasTests(ITestOutputHelper output)
     [Fact]
     public async Task With_2_2_1_a_lost_silo_leaves_its_datacenter_a_replica_that_reads_and_leads_and_a_lost_datacenter_a_majority()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1 });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc1", "dc2"], ShardCount = 1 });
         var writes = await CreateAsync(cluster, new(Keyspace, Shards, [Dc1, Dc2, new("dc3")]) { Replicas = [2, 2, 1], Survives = SurvivalGoal.Datacenter, PreferredLeaders = [Dc1] });
         var before = await UntilAllRunAsync(cluster, Shards * 5);
         RequireApart(before);
@@ -63,7 +63,8 @@ public sealed class SeveralReplicasTests(ITestOutputHelper output)
     [Fact]
     public async Task With_2_2_and_a_witness_a_silo_and_then_a_datacenter_are_lost_and_no_acknowledged_write()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1, Witnesses = ["dc3"] });
+        await using var cluster = await BriefCluster.StartAsync(
+            new() { ExtraSiloIn = ["dc1", "dc2"], ShardCount = 1, Witnesses = ["dc3"] });
         var writes = await CreateAsync(cluster, new(Keyspace, Shards, [Dc1, Dc2, new("dc3")]) { Replicas = [2, 2, 1], Survives = SurvivalGoal.Datacenter });
         RequireApart(await UntilAllRunAsync(cluster, Shards * 5));
         var silo = cluster.Silo("dc1/silo-2");
@@ -134,7 +135,7 @@ public sealed class SeveralReplicasTests(ITestOutputHelper output)
     public async Task While_a_datacenter_has_too_few_silos_a_replica_waits_and_says_so_and_no_silo_has_two()
     {
         await using var cluster = await BriefCluster.StartAsync(
-            new() { ShardCount = 1, InitiallyDown = ["dc1/silo-2", "dc2/silo-2", "dc3/silo-2"] });
+            new() { ExtraSiloIn = ["dc1"], ShardCount = 1, InitiallyDown = ["dc1/silo-2"] });
         var writes = await CreateAsync(cluster, new(Keyspace, Shards, [Dc1, Dc2, new("dc3")]) { Replicas = [2, 1, 1] });
         var waiting = await cluster.WaitForReplicasAsync(
             "three of four replicas of each shard run, and the other waits", static all => All(all).Count(static s => s is { State: "running", Leader: not null }) == Shards * 3
@@ -153,7 +154,7 @@ public sealed class SeveralReplicasTests(ITestOutputHelper output)
     [Fact]
     public async Task A_wiped_silo_is_refilled_with_the_replica_that_it_had_and_not_with_the_other_silos()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1 });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc1", "dc2"], ShardCount = 1 });
         var writes = await CreateAsync(cluster, new(Keyspace, Shards, [Dc1, Dc2, new("dc3")]) { Replicas = [2, 2, 1] });
         var before = await UntilAllRunAsync(cluster, Shards * 5);
         var silo = cluster.Silo("dc1/silo-1");
@@ -185,7 +186,8 @@ public sealed class SeveralReplicasTests(ITestOutputHelper output)
     [Fact]
     public async Task Silos_that_share_a_store_have_one_replica_among_them()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1, Stores = TestStores.PerDatacenter });
+        await using var cluster = await BriefCluster.StartAsync(
+            new() { ExtraSiloIn = ["dc1"], ShardCount = 1, Stores = TestStores.PerDatacenter });
         await CreateAsync(cluster, new(Keyspace, 1, [Dc1, Dc2, new("dc3")]) { Replicas = [2, 1, 1] });
         var all = await cluster.WaitForReplicasAsync(
             "three replicas run and one never does", static all => All(all).Count(static s => s is { State: "running", Leader: not null }) == 3

@@ -11,7 +11,7 @@ public sealed class SharedCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        cluster = await MultiDcTestCluster.StartAsync(new() { ShardCount = 16 });
+        cluster = await MultiDcTestCluster.StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 16 });
         await cluster.WaitUntilAllRunAsync();
     }
 

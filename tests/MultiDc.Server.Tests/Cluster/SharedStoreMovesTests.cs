@@ -13,7 +13,8 @@ public sealed class SharedStoreMovesTests
     [Fact]
     public async Task A_silo_is_drained_stopped_removed_and_started_again()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { Stores = TestStores.PerDatacenter, ShardCount = 6 });
+        await using var cluster = await BriefCluster.StartAsync(
+            new() { ExtraSiloIn = ["dc2"], Stores = TestStores.PerDatacenter, ShardCount = 6 });
         var before = await cluster.WaitUntilAllRunAsync();
         var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Client, 20);

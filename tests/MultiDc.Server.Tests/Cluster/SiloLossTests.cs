@@ -2,7 +2,8 @@ using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.Testing.Cluster.ClusterSettling;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 
@@ -12,11 +13,11 @@ public sealed class SiloLossTests(ITestOutputHelper output)
     [Fact]
     public async Task With_a_store_shared_in_the_datacenter_a_dead_silos_replicas_come_back_on_the_other_with_their_data()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { Stores = TestStores.PerDatacenter });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc1"], Stores = TestStores.PerDatacenter });
         var before = await cluster.WaitUntilAllRunAsync();
         var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Client, 50);
-        await cluster.WaitForRingAsync("six members", static ring => ring.Members.Length == 6);
+        await cluster.WaitForRingAsync("four members", static ring => ring.Members.Length == 4);
 
         var dead = cluster.Silo("dc1/silo-1");
         var moving = before.Where(s => s.Silo == dead.Name).ToDictionary(static s => s.Replica);
@@ -25,7 +26,7 @@ public sealed class SiloLossTests(ITestOutputHelper output)
         await dead.CrashAsync();
         await writes.WriteAsync(cluster.Clients[new("dc2")], 50);
 
-        await cluster.WaitForRingAsync("the dead silo has left the ring", ring => ring.Members.Length == 5 && ring.Members.All(m => m.Silo != dead.Name));
+        await cluster.WaitForRingAsync("the dead silo has left the ring", ring => ring.Members.Length == 3 && ring.Members.All(m => m.Silo != dead.Name));
         var after = await cluster.WaitForReplicasAsync(
             "the dead silo's replicas run on the other silo and have caught up",
             all => all.All(s => s is { State: "running", Leader: not null } && s.AppliedIndex == all.Where(o => SameShard(o, s)).Max(static o => o.AppliedIndex))
@@ -39,7 +40,7 @@ public sealed class SiloLossTests(ITestOutputHelper output)
         await writes.RequireAllAsync(cluster.Client);
 
         await dead.StartAsync();
-        var ring = await cluster.WaitForRingAsync("the silo is in the ring again", static ring => ring.Members.Length == 6);
+        var ring = await cluster.WaitForRingAsync("the silo is in the ring again", static ring => ring.Members.Length == 4);
         output.WriteLine($"ring version {ring.Version.Value}: {string.Join(", ", ring.Members.Select(static m => m.Silo))}");
         await writes.WriteAsync(cluster.Clients[new("dc3")], 50);
         await cluster.WaitUntilAllRunAsync();
@@ -51,7 +52,7 @@ public sealed class SiloLossTests(ITestOutputHelper output)
     [Fact]
     public async Task With_a_store_in_each_silo_a_dead_silos_replicas_are_refused_elsewhere_and_run_again_when_it_returns()
     {
-        await using var cluster = await BriefCluster.StartAsync();
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc1"] });
         var before = await cluster.WaitUntilAllRunAsync();
         var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Client, 50);
@@ -87,14 +88,14 @@ public sealed class SiloLossTests(ITestOutputHelper output)
     [Fact]
     public async Task A_home_that_consistent_hashing_would_not_choose_stays_the_home_although_the_other_silo_tried_to_take_its_place()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { InitiallyDown = ["dc1/silo-1"] });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc1"], InitiallyDown = ["dc1/silo-1"] });
         var founded = await cluster.WaitUntilAllRunAsync();
         var home = cluster.Silo("dc1/silo-2");
         var homed = founded.Where(s => s.Silo == home.Name).Select(static s => s.Replica).ToHashSet();
         Assert.Equal(9, homed.Count);
 
         await cluster.Silo("dc1/silo-1").StartAsync();
-        var ring = await cluster.WaitForRingAsync("six members", static ring => ring.Members.Length == 6);
+        var ring = await cluster.WaitForRingAsync("four members", static ring => ring.Members.Length == 4);
         Assert.Contains(cluster.DefaultReplicas, r => homed.Contains(r.ToString()) && ring.SiloOf(r) == "dc1/silo-1");
         await home.CrashAsync();
         var refused = await cluster.WaitUntilRefusedAsync(

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Reflection;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 
@@ -25,6 +25,7 @@ public sealed class UnlockedActivationTests(ITestOutputHelper output)
         var locked = new ConcurrentDictionary<string, string>();
         await using var cluster = await BriefCluster.StartAsync(new()
         {
+            SilosPerDatacenter = 2,
             ElectWhileStarting = true,
             ConfigureSiloOptions = static options => options.ShowCallsToFilters = true,
             ConfigureSilo = silo => silo.AddOutgoingGrainCallFilter(context =>

@@ -1,7 +1,7 @@
 using MultiDc.Grains;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 
@@ -180,7 +180,7 @@ public sealed class WipedStoreTests(ITestOutputHelper output)
     [Fact]
     public async Task Of_two_silos_only_the_replicas_of_the_wiped_one_are_replaced()
     {
-        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 4 });
+        await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 4 });
         var writes = await BeginAsync(cluster, new("dc1"));
         var before = await cluster.WaitUntilAllRunAsync();
         var (wiped, other) = (cluster.Silo("dc2/silo-1"), cluster.Silo("dc2/silo-2"));

@@ -9,7 +9,7 @@ using MultiDc.Server.Basics;
 using MultiDc.Storage;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
-using static MultiDc.Testing.Cluster.MultiDcTestCluster;
+using static MultiDc.TestingHost.MultiDcTestCluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 

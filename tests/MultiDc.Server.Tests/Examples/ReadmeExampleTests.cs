@@ -19,6 +19,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         "tests/MultiDc.Host.Tests/Examples/ReadmeHostingExamples.cs",
         "tests/MultiDc.Storage.Postgres.Tests/ReadmeExampleTests.cs",
         "tests/MultiDc.OrleansProviders.Tests/Silos/Page.cs",
+        "tests/MultiDc.TestingHost.Tests/PageExamples.cs",
         "tests/MultiDc.Web.Tests/ApplicationTests.cs",
     ];
 
@@ -72,9 +73,9 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
 
         var begun = new TaskCompletionSource();
         var watching = examples.WatchAsync(() => begun.TrySetResult(), until: 1);
-        await Task.WhenAny(begun.Task, watching).WaitAsync(Testing.Cluster.MultiDcTestCluster.Patience);
+        await Task.WhenAny(begun.Task, watching).WaitAsync(MultiDcTestCluster.Patience);
         await client.PutAsync("default", "cart/43", "1 item");
-        Assert.Equal("default", WatchToken.Parse(await watching.WaitAsync(Testing.Cluster.MultiDcTestCluster.Patience)).Keyspace);
+        Assert.Equal("default", WatchToken.Parse(await watching.WaitAsync(MultiDcTestCluster.Patience)).Keyspace);
     }
 
     // What the README shows and the pages under docs/ do. Whole programs are built and run by MultiDc.EndToEnd.Tests/Walk.

@@ -223,7 +223,7 @@ public sealed class UseMultiDcTests
     [InlineData("dc1", "dc2", "dc3")]
     public async Task The_silo_for_development_refuses_the_store_of_another_system(params string[] datacenters)
     {
-        var store = new MemoryReplicaStore(Testing.Cluster.MultiDcTestCluster.NewDisk());
+        var store = new MemoryReplicaStore(MultiDcTestCluster.NewDisk());
         DatacenterId[] all = [.. datacenters.Select(static name => new DatacenterId(name))];
         var ring = new ReplicaAddress(ShardId.Ring, all[0]);
         await (await store.OpenAsync(new(ring.ToString()), new(new Basics.GroupMembers([.. all]).Configuration)))!.DisposeAsync();

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using MultiDc.Testing.Cluster;
+using MultiDc.TestingHost;
 
 namespace MultiDc.Testing.Postgres;
 

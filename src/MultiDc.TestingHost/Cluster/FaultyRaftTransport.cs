@@ -2,7 +2,7 @@ using MultiDc.Raft;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 
-namespace MultiDc.Testing.Cluster;
+namespace MultiDc.TestingHost.Cluster;
 
 /// <summary>Loses messages as the rules say, before they reach the transport under test.</summary>
 internal sealed class FaultyRaftTransport(IRaftTransport inner, RaftFaults faults, IDatacenterLinks links) : IRaftTransport
@@ -27,5 +27,6 @@ internal sealed class FaultyRaftTransport(IRaftTransport inner, RaftFaults fault
         Loses(sender, to) ? Task.FromResult(new SnapshotChunkReply(false)) : inner.SendChunkAsync(sender, to, chunk, timeout);
 
     private bool Loses(ReplicaSender sender, ReplicaId to) =>
-        (datacenters.TryGetValue(to, out var founded) ? founded : sender.Members?.DatacenterOf(to)) is { } datacenter && faults.Loses(sender.Address, new(datacenter, GroupMembers.OrdinalOf(to)));
+        (datacenters.TryGetValue(to, out var founded) ? founded : sender.Members?.DatacenterOf(to)) is { } datacenter
+        && faults.Loses(sender.Address, new(datacenter, GroupMembers.OrdinalOf(to)));
 }

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 
-namespace MultiDc.Testing.Cluster;
+namespace MultiDc.TestingHost.Cluster;
 
 /// <summary>
 /// Knows every open connection of the cluster by its two ends and resets them. Each connection between silos has one outbound end, whose

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
-namespace MultiDc.Testing.Cluster;
+namespace MultiDc.TestingHost;
 
-/// <summary>The last lines that all processes of a test cluster logged, for the message of a failed wait.</summary>
+/// <summary>The last 4,000 lines that the silos and clients of a test cluster have logged.</summary>
 public sealed class TestLog
 {
     private const int MaxLines = 4000;
@@ -22,6 +22,8 @@ public sealed class TestLog
         .AddFilter("MultiDc.Server.Replicas.Placement.ReplicaHomeService", LogLevel.Warning)
         .AddFilter("Orleans.Runtime.MembershipService.SiloHealthMonitor", LogLevel.Error);
 
+    internal string DescribeEnd() => $"The cluster's log ends:\n{string.Join("\n", Lines.TakeLast(150))}";
+
     internal void Add(string line)
     {
         lines.Enqueue($"{DateTime.Now:HH:mm:ss.fff} {line}");
@@ -32,7 +34,8 @@ public sealed class TestLog
 
     private sealed class Provider(TestLog log, string process) : ILoggerProvider
     {
-        public ILogger CreateLogger(string categoryName) => new Logger(log, $"{process} {categoryName[(categoryName.LastIndexOf('.') + 1)..]}");
+        public ILogger CreateLogger(string categoryName) =>
+            new Logger(log, $"{process} {categoryName[(categoryName.LastIndexOf('.') + 1)..]}");
 
         public void Dispose()
         {
@@ -46,7 +49,9 @@ public sealed class TestLog
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            log.Add($"{prefix} {logLevel}: {formatter(state, exception)}{(exception is null ? "" : $" | {exception.GetType().Name}: {exception.Message}")}");
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            log.Add($"{prefix} {logLevel}: {formatter(state, exception)}"
+                + (exception is null ? "" : $" | {exception.GetType().Name}: {exception.Message}"));
     }
 }

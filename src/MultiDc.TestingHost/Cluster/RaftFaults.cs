@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using MultiDc.Raft;
 
-namespace MultiDc.Testing.Cluster;
+namespace MultiDc.TestingHost.Cluster;
 
 /// <summary>Which Raft messages are lost on the way. Everything else, calls of clients included, still gets through.</summary>
-public sealed class RaftFaults
+internal sealed class RaftFaults
 {
     private readonly ConcurrentDictionary<(DatacenterId From, DatacenterId To), byte> links = new();
     private readonly ConcurrentDictionary<ReplicaAddress, byte> replicas = new();
@@ -25,6 +25,15 @@ public sealed class RaftFaults
         CutOneWay(other, one);
     }
 
+    /// <summary>Loses what these datacenters send to each other.</summary>
+    public void CutAll(IEnumerable<DatacenterId> datacenters)
+    {
+        foreach (var (one, other) in datacenters.SelectMany(one => datacenters.Where(other => other != one), ValueTuple.Create))
+        {
+            CutOneWay(one, other);
+        }
+    }
+
     /// <summary>Loses what one replica sends and what is sent to it.</summary>
     public void CutAround(ReplicaAddress replica) => replicas[replica] = 0;
 
@@ -32,7 +41,8 @@ public sealed class RaftFaults
     public void KeepFromElection(ReplicaAddress replica) => unelectable[replica] = 0;
 
     /// <summary>
-    /// Loses all answers to a leader from the moment in which it sends the change that removes it. So it never hears that this is committed.
+    /// Loses all answers to a leader from the moment in which it sends the change that removes it. So it never hears that this is
+    /// committed.
     /// </summary>
     public void HideRemovalFrom(ReplicaAddress leader) => unaware[leader] = false;
 
@@ -60,8 +70,8 @@ public sealed class RaftFaults
 
     internal bool Loses(ReplicaAddress from, ReplicaPlace to)
     {
-        var lost = links.ContainsKey((from.Datacenter, to.Datacenter)) || replicas.ContainsKey(from) || replicas.ContainsKey(ReplicaAddress.Of(from.Shard, to))
-            || unaware.GetValueOrDefault(ReplicaAddress.Of(from.Shard, to));
+        var lost = links.ContainsKey((from.Datacenter, to.Datacenter)) || replicas.ContainsKey(from)
+            || replicas.ContainsKey(ReplicaAddress.Of(from.Shard, to)) || unaware.GetValueOrDefault(ReplicaAddress.Of(from.Shard, to));
         if (lost)
         {
             Interlocked.Increment(ref dropped);

@@ -3,7 +3,7 @@ using Orleans.Messaging;
 
 #pragma warning disable CS0618, CS0672 // Orleans 10 marks the members that an IMembershipTable must implement as obsolete.
 
-namespace MultiDc.Testing.Cluster;
+namespace MultiDc.TestingHost.Cluster;
 
 /// <summary>The membership table of a cluster, in memory, with the optimistic concurrency that Orleans asks for.</summary>
 internal sealed class MembershipTable
@@ -34,7 +34,8 @@ internal sealed class MembershipTable
         lock (gate)
         {
             return new(
-                [.. rows.Values.Where(row => only is null || row.Entry.SiloAddress.Equals(only)).Select(static row => Tuple.Create(CopyOf(row.Entry), row.ETag))],
+                [.. rows.Values.Where(row => only is null || row.Entry.SiloAddress.Equals(only))
+                    .Select(static row => Tuple.Create(CopyOf(row.Entry), row.ETag))],
                 new TableVersion(version, version.ToString()));
         }
     }
@@ -82,7 +83,7 @@ internal sealed class MembershipTable
     };
 }
 
-/// <summary>One silo's way to the table. Once its process is dead, what is left of it speaks to a table of its own: a dead process writes no farewell.</summary>
+/// <summary>One silo's way to the table. What is left of a dead process speaks to a table of its own, so it writes no farewell.</summary>
 internal sealed class SiloMembershipTable(MembershipTable shared) : IMembershipTable
 {
     private volatile MembershipTable table = shared;
@@ -99,9 +100,11 @@ internal sealed class SiloMembershipTable(MembershipTable shared) : IMembershipT
 
     public Task<MembershipTableData> ReadAll() => Task.FromResult(table.Read());
 
-    public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) => Task.FromResult(table.Write(entry, null, tableVersion));
+    public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) =>
+        Task.FromResult(table.Write(entry, null, tableVersion));
 
-    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => Task.FromResult(table.Write(entry, etag, tableVersion));
+    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) =>
+        Task.FromResult(table.Write(entry, etag, tableVersion));
 
     public Task UpdateIAmAlive(MembershipEntry entry)
     {
@@ -120,6 +123,8 @@ internal sealed class TestGateways(MembershipTable table) : IGatewayListProvider
     public Task InitializeGatewayListProvider() => Task.CompletedTask;
 
     public Task<IList<Uri>> GetGateways() => Task.FromResult<IList<Uri>>(
-        [.. table.Read().Members.Select(static row => row.Item1).Where(static entry => entry.Status == SiloStatus.Active && entry.ProxyPort > 0)
-            .Select(static entry => SiloAddress.New(new IPEndPoint(entry.SiloAddress.Endpoint.Address, entry.ProxyPort), entry.SiloAddress.Generation).ToGatewayUri())]);
+        [.. table.Read().Members.Select(static row => row.Item1)
+            .Where(static entry => entry.Status == SiloStatus.Active && entry.ProxyPort > 0)
+            .Select(static entry => SiloAddress.New(new(IPAddress.Loopback, entry.ProxyPort), entry.SiloAddress.Generation))
+            .Select(static gateway => gateway.ToGatewayUri())]);
 }

@@ -1,0 +1,13 @@
+using MultiDc.Ring;
+
+namespace MultiDc.Client;
+
+/// <summary>A client that can keep locks from writing to a later keyspace with the name of theirs.</summary>
+internal interface IBindableClient
+{
+    /// <inheritdoc cref="MultiDcClient.BoundKeyspace"/>
+    KeyspaceDescriptor? BoundKeyspace { get; }
+
+    /// <inheritdoc cref="MultiDcClient.BindToFirstKeyspace"/>
+    IMultiDcClient BindToFirstKeyspace();
+}
