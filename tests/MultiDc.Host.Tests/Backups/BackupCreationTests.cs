@@ -11,7 +11,7 @@ public sealed class BackupCreationTests : IDisposable
     // Large values, so that some hundred keys fill several parts.
     private static readonly string Padding = new('x', 30_000);
 
-    private readonly MemorySystem system = new(TimeProvider.System);
+    private readonly BusySystem system = new(TimeProvider.System);
     private readonly BackupRun run;
 
     public BackupCreationTests() => run = new(system);
@@ -62,7 +62,7 @@ public sealed class BackupCreationTests : IDisposable
         WriteSome(random, 100, "shop");
         if (isForgotten)
         {
-            system.ForgetChanges("shop");
+            system.ForgetChanges();
         }
 
         var readAgain = new List<string>();
@@ -193,7 +193,7 @@ public sealed class BackupCreationTests : IDisposable
                 _ = system.DropKeyspaceAsync("shop");
                 if (isCreatedAgain)
                 {
-                    _ = system.CreateKeyspaceAsync(new KeyspaceDescriptor("shop", 1, default) { Incarnation = 7 });
+                    _ = system.CreateKeyspaceAsync("shop", 1);
                     system.Put("shop", "new", "1");
                 }
             }
@@ -224,7 +224,7 @@ public sealed class BackupCreationTests : IDisposable
         foreach (var name in names)
         {
             system.Put(name, "2", "after");
-            system.ForgetChanges(name);
+            system.ForgetChanges();
         }
 
         await run.DoAsync("create");
@@ -368,7 +368,7 @@ public sealed class BackupCreationTests : IDisposable
         foreach (var keyspace in manifest.Keyspaces)
         {
             var found = StateOf(keyspace);
-            Assert.Equal(system.StateOf(keyspace.Settings.Name, keyspace.Revisions), found);
+            Assert.Equal(system.StateOf(keyspace.Revisions), found);
             Assert.Equal(found.Count, keyspace.Keys);
         }
     }

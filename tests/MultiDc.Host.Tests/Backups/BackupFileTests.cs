@@ -12,7 +12,7 @@ public sealed class BackupFileTests : IDisposable
     // Backups of this version, which every later version reads.
     private static readonly string Golden = Repository.PathOf("tests", "MultiDc.Host.Tests", "Backups", "Golden");
 
-    private readonly BackupRun run = new(new MemorySystem(TimeProvider.System));
+    private readonly BackupRun run = new(new BusySystem(TimeProvider.System));
 
     public BackupFileTests() => run.Folder.Open().Dispose();
 
@@ -171,7 +171,7 @@ public sealed class BackupFileTests : IDisposable
     [Fact]
     public async Task The_root_of_a_new_volume_counts_as_empty()
     {
-        var system = new MemorySystem(TimeProvider.System);
+        var system = new BusySystem(TimeProvider.System);
         await system.CreateKeyspaceAsync("k", 1);
         using var volume = new BackupRun(system);
         Directory.CreateDirectory(Path.Combine(volume.Path, "lost+found"));

@@ -8,7 +8,7 @@ namespace MultiDc.Host.Tests.Backups;
 public sealed class BackupRepositoryTests : IAsyncLifetime
 {
     private readonly TemporaryFolder folder = new();
-    private readonly MemorySystem system = new(TimeProvider.System);
+    private readonly BusySystem system = new(TimeProvider.System);
     private readonly BackupRepository backups;
 
     // The clock stands still, so only a new step or keyspace causes a report.

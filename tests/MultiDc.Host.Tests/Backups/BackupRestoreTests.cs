@@ -6,7 +6,7 @@ namespace MultiDc.Host.Tests.Backups;
 public sealed class BackupRestoreTests : IDisposable
 {
     private readonly FakeTimeProvider time = new(new(2026, 12, 22, 14, 0, 0, TimeSpan.Zero));
-    private readonly MemorySystem system;
+    private readonly BusySystem system;
     private readonly BackupRun run;
 
     public BackupRestoreTests()
@@ -38,7 +38,7 @@ public sealed class BackupRestoreTests : IDisposable
                 + "keyspace orders is as in backup 2026-12-22T14-00-00Z: 1001 keys written\n",
             await run.DoAsync("restore"));
 
-        Assert.Equal([orders], await system.ListKeyspacesAsync());
+        Assert.Equal(orders, (await system.ListKeyspacesAsync())!.Single() with { Incarnation = 0 });
         Assert.Equal(before, system.StateOf("orders"));
     }
 
@@ -73,7 +73,7 @@ public sealed class BackupRestoreTests : IDisposable
     [Fact]
     public async Task An_unused_keyspace_gets_the_policy_of_the_backup_and_a_used_one_keeps_its_own()
     {
-        await system.CreateKeyspaceAsync(new KeyspaceDescriptor("orders", 1, default) { MaxValueBytes = 1000 });
+        await system.CreateKeyspaceAsync(new KeyspaceDescriptor("orders", 1, default) { MaxValueBytes = 1000, FirstIndex = 1UL << 50 });
         Fill("orders");
         await run.DoAsync("create");
         Assert.DoesNotContain("policy", await run.DoAsync("restore", "--overwrite"), StringComparison.Ordinal);
@@ -84,14 +84,13 @@ public sealed class BackupRestoreTests : IDisposable
             await run.DoAsync("restore", "--overwrite"), StringComparison.Ordinal);
         Assert.Equal(2000, (await system.ListKeyspacesAsync())!.Single().MaxValueBytes);
 
-        await system.DropKeyspaceAsync("orders");
-        await system.CreateKeyspaceAsync("orders", 2);
-        var told = await run.DoAsync("restore");
-        Assert.Equal(1000, (await system.ListKeyspacesAsync())!.Single().MaxValueBytes);
+        await system.CreateKeyspaceAsync("unused", 2);
+        var told = await run.DoAsync("restore", "--as", "unused");
+        Assert.Equal(1000, (await system.ListKeyspacesAsync())!.Single(static one => one.Name == "unused").MaxValueBytes);
         Assert.Contains("which are not those of the backup: it has 2 shards, not 1", told, StringComparison.Ordinal);
 
         // These silos do not tell their protocol, like those of release 0.1.0.
-        Assert.Contains("orders: its revisions and fencing tokens will be smaller", told, StringComparison.Ordinal);
+        Assert.Contains("unused: its revisions and fencing tokens will be smaller", told, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -123,7 +122,6 @@ public sealed class BackupRestoreTests : IDisposable
     public async Task A_time_to_live_goes_on_as_if_nothing_had_happened()
     {
         await system.CreateKeyspaceAsync("carts", 4);
-        var end = time.GetUtcNow().AddMinutes(20);
         system.Put("carts", "long", "1", system.Grant("carts", "long", TimeSpan.FromMinutes(20)));
         system.Put("carts", "short", "2", system.Grant("carts", "short", TimeSpan.FromMinutes(5)));
         system.Put("carts", "over", "3", system.Grant("carts", "over", TimeSpan.Zero));
@@ -136,7 +134,8 @@ public sealed class BackupRestoreTests : IDisposable
             StringComparison.Ordinal);
 
         Assert.Equal(["ever", "long"], system.StateOf("copy").Keys);
-        Assert.Equal((null, end), (system.EndOf("copy", "ever"), system.EndOf("copy", "long")));
+        Assert.Null(await system.RemainingOfAsync("copy", "ever"));
+        Assert.InRange((await system.RemainingOfAsync("copy", "long"))!.Value.TotalMinutes, 10, 11);
     }
 
     [Fact]
@@ -147,7 +146,7 @@ public sealed class BackupRestoreTests : IDisposable
         system.BeforeLease = () =>
         {
             _ = system.DropKeyspaceAsync("carts");
-            _ = system.CreateKeyspaceAsync(new KeyspaceDescriptor("carts", 1, default) { Incarnation = 7 });
+            _ = system.CreateKeyspaceAsync("carts", 1);
         };
 
         var (exitCode, _, error) = await run.RunAsync("create");
@@ -164,8 +163,7 @@ public sealed class BackupRestoreTests : IDisposable
         Fill("orders");
         await run.DoAsync("create");
         await system.DropKeyspaceAsync("orders");
-        system.Datacenters.Clear();
-        system.Datacenters.Add(new("west"));
+        system.Datacenters = [new("west")];
 
         Assert.Contains("\norders: this system has no dc1, dc2, dc3. ", await run.DoAsync("restore"), StringComparison.Ordinal);
         Assert.Equal("west", string.Join(' ', (await system.ListKeyspacesAsync())!.Single().Datacenters));

@@ -185,7 +185,7 @@ internal static class JsonExamples
 
     private static async Task<List<string>> DescribeBackupCommandsAsync()
     {
-        var system = new MemorySystem(TimeProvider.System);
+        var system = new BusySystem(TimeProvider.System);
         await system.CreateKeyspaceAsync("k", 1);
         system.Put("k", "a", "1");
         using var run = new BackupRun(system);

@@ -1,15 +1,10 @@
-using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Client;
 using MultiDc.Grains;
-using MultiDc.Raft;
-using MultiDc.Ring;
-using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
-using MultiDc.Server.Tests.StateMachine;
-using MultiDc.Storage;
 using MultiDc.Testing.Time;
+using MultiDc.TestingHost.InMemory;
 
 namespace MultiDc.Server.Tests.Locks;
 
@@ -25,77 +20,78 @@ internal enum WriteFate
     RequestLost,
 }
 
-/// <summary>One keyspace of one shard over a state machine of its own, whose leases end by the test's clock. Several clients may share the shard.</summary>
-internal sealed class MachineShard(FakeTimeProvider time)
+/// <summary>A system in memory with one shard, which tests drive step by step, and look into. Several clients may share it.</summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "It holds nothing but timers of the test's clock.")]
+internal sealed class MachineShard
 {
-    /// <summary>How far the clock goes between two ticks.</summary>
+    /// <summary>How far the clock goes in one step.</summary>
     public static readonly TimeSpan Step = TimeSpan.FromMilliseconds(50);
 
-    private readonly Machine machine = new();
-    private readonly LeaseClock clock = new(time);
-    private readonly ChangeHistory history = new();
+    private readonly FakeTimeProvider time;
+    private readonly MemoryShard shard;
     private TaskCompletionSource news = new();
-    private SessionId session;
-    private ulong sequence;
+    private Revision told;
+
+    public MachineShard(FakeTimeProvider time)
+    {
+        this.time = time;
+        var system = new MemorySystem(time).WithDefaultKeyspace(1);
+        Memory = new(system, null);
+        shard = system.Find(new("default", 0))!.Value.Shard;
+    }
+
+    public InMemoryMultiDc Memory { get; }
 
     public List<WriteOperation> Done { get; } = [];
 
+    /// <summary>Completed when something was applied after this was asked for.</summary>
+    public Task News => Volatile.Read(ref news).Task;
+
     public WriteResult Write(WriteOperation operation)
     {
-        WriteResult result;
-        lock (machine)
-        {
-            session = session == default ? machine.Apply(OpenSessionCommand.Instance).Session!.Value : session;
-            Done.Add(operation);
-            result = machine.Apply(new WriteCommand(session, new(++sequence), operation)).Result;
-            Follow();
-        }
-
-        Tell();
+        var result = shard.Write(operation);
+        Note(operation);
         return result;
     }
 
-    /// <summary>Completed when something was applied after this was asked for.</summary>
-    public Task News
+    /// <summary>Remembers a write that was made, and wakes the watches.</summary>
+    public void Note(WriteOperation operation)
     {
-        get
+        lock (Done)
         {
-            lock (machine)
-            {
-                return news.Task;
-            }
+            Done.Add(operation);
         }
+
+        Tell();
     }
 
-    public HistoryPage Changes(WatchFilter filter, Revision after) => history.Read(filter, after, int.MaxValue);
+    public HistoryPage Changes(WatchFilter filter, Revision after) => shard.History.Read(filter, after, int.MaxValue);
 
-    public int CountRows() => machine.Rows().Length;
+    /// <summary>The rows of the state, except those of sessions.</summary>
+    public int CountRows() => shard.Read<int>(static async state =>
+    {
+        using var view = state.OpenView();
+        return await view.ScanAsync(ReadOnlyMemory<byte>.Empty, null).CountAsync()
+            - await view.ScanAsync(StateRows.FirstSession, StateRows.AfterSessions).CountAsync();
+    });
 
     public KeyValueEntry? Read(ReadOnlyMemory<byte> key) => ReadServed(key).Entry;
 
-    public ReadServed ReadServed(ReadOnlyMemory<byte> key)
-    {
-        lock (machine)
-        {
-            return new(KeyValueReader.GetAsync(machine.State, key).AsTask().Result, new(machine.State.Applied.Value));
-        }
-    }
+    public ReadServed ReadServed(ReadOnlyMemory<byte> key) =>
+        shard.Read<ReadServed>(async state => new(await KeyValueReader.GetAsync(state, key), new(state.Applied.Value)));
 
-    public ScanReply Scan(ScanRequest request)
-    {
-        lock (machine)
-        {
-            return KeyValueReader.ScanAsync(machine.State, request).AsTask().Result;
-        }
-    }
+    public ScanReply Scan(ScanRequest request) => shard.Read(state => KeyValueReader.ScanAsync(state, request));
 
     /// <summary>Lets time pass for the shard and all that have its clock.</summary>
     /// <param name="span">How much.</param>
-    /// <param name="others">What else happens in each step, before the shard's tick.</param>
+    /// <param name="others">What else happens in each step, before watches hear of leases that have ended.</param>
     public void Pass(TimeSpan span, Action? others = null) => time.Pass(span, Step, () =>
     {
         others?.Invoke();
-        Tick();
+        if (shard.History.UpTo != told)
+        {
+            Tell();
+        }
     });
 
     /// <summary>Lets time pass until the task is complete.</summary>
@@ -110,45 +106,38 @@ internal sealed class MachineShard(FakeTimeProvider time)
         return await task;
     }
 
-    // What the leader does on a tick.
-    private void Tick()
-    {
-        lock (machine)
-        {
-            var due = clock.TakeDue(time.GetTimestamp(), long.MaxValue - 1, 100);
-            if (due.Count == 0)
-            {
-                return;
-            }
-
-            machine.Apply(new ExpireLeasesCommand([.. due]));
-            Follow();
-        }
-
-        Tell();
-    }
-
-    private void Follow()
-    {
-        clock.Take(false, machine.TakeLeaseChanges(), time.GetTimestamp());
-        history.Add(machine.Changes, machine.State.Applied);
-    }
-
     private void Tell()
     {
-        TaskCompletionSource told;
-        lock (machine)
-        {
-            (told, news) = (news, new());
-        }
-
-        told.SetResult();
+        told = shard.History.UpTo;
+        Interlocked.Exchange(ref news, new()).SetResult();
     }
 }
 
-/// <inheritdoc cref="MachineShard"/>
-internal sealed class MachineClient(MachineShard shard) : IMultiDcClient
+/// <summary>
+/// The client in memory, with watches that go on within the step that wakes them. The real ones go by way of the thread pool, so the
+/// test's clock would run away from them.
+/// </summary>
+internal sealed class MachineClient : FaultyClient, IMultiDcClient, IBindableClient
 {
+    private readonly MachineShard shard;
+
+    public MachineClient(MachineShard shard)
+        : this(shard, new())
+    {
+    }
+
+    private MachineClient(MachineShard shard, ClientFaults faults)
+        : base(shard.Memory, faults)
+    {
+        this.shard = shard;
+        faults.OnWrite = (_, operation) => WriteFault.Custom(send => RunAsync(operation, send));
+        faults.OnRead = (_, _) =>
+        {
+            Reads++;
+            return null;
+        };
+    }
+
     public Func<WriteOperation, WriteFate> Fate { get; set; } = static _ => WriteFate.Answered;
 
     /// <summary>What the answer to a write that is done waits for.</summary>
@@ -160,55 +149,11 @@ internal sealed class MachineClient(MachineShard shard) : IMultiDcClient
     /// <summary>How many reads were asked for.</summary>
     public int Reads { get; private set; }
 
-    public async Task<WriteResult> WriteAsync(
-        string keyspace, WriteOperation operation, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
-    {
-        if (OperationLimits.DescribeProblem(operation) is { } problem)
-        {
-            return new Rejected(RejectionReason.InvalidArgument, problem);
-        }
+    IMultiDcClient IBindableClient.BindToFirstKeyspace() => this;
 
-        var fate = Fate(operation);
-        var result = fate == WriteFate.RequestLost ? null : shard.Write(operation);
-        await Way(operation).ConfigureAwait(false);
-        return fate == WriteFate.Answered ? result! : new Unknown("no answer");
-    }
-
-    public Task<ReadResult> GetAsync(string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Task.FromResult<ReadResult>(Served(key));
-
-    public Task<ReadResult> GetAsync(string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        GetAsync(keyspace, key, timeout, cancellationToken);
-
-    public Task<WriteResult> PutAsync(string keyspace, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        WriteAsync(keyspace, new PutOperation(key, value), timeout, cancellationToken);
-
-    public Task<WriteResult> DeleteAsync(string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        WriteAsync(keyspace, new DeleteOperation(key), timeout, cancellationToken);
-
-    public Task<WriteResult> CompareAndSetAsync(
-        string keyspace, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        WriteAsync(keyspace, new CompareAndSetOperation(key, expected, value), timeout, cancellationToken);
-
-    public Task<RingSnapshot?> GetRingAsync(CancellationToken cancellationToken = default) =>
-        Task.FromResult<RingSnapshot?>(RingSnapshot.Empty.WithKeyspace(new("default", 1, ImmutableArray.Create(new DatacenterId("a")))));
-
-    public Task<LeaseReply> GetLeaseAsync(string keyspace, ReadOnlyMemory<byte> key, LeaseId lease, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
-
-    public Task<ScanPage> ScanPageAsync(
-        string keyspace, ReadOnlyMemory<byte> prefix, int limit, ScanToken? token = null, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
-
-    public Task<ScanPage> ScanPageAfterAsync(
-        string keyspace, ReadOnlyMemory<byte> prefix, int limit, ReadOnlyMemory<byte> after, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
-
-    public IAsyncEnumerable<KeyValueEntry> ScanAsync(string keyspace, ReadOnlyMemory<byte> prefix, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
-
-    public async IAsyncEnumerable<WatchBatch> WatchAsync(
-        string keyspace, WatchFilter filter, WatchStart start = default, TimeSpan? timeout = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public new async IAsyncEnumerable<WatchBatch> WatchAsync(
+        string keyspace, WatchFilter filter, WatchStart start = default, TimeSpan? timeout = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var after = start.Revision!.Value;
         while (WatchProblem is null)
@@ -230,23 +175,16 @@ internal sealed class MachineClient(MachineShard shard) : IMultiDcClient
         throw WatchProblem;
     }
 
-    private ReadServed Served(ReadOnlyMemory<byte> key)
+    private async Task<WriteResult> RunAsync(WriteOperation operation, Func<Task<WriteResult>> send)
     {
-        Reads++;
-        return shard.ReadServed(key);
+        var fate = Fate(operation);
+        var result = fate == WriteFate.RequestLost ? null : await send().ConfigureAwait(false);
+        if (result is not (null or Rejected { Reason: RejectionReason.InvalidArgument }))
+        {
+            shard.Note(operation);
+        }
+
+        await Way(operation).ConfigureAwait(false);
+        return fate == WriteFate.Answered ? result! : new Unknown("no answer");
     }
-
-    public Task<WriteResult> CreateKeyspaceAsync(string keyspace, int shardCount, CancellationToken cancellationToken = default) => throw new NotSupportedException();
-
-    public Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken = default) => throw new NotSupportedException();
-
-    public Task<WriteResult> DropKeyspaceAsync(string keyspace, CancellationToken cancellationToken = default) => throw new NotSupportedException();
-
-    public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken = default) => throw new NotSupportedException();
-
-    public Task<IReadOnlyList<KeyspaceDescriptor>?> ListKeyspacesAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
-
-    public IMultiDcClient InSession(ReadSession session) => throw new NotSupportedException();
-
-    public Task<IReadOnlyList<ReplicaStatus>> GetStatusAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }
