@@ -38,7 +38,7 @@ internal sealed partial class ClusterStore(
             {
                 if (await GetTableAsync(cancellationToken).ConfigureAwait(false) is null && createTable)
                 {
-                    await TryReplaceAsync(null, new(0, []), cancellationToken).ConfigureAwait(false);
+                    await CreateAsync(time.GetUtcNow().UtcDateTime, cancellationToken).ConfigureAwait(false);
                 }
 
                 return;
@@ -64,6 +64,31 @@ internal sealed partial class ClusterStore(
     public async Task<bool> TryReplaceAsync(KeyValueEntry? read, StoredTable table, CancellationToken cancellationToken) =>
         await Keyspace.TryPutAsync(TableKey, StoredValue.OfJson(table), read?.ModifyRevision, cancellationToken).ConfigureAwait(false)
             is not null;
+
+    /// <summary>The table, or null, and the heartbeats by their keys. It reads the table last.</summary>
+    public async Task<(KeyValueEntry? Table, Dictionary<string, DateTime> Heartbeats)> ScanAsync(CancellationToken cancellationToken)
+    {
+        var entries = await Keyspace.ScanAsync(Prefix, cancellationToken)
+            .ToDictionaryAsync(StoredValue.KeyOf, cancellationToken: cancellationToken).ConfigureAwait(false);
+        entries.Remove(TableKey, out var table);
+        return (table, entries.ToDictionary(static entry => entry.Key, static entry => StoredValue.JsonOf<DateTime>(entry.Value)));
+    }
+
+    // Silos that have lost their table go on with their heartbeats. A new table would found a second cluster beside them.
+    private async Task CreateAsync(DateTime now, CancellationToken cancellationToken)
+    {
+        var membership = services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value;
+        var silence = membership.IAmAliveTablePublishTimeout * membership.NumMissedTableIAmAliveLimit;
+        var (table, heartbeats) = await ScanAsync(cancellationToken).ConfigureAwait(false);
+        if (table is null && heartbeats.FirstOrDefault(heartbeat => (now - heartbeat.Value).Duration() < silence).Key is { } fresh)
+        {
+            throw new OrleansException(
+                $"The membership table '{TableKey}' is gone, but a silo of the cluster still runs: '{fresh}' is fresh. Stop all silos of "
+                + $"the cluster, wait {silence.TotalSeconds:0} s, then start them again.");
+        }
+
+        await TryReplaceAsync(null, new(0, []), cancellationToken).ConfigureAwait(false);
+    }
 
     [LoggerMessage(6300, LogLevel.Warning, "Waiting for MultiDc, which has the membership table of cluster {ClusterId}: {Reason}")]
     private static partial void LogWaiting(ILogger logger, string clusterId, string reason);

@@ -6,6 +6,8 @@ namespace MultiDc.OrleansProviders.Clustering;
 /// <summary>The membership table. Each silo's heartbeat has a key beside it, so that heartbeats never conflict with its writes.</summary>
 internal sealed class MultiDcMembershipTable(ClusterStore store) : IMembershipTable
 {
+    private volatile SeenTable? seen;
+
     public Task InitializeMembershipTable(bool tryInitTableVersion) => InitializeMembershipTableAsync(tryInitTableVersion, default);
 
     public Task DeleteMembershipTableEntries(string clusterId) => DeleteMembershipTableEntriesAsync(clusterId, default);
@@ -23,8 +25,11 @@ internal sealed class MultiDcMembershipTable(ClusterStore store) : IMembershipTa
 
     public Task UpdateIAmAlive(MembershipEntry entry) => UpdateIAmAliveAsync(entry, default);
 
-    public Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken) =>
-        store.InitializeAsync(tryInitTableVersion, cancellationToken);
+    public Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken)
+    {
+        seen = null;
+        return store.InitializeAsync(tryInitTableVersion, cancellationToken);
+    }
 
     public Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken) => clusterId == store.ClusterId
         ? store.Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix(store.Prefix), cancellationToken)
@@ -40,6 +45,11 @@ internal sealed class MultiDcMembershipTable(ClusterStore store) : IMembershipTa
     {
         var (entry, heartbeats) = await ScanAsync(cancellationToken).ConfigureAwait(false);
         var table = StoredValue.JsonOf<StoredTable>(entry);
+
+        // A restore changes the first revision too, but need not take the version back.
+        seen = seen is { } last && last.Created != entry.CreateRevision && last.Version > table.Version
+            ? throw TableIsGone()
+            : new(entry.CreateRevision, table.Version);
         var rows = table.Members.Select(member => Tuple.Create(member.ToEntry(HeartbeatOf(member, heartbeats)), member.Version.ToString()));
         return new(rows.ToList(), new TableVersion(table.Version, ETagOf(entry, table)));
     }
@@ -99,11 +109,8 @@ internal sealed class MultiDcMembershipTable(ClusterStore store) : IMembershipTa
 
     private async Task<(KeyValueEntry Table, Dictionary<string, DateTime> Heartbeats)> ScanAsync(CancellationToken cancellationToken)
     {
-        var entries = await store.Keyspace.ScanAsync(store.Prefix, cancellationToken)
-            .ToDictionaryAsync(StoredValue.KeyOf, cancellationToken: cancellationToken).ConfigureAwait(false);
-        return entries.Remove(store.TableKey, out var table)
-            ? (table, entries.ToDictionary(static entry => entry.Key, static entry => StoredValue.JsonOf<DateTime>(entry.Value)))
-            : throw TableIsGone();
+        var (table, heartbeats) = await store.ScanAsync(cancellationToken).ConfigureAwait(false);
+        return (table ?? throw TableIsGone(), heartbeats);
     }
 
     private DateTime HeartbeatOf(StoredMember member, Dictionary<string, DateTime> heartbeats) =>
@@ -114,6 +121,8 @@ internal sealed class MultiDcMembershipTable(ClusterStore store) : IMembershipTa
 
     // A new table at version 0 would let a second cluster form beside the running one.
     private OrleansException TableIsGone() => new(
-        $"The membership table '{store.TableKey}' is gone from keyspace '{store.Keyspace.Name}': it was deleted, or the keyspace was "
-        + "dropped. Stop all silos of the cluster, then start them again.");
+        $"The membership table '{store.TableKey}' is gone from keyspace '{store.Keyspace.Name}': it was deleted or replaced, or the "
+        + "keyspace was dropped. Stop all silos of the cluster, then start them again.");
+
+    private sealed record SeenTable(Revision Created, int Version);
 }

@@ -10,10 +10,16 @@ namespace MultiDc.OrleansProviders.GrainDirectories;
 /// <summary>
 /// Keeps each activation under a key without a lease. A silo that is cut off from MultiDc would lose its leases, but not its activations.
 /// </summary>
-internal sealed class MultiDcGrainDirectory(IServiceProvider services, MultiDcGrainDirectoryOptions options) : IGrainDirectory
+internal sealed class MultiDcGrainDirectory(IServiceProvider services, MultiDcGrainDirectoryOptions options)
+    : IGrainDirectory, ILifecycleParticipant<ISiloLifecycle>
 {
     private readonly ProviderConnection connection = new(services, options);
     private readonly string clusterId = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId;
+
+    // Null in a host that was not started.
+    private IClusterMembershipService? membership;
+
+    public void Participate(ISiloLifecycle lifecycle) => membership = services.GetRequiredService<IClusterMembershipService>();
 
     public Task<GrainAddress?> Register(GrainAddress address) => Register(address, null, CancellationToken.None);
 
@@ -59,10 +65,11 @@ internal sealed class MultiDcGrainDirectory(IServiceProvider services, MultiDcGr
     {
         var key = connection.Keys.Activation(clusterId, grainId);
         var entry = await connection.Keyspace.GetEntryAsync(key, cancellationToken).ConfigureAwait(false);
-        return entry is null ? null : Read(grainId, entry);
+        var found = entry is null ? null : Read(grainId, entry);
+        return found is null || await IsOfFormerTableAsync(found, cancellationToken).ConfigureAwait(false) ? null : found;
     }
 
-    // It goes round again only if the entry of the previous activation is there, or was removed meanwhile.
+    // It goes round again only if it has found an entry that it may replace, or that entry was removed meanwhile.
     private async Task<GrainAddress> RegisterAsync(GrainAddress address, GrainAddress? previous, CancellationToken cancellationToken)
     {
         var key = connection.Keys.Activation(clusterId, address.GrainId);
@@ -79,10 +86,32 @@ internal sealed class MultiDcGrainDirectory(IServiceProvider services, MultiDcGr
             }
 
             present = result.Results[0].Entry;
-            if (present is not null && Read(address.GrainId, present) is var winner && winner.ActivationId != previous?.ActivationId)
+            if (present is not null && Read(address.GrainId, present) is var winner && winner.ActivationId != previous?.ActivationId
+                && !await IsOfFormerTableAsync(winner, cancellationToken).ConfigureAwait(false))
             {
                 return winner;
             }
+        }
+    }
+
+    // Orleans takes an unknown silo for dead only if the entry's version is older than its own. But a membership table that was made anew
+    // counts from 0. A silo is in the table before it has activations, so one that the table lacks now is gone.
+    private async ValueTask<bool> IsOfFormerTableAsync(GrainAddress entry, CancellationToken cancellationToken)
+    {
+        if (membership?.CurrentSnapshot is not { } known || entry.SiloAddress is not { } silo || known.Members.ContainsKey(silo)
+            || entry.MembershipVersion < known.Version)
+        {
+            return false;
+        }
+
+        try
+        {
+            var table = await services.GetRequiredService<IMembershipTable>().ReadAllAsync(cancellationToken).ConfigureAwait(false);
+            return table.TryGet(silo) is null;
+        }
+        catch (Exception exception) when (exception is not (OrleansException or OperationCanceledException))
+        {
+            throw new OrleansException($"The membership table does not say whether silo {silo} is alive: {exception.Message}", exception);
         }
     }
 

@@ -103,7 +103,8 @@ internal sealed class MultiDcGrainStorage(IServiceProvider services, MultiDcStor
         {
             metrics.UnknownWrites.Add(1);
             throw new InconsistentStateException(
-                $"It is unknown whether the state '{key}' was changed. The next activation reads what is stored.", null, etag, unknown);
+                $"It is unknown whether the state '{key}' was changed, or still will be. The next activation reads again.",
+                null, etag, unknown);
         }
 
         metrics.Conflicts.Add(1);

@@ -12,9 +12,9 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     private readonly ProviderConnection connection = new(services, options.Value);
 
     // Null in a host that was not started, such as a tool. That belongs to no cluster.
-    private SiloAddress? silo;
+    private ILocalSiloDetails? silo;
 
-    public void Participate(ISiloLifecycle lifecycle) => silo = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+    public void Participate(ISiloLifecycle lifecycle) => silo = services.GetRequiredService<ILocalSiloDetails>();
 
     // It must not wait for MultiDc, whose replicas may need this very silo. Orleans repeats a first read that fails.
     public Task StartAsync(CancellationToken cancellationToken) =>
@@ -53,10 +53,11 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     public async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
     {
         // The cluster that registers a reminder has its grain, so it should fire it.
+        var first = new LastTick(null, silo?.SiloAddress, silo?.ClusterId);
         var result = await connection.Keyspace.BatchAsync(
             [
                 Do.PutBytes(connection.Keys.Reminder(entry.GrainId, entry.ReminderName), StoredValue.OfJson(StoredReminder.Of(entry))),
-                Do.PutBytes(connection.Keys.LastTick(entry.GrainId, entry.ReminderName), StoredValue.OfJson(new LastTick(null, silo))),
+                Do.PutBytes(connection.Keys.LastTick(entry.GrainId, entry.ReminderName), StoredValue.OfJson(first)),
             ],
             cancellationToken).ConfigureAwait(false);
         return result.Revision.ToString();

@@ -26,4 +26,5 @@ internal sealed record StoredReminder(byte[] GrainType, byte[] GrainKey, string 
 /// <summary>Who fired a reminder last. It has a key of its own, because a tick must not change the reminder's ETag.</summary>
 /// <param name="Due">The due time that was claimed. Null before the first tick.</param>
 /// <param name="Silo">The silo that claimed it, or that registered the reminder. Null if a tool did.</param>
-internal sealed record LastTick(DateTime? Due, SiloAddress? Silo);
+/// <param name="Cluster">That silo's <c>ClusterId</c>.</param>
+internal sealed record LastTick(DateTime? Due, SiloAddress? Silo, string? Cluster = null);

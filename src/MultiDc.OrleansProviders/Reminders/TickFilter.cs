@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.Shared;
 
@@ -39,8 +40,9 @@ internal sealed class TickFilter(IServiceProvider services) : IOutgoingGrainCall
         var membership = services.GetRequiredService<IClusterMembershipService>();
         return options.ClaimTicks && services.GetRequiredService<IReminderTable>() is MultiDcReminderTable
             ? new(
-                new(services, options), options.TakeoverDelay, silo => membership.CurrentSnapshot.Members.ContainsKey(silo),
-                services.GetService<TimeProvider>() ?? TimeProvider.System, services.GetRequiredService<ProviderMetrics>())
+                new(services, options), options.TakeoverDelay, services.GetRequiredService<ILocalSiloDetails>().ClusterId,
+                silo => membership.CurrentSnapshot.Members.ContainsKey(silo), services.GetService<TimeProvider>() ?? TimeProvider.System,
+                services.GetRequiredService<ProviderMetrics>(), services.GetRequiredService<ILogger<TickClaims>>())
             : null;
     }
 }

@@ -48,6 +48,23 @@ public sealed class MembershipFaultTests : ClusteringTests
     }
 
     [Fact]
+    public async Task No_new_table_is_made_beside_a_running_silo_and_a_silo_does_not_take_a_new_one_for_its_own()
+    {
+        var time = new HurriedTime();
+        var starting = Silo(silo => silo.UseMultiDcClustering().Services.AddSingleton<TimeProvider>(time), "Orleans:ClusterId=eu")
+            .GetRequiredService<IMembershipTable>();
+        await InsertAsync(Row(1));
+        await Keyspace.DeleteAsync("default/clusters/{eu}/table");
+        await Table.UpdateIAmAliveAsync(new() { SiloAddress = Address(1), IAmAliveTime = time.GetUtcNow().UtcDateTime });
+        var refusal = await Assert.ThrowsAsync<OrleansException>(() => starting.InitializeMembershipTableAsync(true));
+        Assert.Contains("Stop all silos of the cluster, wait 90 s", refusal.Message);
+
+        time.Advance(TimeSpan.FromSeconds(90));
+        await starting.InitializeMembershipTableAsync(true);
+        Assert.Contains("Stop all silos", (await Assert.ThrowsAsync<OrleansException>(() => Table.ReadAllAsync())).Message);
+    }
+
+    [Fact]
     public async Task A_slow_initialization_keeps_what_a_quicker_silo_has_written()
     {
         await Table.DeleteMembershipTableEntriesAsync("eu");

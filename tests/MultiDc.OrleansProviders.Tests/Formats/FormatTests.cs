@@ -122,7 +122,7 @@ public sealed class FormatTests : ProviderTests
     private static int BytesOf(string key) => Encoding.UTF8.GetByteCount(key);
 
     private Task<bool> ClaimFirstTickAsync() => new TickClaims(
-            new(services, new MultiDcReminderTableOptions()), TimeSpan.Zero, static _ => true, TimeProvider.System,
-            services.GetRequiredService<ProviderMetrics>())
+            new(services, new MultiDcReminderTableOptions()), TimeSpan.Zero, "eu", static _ => true, TimeProvider.System,
+            services.GetRequiredService<ProviderMetrics>(), Log)
         .TryClaimAsync(Ada, "remind", new(Noon, TimeSpan.FromMinutes(5), Noon), Address(1), CancellationToken.None);
 }

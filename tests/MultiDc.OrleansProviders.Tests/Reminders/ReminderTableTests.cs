@@ -92,7 +92,7 @@ public sealed class ReminderTableTests : ProviderTests
         var paged = Silo(static silo => silo.UseMultiDcReminderService(static options => options.Keyspace = "one-shard"))
             .GetRequiredService<IReminderTable>();
         var grains = Enumerable.Range(0, 600).Select(static number => GrainId.Create("cart", $"{number}")).ToArray();
-        await Parallel.ForEachAsync(grains, async (grain, _) => await paged.UpsertRow(Row(grain)));
+        await Parallel.ForEachAsync(grains, async (grain, stop) => await paged.UpsertRow(Row(grain), stop));
 
         var hashes = grains.Select(static grain => grain.GetUniformHashCode()).Order().ToArray();
         uint[] borders = [0, hashes[0], hashes[300] - 1, hashes[300], 1u << 31, hashes[^1], uint.MaxValue];

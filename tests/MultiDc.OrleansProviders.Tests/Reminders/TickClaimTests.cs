@@ -4,7 +4,7 @@ using static MultiDc.OrleansProviders.Tests.Support.Given;
 
 namespace MultiDc.OrleansProviders.Tests.Reminders;
 
-/// <summary>Silos 10 to 19 are one cluster, 20 to 29 another, and so on.</summary>
+/// <summary>Silos 10 to 19 are one cluster, 20 to 29 another, and so on. Silo 19 is no longer in its membership table.</summary>
 [Trait("Tier", "quick")]
 public sealed class TickClaimTests : ProviderTests, IAsyncLifetime
 {
@@ -137,6 +137,24 @@ public sealed class TickClaimTests : ProviderTests, IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_host_that_begins_to_stop_still_fires_its_own_ticks() =>
+        Assert.True(await ClaimAsync(10, 0, stopping: new(canceled: true)));
+
+    [Fact]
+    public async Task A_cluster_goes_before_others_also_when_it_has_forgotten_the_silo_that_fired_last()
+    {
+        Assert.True(await ClaimAsync(19, 0) && await ClaimAsync(10, 1));
+        Assert.Equal([TimeSpan.FromSeconds(2.5)], time.Delays);
+    }
+
+    [Fact]
+    public async Task A_clock_that_was_a_day_ahead_does_not_silence_the_reminder()
+    {
+        Assert.True(await ClaimAsync(11, 288) && await ClaimAsync(10, 0) && await ClaimAsync(10, 1));
+        Assert.Contains("Correct the wrong clock", Assert.Single(Log.Of(6303)));
+    }
+
+    [Fact]
     public async Task A_reminder_fires_if_its_last_tick_was_deleted()
     {
         Assert.Equal(1, await Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix("default/ticks/")));
@@ -146,8 +164,9 @@ public sealed class TickClaimTests : ProviderTests, IAsyncLifetime
     private Task<bool> ClaimAsync(int silo, int tick, double lateSeconds = 0, CancellationToken stopping = default)
     {
         var claims = new TickClaims(
-            new(services, new MultiDcReminderTableOptions()), new MultiDcReminderTableOptions().TakeoverDelay,
-            other => other.Endpoint.Port / 10 == Address(silo).Endpoint.Port / 10, time, services.GetRequiredService<ProviderMetrics>());
+            new(services, new MultiDcReminderTableOptions()), new MultiDcReminderTableOptions().TakeoverDelay, $"{silo / 10}",
+            other => other.Endpoint.Port / 10 == Address(silo).Endpoint.Port / 10 && !other.Equals(Address(19)), time,
+            services.GetRequiredService<ProviderMetrics>(), Log);
         var now = row.StartAt + (tick * row.Period) + TimeSpan.FromSeconds(lateSeconds);
         return claims.TryClaimAsync(Ada, "remind", new(row.StartAt, row.Period, now), Address(silo), stopping)
             .WaitAsync(TimeSpan.FromMinutes(1), CancellationToken.None);

@@ -100,6 +100,19 @@ public sealed class ConnectedSiloTests : ProviderTests
     }
 
     [Fact]
+    public async Task An_entry_of_the_directory_from_a_former_membership_table_is_replaced()
+    {
+        await using var app = await StartAsync(new(), static silo => silo.UseMultiDcGrainDirectoryAsDefault());
+        var id = app.Grain("ada").GetGrainId();
+        var directory = app.Services.GetRequiredKeyedService<Orleans.GrainDirectory.IGrainDirectory>("default");
+        var gone = SiloAddress.New(app.Address.Endpoint.Address, 25995, 1);
+        await directory.Register(
+            new() { GrainId = id, SiloAddress = gone, ActivationId = ActivationId.NewId(), MembershipVersion = new(99) });
+        Assert.Null(await directory.Lookup(id));
+        Assert.Equal(app.Address, await app.Grain("ada").GetSiloAsync());
+    }
+
+    [Fact]
     public async Task State_moves_from_another_provider_as_the_page_says()
     {
         await using var app = await StartAsync(new(), static silo => Page.CopyAtActivation(silo.AddMemoryGrainStorage("former")));
