@@ -14,6 +14,7 @@ using Orleans.TestingHost;
 namespace MultiDc.TestingHost;
 
 /// <summary>A silo of a <see cref="MultiDcTestCluster"/>: a name, a disk and two ports that outlive its processes.</summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "Orleans' cluster disposes of the handle.")]
 public sealed class TestSilo
 {
     // Longer than Orleans lets a stopping silo wait for the others' answers (30 s), so that the log tells what it has waited for.
