@@ -48,7 +48,7 @@ public static class MultiDcAspNetCoreExtensions
     /// encrypted, unless you also call one of the methods <c>ProtectKeysWith</c>.
     /// </summary>
     /// <remarks>
-    /// If the application has a name (<see cref="MultiDcApplicationOptions.Application"/>), it is also the default of
+    /// Outside development, the application needs a name (<see cref="MultiDcApplicationOptions.Application"/>). It is also the default of
     /// <see cref="DataProtectionBuilderExtensions.SetApplicationName"/>.
     /// </remarks>
     /// <param name="builder">The result of <c>AddDataProtection</c>.</param>
@@ -58,6 +58,11 @@ public static class MultiDcAspNetCoreExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         AddOptions(builder.Services, Options.DefaultName, configure);
+        builder.Services.AddOptions<MultiDcDataProtectionOptions>().Validate<IServiceProvider>(
+            static (options, provider) =>
+                options.Application != ApplicationKeys.Unnamed || provider.GetService<IHostEnvironment>()?.IsDevelopment() != false,
+            "MultiDc: the application has no name, so it would share its DataProtection keys with others, and accept their cookies. " +
+            $"Set the option Application or the setting {ApplicationKeys.Setting}, to the same name in all datacenters");
         builder.Services.AddOptions<KeyManagementOptions>().Configure<IServiceProvider, IOptions<MultiDcDataProtectionOptions>>(
             static (keys, provider, options) => keys.XmlRepository = new MultiDcXmlRepository(
                 options.Value.KeyspaceIn(provider), options.Value.Application!, LoggerOf<MultiDcXmlRepository>(provider)));

@@ -86,6 +86,7 @@ public sealed class DataProtectionTests : IDisposable
         FarmProcess In(string folder, string? name) => farm.Build(
             host =>
             {
+                host.Environment.EnvironmentName = "Development";
                 var protection = host.Services.AddDataProtection();
                 (name is null ? protection : protection.SetApplicationName(name)).PersistKeysToMultiDc(o => o.Application = application);
             },

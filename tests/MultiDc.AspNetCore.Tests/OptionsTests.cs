@@ -63,6 +63,11 @@ public sealed class OptionsTests : IDisposable
         await RefusedAsync("ConnectionStrings:x", static host => host.Services.AddMultiDcCache(static o => o.ConnectionName = "x"));
         await RefusedAsync(
             "Application", static host => host.Services.AddDataProtection().PersistKeysToMultiDc(static o => o.Application = "{a}"));
+        await RefusedAsync("has no name", static host =>
+        {
+            host.Configuration["MultiDc:Application"] = null;
+            host.Services.AddDataProtection().PersistKeysToMultiDc();
+        });
         await RefusedAsync("TimeToLive", static host => host.Services.AddMultiDcLockProvider(static o => o.TimeToLive = TimeSpan.Zero));
         await RefusedAsync(
             "TimeToLive", static host => host.Services.AddMultiDcSingletonService<Idle>("a", static o => o.TimeToLive = TimeSpan.MaxValue));
