@@ -1,0 +1,121 @@
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
+using static MultiDc.OrleansProviders.Tests.Support.Given;
+
+namespace MultiDc.OrleansProviders.Tests.Silos;
+
+/// <summary>MultiDc in three datacenters, with TLS and rights. Its own silos have grain storage too.</summary>
+public sealed class ThreeDatacenters : IAsyncLifetime
+{
+    public MultiDcTestCluster Cluster { get; private set; } = null!;
+
+    public TestUser Shop { get; private set; } = null!;
+
+    public async Task InitializeAsync()
+    {
+        Cluster = await MultiDcTestCluster.StartAsync(new()
+        {
+            UseTls = true,
+            ShardCount = 2,
+            ConfigureSilo = static silo => silo.AddMultiDcGrainStorageAsDefault(static options => options.Application = "hosted")
+                .Services.AddSingleton<Received>(),
+        });
+        Shop = await Cluster.AddUserAsync("shop", "default", "shop/");
+    }
+
+    public async Task DisposeAsync() => await Cluster.DisposeAsync();
+}
+
+[Trait("Tier", "cluster")]
+public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixture<ThreeDatacenters>, IAsyncLifetime
+{
+    private readonly List<(AppHost Host, IMultiDcConnection Connection)> silos = [];
+
+    private MultiDcTestCluster Cluster => shared.Cluster;
+
+    public async Task InitializeAsync()
+    {
+        await Task.WhenAll(Cluster.Silos.Where(static silo => !silo.IsUp).Select(silo => Cluster.RestartAsync(silo.Datacenter.Value)));
+        await Cluster.WaitUntilAllRunAsync();
+    }
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(silos.Select(static silo => silo.Host.DisposeAsync().AsTask()));
+        await Task.WhenAll(silos.Select(static silo => silo.Connection.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
+    public async Task A_cluster_over_three_datacenters_loses_one_and_goes_on_with_rights_on_one_prefix()
+    {
+        var (lost, second, third) = (await StartAsync("dc1"), await StartAsync("dc2"), await StartAsync("dc3"));
+        var key = "";
+        await UntilAsync(
+            async () => lost.Address.Equals(await second.Grain(key = $"{Guid.NewGuid()}").GetSiloAsync()), second.Log.Warnings);
+        await second.Grain(key).SetAsync("acknowledged");
+        await second.Grain(key).RemindAsync(TimeSpan.FromMilliseconds(500));
+        await UntilAsync(() => !lost.Received.Ticks.IsEmpty, lost.Log.Warnings);
+
+        // The silo says no farewell: it reaches neither the table nor the others.
+        await silos[0].Connection.DisposeAsync();
+        lost.Cut();
+        await Cluster.KillAsync("dc1");
+
+        await UntilAsync(() => IsDead(second, lost.Address) && IsDead(third, lost.Address), second.Log.Warnings);
+        var row = await third.Services.GetRequiredService<IMembershipTable>().ReadRowAsync(lost.Address);
+        Assert.Contains(row.Members.Single().Item1.SuspectTimes!, vote => !vote.Item1.Equals(lost.Address));
+        await UntilAsync(() => second.Received.Ticks.Count + third.Received.Ticks.Count >= 2, second.Log.Warnings);
+        Assert.Equal("acknowledged", await third.Grain(key).GetAsync());
+        await third.Grain("new").SetAsync("tea");
+        Assert.Equal("tea", await second.Grain("new").GetAsync());
+        Assert.Distinct(silos.SelectMany(static silo => silo.Host.Received.Ticks));
+
+        // The other calls of the providers need no more rights. Another application's keys do.
+        await second.Grain(key).ForgetAsync();
+        await second.Services.GetRequiredService<IMembershipTable>().CleanupDefunctSiloEntriesAsync(DateTimeOffset.UtcNow.AddDays(1));
+        var storage = second.Services.Storage("copying");
+        await storage.ClearStateAsync("state", Ada, await storage.SetAsync(Ada, "tea"));
+        var denied = await Assert.ThrowsAsync<MultiDcRejectedException>(() => second.Services.Storage("foreign").ReadAsync(Ada));
+        Assert.Contains("multidc access grant", denied.Message);
+        Assert.DoesNotContain("AccessDenied", second.Log.Warnings() + third.Log.Warnings());
+    }
+
+    [Fact]
+    public async Task A_grain_writes_while_its_silo_stops_which_is_one_of_three_that_host_MultiDc()
+    {
+        var (stopping, staying) = (Cluster.Silos[0], Cluster.Silos[1].Services.GetRequiredService<IGrainFactory>());
+        var address = stopping.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        IProbeGrain grain = null!;
+        await UntilAsync(
+            async () => address.Equals(await (grain = staying.GetGrain<IProbeGrain>($"{Guid.NewGuid()}")).GetSiloAsync()),
+            static () => "no grain is placed on the silo");
+        await grain.SetWhenDeactivatedAsync("farewell");
+        await stopping.StopAsync();
+        Assert.Equal("farewell", await Cluster.Silos[1].Services.Storage().ItemAsync(grain.GetGrainId(), "basket"));
+    }
+
+    private static bool IsDead(AppHost observer, SiloAddress silo) =>
+        observer.Services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.Dead;
+
+    private async Task<AppHost> StartAsync(string datacenter)
+    {
+        var connection = MultiDcConnection.Create(MultiDcClientOptions.Read(Cluster.SettingsFor(datacenter, shared.Shop)));
+        var host = await AppHost.StartAsync(
+            builder =>
+            {
+                builder.Services.AddSingleton<IMultiDcClient>(connection);
+                Page.Connect(builder);
+                builder.UseOrleans(static silo => silo
+                    .AddMultiDcGrainStorage("copying", static options => options.CopyFrom = "Default")
+                    .AddMultiDcGrainStorage("foreign", static options => options.Application = "hosted")
+                    .Configure<ClusterMembershipOptions>(static options =>
+                    {
+                        (options.ProbeTimeout, options.MaxProbeTimeout) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2));
+                        (options.NumMissedProbesLimit, options.TableRefreshTimeout) = (2, TimeSpan.FromSeconds(2));
+                    }));
+            },
+            Page.Settings(blocks: 1));
+        silos.Add((host, connection));
+        return host;
+    }
+}
