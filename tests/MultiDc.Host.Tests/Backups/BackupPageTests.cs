@@ -113,6 +113,9 @@ public sealed partial class BackupPageTests : IDisposable
     [GeneratedRegex("^```\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
     private static partial Regex Block();
 
+    [GeneratedRegex("^```csharp\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
+    private static partial Regex Program();
+
     [GeneratedRegex(" +#.*$")]
     private static partial Regex Comment();
 }
