@@ -12,7 +12,7 @@ internal sealed record Periods
     public static Periods Short { get; } = new()
     {
         LocalCheck = TimeSpan.FromMilliseconds(250),
-        MembershipCheck = TimeSpan.FromMilliseconds(500),
+        MemberCheck = TimeSpan.FromMilliseconds(500),
         FirstMoveSweep = TimeSpan.FromSeconds(3),
     };
 
@@ -26,7 +26,7 @@ internal sealed record Periods
     public TimeSpan Herald { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Between two checks that this silo's replicas are still members of their groups.</summary>
-    public TimeSpan MembershipCheck { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan MemberCheck { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Before the first search for replicas that have moved. The pause then doubles.</summary>
     public TimeSpan FirstMoveSweep { get; init; } = TimeSpan.FromSeconds(10);

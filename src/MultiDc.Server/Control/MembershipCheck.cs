@@ -6,7 +6,7 @@ namespace MultiDc.Server.Control;
 /// <summary>A member that was cut off while its group removed it hears nothing of it, so it must look by itself now and then.</summary>
 internal sealed partial class MembershipCheck(LocalReplicas locals, ILogger<MembershipCheck> logger) : IBackgroundJob
 {
-    public TimeSpan? NextPause(Periods periods) => periods.MembershipCheck;
+    public TimeSpan? NextPause(Periods periods) => periods.MemberCheck;
 
     public Task RunAsync(CancellationToken stoppingToken)
     {
