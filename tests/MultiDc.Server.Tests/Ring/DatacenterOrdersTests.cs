@@ -8,7 +8,7 @@ using MultiDc.Server.Tests.Trust;
 namespace MultiDc.Server.Tests.Ring;
 
 /// <summary>What an operator can add and remove, and what nothing is written for.</summary>
-public sealed class DatacenterRegisterTests
+public sealed class DatacenterOrdersTests
 {
     private static readonly DatacenterId East = new("east");
     private static readonly DatacenterId West = new("west");
@@ -18,7 +18,7 @@ public sealed class DatacenterRegisterTests
     private readonly DatacenterOrders register;
     private RingSnapshot ring = RingSnapshot.Empty.WithMembersOf(East, [new("s", East, 1) { Protocol = 1 }]);
 
-    public DatacenterRegisterTests() => register = new(new TwoDatacenters(), TestGate.Open, check);
+    public DatacenterOrdersTests() => register = new(new TwoDatacenters(), TestGate.Open, check);
 
     [Fact]
     public async Task A_datacenter_is_added_and_removed_and_who_repeats_it_changes_nothing()

@@ -4,7 +4,7 @@ using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Tests.Founding;
 
-public sealed class HomeRegisterTests
+public sealed class ReplicaHomesTests
 {
     private const string Silo = "dc1/silo-1";
     private const string Replica = "kv/0@dc1";

@@ -12,7 +12,7 @@ using Orleans.Serialization.Invocation;
 namespace MultiDc.Server.Tests.Trust;
 
 /// <summary>Who may call what only silos may call.</summary>
-public sealed class SiloGateTests
+public sealed class SiloAuthenticatorTests
 {
     private static readonly Type[] SiloOnly =
     [

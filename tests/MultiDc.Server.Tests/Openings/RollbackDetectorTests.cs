@@ -3,7 +3,7 @@ using MultiDc.Storage;
 
 namespace MultiDc.Server.Tests.Openings;
 
-public sealed class OpeningJudgeTests
+public sealed class RollbackDetectorTests
 {
     private static readonly Guid Home = Guid.NewGuid();
 

@@ -6,7 +6,7 @@ using MultiDc.Testing.Time;
 
 namespace MultiDc.Server.Tests.Openings;
 
-public sealed class OpeningPresenterTests
+public sealed class RejoinHandshakeTests
 {
     private static readonly ReplicaId B = GroupMembers.IdOf(OpeningsWorld.B);
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(10);

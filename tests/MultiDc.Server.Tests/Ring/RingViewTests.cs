@@ -7,7 +7,7 @@ using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Tests.Ring;
 
-public sealed class KeyspacePoliciesTests
+public sealed class RingViewTests
 {
     private readonly MultiDcOptions options = new() { PreferredLeaderDatacenters = { "par" } };
 
