@@ -111,6 +111,9 @@ public sealed class TestSilo
     {
         orleans.Configure<SiloOptions>(options => options.SiloName = Name);
         orleans.Services.AddSingleton(Periods.Short);
+
+        // The usual cache takes 9 MB at once. That turns the collection which Orleans forces at each start into a full one.
+        orleans.Configure<GrainDirectoryOptions>(static directory => directory.CacheSize = 8_000);
         orleans.Services.AddSingleton<IMembershipTable>(table!);
         orleans.Services.AddSingleton<IFatalErrorHandler>(new SurvivingErrorHandler(cluster.Log, Name));
         orleans.Services.AddSingleton<IReplicaStore>(_ => store!);

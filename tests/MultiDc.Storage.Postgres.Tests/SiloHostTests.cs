@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -74,15 +73,7 @@ public sealed class SiloHostTests
             new(output, TimeProvider.System), CancellationToken.None);
     }
 
-    // Held together, so that no port is given twice.
-    private static (int, int) FreePorts()
-    {
-        using var one = new TcpListener(IPAddress.Loopback, 0);
-        using var other = new TcpListener(IPAddress.Loopback, 0);
-        one.Start();
-        other.Start();
-        return (((IPEndPoint)one.LocalEndpoint).Port, ((IPEndPoint)other.LocalEndpoint).Port);
-    }
+    private static (int, int) FreePorts() => (Testing.TestPorts.Next(), Testing.TestPorts.Next());
 
     private sealed class FlushedLines : StringWriter
     {

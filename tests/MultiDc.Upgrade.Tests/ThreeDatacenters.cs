@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using System.Text.Json;
 using MultiDc.Testing.Postgres;
 
@@ -111,21 +110,5 @@ internal sealed class ThreeDatacenters : IDisposable
 
     private static void Write(string file, object configuration) => System.IO.File.WriteAllText(file, JsonSerializer.Serialize(configuration));
 
-    private static int[] FreePorts(int count)
-    {
-        // Held together, so that no port is given twice.
-        var listeners = Enumerable.Range(0, count).Select(static _ => new TcpListener(IPAddress.Loopback, 0)).ToArray();
-        foreach (var listener in listeners)
-        {
-            listener.Start();
-        }
-
-        var ports = listeners.Select(static listener => ((IPEndPoint)listener.LocalEndpoint).Port).ToArray();
-        foreach (var listener in listeners)
-        {
-            listener.Dispose();
-        }
-
-        return ports;
-    }
+    private static int[] FreePorts(int count) => [.. Enumerable.Range(0, count).Select(static _ => Testing.TestPorts.Next())];
 }

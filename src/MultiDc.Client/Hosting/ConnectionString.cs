@@ -80,7 +80,8 @@ internal static partial class ConnectionString
             var name = KeywordNames.FirstOrDefault(one => one.Equals(written.Replace(" ", ""), StringComparison.OrdinalIgnoreCase));
             if (name is null)
             {
-                return DescribeUnknown(written);
+                var isGateway = values.ContainsKey("Gateways") && int.TryParse(value.Split(':') is [_, .., var port] ? port : "", out _);
+                return DescribeUnknown(written) + (isGateway ? ". Commas separate gateways, not semicolons" : "");
             }
 
             // As in ADO.NET the last value counts. But no datacenter may get lost that way.

@@ -46,7 +46,7 @@ internal sealed partial class CertificateTickets(
     private long startedAt;
     private string? told;
 
-    private sealed record Login(byte[]? Ticket, string? Problem, TimeSpan Lifetime, long At);
+    private sealed record Login(byte[]? Ticket, string? Problem, TimeSpan Lifetime, long At, bool IsAnswered = true);
 
     public byte[]? Current
     {
@@ -99,7 +99,7 @@ internal sealed partial class CertificateTickets(
         try
         {
             var login = await LogInAsync().WaitAsync(RenewalPatience, time, cancellationToken).ConfigureAwait(false);
-            return login.Ticket is { } renewed && renewed != refused ? new(renewed, null) : new(null, login.Problem);
+            return login.Ticket is { } renewed && renewed != refused ? new(renewed, null) : new(null, login.Problem, login.IsAnswered);
         }
         catch (TimeoutException)
         {
@@ -125,6 +125,7 @@ internal sealed partial class CertificateTickets(
     private async Task<Login> LogInAnywhereAsync()
     {
         string? problem = null;
+        var isAnswered = false;
         foreach (var datacenter in links.Datacenters.OrderBy(one => links.TryGetLink(one, out var link) && link.IsUp ? 0 : 1)
             .ThenBy(one => one == links.Local ? 0 : 1))
         {
@@ -139,11 +140,12 @@ internal sealed partial class CertificateTickets(
                         return last = login;
                     }
 
-                    problem = login.Problem;
+                    (problem, isAnswered) = (login.Problem, true);
                 }
             }
             catch (ArgumentException)
             {
+                isAnswered = true;
                 problem ??= $"the silos of datacenter {datacenter} are of release 0.1.0, which knows no users";
             }
             catch (Exception exception)
@@ -152,7 +154,8 @@ internal sealed partial class CertificateTickets(
             }
         }
 
-        var failed = Failed(problem ?? "no datacenter is connected");
+        // Silos that were only slow have not refused the certificate. So requests try again until their time is over.
+        var failed = Failed(problem ?? "no datacenter is connected") with { IsAnswered = isAnswered };
         if (told != failed.Problem)
         {
             told = failed.Problem;

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.Hosting;
 using Orleans.Providers;
@@ -15,7 +14,7 @@ using Orleans.Storage;
 namespace MultiDc.OrleansProviders.Hosting;
 
 /// <summary>Adds a provider whose section of the configuration says <c>"ProviderType": "MultiDc"</c>.</summary>
-internal abstract partial class ProviderBuilder
+internal abstract class ProviderBuilder
 {
     protected static Action<OptionsBuilder<TOptions>> From<TOptions>(IConfigurationSection section)
         where TOptions : MultiDcProviderOptions => builder => builder.Configure<IServiceProvider>((options, services) =>
@@ -33,14 +32,12 @@ internal abstract partial class ProviderBuilder
             }
         }
 
-        foreach (var setting in section.GetChildren().Where(child => !known.Contains(child.Key, StringComparer.OrdinalIgnoreCase)))
+        // A misspelled Keyspace or Application would silently mean other data.
+        if (section.GetChildren().FirstOrDefault(child => !known.Contains(child.Key, StringComparer.OrdinalIgnoreCase)) is { } unknown)
         {
-            LogIgnored(services.GetRequiredService<ILogger<ProviderBuilder>>(), setting.Path, string.Join(", ", known));
+            throw new OrleansConfigurationException($"{unknown.Path} is not a setting. This provider knows: {string.Join(", ", known)}");
         }
     });
-
-    [LoggerMessage(6302, LogLevel.Warning, "The setting {Setting} is ignored. This provider knows: {Known}")]
-    private static partial void LogIgnored(ILogger logger, string setting, string known);
 }
 
 internal sealed class StorageBuilder : ProviderBuilder, IProviderBuilder<ISiloBuilder>

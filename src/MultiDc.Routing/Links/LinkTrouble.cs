@@ -33,7 +33,8 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
     /// The gateway belongs to another datacenter, for example because two datacenters have the same address in the options.
     /// </summary>
     public static LinkTrouble OtherCluster(string theirs) =>
-        new($"it is a gateway of the Orleans cluster '{theirs}': it belongs to another datacenter, or OrleansClusterId is wrong", true);
+        new($"it is a gateway of the Orleans cluster '{theirs}': it belongs to another datacenter, or OrleansClusterId is wrong, "
+            + "or its silo lacks UseMultiDc", true);
 
     /// <summary>No answer came.</summary>
     public static LinkTrouble Silence(TimeSpan patience) => new($"no answer within {patience.TotalSeconds:0.###} s");

@@ -15,6 +15,9 @@ internal static class DevelopmentLogging
         // These warn when all is well: about the type of garbage collector, and about the first period of a watchdog.
         ("Orleans.Runtime.Silo", LogLevel.Error),
         ("Orleans.Runtime.Watchdog", LogLevel.Error),
+
+        // Orleans places each grain through Polly, which logs every attempt.
+        ("Polly", LogLevel.Warning),
         ("MultiDc.Routing", LogLevel.Warning),
         ("MultiDc.Storage", LogLevel.Warning),
         ("MultiDc.Server", LogLevel.Warning),

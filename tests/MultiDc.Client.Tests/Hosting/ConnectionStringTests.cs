@@ -37,6 +37,7 @@ public sealed class ConnectionStringTests
     [InlineData(" ", "is empty")]
     [InlineData("Timeout=5", "has no Gateways")]
     [InlineData("Gateway=a=h:1", "'gateway' (did you mean Gateways?)")]
+    [InlineData("Gateways=east=10.0.1.5:30000;west=10.0.2.5:30000", "Commas separate gateways, not semicolons")]
     [InlineData("Host=db;Password=hunter2", "unknown keyword 'host'")]
     [InlineData("redis://ann:hunter2@cache:6379?ssl=true", "has an unknown keyword.")]
     [InlineData("redis://ann:hunter2@cache:6379", "gateway 1 is not of the form")]

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using MultiDc.Client.Identity;
 using MultiDc.Grains;
 
@@ -41,6 +43,15 @@ public sealed class TicketedCallTests
         Assert.True(link.TryGetGrain<IRingGrain>("a", out var ring));
         var refused = Assert.IsType<Rejected>(await ring.CreateKeyspaceAsync(new("orders", 1, [FakeDatacenters.A])));
         Assert.Equal((RejectionReason.LoginRequired, LateLogin.Problem), (refused.Reason, refused.Detail));
+    }
+
+    [Fact]
+    public async Task A_login_that_nobody_has_answered_is_no_final_refusal()
+    {
+        world.NotConnected.UnionWith(world.Datacenters);
+        var tickets = new CertificateTickets(
+            world, static () => throw new InvalidOperationException(), new FakeTimeProvider(), NullLogger<CertificateTickets>.Instance);
+        Assert.Equal(new(null, "no datacenter is connected", IsFinal: false), await tickets.RenewAsync(null, default));
     }
 
     /// <summary>A login that ends when the test says so.</summary>

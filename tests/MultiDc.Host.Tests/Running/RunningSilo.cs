@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using MultiDc.CommandLine;
 
 namespace MultiDc.Host.Tests.Running;
@@ -7,14 +6,7 @@ namespace MultiDc.Host.Tests.Running;
 /// <summary>Ports that were free a moment ago.</summary>
 internal sealed record FreePorts(int Silo, int Gateway)
 {
-    public static FreePorts Find()
-    {
-        using var first = new TcpListener(IPAddress.Loopback, 0);
-        using var second = new TcpListener(IPAddress.Loopback, 0);
-        first.Start();
-        second.Start();
-        return new(((IPEndPoint)first.LocalEndpoint).Port, ((IPEndPoint)second.LocalEndpoint).Port);
-    }
+    public static FreePorts Find() => new(Testing.TestPorts.Next(), Testing.TestPorts.Next());
 }
 
 /// <summary><c>multidc run</c> in this process, until it is disposed.</summary>

@@ -80,16 +80,22 @@ public sealed class OptionsTests : ProviderTests
     }
 
     [Fact]
-    public async Task A_section_chooses_client_serializer_and_application_and_a_misspelled_setting_is_logged()
+    public async Task A_section_chooses_client_serializer_and_application()
     {
         using var second = new InMemoryMultiDc();
         var services = Silo(
             silo => silo.Services.AddKeyedSingleton("second", second.Client).AddKeyedSingleton<IGrainStorageSerializer, PlainJson>("plain"),
-            Stored, Named, $"{Section}ServiceKey=second", $"{Section}SerializerKey=plain", $"{Section}application=blog",
-            $"{Section}Keyspce=carts");
+            Stored, Named, $"{Section}ServiceKey=second", $"{Section}SerializerKey=plain", $"{Section}application=blog");
         await services.Storage().SetAsync(Ada, "tea");
         Assert.Equal("""1:{"Item":"tea"}""", await second.Client.Keyspace("default").GetStringAsync("blog/state/{cart/ada}/state"));
-        Assert.StartsWith($"The setting {Section}Keyspce is ignored", Assert.Single(Log.Of(6302)));
+    }
+
+    [Fact]
+    public void A_misspelled_setting_is_refused_because_it_would_mean_other_data()
+    {
+        var services = Silo(static _ => { }, Stored, Named, $"{Section}Keyspce=carts");
+        var refused = Assert.Throws<OrleansConfigurationException>(() => services.OptionsOf<MultiDcStorageOptions>("Default"));
+        Assert.StartsWith($"{Section}Keyspce is not a setting", refused.Message);
     }
 
     [Fact]

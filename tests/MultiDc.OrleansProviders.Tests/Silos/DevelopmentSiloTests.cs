@@ -41,7 +41,6 @@ public sealed class DevelopmentSiloTests
         await using var bySettings = await AppHost.StartAsync(
             static _ => { }, Page.Settings(blocks: 2, address, "Orleans:GrainStorage:Default:Keyspace=default"));
         Assert.Contains(byCode.Address, bySettings.Services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Keys);
-        Assert.Empty(bySettings.Log.Of(6302));
 
         // The options are logged at the start, but not the connection string, which may name secret files.
         Assert.Matches("ConnectionName: multidc[^$]*ConnectionString: REDACTED", bySettings.Log.All());

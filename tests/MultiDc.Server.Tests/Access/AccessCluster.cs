@@ -70,8 +70,8 @@ public sealed class AccessCluster : IAsyncLifetime
         var links = new TicketedLinks(services.GetRequiredService<IDatacenterLinks>(), TicketsOf(services, user));
         return new MultiDcClient(
             links, new(links, TimeProvider.System, NullLogger<RingCache>.Instance),
-            new(links, new(), TimeProvider.System, Random.Shared.NextDouble, NullLogger<ShardRouter>.Instance), new(), TimeProvider.System,
-            Random.Shared.NextDouble);
+            new(links, new(), TimeProvider.System, Random.Shared.NextDouble, NullLogger<ShardRouter>.Instance),
+            new() { DefaultTimeout = TimeSpan.FromMinutes(1) }, TimeProvider.System, Random.Shared.NextDouble);
     }
 
     /// <summary>The grain through which administrators change rights.</summary>

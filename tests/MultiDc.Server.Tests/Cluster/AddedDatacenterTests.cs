@@ -167,6 +167,7 @@ public sealed class AddedDatacenterTests : IAsyncLifetime
         log.AddTo(builder.Logging, datacenter);
         builder.UseOrleans(orleans =>
         {
+            orleans.Configure<GrainDirectoryOptions>(static directory => directory.CacheSize = 8_000);
             orleans.UseDevelopmentClustering(new IPEndPoint(IPAddress.Loopback, siloPort + number));
             orleans.Configure<ClusterOptions>(options => (options.ClusterId, options.ServiceId) = (datacenter, SystemName));
             orleans.ConfigureEndpoints(IPAddress.Loopback, siloPort + number, gatewayPort + number, listenOnAnyHostAddress: false);

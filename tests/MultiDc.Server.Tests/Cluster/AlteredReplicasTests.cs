@@ -98,7 +98,7 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
     [Fact]
     public async Task What_cannot_be_done_is_refused_before_anything_is_written()
     {
-        await using var cluster = await StartAsync(new() { ShardCount = 1, InitiallyDown = ["dc3/silo-2"] });
+        await using var cluster = await StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 1, InitiallyDown = ["dc3/silo-2"] });
         await cluster.WaitUntilAllRunAsync();
         await RequireRefusalAsync("there is no datacenter 'dc4'", [new("dc4")], [1]);
         await RequireRefusalAsync("datacenter dc3 has 1 silo, and 2 replicas of a shard need 2", [Dc3], [2]);

@@ -42,6 +42,7 @@ internal sealed class LoneSilos : IAsyncDisposable
         Log.AddTo(builder.Logging, datacenter);
         builder.UseOrleans(orleans =>
         {
+            orleans.Configure<GrainDirectoryOptions>(static directory => directory.CacheSize = 8_000);
             orleans.UseDevelopmentClustering(new IPEndPoint(IPAddress.Loopback, siloPort + number));
             orleans.Configure<ClusterOptions>(options => (options.ClusterId, options.ServiceId) = (datacenter, SystemName));
             orleans.Configure<SiloOptions>(options => options.SiloName = $"{datacenter}/silo");

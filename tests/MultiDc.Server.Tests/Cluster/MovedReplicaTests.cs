@@ -245,7 +245,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     [Fact]
     public async Task A_replica_that_slept_while_another_one_moved_is_a_majority_with_it()
     {
-        await using var cluster = await StartAsync(new() { ShardCount = 1 });
+        await using var cluster = await StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 1 });
         var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Client, 20);
         var seat = new ReplicaAddress(new("default", 0), Dc2);

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -42,6 +41,7 @@ internal sealed class FarCluster : IAsyncDisposable
             var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = $"far silo {i}" });
             builder.UseOrleans(orleans =>
             {
+                orleans.Configure<GrainDirectoryOptions>(static directory => directory.CacheSize = 8_000);
                 orleans.Services.AddSingleton(Options.Create(new MultiDcOptions { ClusterId = Id }));
                 orleans.Services.AddSingleton<IDatacenterLinks>(new NoLinks());
                 orleans.Services.AddSingleton<ISiloTopology>(new NoSilos());
@@ -78,15 +78,7 @@ internal sealed class FarCluster : IAsyncDisposable
         }
     }
 
-    private static int[] FreePorts(int count)
-    {
-        // Held together, so that no port is given twice.
-        var listeners = Enumerable.Range(0, count).Select(static _ => new TcpListener(IPAddress.Loopback, 0)).ToArray();
-        Array.ForEach(listeners, static listener => listener.Start());
-        var ports = listeners.Select(static listener => ((IPEndPoint)listener.LocalEndpoint).Port).ToArray();
-        Array.ForEach(listeners, static listener => listener.Dispose());
-        return ports;
-    }
+    private static int[] FreePorts(int count) => [.. Enumerable.Range(0, count).Select(static _ => Testing.TestPorts.Next())];
 
     private sealed class NoSilos : ISiloTopology
     {
