@@ -1,2 +1,2 @@
-// A test with a cluster of its own mostly waits for elections and time-outs: it takes a quarter of a processor.
-[assembly: CollectionBehavior(MaxParallelThreads = 4)]
+// Most tests with a cluster wait for elections and time-outs. More of them at once starve each other on a machine with two processors.
+[assembly: CollectionBehavior(MaxParallelThreads = 2)]
