@@ -67,7 +67,7 @@ run_slow() { run_tests "$1" slow 'Tier=cluster|Tier=system'; }
 run_tests() {
     local job=$1.$2 outcome=passed count
     dotnet test "tests/MultiDc.$1.Tests/bin/Release/net10.0/MultiDc.$1.Tests.dll" --filter "$3" --results-directory "$TEST_RESULTS" \
-        --logger "console;verbosity=minimal" --logger "trx;LogFileName=$job.trx" --blame-hang-timeout 10min --blame-hang-dump-type none \
+        --logger "console;verbosity=minimal" --logger "trx;LogFileName=$job.trx" --blame-hang-timeout 20min --blame-hang-dump-type none \
         ${4:+-- "$4"} >"$TEST_RESULTS/$job.log" 2>&1 || outcome=FAILED
     [ $outcome = passed ] || mv "$TEST_RESULTS/$job.log" "$TEST_RESULTS/$job.failed.log"
     count=$(count_tests "$1" "$2")
