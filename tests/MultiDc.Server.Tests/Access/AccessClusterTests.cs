@@ -190,8 +190,13 @@ public sealed class AccessClusterTests(AccessCluster shared)
         var client = ClientOf("mixed");
         string[] keys = [.. Enumerable.Range(0, 200).Select(static i => i % 3 == 0 ? $"us/{i}" : $"eu/{i}")];
         var outcomes = await Task.WhenAll(keys.Select(key => client.PutAsync(Keyspace, key, "1")));
+
+        // After an attempt that was answered too late, a refusal is rightly Unknown.
         Assert.All(keys.Zip(outcomes), static one => Assert.True(
-            one.First[0] == 'u' ? ReasonOf(one.Second) == RejectionReason.AccessDenied : one.Second is Applied, $"violation: {one}"));
+            one.First[0] != 'u' ? one.Second is Applied
+            : one.Second is Unknown unknown ? unknown.Detail.Contains("may not write", StringComparison.Ordinal)
+            : ReasonOf(one.Second) == RejectionReason.AccessDenied,
+            $"violation: {one}"));
         var reads = await Task.WhenAll(keys.Select(key => client.GetAsync(Keyspace, key)));
         Assert.All(keys.Zip(reads), static one => Assert.True(
             one.First[0] == 'u' ? one.Second is ReadRejected { Reason: RejectionReason.AccessDenied } : Text(one.Second) == "1",

@@ -29,7 +29,7 @@ public sealed class OldConfigurationTests
             "they have them", () => Client("west").GetRingAsync(),
             static ring => ring?.RingShard is not null && !ring.AllGroups.Any(static one => one.IsChangingReplicas));
 
-        await RestartEmptyAsync(["east"], TimeSpan.FromMinutes(10));
+        await RestartEmptyAsync(["east"], TimeSpan.FromSeconds(20));
         await silos.UntilLoggedAsync("belongs to a system that runs in north, west, but its configuration does not list them");
         Assert.Null(await Client("east").GetRingAsync());
         Assert.DoesNotContain(silos.Log.Lines, static line => line.Contains("second system", StringComparison.Ordinal));
