@@ -1,5 +1,3 @@
-using MultiDc.Server.Control;
-
 namespace MultiDc.Server.Basics;
 
 /// <summary>How often a silo's background jobs run. Tests can register other periods before MultiDc. Time limits are not here.</summary>
