@@ -28,6 +28,8 @@ internal sealed class ReplicaGrain(
     FormerSeats formerSeats, AccessGate access, LeaseOwners owners, TimeProvider time, ReplicaMetrics metrics)
     : Grain, IReplicaGrain, IReplicaPeerGrain, IIncomingGrainCallFilter, IDisposable
 {
+    private static readonly TimeSpan SeatCheckPeriod = TimeSpan.FromSeconds(1);
+
     private ReplicaAddress address;
     private ReplicaLifecycle lifecycle = null!;
     private ClientRequests requests = null!;
@@ -37,6 +39,7 @@ internal sealed class ReplicaGrain(
     private SystemShardGate? systemGate;
     private ReplicaAccess? clientAccess;
     private ReplicaAddress? occupant;
+    private IGrainTimer? seatCheck;
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -55,9 +58,9 @@ internal sealed class ReplicaGrain(
             systemGate = Names.IsSystemKeyspace(address.Shard.Keyspace) ? NewSystemGate(() => ReadRingAsync(member)) : null;
             occupant = member;
             door.Open(address, this);
-            if (await chooser.IsElsewhereAsync(key, GrainContext.Address.SiloAddress!))
+            if (await LeaveIfElsewhereAsync(member))
             {
-                DeactivateOnIdle();
+                seatCheck = this.RegisterGrainTimer(CheckSeatAsync, member, new(SeatCheckPeriod, SeatCheckPeriod) { Interleave = true });
             }
 
             return;
@@ -75,6 +78,28 @@ internal sealed class ReplicaGrain(
         }
 
         await lifecycle.StartAsync();
+    }
+
+    // A silo that answers late counts as having nothing. So the seat can come here while its member still joins. Then nobody would reach
+    // the member that has the seat, which may be the leader that this one must ask.
+    private async Task CheckSeatAsync(ReplicaAddress member)
+    {
+        if (!await LeaveIfElsewhereAsync(member))
+        {
+            seatCheck?.Dispose();
+        }
+    }
+
+    /// <returns>True if the grain stays, although its member does not have the seat yet.</returns>
+    private async Task<bool> LeaveIfElsewhereAsync(ReplicaAddress member)
+    {
+        if (await chooser.IsElsewhereAsync(address.ToString(), GrainContext.Address.SiloAddress!))
+        {
+            DeactivateOnIdle();
+            return false;
+        }
+
+        return !await records.IsSeatedAsync(member);
     }
 
     private SystemShardGate NewSystemGate(Func<Task<RingSnapshot?>> readRing) =>
