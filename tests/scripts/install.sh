@@ -15,8 +15,10 @@ source infra/local/packages.sh
 wanted=()
 find_postgres || wanted+=(postgresql)
 for each in gcc=gcc shellcheck=shellcheck redis-server=redis-server redis-cli=redis-tools ip=iproute2 \
-    promtool=prometheus amtool=prometheus-alertmanager chromium=chromium node=nodejs npm=npm; do
+    promtool=prometheus amtool=prometheus-alertmanager chromium=chromium node=nodejs npm=npm \
+    curl=curl jq=jq patroni=patroni; do
     command -v "${each%=*}" >/dev/null || wanted+=("${each#*=}")
 done
+/usr/bin/python3 -c 'import consul' 2>/dev/null || wanted+=(python3-consul)
 [ -e /usr/include/dlfcn.h ] || wanted+=(libc6-dev)
 [ ${#wanted[@]} -eq 0 ] || install_packages "${wanted[@]}"
