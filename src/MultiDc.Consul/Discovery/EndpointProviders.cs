@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Net;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.ServiceDiscovery;
+using MultiDc.Consul.Following;
+using MultiDc.Consul.Services;
+
+namespace MultiDc.Consul.Discovery;
+
+/// <summary>
+/// Gives <c>Microsoft.Extensions.ServiceDiscovery</c> the endpoints of services. That drops a provider after some idle seconds. The copies
+/// stay here, so that an application still finds its services while MultiDc has no majority.
+/// </summary>
+internal sealed partial class EndpointProviders(Store store, ILogger<EndpointProviders> logger) : IServiceEndpointProviderFactory,
+IDisposable
+{
+    // Each has a watch.
+    private const int MaxServices = 1024;
+
+    private readonly ConcurrentDictionary<string, Lazy<ServiceCopy>> copies = new();
+    private readonly CancellationTokenSource stopping = new();
+
+    public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
+    {
+        provider = null;
+        var name = query.ServiceName;
+        if (name.AsSpan().ContainsAny('.', ':') || name == "localhost")
+        {
+            return false;
+        }
+
+        if (copies.Count >= MaxServices && !copies.ContainsKey(name))
+        {
+            LogTooMany(logger, name, MaxServices);
+            return false;
+        }
+
+        provider = new Provider(query, copies.GetOrAdd(name, _ => new(() => Follow(name))).Value, store.Datacenter);
+        return true;
+    }
+
+    public void Dispose() => stopping.Cancel();
+
+    private ServiceCopy Follow(string name)
+    {
+        var copy = new ServiceCopy(store, name);
+        _ = Task.Run(() => Follower.RunAsync(store, copy.Prefix, copy, logger, stopping.Token));
+        return copy;
+    }
+
+    [LoggerMessage(
+        7107, LogLevel.Warning, "Service {Name} is not looked up in MultiDc, because this process follows {Most} others already")]
+    private static partial void LogTooMany(ILogger logger, string name, int most);
+
+    private sealed class Provider(ServiceEndpointQuery query, ServiceCopy copy, string datacenter) : IServiceEndpointProvider
+    {
+        public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
+        {
+            await copy.Tried.WaitAsync(cancellationToken).ConfigureAwait(false);
+            var (all, changed) = copy.Read();
+            endpoints.AddChangeToken(changed);
+
+            // A name such as _admin.orders asks for the instances with that tag. An instance with a warning serves only if no other does.
+            var best = (from instance in all
+                        let scheme = instance.Registration.Meta.GetValueOrDefault("scheme")
+                        where instance is { Status: not CheckStatus.Critical, Registration.Port: > 0 }
+                            && (scheme is null || query.IncludedSchemes.Count == 0 || query.IncludedSchemes.Contains(scheme))
+                            && (string.IsNullOrEmpty(query.EndpointName) || instance.Registration.Tags.Contains(query.EndpointName))
+                        let endpoint = EndpointOf(new(instance, null), scheme)
+                        where endpoint is not null
+                        group endpoint by (instance.Registration.Datacenter != datacenter, instance.Status)).MinBy(static same => same.Key);
+            foreach (var endpoint in best?.AsEnumerable() ?? [])
+            {
+                var features = new FeatureCollection();
+                features.Set<IServiceEndpointProvider>(this);
+                endpoints.Endpoints.Add(ServiceEndpoint.Create(endpoint, features));
+            }
+        }
+
+        public ValueTask DisposeAsync() => default;
+
+        public override string ToString() => "MultiDc";
+
+        // Of https+http://orders, an instance that names no scheme gets the last one.
+        private EndPoint? EndpointOf(PlacedInstance placed, string? scheme)
+        {
+            var used = scheme ?? (query.IncludedSchemes is [.., var last] ? last : "http");
+            return Uri.CheckHostName(placed.Address) != UriHostNameType.Unknown && Uri.CheckSchemeName(used)
+                && ServiceEndpoint.TryParse(new UriBuilder(used, placed.Address, placed.Service.Port).Uri.ToString(), out var parsed)
+                ? parsed.EndPoint : null;
+        }
+    }
+}

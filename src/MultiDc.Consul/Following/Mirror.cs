@@ -1,0 +1,172 @@
+using MultiDc.Consul.Services;
+using MultiDc.Consul.Sessions;
+
+namespace MultiDc.Consul.Following;
+
+/// <summary>
+/// A gateway's copy of all services and sessions. It keeps no values of keys, but wakes the queries that wait for them. One watch of the
+/// whole keyspace feeds it, however many queries there are.
+/// </summary>
+internal sealed class Mirror : ICopy
+{
+    private static readonly string[] Loaded = [StoredKeys.Service, StoredKeys.Node, StoredKeys.Session, StoredKeys.Lock];
+
+    private readonly Store store;
+    private readonly KeyspaceCheck keyspace;
+    private readonly Lock gate = new();
+    private RecentDeletions deletions = new(ulong.MaxValue);
+    private TaskCompletionSource? advanced;
+    private RefusedException? problem;
+    private volatile bool hasKeyspace;
+
+    // All changes up to here are applied. Zero: nothing is loaded.
+    private ulong revision;
+
+    public Mirror(Store store) => (this.store, keyspace, Registry, Sessions) = (store, new(store), new(0, gate), new(0, gate));
+
+    public Waiters Waiters { get; } = new();
+
+    public Registry Registry { get; private set; }
+
+    public SessionTable Sessions { get; private set; }
+
+    public ulong Revision => Volatile.Read(ref revision);
+
+    public ValueTask RequireKeyspaceAsync() => hasKeyspace ? default : new(WaitAsync(() => hasKeyspace));
+
+    public Task ReachAsync(ulong wanted) => WaitAsync(() => revision >= Math.Max(1, wanted));
+
+    /// <summary>
+    /// Waits until the copy has what a read at this level sees. That holds for all that gateways have written. What has expired, and what
+    /// applications register, comes with the watch, a moment later.
+    /// </summary>
+    public async Task<ReadServed> CatchUpAsync(ReadLevel level = default)
+    {
+        var version = await store.GetAsync(StoredKeys.Version, level);
+        await ReachAsync(version.Entry?.ModifyRevision.Value ?? 0);
+        return version;
+    }
+
+    /// <inheritdoc cref="RecentDeletions.MayHave"/>
+    public bool MayHaveDeleted(Topic[] topics, ulong after)
+    {
+        lock (gate)
+        {
+            return deletions.MayHave(topics, after);
+        }
+    }
+
+    public async Task<Revision> LoadAsync(CancellationToken cancellationToken)
+    {
+        await keyspace.RequireAsync(cancellationToken);
+        Update(() => (hasKeyspace, problem) = (true, null));
+        var from = (await store.GetAsync(StoredKeys.Version, ReadLevel.Linearizable)).Revision;
+        var scans = await Task.WhenAll(Loaded.Select(prefix => store.ScanAsync(prefix, null, cancellationToken)));
+        Update(() =>
+        {
+            (Registry, Sessions, deletions) = (new(from.Value, gate), new(from.Value, gate), new(from.Value));
+            foreach (var (key, entry) in scans.SelectMany(static scan => scan))
+            {
+                Set(key, entry, from.Value);
+            }
+
+            revision = Math.Max(1, from.Value);
+        });
+        Waiters.WakeAll();
+        return from;
+    }
+
+    public void Apply(WatchBatch batch) => Update(() =>
+    {
+        foreach (var change in batch.Events)
+        {
+            if (Store.TextOf(change.Key) is { } key)
+            {
+                Set(key, change.Entry, batch.Revision.Value);
+            }
+        }
+
+        revision = Math.Max(revision, batch.Revision.Value);
+    });
+
+    public void Fail(RefusedException problem)
+    {
+        Update(() =>
+        {
+            this.problem = problem;
+            if (problem.Reason is RejectionReason.UnknownKeyspace or RejectionReason.AccessDenied or RejectionReason.LoginRequired)
+            {
+                (hasKeyspace, revision, Registry, Sessions) = (false, 0, new(0, gate), new(0, gate));
+            }
+        });
+        Waiters.WakeAll();
+    }
+
+    // Whoever is woken here waits for the lock, and then sees the whole revision.
+    private void Set(string key, KeyValueEntry? entry, ulong at)
+    {
+        switch (key[..(key.IndexOf('/') + 1)])
+        {
+            case StoredKeys.Kv:
+                if (entry is null)
+                {
+                    deletions.Add(key, at);
+                }
+
+                Waiters.Wake(key, new(at, entry));
+                break;
+            case StoredKeys.Lock:
+                Sessions.SetHold(key[StoredKeys.Lock.Length..], entry);
+                break;
+            case StoredKeys.Session when Session.ParseId(key[StoredKeys.Session.Length..]) is { } id && Sessions.SetSession(id, entry, at):
+                Waiters.Wake(Topic.Sessions.Name, new(at));
+                break;
+            case StoredKeys.Service or StoredKeys.Node when Registry.Set(key, entry, at) is { } change:
+                Waiters.Wake(Topic.OfGroup(change.Group).Name, new(at));
+                Waiters.Wake(Topic.Registry.Name, new(at));
+                if (change.IsOfRegistration)
+                {
+                    Waiters.Wake(Topic.Registrations.Name, new(at));
+                }
+
+                break;
+        }
+    }
+
+    private void Update(Action change)
+    {
+        lock (gate)
+        {
+            change();
+            advanced?.SetResult();
+            advanced = null;
+        }
+    }
+
+    private async Task WaitAsync(Func<bool> isReached)
+    {
+        var begunAt = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            Task next;
+            var left = store.Timeout - TimeProvider.System.GetElapsedTime(begunAt);
+            lock (gate)
+            {
+                if (isReached())
+                {
+                    return;
+                }
+
+                if (left <= TimeSpan.Zero || (!hasKeyspace && problem is { Reason: not RejectionReason.Unavailable }))
+                {
+                    throw RefusedException.Failed(
+                        problem?.Message ?? "No cluster leader: this process has not heard of the latest changes");
+                }
+
+                next = (advanced ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            }
+
+            await next.WaitAsync(left).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}

@@ -1,0 +1,179 @@
+using System.Text.Json.Nodes;
+using MultiDc.Access;
+using MultiDc.Consul.Following;
+using MultiDc.Consul.Services;
+
+namespace MultiDc.Consul.Http;
+
+/// <summary>The reads of <c>/v1/catalog</c> and <c>/v1/health</c>. Each shows only what the visitor may read.</summary>
+internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Datacenters datacenters)
+{
+    // What an instance or a check costs as objects of JSON.
+    private const int ItemBytes = 2048;
+
+    private static CheckState SampleCheck => PlacedInstance.Sample.Instance.Checks().First();
+
+    public Task<Reply> HealthOfServiceAsync(ConsulRequest request) => ServeServiceAsync(request, CatalogJson.Health);
+
+    public Task<Reply> ServiceAsync(ConsulRequest request) => ServeServiceAsync(request, CatalogJson.Flat);
+
+    public Task<Reply> ChecksOfServiceAsync(ConsulRequest request) => ServeGroupAsync(request, instances =>
+        Checks(request, Nearest(request, instances).SelectMany(static placed => placed.Instance.Checks())));
+
+    // Without dc, the services of all datacenters. Otherwise clients would never ask for one that has failed over.
+    public Task<Reply> ServicesAsync(ConsulRequest request)
+    {
+        var filter = Filter.Parse(request.Text("filter"), static () => CatalogJson.Flat(PlacedInstance.Sample));
+        return ServeRegistrationsAsync(request, () => Reply.Json(CatalogJson.Map(
+            Visible(request, mirror.Registry.All(), request.Text("dc"))
+                .Where(placed => !placed.Service.IsNode && (!request.Has("filter") || filter(CatalogJson.Flat(placed))))
+                .GroupBy(static placed => placed.Service.Name).Select(static all => KeyValuePair.Create(all.Key, all)),
+            static all => CatalogJson.Texts(all.SelectMany(static placed => placed.Service.Tags).Distinct()))));
+    }
+
+    public Task<Reply> TargetsAsync(ConsulRequest request)
+    {
+        var matches = MatcherOf(request, CatalogJson.Health);
+        return ServeAllAsync(request, () => Items(request, Visible(request, mirror.Registry.All(), DatacenterOf(request))
+            .Where(placed => !placed.Service.IsNode && matches(placed)), CatalogJson.Target));
+    }
+
+    public Task<Reply> NodesAsync(ConsulRequest request)
+    {
+        var filter = Filter.Parse(request.Text("filter"), static () => CatalogJson.Node(Registration.OfAgent("dc"), null));
+        return ServeRegistrationsAsync(request, () => Reply.Array(Nodes(request).Where(filter)));
+    }
+
+    public Task<Reply> NodeAsync(ConsulRequest request)
+    {
+        var name = request.RequireName("node name");
+        return ServeRegistrationsAsync(
+            request, () => Reply.Json(Nodes(request).FirstOrDefault(node => (string?)node["Node"] == name) is { } found
+            ? new JsonObject { ["Node"] = found, ["Services"] = ServicesById(request, OnNode(request, (string)found["Datacenter"]!, name)) }
+            : null));
+    }
+
+    public Task<Reply> ChecksOfNodeAsync(ConsulRequest request)
+    {
+        var name = request.RequireName("node name");
+        return ServeAllAsync(
+            request, () => Checks(request, OnNode(request, DatacenterOf(request), name).SelectMany(static one => one.Checks())));
+    }
+
+    public Task<Reply> ChecksInStateAsync(ConsulRequest request)
+    {
+        CheckStatus? status = request.RequireName("check state") == "any" ? null : CheckResult.Parse(request.Name);
+        return ServeAllAsync(request, () => Checks(request, Visible(request, mirror.Registry.All(), DatacenterOf(request))
+            .SelectMany(static placed => placed.Instance.Checks()).Where(check => check.Status == (status ?? check.Status))));
+    }
+
+    public Task<Reply> ServicesOfAgentAsync(ConsulRequest request) =>
+        ServeRegistrationsAsync(request, () => Reply.Json(ServicesById(request, OnAgent(request))));
+
+    public Task<Reply> ServiceOfAgentAsync(ConsulRequest request) => ServeRegistrationsAsync(request, () => Reply.Json(CatalogJson.Service(
+        OnAgent(request).FirstOrDefault(one => one.Registration.Id == request.RequireName("service ID"))
+            ?? throw RefusedException.NotFound($"unknown service ID: {request.Name}"))));
+
+    public Task<Reply> ChecksOfAgentAsync(ConsulRequest request) => ServeAllAsync(request, () => Reply.Json(CatalogJson.Map(
+        Filtered(request, OnAgent(request).SelectMany(static one => one.Checks()), CatalogJson.Check, SampleCheck)
+            .Select(static check => KeyValuePair.Create((string)check["CheckID"]!, check)),
+        static check => check)));
+
+    private Task<Reply> ServeServiceAsync(ConsulRequest request, Func<PlacedInstance, JsonObject> jsonOf)
+    {
+        var matches = MatcherOf(request, jsonOf);
+        return ServeGroupAsync(request, instances => Items(request, Nearest(request, instances.Where(matches)), jsonOf));
+    }
+
+    private Task<Reply> ServeGroupAsync(ConsulRequest request, Func<IEnumerable<PlacedInstance>, Reply> answer)
+    {
+        var group = StoredKeys.OfService(request.RequireName("service name"));
+        request.Rights.Narrow(group);
+        return queries.ServeAsync(
+            request, [Topic.OfGroup(group), Topic.OfGroup(StoredKeys.Node)],
+            () => Math.Max(mirror.Registry.IndexOf(group), mirror.Registry.IndexOf(StoredKeys.Node)),
+            () =>
+            {
+                // An empty list would make a load balancer drop all instances.
+                request.Rights.Narrow(group);
+                return answer(Visible(request, mirror.Registry.In(group), request.Text("dc")));
+            });
+    }
+
+    private Task<Reply> ServeRegistrationsAsync(ConsulRequest request, Func<Reply> answer) =>
+        queries.ServeAsync(request, [Topic.Registrations], () => mirror.Registry.RegistrationIndex, answer);
+
+    private Task<Reply> ServeAllAsync(ConsulRequest request, Func<Reply> answer) =>
+        queries.ServeAsync(request, [Topic.Registry], () => mirror.Registry.Index, answer);
+
+    // Without dc: the instances of this datacenter, and those of the others only if none of these is healthy.
+    private IEnumerable<PlacedInstance> Nearest(ConsulRequest request, IEnumerable<PlacedInstance> instances)
+    {
+        var byLocality = instances.ToLookup(placed => placed.Service.Datacenter == datacenters.Local);
+        return request.Text("dc").Length == 0 && byLocality[true].Any(static placed => placed.Status != CheckStatus.Critical)
+            ? byLocality[true] : byLocality[true].Concat(byLocality[false]);
+    }
+
+    private IEnumerable<PlacedInstance> Visible(ConsulRequest request, IEnumerable<Instance> instances, string datacenter)
+    {
+        var (registry, hasMeta) = (mirror.Registry, NodeMetaOf(request));
+        return instances
+            .Where(one => (datacenter is "" or Datacenters.Any || one.Registration.Datacenter == datacenter)
+                && request.Rights.Has(AccessRight.Read, one.Key))
+            .Select(one => PlacedInstance.Of(one, registry)).Where(placed => hasMeta(placed.NodeRegistration));
+    }
+
+    private IEnumerable<Instance> OnAgent(ConsulRequest request) => OnNode(request, datacenters.Local, datacenters.Local);
+
+    private IEnumerable<Instance> OnNode(ConsulRequest request, string datacenter, string node) =>
+        Visible(request, mirror.Registry.All().Where(one => one.Registration.Node == node), datacenter)
+            .Select(static placed => placed.Instance);
+
+    private IEnumerable<JsonObject> Nodes(ConsulRequest request)
+    {
+        var datacenter = DatacenterOf(request);
+        var agents = (datacenter == Datacenters.Any ? datacenters.All : [datacenter])
+            .Select(name => Registration.OfAgent(name) with { NodeAddress = name == datacenters.Local ? request.LocalAddress : "" });
+        return agents.Where(NodeMetaOf(request)).Select(static agent => CatalogJson.Node(agent, null)).Concat(
+            Visible(request, mirror.Registry.In(StoredKeys.Node), datacenter).Where(static placed => !placed.Service.IsOfAgent)
+                .Select(static placed => CatalogJson.Node(placed.Service, placed.Instance)));
+    }
+
+    private string DatacenterOf(ConsulRequest request) => request.Text("dc") is { Length: > 0 } named ? named : datacenters.Local;
+
+    private static Func<PlacedInstance, bool> MatcherOf(ConsulRequest request, Func<PlacedInstance, JsonObject> jsonOf)
+    {
+        var (filter, tags, mustPass) =
+            (Filter.Parse(request.Text("filter"), () => jsonOf(PlacedInstance.Sample)), request.Texts("tag"), request.IsOn("passing"));
+        return placed => (!mustPass || placed.Status == CheckStatus.Passing)
+            && tags.All(tag => placed.Service.Tags.Contains(tag, StringComparer.OrdinalIgnoreCase))
+            && (!request.Has("filter") || filter(jsonOf(placed)));
+    }
+
+    private static Func<Registration, bool> NodeMetaOf(ConsulRequest request)
+    {
+        string[][] wanted = [.. request.Texts("node-meta").Select(static pair => pair.Split(':', 2))];
+        return node => wanted.All(pair => node.Meta.GetValueOrDefault(pair[0]) == (pair.Length > 1 ? pair[1] : ""));
+    }
+
+    private static JsonObject ServicesById(ConsulRequest request, IEnumerable<Instance> instances) => CatalogJson.Map(
+        Filtered(request, instances.Where(static one => !one.Registration.IsNode), CatalogJson.Service, PlacedInstance.Sample.Instance)
+            .Select(static service => KeyValuePair.Create((string)service["ID"]!, service)),
+        static service => service);
+
+    private static Reply Checks(ConsulRequest request, IEnumerable<CheckState> checks) =>
+        Reply.Array(Filtered(request, checks, CatalogJson.Check, SampleCheck));
+
+    private static IEnumerable<JsonObject> Filtered<T>(ConsulRequest request, IEnumerable<T> items, Func<T, JsonObject> jsonOf, T sample) =>
+        Paid(request, items).Select(jsonOf).Where(Filter.Parse(request.Text("filter"), () => jsonOf(sample)));
+
+    private static Reply Items(ConsulRequest request, IEnumerable<PlacedInstance> instances, Func<PlacedInstance, JsonObject> jsonOf) =>
+        Reply.Array(Paid(request, instances).Select(jsonOf));
+
+    private static T[] Paid<T>(ConsulRequest request, IEnumerable<T> items)
+    {
+        T[] all = [.. items];
+        request.Memory.Take((long)all.Length * ItemBytes);
+        return all;
+    }
+}

@@ -1,0 +1,118 @@
+using MultiDc.Access;
+
+namespace MultiDc.Consul.Kv;
+
+/// <summary>What came of a transaction. With errors it has changed nothing.</summary>
+internal sealed record KvOutcome(IReadOnlyList<KvResult> Results, IReadOnlyList<KvError> Errors, ulong Revision);
+
+/// <summary>Commits transactions: reads their keys, lets <see cref="Transaction"/> decide, and writes unless a key has changed.</summary>
+internal sealed class KvWriter(Store store)
+{
+    public const int MaxOperations = 128;
+
+    // Each lost attempt means that another writer has won.
+    private const int MaxAttempts = 100;
+
+    /// <param name="operations">The operations.</param>
+    /// <param name="rights">The visitor's rights.</param>
+    /// <param name="memory">Pays for what is read.</param>
+    /// <param name="needsResults">False if only success matters. Then writers of one key do not disturb each other.</param>
+    public async Task<KvOutcome> RunAsync(IReadOnlyList<KvOperation> operations, Rights rights, MemoryShare memory, bool needsResults)
+    {
+        foreach (var operation in operations.Where(static one => one.Verb != KvVerb.GetTree))
+        {
+            rights.Require(operation.Right, StoredKeys.Kv + operation.Key);
+        }
+
+        var bodyBytes = memory.TakenBytes;
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            // The first attempt reads in this datacenter, which saves a round trip. Only the conditions of a write can confirm that.
+            var isGuess = attempt == 0 && operations.Any(static one => one.Right == AccessRight.Write);
+            memory.KeepOnly(bodyBytes);
+            var (read, revision) = await ReadAsync(operations, isGuess ? ReadLevel.Local : ReadLevel.Linearizable, rights, memory);
+            var transaction = new Transaction(operations, read, rights);
+            WriteOperation[] writes = [.. transaction.Writes()];
+            if (writes.Length == 0 && isGuess)
+            {
+                continue;
+            }
+
+            // One read is one moment. Several are if none has changed. A tree alone is as much of one as a list is.
+            if (writes.Length > 0 || (read.Count > 1 && operations is not [{ Verb: KvVerb.GetTree }]))
+            {
+                Compare[] conditions = isGuess && !needsResults && operations is [{ Verb: KvVerb.Set or KvVerb.Delete } only]
+                    && !transaction.TouchesLock
+                    ? [Compare.Absent(StoredKeys.Bytes(StoredKeys.Lock + only.Key))]
+                    : [.. transaction.Conditions()];
+                if (await store.CommitAsync(RequireFew(conditions), RequireFew(writes)) is not { Succeeded: true } committed)
+                {
+                    continue;
+                }
+
+                revision = committed.Revision.Value;
+            }
+
+            return new(
+                [.. transaction.Results.Select(one => one with { Entry = one.Entry.CommittedAt(revision) })], transaction.Errors, revision);
+        }
+
+        throw RefusedException.Failed($"others have changed these keys {MaxAttempts} times in a row. Nothing was written. Try again");
+    }
+
+    /// <summary>Deletes all keys with a prefix. That is one moment only for as many keys as fit into a batch.</summary>
+    public async Task<ulong> DeleteTreeAsync(string prefix, Rights rights)
+    {
+        rights.Require(AccessRight.Write, StoredKeys.Kv + prefix);
+        var revision = 0UL;
+        for (ScanToken? next = null; ;)
+        {
+            var page = await store.Client.ScanPageAsync(
+                store.Keyspace, StoredKeys.Bytes(StoredKeys.Kv + prefix), BatchOperation.MaxOperations / 2, next, store.Timeout);
+            if (page.Rejection is { } rejection)
+            {
+                throw RefusedException.Of(rejection.Reason, rejection.Detail);
+            }
+
+            // A key may have been locked since the scan.
+            WriteOperation[] deletions =
+            [
+                .. from entry in page.Entries
+                   let key = Store.TextOf(entry.Key)
+                   where key is not null
+                   from stored in new[] { key, StoredKeys.Lock + key[StoredKeys.Kv.Length..] }
+                   select StoredKeys.Delete(stored),
+            ];
+            revision = deletions.Length == 0 ? revision : (await store.CommitAsync([], deletions)).Revision.Value;
+            if ((next = page.Next) is null)
+            {
+                return revision;
+            }
+        }
+    }
+
+    private async Task<(Dictionary<string, KeyValueEntry?> Read, ulong Revision)> ReadAsync(
+        IReadOnlyList<KvOperation> operations, ReadLevel level, Rights rights, MemoryShare memory)
+    {
+        var read = new Dictionary<string, KeyValueEntry?>();
+        foreach (var prefix in operations.Where(static one => one.IsOfTree)
+            .SelectMany(one => rights.Narrow(StoredKeys.Kv + one.Key)).Distinct())
+        {
+            (await store.ScanAsync(prefix, memory, CancellationToken.None)).ForEach(one => read[one.Key] = one.Entry);
+        }
+
+        string[] keys = [.. operations.SelectMany(Transaction.KeysOf).Distinct()];
+        var served = await Task.WhenAll(keys.Select(key => store.GetAsync(key, level)));
+        foreach (var (key, one) in keys.Zip(served))
+        {
+            memory.Take(one.Entry?.Value.Length ?? 0);
+            read[key] = one.Entry;
+        }
+
+        return (read, served.Select(static one => one.Revision.Value).DefaultIfEmpty().Max());
+    }
+
+    private static T[] RequireFew<T>(T[] parts) => parts.Length <= MaxOperations ? parts : throw RefusedException.TooLarge(
+        $"the transaction touches {parts.Length} keys; at most {MaxOperations} are allowed. "
+        + "Each key of a tree counts, and a lock up to three times");
+}

@@ -1,0 +1,47 @@
+using MultiDc.Consul.Services;
+
+namespace MultiDc.Consul;
+
+/// <summary>A registered instance of a service.</summary>
+/// <param name="Name">The service.</param>
+/// <param name="Id">The instance.</param>
+/// <param name="Datacenter">Where it was registered.</param>
+/// <param name="Address">Where clients reach it.</param>
+/// <param name="Port">Its port. 0 if it has named none.</param>
+/// <param name="Status">The worst status of its checks: <c>passing</c>, <c>warning</c> or <c>critical</c>.</param>
+/// <param name="Tags">Its tags.</param>
+/// <param name="Meta">Further facts.</param>
+public sealed record ServiceInstance(
+    string Name, string Id, string Datacenter, string Address, int Port, string Status, IReadOnlyList<string> Tags,
+    IReadOnlyDictionary<string, string> Meta)
+{
+    internal static async Task<IReadOnlyList<ServiceInstance>> ListAsync(
+        IMultiDcClient client, string? name, string keyspace, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        var registry = new Registry(0, new());
+        await LoadAsync(name is null ? StoredKeys.Service : StoredKeys.OfService(name)).ConfigureAwait(false);
+        if (registry.All().Any(static one => !one.Registration.IsOfAgent))
+        {
+            await LoadAsync(StoredKeys.Node).ConfigureAwait(false);
+        }
+
+        return
+        [
+            .. from instance in registry.All()
+               where !instance.Registration.IsNode
+               let placed = PlacedInstance.Of(instance, registry)
+               let one = instance.Registration
+               select new ServiceInstance(
+                   one.Name, one.Id, one.Datacenter, placed.Address, one.Port, CheckResult.NameOf(placed.Status), one.Tags, one.Meta),
+        ];
+
+        async Task LoadAsync(string prefix)
+        {
+            await foreach (var entry in client.ScanAsync(keyspace, StoredKeys.Bytes(prefix), timeout, cancellationToken)
+                .ConfigureAwait(false))
+            {
+                _ = Store.TextOf(entry.Key) is { } key ? registry.Set(key, entry, 0) : null;
+            }
+        }
+    }
+}

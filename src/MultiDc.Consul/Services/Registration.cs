@@ -1,0 +1,172 @@
+namespace MultiDc.Consul.Services;
+
+/// <summary>An instance of a service with its checks, as it is stored. Without a name it is a node, with the checks of that node.</summary>
+/// <param name="Datacenter">Where it was registered.</param>
+/// <param name="Node">The node. For the routes of the agent, that is the datacenter.</param>
+/// <param name="Name">The service. Empty for a node.</param>
+/// <param name="Id">Unique on its node. Empty for a node.</param>
+internal sealed record Registration(string Datacenter, string Node, string Name, string Id) : StoredRecord
+{
+    public const int MaxBytes = 32 * 1024;
+    public const int MaxChecks = 32;
+
+    /// <summary>The address of the node. For the routes of the agent: where the registration came from.</summary>
+    public string NodeAddress { get; init; } = "";
+
+    public string Address { get; init; } = "";
+
+    public int Port { get; init; }
+
+    public string[] Tags { get; init; } = [];
+
+    public Dictionary<string, string> Meta { get; init; } = [];
+
+    public Dictionary<string, TaggedAddress> TaggedAddresses { get; init; } = [];
+
+    public int PassingWeight { get; init; } = 1;
+
+    public int WarningWeight { get; init; } = 1;
+
+    public bool EnableTagOverride { get; init; }
+
+    public CheckDefinition[] Checks { get; init; } = [];
+
+    public bool IsNode => Name.Length == 0;
+
+    /// <summary>True if it is on the node that stands for its whole datacenter.</summary>
+    public bool IsOfAgent => Node == Datacenter;
+
+    public string Key => IsNode ? StoredKeys.OfNode(Datacenter, Node) : StoredKeys.OfInstance(Name, Datacenter, Node, Id);
+
+    /// <summary>The node that stands for a datacenter.</summary>
+    public static Registration OfAgent(string datacenter) => new(datacenter, datacenter, "", "");
+
+    /// <summary>The bytes to store.</summary>
+    /// <exception cref="RefusedException">It exceeds a limit.</exception>
+    public byte[] ToBytes()
+    {
+        var bytes = StoredJson.Write(this);
+        var longestKey = Checks.Select(static check => check.Id).Append(Instance.MaintenanceId(this))
+            .Max(id => StoredKeys.OfResult(Key, id).Length);
+        return Checks.Length > MaxChecks
+            ? throw RefusedException.BadRequest($"there are {Checks.Length} checks; at most {MaxChecks} are allowed")
+            : longestKey > KeyLimits.MaxKeyBytes ? throw RefusedException.BadRequest(
+                $"names and ids have {longestKey} bytes together; at most {KeyLimits.MaxKeyBytes} are allowed")
+            : bytes.Length > MaxBytes
+                ? throw RefusedException.TooLarge($"the registration has {bytes.Length} bytes; at most {MaxBytes} are allowed")
+            : bytes;
+    }
+
+    public override bool IsWellFormed() => Port is >= 0 and <= ushort.MaxValue && Checks.Length <= MaxChecks
+        && Tags.Concat<object?>(Meta.Values).Concat(TaggedAddresses.Values).Concat(Checks).All(static part => part is not null)
+        && Checks.All(static check => check.IsWellFormed());
+}
+
+/// <summary>A further address of an instance, such as the one for a WAN.</summary>
+internal sealed record TaggedAddress(string Address, int Port);
+
+/// <summary>Who says the status of a check.</summary>
+internal enum CheckKind
+{
+    /// <summary>The service itself, again and again.</summary>
+    Ttl,
+
+    /// <summary>A gateway, by a request.</summary>
+    Http,
+
+    /// <summary>A gateway, by a connection.</summary>
+    Tcp,
+
+    /// <summary>Whoever writes it into the catalog. It stays until the next one does.</summary>
+    External,
+}
+
+/// <summary>A check.</summary>
+internal sealed record CheckDefinition(string Id, string Name, CheckKind Kind)
+{
+    public static readonly TimeSpan MinTime = TimeToLive.MinLength;
+    public static readonly TimeSpan MaxTime = TimeSpan.FromDays(30);
+    public static readonly TimeSpan MinDeregisterAfter = TimeSpan.FromMinutes(1);
+
+    public string Notes { get; init; } = "";
+
+    /// <summary>The TTL, or the time between two requests.</summary>
+    public TimeSpan Interval { get; init; }
+
+    public TimeSpan Timeout { get; init; }
+
+    /// <summary>How long it may be critical before its instance is removed. Zero: for ever.</summary>
+    public TimeSpan DeregisterAfter { get; init; }
+
+    public Probe? Probe { get; init; }
+
+    /// <summary>How long a result counts. Then the check is critical, so the services of a lost datacenter are. Null: for ever.</summary>
+    public TimeSpan? Lifetime => Kind switch
+    {
+        CheckKind.Ttl => Interval,
+        CheckKind.External => null,
+        _ => (2 * Interval) + Timeout + TimeSpan.FromSeconds(1),
+    };
+
+    public bool IsWellFormed() => Kind == CheckKind.External ? Probe is null
+        : IsTime(Interval) && (DeregisterAfter == TimeSpan.Zero || DeregisterAfter >= MinDeregisterAfter)
+            && (Kind == CheckKind.Ttl ? Probe is null : Probe is not null && Timeout > TimeSpan.Zero && Timeout <= MaxTime);
+
+    private static bool IsTime(TimeSpan time) => time >= MinTime && time <= MaxTime;
+}
+
+/// <summary>What a gateway sends for a check.</summary>
+/// <param name="Target">A URL, or <c>host:port</c>.</param>
+internal sealed record Probe(string Target)
+{
+    public string Method { get; init; } = "GET";
+
+    public Dictionary<string, string[]> Header { get; init; } = [];
+
+    public string Body { get; init; } = "";
+
+    public bool TlsSkipVerify { get; init; }
+
+    public string TlsServerName { get; init; } = "";
+
+    public int SuccessBeforePassing { get; init; }
+
+    public int FailuresBeforeCritical { get; init; }
+}
+
+/// <summary>The status of a check, from best to worst.</summary>
+internal enum CheckStatus
+{
+    Passing,
+    Warning,
+    Critical,
+}
+
+/// <summary>The last result of a check, as it is stored.</summary>
+/// <param name="Status">The status.</param>
+/// <param name="Output">A text for people.</param>
+/// <param name="Checker">The gateway that has run the check. Empty if none has.</param>
+internal sealed record CheckResult(CheckStatus Status, string Output, string Checker = "") : StoredRecord
+{
+    public const int MaxOutputLength = 4096;
+
+    public static CheckResult Of(CheckStatus status, string output, string checker = "") => new(
+        status,
+        output.Length <= MaxOutputLength ? output : output[..(MaxOutputLength - (char.IsLowSurrogate(output[MaxOutputLength]) ? 1 : 0))],
+        checker);
+
+    public static string NameOf(CheckStatus status) => status.ToString().ToLowerInvariant();
+
+    public static CheckStatus Parse(string status) => status switch
+    {
+        "passing" => CheckStatus.Passing,
+        "warning" => CheckStatus.Warning,
+        "critical" => CheckStatus.Critical,
+        _ => throw RefusedException.BadRequest($"Invalid check status: '{status}'. There are passing, warning and critical"),
+    };
+
+    /// <summary>Writes it, for as long as it counts.</summary>
+    public WriteOperation Put(string instanceKey, string checkId, TimeSpan? lifetime) => lifetime is { } length
+        ? new ExpiringPutOperation(StoredKeys.Bytes(StoredKeys.OfResult(instanceKey, checkId)), StoredJson.Write(this), new(length))
+        : new PutOperation(StoredKeys.Bytes(StoredKeys.OfResult(instanceKey, checkId)), StoredJson.Write(this));
+}
