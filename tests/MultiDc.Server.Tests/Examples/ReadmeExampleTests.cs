@@ -15,6 +15,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         "tests/MultiDc.Server.Tests/Examples/ReadmeExamples.cs",
         "tests/MultiDc.Server.Tests/Examples/ConnectingExamples.cs",
         "tests/MultiDc.AspNetCore.Tests/PageExamples.cs",
+        "tests/MultiDc.Consul.Tests/DotNet/PageExamples.cs",
         "tests/MultiDc.Host.Tests/Backups/BackupPageTests.cs",
         "tests/MultiDc.Host.Tests/Examples/ReadmeHostingExamples.cs",
         "tests/MultiDc.Storage.Postgres.Tests/ReadmeExampleTests.cs",
