@@ -6,7 +6,7 @@ internal enum ExitCode
     /// <summary>Done.</summary>
     Done = 0,
 
-    /// <summary><c>get</c>: there is no such key.</summary>
+    /// <summary>There is no such key, keyspace, service or token.</summary>
     KeyNotFound = 1,
 
     /// <summary>The command line is wrong.</summary>

@@ -51,6 +51,7 @@ internal static class TicketContext
         BalanceReport report => report.Failure,
         ReplicaChangeReport report => report.Failure,
         RoleReport report => report.Failure,
+        TokenReport report => report.Failure,
         _ => null,
     };
 
@@ -66,6 +67,7 @@ internal static class TicketContext
             BalanceReport report => report with { Failure = refusal },
             ReplicaChangeReport report => report with { Failure = refusal },
             RoleReport report => report with { Failure = refusal },
+            TokenReport report => report with { Failure = refusal },
             ReplicaStatus status => status with { Detail = problem },
             CallerReport report => report with { Problem = problem },
             _ => result,

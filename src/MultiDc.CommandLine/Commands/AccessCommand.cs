@@ -5,7 +5,7 @@ using MultiDc.Grains;
 
 namespace MultiDc.CommandLine.Commands;
 
-/// <summary><c>multidc access grant|revoke|list</c></summary>
+/// <summary><c>multidc access grant|revoke|list|token</c></summary>
 internal static class AccessCommand
 {
     private static readonly Dictionary<string, AccessRight> Rights =
@@ -16,6 +16,7 @@ internal static class AccessCommand
         GrantCommand(surroundings),
         RevokeCommand(surroundings),
         ListCommand(surroundings),
+        TokenCommand.Create(surroundings),
     };
 
     private static Command GrantCommand(Surroundings surroundings)

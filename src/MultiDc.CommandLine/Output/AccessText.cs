@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
 using MultiDc.Access;
 using MultiDc.Grains;
 
@@ -33,6 +35,21 @@ internal static class AccessText
         }
 
         WriteMode(output, report.Mode);
+    }
+
+    public static void Write(TextWriter output, int? width, IReadOnlyList<TokenInfo> tokens)
+    {
+        if (tokens.Count == 0)
+        {
+            output.WriteLine("There are no tokens. 'multidc access token create USER' creates one.");
+            return;
+        }
+
+        TextTable.Write(output, width, ["ID", "USER", "CREATED"], [.. tokens.Select(static token => new[]
+        {
+            token.Id, Shown.Of(Encoding.UTF8.GetBytes(token.User)),
+            token.CreatedAt.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture),
+        })]);
     }
 
     private static string[][] Rows(ImmutableArray<AccessRole> roles) => [.. roles.Select(RowOf)];

@@ -114,5 +114,14 @@ internal interface IResultWriter
     /// <summary>Who runs this command, and his rights.</summary>
     void Caller(CallerReport report);
 
+    /// <summary>A token was created, or not. Only if it was, its text is told.</summary>
+    void TokenCreated(string id, string user, string token, OperatorReply reply);
+
+    /// <summary>A token was revoked, or not.</summary>
+    void TokenRevoked(string id, OperatorReply reply);
+
+    /// <summary>The tokens of all users.</summary>
+    void Tokens(IReadOnlyList<TokenInfo> tokens);
+
     void Loaded(LoadSummary summary);
 }

@@ -169,6 +169,19 @@ internal sealed class JsonResultWriter(TextWriter output) : IResultWriter
 
     public void Caller(CallerReport report) => Line(json => AccessJson.Write(json, report));
 
+    public void TokenCreated(string id, string user, string token, OperatorReply reply) =>
+        Operated(reply, reply.Failure is null ? [("id", id), ("user", user), ("token", token)] : [("id", id), ("user", user)]);
+
+    public void TokenRevoked(string id, OperatorReply reply) => Operated(reply, ("id", id));
+
+    public void Tokens(IReadOnlyList<TokenInfo> tokens)
+    {
+        foreach (var token in tokens)
+        {
+            JsonLine.Write(output, new { token.Id, token.User, CreatedAt = token.CreatedAt.UtcDateTime });
+        }
+    }
+
     private void Operated(OperatorReply reply, params (string What, string Name)[] subjects) => Line(json =>
     {
         if (reply.Failure is { } failure)

@@ -349,6 +349,23 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
 
     public void Caller(CallerReport report) => AccessText.Write(output, width, report);
 
+    public void TokenCreated(string id, string user, string token, OperatorReply reply)
+    {
+        Operated(reply, token);
+        if (reply.Failure is null)
+        {
+            error.WriteLine(
+                $"token {id} has the rights of {Shown.Quoted(user)}. All silos know it within a few seconds. Keep it now: nobody can "
+                + $"show it again. To end it: multidc access token revoke {id}");
+        }
+    }
+
+    public void TokenRevoked(string id, OperatorReply reply) => Operated(reply, reply.HasChanged
+        ? $"token {id} is revoked. All silos know it within a few seconds"
+        : $"there is no token {id}, or it is revoked already. 'multidc access token list' prints the ids");
+
+    public void Tokens(IReadOnlyList<TokenInfo> tokens) => AccessText.Write(output, width, tokens);
+
     private void Operated(OperatorReply reply, string done, string subject = "")
     {
         if (reply.Failure is { } failure)

@@ -8,7 +8,7 @@ namespace MultiDc.Server.Access;
 /// <summary>The roles of all users: one record in the ring's shard.</summary>
 /// <param name="Version">Grows by one with each change.</param>
 /// <param name="Roles">Sorted by user, keyspace and prefix.</param>
-internal sealed record AccessRecord(ulong Version, ImmutableArray<AccessRole> Roles)
+internal sealed record AccessRecord(ulong Version, ImmutableArray<AccessRole> Roles) : IKeptRecord<AccessRecord>
 {
     /// <summary>The greatest number of roles. All silos keep them in memory, and read them again and again.</summary>
     public const int MaxRoles = 2000;
@@ -33,6 +33,8 @@ internal sealed record AccessRecord(ulong Version, ImmutableArray<AccessRole> Ro
 
     /// <summary>True if a role allows somebody to change rights.</summary>
     public bool HasAdministrator => Roles.Any(static role => role is { Keyspace: AccessRole.AllKeyspaces, Right: AccessRight.Admin });
+
+    public AccessRecord WithVersion(ulong version) => this with { Version = version };
 
     private AccessRecord With(IEnumerable<AccessRole> roles) => new(Version + 1, [
         .. roles.OrderBy(static role => role.User, StringComparer.Ordinal).ThenBy(static role => role.Keyspace, StringComparer.Ordinal)
@@ -81,15 +83,18 @@ internal static partial class AccessRecordJson
     }
 
     /// <summary>True if a later version of the product has written the bytes.</summary>
-    public static bool IsOfLaterFormat(ReadOnlySpan<byte> bytes)
+    public static bool IsOfLaterFormat(ReadOnlySpan<byte> bytes) => FormatOf(bytes) > Format;
+
+    /// <summary>The format number of a record in JSON. Null if the bytes are not readable.</summary>
+    public static int? FormatOf(ReadOnlySpan<byte> bytes)
     {
         try
         {
-            return JsonSerializer.Deserialize(bytes, StoredJson.Default.Head) is { Format: > Format };
+            return JsonSerializer.Deserialize(bytes, StoredJson.Default.Head)?.Format;
         }
         catch (JsonException)
         {
-            return false;
+            return null;
         }
     }
 

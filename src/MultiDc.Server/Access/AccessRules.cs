@@ -62,11 +62,15 @@ internal static class AccessRules
         [Method<IAccessGrain>(nameof(IAccessGrain.BeginLoginAsync))] = AccessRule.Open,
         [Method<IAccessGrain>(nameof(IAccessGrain.LoginAsync))] = AccessRule.Open,
         [Method<IAccessGrain>(nameof(IAccessGrain.DescribeCallerAsync))] = AccessRule.Open,
+        [Method<ITokenGrain>(nameof(ITokenGrain.IdentifyAsync))] = AccessRule.Login,
 
         // The grain itself checks these, whatever the mode is.
         [Method<IAccessGrain>(nameof(IAccessGrain.GetRolesAsync))] = AccessRule.Open,
         [Method<IAccessGrain>(nameof(IAccessGrain.GrantAsync))] = AccessRule.Open,
         [Method<IAccessGrain>(nameof(IAccessGrain.RevokeAsync))] = AccessRule.Open,
+        [Method<ITokenGrain>(nameof(ITokenGrain.CreateTokenAsync))] = AccessRule.Open,
+        [Method<ITokenGrain>(nameof(ITokenGrain.RevokeTokenAsync))] = AccessRule.Open,
+        [Method<ITokenGrain>(nameof(ITokenGrain.GetTokensAsync))] = AccessRule.Open,
     }.ToFrozenDictionary();
 
     /// <summary>The rule for a method. Null if there is none, so that nobody but silos may call it.</summary>

@@ -66,9 +66,7 @@ internal sealed class CertificateLogin(string clusterId, string siloKey, TimePro
             loaded.AddRange(certificates.Select(static one => X509CertificateLoader.LoadCertificate(one.Span)));
             var own = loaded[0];
             return !LoginSignature.IsValid(own, nonce, signature) ? ("", "the signature does not belong to the certificate")
-                : CertificateCheck.Find(own, [.. loaded.Skip(1)], authorities, CertificateUsage.Client, [], time.GetUtcNow())
-                    is { } problem ? ("", $"the certificate {problem.Text}")
-                : NameOf(own);
+                : UserOf(own, [.. loaded.Skip(1)], authorities);
         }
         catch (CryptographicException exception)
         {
@@ -79,6 +77,30 @@ internal sealed class CertificateLogin(string clusterId, string siloKey, TimePro
             loaded.ForEach(static certificate => certificate.Dispose());
         }
     }
+
+    /// <summary>Finds out whose certificate it is. Somebody else must have seen the proof of its key.</summary>
+    /// <returns>The user, or why there is none.</returns>
+    public (string User, string? Problem) Check(ReadOnlySpan<byte> certificate, Authorities authorities)
+    {
+        if (certificate.Length > MaxCertificateBytes)
+        {
+            return ("", $"a certificate has at most {MaxCertificateBytes} bytes");
+        }
+
+        try
+        {
+            using var own = X509CertificateLoader.LoadCertificate(certificate);
+            return UserOf(own, [], authorities);
+        }
+        catch (CryptographicException exception)
+        {
+            return ("", $"the certificate is not readable: {exception.Message}");
+        }
+    }
+
+    private (string User, string? Problem) UserOf(X509Certificate2 own, X509Certificate2Collection others, Authorities authorities) =>
+        CertificateCheck.Find(own, others, authorities, CertificateUsage.Client, [], time.GetUtcNow()) is { } problem
+            ? ("", $"the certificate {problem.Text}") : NameOf(own);
 
     private string? DescribeNonceProblem(ReadOnlySpan<byte> nonce)
     {

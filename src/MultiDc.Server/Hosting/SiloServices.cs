@@ -130,9 +130,12 @@ internal static class SiloServices
             .AddSingleton<LeaseOwners>()
             .AddSingleton<ClientAddresses>()
             .AddSingleton<LoginHandler>()
-            .AddSingleton<AccessKeeper>();
+            .AddSingleton<AccessKeeper>()
+            .AddSingleton<StoredTokens>()
+            .AddSingleton<TokenKeeper>();
         return options.Access.Mode == AccessMode.Off ? services : services
             .AddHostedService(static provider => provider.Get<AccessKeeper>())
+            .AddHostedService(static provider => provider.Get<TokenKeeper>())
             .AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>()
             .AddSingleton<ITicketSource, SiloTickets>();
     }

@@ -33,7 +33,8 @@ internal sealed class FakeOperators : IDatacenterLinks
         return true;
     }
 
-    private sealed class Link(FakeOperators all, DatacenterId datacenter) : IDatacenterLink, IOperatorGrain, IAccessGrain, IUsageGrain
+    private sealed class Link(FakeOperators all, DatacenterId datacenter)
+        : IDatacenterLink, IOperatorGrain, IAccessGrain, ITokenGrain, IUsageGrain
     {
         public DatacenterId Datacenter => datacenter;
 
@@ -105,6 +106,15 @@ internal sealed class FakeOperators : IDatacenterLinks
 
         public Task<OperatorReply> RevokeAsync(string user, string? keyspace, string? prefix) =>
             AnswerAsync<OperatorReply>($"revoke {user} {keyspace ?? "all"} '{prefix ?? "all"}'");
+
+        public Task<CallerReport> IdentifyAsync(VisitorProof proof) => AnswerAsync<CallerReport>("identify");
+
+        public Task<OperatorReply> CreateTokenAsync(string id, string user, ReadOnlyMemory<byte> tokenHash) =>
+            AnswerAsync<OperatorReply>($"create token {id} {user} {Convert.ToHexString(tokenHash.Span)}");
+
+        public Task<OperatorReply> RevokeTokenAsync(string id) => AnswerAsync<OperatorReply>($"revoke token {id}");
+
+        public Task<TokenReport> GetTokensAsync() => AnswerAsync<TokenReport>("tokens");
 
         public Task<OperatorReply> ReplaceDatacenterAsync(string name, string successor) =>
             AnswerAsync<OperatorReply>($"replace {name} by {successor}");

@@ -39,6 +39,7 @@ public sealed class LimitsPageTests
         ["gateways of a datacenter that is added"] = "DatacenterOrders.MaxGateways",
         ["replicas of a datacenter that move at once"] = "BalanceCommand.MostMovesAtOnce",
         ["roles of all users"] = "AccessRecord.MaxRoles",
+        ["tokens of all users"] = "TokenRecord.MaxTokens",
         ["the name of a user"] = "AccessRole.MaxUserBytes",
         ["viewers of a silo's console"] = "SystemWatch.MaxViewers",
         ["requests of a client in progress on a shard"] = "ShardRouterOptions.MaxConcurrentRequestsPerShard",

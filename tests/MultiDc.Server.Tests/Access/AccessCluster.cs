@@ -27,6 +27,9 @@ public sealed class AccessCluster : IAsyncLifetime
     /// <summary>The cluster.</summary>
     public MultiDcTestCluster Cluster => cluster!;
 
+    /// <summary>The CA that the silos trust.</summary>
+    internal TestAuthority Authority => authority;
+
     /// <summary>Issues tickets as the silos do.</summary>
     internal TicketIssuer Office { get; } = new("multidc", Key, TimeProvider.System);
 
@@ -77,6 +80,19 @@ public sealed class AccessCluster : IAsyncLifetime
     /// <summary>The grain through which administrators change rights.</summary>
     internal static IAccessGrain RightsOf(MultiDcTestCluster cluster) => new TicketedAccess(
         cluster.Grains.GetGrain<IAccessGrain>("any"), cluster.ClientServices.GetRequiredService<ITicketSource>());
+
+    /// <summary>The grain for tokens, as an HTTP API gets it from its client.</summary>
+    internal static ITokenGrain TokensOf(IMultiDcClient client) =>
+        client.Links is { } links && links.TryGetLink(links.Local, out var link)
+            && link.TryGetGrain<ITokenGrain>(links.Local.Value, out var grain)
+            ? grain : throw new InvalidOperationException("the client is not connected");
+
+    /// <summary>Returns when all silos can say who a visitor is.</summary>
+    internal static Task WaitUntilTokensAreReadAsync(MultiDcTestCluster cluster) => cluster.WaitAsync(
+        "all silos have read rights and tokens",
+        () => Task.FromResult(cluster.Silos.Where(static silo => silo.IsUp).Select(static silo => silo.Services).All(
+            static silo => silo.GetRequiredService<TokenKeeper>().IsReady && silo.GetRequiredService<AccessKeeper>().IsReady)),
+        static all => all, static _ => "not all have");
 
     /// <summary>A client of Orleans, without MultiDc. It has not logged in.</summary>
     internal static async Task<IHost> ConnectAsync(MultiDcTestCluster cluster, Action<IClientBuilder>? configure = null)

@@ -87,6 +87,11 @@ public sealed class AccessMatrixTests(AccessCluster shared, ITestOutputHelper ou
         ["IAccessGrain.GetRolesAsync"] = (Need.AdminOfSystem, static _ => []),
         ["IAccessGrain.GrantAsync"] = (Need.AdminOfSystem, static _ => [new AccessRole("", "", "", AccessRight.Read)]),
         ["IAccessGrain.RevokeAsync"] = (Need.AdminOfSystem, static _ => ["nobody", null, null]),
+
+        ["ITokenGrain.IdentifyAsync"] = (Need.Login, static _ => [new VisitorProof(default, default)]),
+        ["ITokenGrain.GetTokensAsync"] = (Need.AdminOfSystem, static _ => []),
+        ["ITokenGrain.CreateTokenAsync"] = (Need.AdminOfSystem, static _ => ["", "", ReadOnlyMemory<byte>.Empty]),
+        ["ITokenGrain.RevokeTokenAsync"] = (Need.AdminOfSystem, static _ => [""]),
     };
 
     /// <summary>The users, with their roles, and what they may do with the keys <c>eu/1</c> and <c>us/1</c>.</summary>
@@ -200,6 +205,7 @@ public sealed class AccessMatrixTests(AccessCluster shared, ITestOutputHelper ou
         BalanceReport report => RefusalOf(report.Failure),
         ReplicaChangeReport report => RefusalOf(report.Failure),
         RoleReport report => RefusalOf(report.Failure),
+        TokenReport report => RefusalOf(report.Failure),
         _ => null,
     };
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using MultiDc.Access;
 using MultiDc.Client;
+using MultiDc.Grains;
 using MultiDc.Server.Access;
 using MultiDc.Server.Hosting;
 using MultiDc.Storage;
@@ -37,13 +38,27 @@ public sealed class AccessSurvivalTests(AccessCluster shared)
         await KnowAsync(more);
         Assert.Equal("seller", (await LogInAsync("seller")).Name);
 
+        var hash = new byte[32];
+        await cluster.WaitAsync(
+            "tokens change", () => AccessCluster.TokensOf(client).CreateTokenAsync("00112233aabb", "clerk", hash),
+            static one => one.Failure is null, static one => $"{one.Failure}");
+        await AccessCluster.WaitUntilTokensAreReadAsync(cluster);
+        var survivor = AccessCluster.TokensOf(cluster.Silo("dc2/silo-1").Services.GetRequiredService<IMultiDcClient>());
+        await cluster.WaitAsync(
+            "dc2 knows the token", () => survivor.IdentifyAsync(new(hash, default)), static one => one.User == "clerk",
+            static one => $"{one}");
+
         // A silo that starts finds the rights in its own store, if nobody else answers.
         var last = cluster.Silo("dc3/silo-1");
         var kept = last.Services.GetRequiredService<StoredAccess>();
         await cluster.WaitAsync(
             "the silo has stored the role", () => kept.GetAsync().AsTask(),
             one => one?.Roles.Contains(more) == true, static one => $"{one}");
+        await cluster.WaitAsync(
+            "the silo has stored the token", () => last.Services.GetRequiredService<StoredTokens>().GetAsync().AsTask(),
+            static one => one?.Tokens.Length == 1, static one => $"{one}");
         await last.CrashAsync();
+        Assert.Equal([more], (await survivor.IdentifyAsync(new(hash, default))).Roles.ToArray());
         await using var store = new MemoryReplicaStore(last.Disk);
         using var stored = new StoredAccess(store);
         using var keeper = new AccessKeeper(
@@ -51,6 +66,15 @@ public sealed class AccessSurvivalTests(AccessCluster shared)
             NullLogger<AccessKeeper>.Instance);
         await keeper.StartingAsync(default);
         Assert.Equal([more, Role], keeper.Policy.Record.Roles.ToArray());
+        using var storedTokens = new StoredTokens(store);
+        using var tokens = new TokenKeeper(
+            Options.Create(new MultiDcOptions { Access = { Mode = AccessMode.Enforce } }), null!, storedTokens, TimeProvider.System,
+            NullLogger<TokenKeeper>.Instance);
+        await tokens.StartingAsync(default);
+        Assert.Equal("clerk", tokens.FindUser(hash));
+
+        // The token may have been revoked meanwhile. So the silo first tries to read the ring's shard, and tells visitors to wait.
+        Assert.False(tokens.IsReady);
 
         Task KnowAsync(AccessRole role) => cluster.WaitAsync(
             "the silos know the role",
@@ -78,10 +102,13 @@ public sealed class AccessSurvivalTests(AccessCluster shared)
         Assert.Contains(cluster.Log.Lines, static line => line.Contains("Would refuse", StringComparison.Ordinal));
 
         // Otherwise a stranger could prepare for the day on which rights are enforced.
-        var stranger = cluster.Grains.GetGrain<MultiDc.Grains.IAccessGrain>("any");
+        var stranger = cluster.Grains.GetGrain<IAccessGrain>("any");
         Assert.Equal(
             RejectionReason.LoginRequired,
             Assert.IsType<Rejected>((await stranger.GrantAsync(Role with { Keyspace = "*", Right = AccessRight.Admin })).Failure).Reason);
         Assert.Empty((await AccessCluster.RightsOf(cluster).GetRolesAsync()).Roles);
+        var creation = await cluster.Grains.GetGrain<ITokenGrain>("any").CreateTokenAsync("00112233aabb", "root", new byte[32]);
+        Assert.Equal(RejectionReason.LoginRequired, Assert.IsType<Rejected>(creation.Failure).Reason);
+        Assert.Empty((await AccessCluster.TokensOf(cluster.Client).GetTokensAsync()).Tokens);
     }
 }
