@@ -6,6 +6,7 @@ using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
 using MultiDc.CommandLine.Loading;
 using MultiDc.Host.Backups;
+using MultiDc.Host.Consul;
 using MultiDc.Host.Doctor;
 using MultiDc.Host.Running;
 using MultiDc.Host.Salvage;
@@ -34,7 +35,8 @@ internal static class MultiDcCommand
 
         Exit codes:
           0    success
-          1    get: the key does not exist; keyspace show: the keyspace does not exist
+          1    get: the key does not exist; keyspace show, services, access token revoke: what you have
+               named does not exist
           2    the command line is wrong
           3    rejected: it did not happen and never will. For example, cas found another value, a
                condition of batch does not hold, the keyspace does not exist, or watch asks for
@@ -92,6 +94,7 @@ internal static class MultiDcCommand
         ExportCommand.Create(surroundings),
         BenchCommand.Create(surroundings),
         StatusCommand.Create(surroundings),
+        ServicesCommand.Create(surroundings),
         DoctorCommand.Create(surroundings),
         KeyspaceCommand.Create(surroundings),
         AssembleCommand.AddTo(BackupCommand.Create(surroundings), surroundings),

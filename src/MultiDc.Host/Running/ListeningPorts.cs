@@ -12,19 +12,20 @@ internal static class ListeningPorts
     /// <exception cref="CommandException">A port is in use, or cannot be opened.</exception>
     public static void Require(SiloOptions silo)
     {
-        Require(silo.Address, silo.SiloPort, nameof(SiloOptions.SiloPort));
-        Require(silo.Address, silo.GatewayPort, nameof(SiloOptions.GatewayPort));
+        Require(new(IPAddress.Parse(silo.Address), silo.SiloPort), $"Silo:{nameof(SiloOptions.SiloPort)}");
+        Require(new(IPAddress.Parse(silo.Address), silo.GatewayPort), $"Silo:{nameof(SiloOptions.GatewayPort)}");
     }
 
-    private static void Require(string address, int port, string setting)
+    /// <exception cref="CommandException">The port is in use, or cannot be opened.</exception>
+    public static void Require(IPEndPoint endpoint, string setting)
     {
-        var endpoint = new IPEndPoint(IPAddress.Parse(address), port);
+        var (address, port) = (endpoint.Address, endpoint.Port);
         if (ListeningPort.Try(endpoint) is { } exception)
         {
             throw exception.SocketErrorCode switch
             {
                 SocketError.AddressAlreadyInUse => new CommandException(
-                    ExitCode.ServiceUnavailable, $"port {port} of {address} is in use: stop the other program, or name another port with Silo:{setting}", exception),
+                    ExitCode.ServiceUnavailable, $"port {port} of {address} is in use: stop the other program, or name another port with {setting}", exception),
                 _ => new CommandException(ExitCode.ServiceUnavailable, $"port {port} of {address} cannot be opened: {exception.Message}", exception),
             };
         }

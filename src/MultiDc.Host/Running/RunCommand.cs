@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using Microsoft.Extensions.Hosting;
 using MultiDc.CommandLine;
+using MultiDc.Host.Consul;
 using MultiDc.Host.Silo;
 using MultiDc.Host.Web;
 using MultiDc.Server.Hosting;
@@ -41,13 +42,24 @@ internal static class RunCommand
             HelpName = "address:port",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var command = new Command("run", Description) { config, set, web };
+        var consul = new Option<string?>("--consul")
+        {
+            Description = $"Serve Consul's HTTP API: keys, sessions and services. Without an address: on {ConsulApiOptions.DefaultAddress}.",
+            HelpName = "address:port",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var command = new Command("run", Description) { config, set, web, consul };
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var settings = (parsed.GetValue(set) ?? []).Select(ParseSetting).ToList();
             if (parsed.GetResult(web) is not null)
             {
                 settings.Add(new("Web:Address", parsed.GetValue(web) ?? WebOptions.DefaultAddress));
+            }
+
+            if (parsed.GetResult(consul) is not null)
+            {
+                settings.Add(new(ConsulSettings.AddressName, parsed.GetValue(consul) ?? ConsulApiOptions.DefaultAddress));
             }
 
             var configuration = RunConfiguration.Read(surroundings.WorkingFolder, parsed.GetValue(config)?.FullName, settings);
@@ -76,6 +88,7 @@ internal static class RunCommand
     {
         var output = surroundings.Out;
         var web = WebFace.ReadOptions(configuration.Values, multiDc);
+        var consul = ConsulSettings.Read(configuration.Values, multiDc);
         var wait = new StartWait(output, surroundings.Time);
         await wait.UntilClockAsync(multiDc, surroundings.Time, cancellationToken).ConfigureAwait(false);
         var host = await SiloHost.BuildAsync(configuration.Values, wait, cancellationToken).ConfigureAwait(false);
@@ -90,6 +103,12 @@ internal static class RunCommand
         // Before the silo starts, and until it has stopped.
         var face = await WebFace.StartAsync(web, multiDc, host.Services, cancellationToken).ConfigureAwait(false);
         await using var closing = face.ConfigureAwait(false);
+        if (consul is not null)
+        {
+            await wait.UntilAddressAsync(consul.Endpoint.Address, ConsulSettings.AddressName, cancellationToken).ConfigureAwait(false);
+            ListeningPorts.Require(consul.Endpoint, $"--consul or {ConsulSettings.AddressName}");
+        }
+
         if (silo.Clustering == SiloClustering.Redis)
         {
             await wait.UntilRedisAsync(silo.Redis, cancellationToken).ConfigureAwait(false);
@@ -106,6 +125,20 @@ internal static class RunCommand
         }
 
         await output.FlushAsync(cancellationToken).ConfigureAwait(false);
+        if (consul is not null)
+        {
+            try
+            {
+                await ConsulFace.RunAsync(consul, host.Services, output, cancellationToken).ConfigureAwait(false);
+            }
+            catch (CommandException)
+            {
+                // The port was taken while the silo started. The silo leaves its cluster as usual.
+                await host.StopAsync(CancellationToken.None).ConfigureAwait(false);
+                throw;
+            }
+        }
+
         await host.WaitForShutdownAsync(cancellationToken).ConfigureAwait(false);
         await output.WriteLineAsync($"silo {name} has stopped").ConfigureAwait(false);
     }

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
+using MultiDc.Host.Consul;
 using MultiDc.Host.Running;
 using MultiDc.Server.Hosting;
 using MultiDc.Storage;
@@ -50,6 +51,11 @@ internal static class SiloHost
         builder.Services.Configure<ConsoleLoggerOptions>(static console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Services.AddMetrics();
         builder.Services.AddSingleton<IFatalErrorHandler, ProcessEnd>();
+        if (!string.IsNullOrEmpty(configuration[ConsulSettings.AddressName]))
+        {
+            builder.Services.AddSingleton<ApiPort>();
+        }
+
         builder.UseOrleans(orleans =>
         {
             orleans.UseMultiDc();

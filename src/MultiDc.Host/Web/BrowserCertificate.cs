@@ -5,14 +5,14 @@ using MultiDc.Routing.Certificates;
 namespace MultiDc.Host.Web;
 
 /// <summary>
-/// The certificate that browsers see, if it is not the silo's own. The files are read again now and then, so they can be exchanged while
-/// the silo runs.
+/// The certificate that visitors of a port see, if it is not the silo's own. The files are read again now and then, so they can be
+/// exchanged while the silo runs.
 /// </summary>
-internal sealed partial class BrowserCertificate(WebOptions web, TimeProvider time, ILogger<BrowserCertificate> logger)
+internal sealed partial class BrowserCertificate(PortCertificate files, TimeProvider time, ILogger<BrowserCertificate> logger)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
 
-    private volatile SslStreamCertificateContext current = Read(web);
+    private volatile SslStreamCertificateContext current = files.Read();
     private long readAt = time.GetTimestamp();
 
     /// <summary>What to use for a new connection.</summary>
@@ -25,11 +25,11 @@ internal sealed partial class BrowserCertificate(WebOptions web, TimeProvider ti
             {
                 try
                 {
-                    current = Read(web);
+                    current = files.Read();
                 }
                 catch (CertificateFileException exception)
                 {
-                    LogKept(logger, exception.Message);
+                    LogKept(logger, files.Section, exception.Message);
                 }
             }
 
@@ -37,14 +37,7 @@ internal sealed partial class BrowserCertificate(WebOptions web, TimeProvider ti
         }
     }
 
-    /// <exception cref="CertificateFileException">The files cannot be used. The message is for operators.</exception>
-    public static SslStreamCertificateContext Read(WebOptions web)
-    {
-        var (path, keyPath) = (web.CertificateFile, web.KeyFile.Length > 0 ? web.KeyFile : web.CertificateFile);
-        var (own, others) = PemFile.WithKey(path, PemFile.CertificatesOf(path, PemFile.Read(path)), keyPath, PemFile.Read(keyPath));
-        return SslStreamCertificateContext.Create(own, others, offline: true);
-    }
-
-    [LoggerMessage(1254, LogLevel.Warning, "The console keeps its certificate, because the new one cannot be used: {Reason}")]
-    private static partial void LogKept(ILogger logger, string reason);
+    [LoggerMessage(
+        1254, LogLevel.Warning, "The port keeps its certificate, because the new {Section}:CertificateFile cannot be used: {Reason}")]
+    private static partial void LogKept(ILogger logger, string section, string reason);
 }

@@ -9,9 +9,9 @@ namespace MultiDc.Host.Web;
 internal static class WebAddress
 {
     /// <summary>Reads an address with its port. An address or a port alone is enough.</summary>
-    public static IPEndPoint? Parse(string text)
+    public static IPEndPoint? Parse(string text, string defaultAddress = WebOptions.DefaultAddress)
     {
-        var usual = IPEndPoint.Parse(WebOptions.DefaultAddress);
+        var usual = IPEndPoint.Parse(defaultAddress);
         if (ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port))
         {
             return new(usual.Address, port);
@@ -43,5 +43,6 @@ internal static class WebAddress
             ? $"whoever reaches {endpoint} can see the console and the metrics, because Web:Open is true"
             : null;
 
-    private static bool IsGuarded(MultiDcOptions multiDc) => multiDc is { Tls.IsOn: true, Access.Mode: AccessMode.Enforce };
+    /// <summary>True if visitors must say who they are, and nobody can listen in.</summary>
+    public static bool IsGuarded(MultiDcOptions multiDc) => multiDc is { Tls.IsOn: true, Access.Mode: AccessMode.Enforce };
 }

@@ -1,17 +1,11 @@
-using System.Net;
-using System.Net.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.CommandLine;
-using MultiDc.Routing.Certificates;
 using MultiDc.Routing.Settings;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Hosting;
@@ -43,7 +37,7 @@ internal sealed partial class WebFace : IAsyncDisposable
         var web = new WebOptions();
         var problems = SettingsSection.Bind(configuration.GetSection("Web"), web);
         if (problems.Count == 0 && web.Address.Length > 0
-            && (WebAddress.DescribeProblem(web, multiDc) ?? DescribeCertificateProblem(web)) is { } problem)
+            && (WebAddress.DescribeProblem(web, multiDc) ?? CertificateOf(web).DescribeProblem()) is { } problem)
         {
             problems = [problem];
         }
@@ -74,9 +68,8 @@ internal sealed partial class WebFace : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Listen(endpoint, listen => Secure(
-                listen, silo.GetRequiredService<ConnectionSecurity>().Files, web.CertificateFile.Length == 0 ? null
-                    : new(web, silo.GetRequiredService<TimeProvider>(), silo.GetRequiredService<ILogger<BrowserCertificate>>())));
+            kestrel.Listen(
+                endpoint, listen => WebTls.AddTo(listen, silo.GetRequiredService<ConnectionSecurity>().Files, CertificateOf(web), silo));
         });
         WebPort.AddTo(builder.Services, silo.GetRequiredService<TimeProvider>());
         var application = builder.Build();
@@ -93,18 +86,8 @@ internal sealed partial class WebFace : IAsyncDisposable
         }
 
         HealthEndpoints.Map(application, "/health", silo);
-        try
-        {
-            await application.StartAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception exception) when (exception is IOException or AddressInUseException or System.Net.Sockets.SocketException)
-        {
-            await application.DisposeAsync().ConfigureAwait(false);
-            throw new CommandException(
-                ExitCode.ServiceUnavailable,
-                $"the web face cannot listen on {endpoint} (Web:Address, --web): {exception.GetBaseException().Message}", exception);
-        }
-
+        await ListenAsync(application, $"the web face cannot listen on {endpoint} (Web:Address, --web)", cancellationToken)
+            .ConfigureAwait(false);
         if (WebAddress.DescribeOpen(web, multiDc) is { } reason)
         {
             LogOpen(silo.GetRequiredService<ILogger<WebFace>>(), reason);
@@ -122,57 +105,25 @@ internal sealed partial class WebFace : IAsyncDisposable
         }
     }
 
-    private static string? DescribeCertificateProblem(WebOptions web)
+    /// <summary>Starts an application that has a port.</summary>
+    /// <param name="application">The application.</param>
+    /// <param name="failure">The beginning of the message if the port cannot be opened.</param>
+    /// <param name="cancellationToken">Cancels the start.</param>
+    /// <exception cref="CommandException">The port cannot be opened.</exception>
+    public static async Task ListenAsync(WebApplication application, string failure, CancellationToken cancellationToken)
     {
-        if (web is { CertificateFile: "", KeyFile.Length: > 0 })
-        {
-            return "Web:KeyFile has no effect without Web:CertificateFile: name the certificate that belongs to the key";
-        }
-
         try
         {
-            _ = web.CertificateFile.Length > 0 ? BrowserCertificate.Read(web) : null;
-            return null;
+            await application.StartAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (CertificateFileException exception)
+        catch (Exception exception) when (exception is IOException or AddressInUseException or System.Net.Sockets.SocketException)
         {
-            return $"Web:CertificateFile: {exception.Message}";
-        }
-    }
-
-    // With TLS, visitors are asked for a certificate, and may come without one.
-    private static void Secure(ListenOptions listen, CertificateFiles? files, BrowserCertificate? own)
-    {
-        if (files is not null || own is not null)
-        {
-            listen.UseHttps(new TlsHandshakeCallbackOptions
-            {
-                OnConnection = handshake =>
-                    ValueTask.FromResult(AnswerHandshake(files?.Current, own?.Current, handshake.Connection.Features)),
-            });
+            await application.DisposeAsync().ConfigureAwait(false);
+            throw new CommandException(ExitCode.ServiceUnavailable, $"{failure}: {exception.GetBaseException().Message}", exception);
         }
     }
 
-    [System.Diagnostics.CodeAnalysis.SuppressMessage(
-        "Security", "CA5359", Justification = "WebDoor checks the certificates of visitors where they matter, and can tell what is wrong.")]
-    internal static SslServerAuthenticationOptions AnswerHandshake(
-        CertificateSet? silo, SslStreamCertificateContext? own, IFeatureCollection? connection = null) => new()
-    {
-        ServerCertificateContext = own ?? silo!.Context,
-        ClientCertificateRequired = silo is not null,
-        RemoteCertificateValidationCallback = (_, _, chain, _) =>
-        {
-            connection?.Set(PresentedAuthorities.Of(chain));
-            return true;
-        },
-
-        // A visitor who resumes a session would not send his intermediate CAs again.
-        AllowTlsResume = false,
-
-        // Otherwise .NET would fetch what a stranger's certificate names, from any address.
-        CertificateChainPolicy = silo?.Authorities.CreatePolicy(CertificateUsage.Client, DateTimeOffset.UtcNow),
-        ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
-    };
+    private static PortCertificate CertificateOf(WebOptions web) => new("Web", web.CertificateFile, web.KeyFile);
 
     [LoggerMessage(1253, LogLevel.Warning, "The web face is open: {Reason}")]
     private static partial void LogOpen(ILogger logger, string reason);

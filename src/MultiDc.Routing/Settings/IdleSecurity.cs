@@ -23,6 +23,9 @@ internal static class IdleSecurity
     private static readonly string[] NamesInTls = [.. typeof(TlsSettings).GetProperties().Select(static one => one.Name)];
     private static readonly string[] NamesInAccess = ["Mode", "Administrators", "OrleansInterfaces", "UnsafeSenders"];
 
+    // These sections of "multidc run" have a CertificateFile of their own.
+    private static readonly string[] SectionsOfPorts = ["Web", "ConsulApi"];
+
     /// <summary>The settings of TLS that make a process safer, with the values that it uses.</summary>
     public static Dictionary<string, string> UsedBy(TlsSettings tls) => new(AnyCase)
     {
@@ -54,7 +57,7 @@ internal static class IdleSecurity
             var namesUs = words.Any(static word => Spelling.DistanceOf(word.ToUpperInvariant(), "MULTIDC") <= 2);
             var (isAtTop, isLikeOurs) = (words.Length <= setting.Split(':').Length, IsLikeOurs(configuration, path, words, setting));
             var problem = $"{path} has no effect there. It belongs in the section {Section}, as {Section}:{setting}";
-            if (!isShared && (namesUs || isLikeOurs || (isAtTop && !AnyCase.Equals(words[0], "Web"))))
+            if (!isShared && (namesUs || isLikeOurs || (isAtTop && !SectionsOfPorts.Contains(words[0], AnyCase))))
             {
                 yield return problem;
             }

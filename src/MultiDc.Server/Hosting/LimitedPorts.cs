@@ -50,15 +50,24 @@ internal static partial class LimitedPorts
         }
     }
 
+    /// <summary>Limits the port of an HTTP API beside a silo. The silo must have an <see cref="ApiPort"/> among its services.</summary>
+    public static IConnectionListenerFactory LimitApi(IConnectionListenerFactory sockets, IServiceProvider silo) =>
+        ProcessLimits.OpenFiles is { } openFiles ? new Factory(sockets, openFiles, silo, isOfApi: true) : sockets;
+
     /// <summary>
     /// How many connections a port takes. Each has its own, so that clients cannot lock out the silos of this Orleans cluster. Those of
     /// other clusters share the gateway with clients.
     /// </summary>
-    public static int MaxConnectionsOf(SiloPort port, int openFiles)
+    public static int MaxConnectionsOf(SiloPort port, int openFiles, bool hasApi)
     {
-        var left = openFiles - ReservedFiles - ProcessLimits.TableFilesOf(openFiles);
+        var left = SpareFilesOf(openFiles) - (hasApi ? MaxApiConnectionsOf(openFiles) : 0);
         return Math.Max(LeastConnections, port == SiloPort.Silo ? left / 8 : left - (left / 8));
     }
+
+    /// <summary>How many connections an <see cref="ApiPort"/> takes. It gets most, because each request that waits holds one.</summary>
+    public static int MaxApiConnectionsOf(int openFiles) => Math.Max(LeastConnections, SpareFilesOf(openFiles) / 3 * 2);
+
+    private static int SpareFilesOf(int openFiles) => openFiles - ReservedFiles - ProcessLimits.TableFilesOf(openFiles);
 
     // Orleans would keep them for ever, and they would take the places of others.
     private static void CloseSilentOnes(IConnectionBuilder pipe)
@@ -77,13 +86,15 @@ internal static partial class LimitedPorts
         + " process's {OpenFiles} open files. Raise that limit (ulimit -n, LimitNOFILE)")]
     private static partial void LogRefused(ILogger logger, EndPoint port, int maxConnections, int openFiles);
 
-    private sealed class Factory(IConnectionListenerFactory inner, int openFiles, IServiceProvider services) : IConnectionListenerFactory
+    private sealed class Factory(IConnectionListenerFactory inner, int openFiles, IServiceProvider services, bool isOfApi = false)
+        : IConnectionListenerFactory
     {
         public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
         {
             var own = services.GetRequiredService<IOptions<EndpointOptions>>().Value;
             var isOfSilos = (endpoint as IPEndPoint)?.Port == (own.SiloListeningEndpoint?.Port ?? own.SiloPort);
-            var maxConnections = MaxConnectionsOf(isOfSilos ? SiloPort.Silo : SiloPort.Gateway, openFiles);
+            var maxConnections = isOfApi ? MaxApiConnectionsOf(openFiles)
+                : MaxConnectionsOf(isOfSilos ? SiloPort.Silo : SiloPort.Gateway, openFiles, services.GetService<ApiPort>() is not null);
             return new Listener(
                 await inner.BindAsync(endpoint, cancellationToken), maxConnections, openFiles,
                 services.GetRequiredService<ReplicaMetrics>(), services.GetRequiredService<TimeProvider>(),
@@ -132,3 +143,6 @@ internal static partial class LimitedPorts
         public ValueTask DisposeAsync() => inner.DisposeAsync();
     }
 }
+
+/// <summary>As a service of a silo, it says that the process also serves an HTTP API, which needs a share of its open files.</summary>
+internal sealed class ApiPort;

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Connecting;
+using MultiDc.Host.Tests.Consul;
 using MultiDc.Host.Tests.Running;
 using MultiDc.Routing;
 
@@ -47,8 +48,14 @@ public sealed partial class DocumentedCommandTests : IDisposable
         Assert.Equal("multidc run", lines[0]);
         var ports = FreePorts.Find();
         string[] settings = ["--config", folder.File("silo.json", "{}"), .. RunningSilo.Settings(ports, Path.Combine(folder.Path, "data"))];
+        var consul = $"127.0.0.1:{Testing.TestPorts.Next()}";
+        settings = [.. settings, "--consul", consul];
         run.AddRange(settings);
         await using var silo = await RunningSilo.StartAsync(folder.Path, settings);
+        await silo.SaysAsync(ConsulFaceTests.Said);
+        using var http = new HttpClient { BaseAddress = new($"http://{consul}") };
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        await ConsulFaceTests.PutAsync(http, "v1/agent/service/register", """{"Name":"orders","Port":8080}""", patience.Token);
         await using var connection = await ClientConnector.ConnectAsync(
             TopologyOf(ports),
             new(TimeSpan.FromMinutes(1), false, static _ => { }),
@@ -89,6 +96,8 @@ public sealed partial class DocumentedCommandTests : IDisposable
             _ when line.Contains(" batch ", StringComparison.Ordinal) => "^then\tapplied at revision ",
             _ when line.Contains(" scan cart/", StringComparison.Ordinal) => "^$",
             _ when line.Contains(" delete --prefix cart/", StringComparison.Ordinal) => "^0 keys deleted\n$",
+            "multidc services" => "^SERVICE .*\norders +orders +dc1 +127.0.0.1:8080 +passing\n$",
+            "multidc services orders --json" => "^{\"name\":\"orders\",",
             _ => "^applied at revision ",
         };
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using MultiDc.Client;
+using MultiDc.Host.Consul;
 using MultiDc.Host.Silo;
 using MultiDc.Host.Tests.Examples;
 using MultiDc.Host.Web;
@@ -23,6 +24,7 @@ public sealed partial class ConfigurationPageTests
         ("Clients", "MultiDc", typeof(MultiDcClientOptions)),
         ("The silo of `multidc run`", "Silo", typeof(SiloOptions)),
         ("The web port of `multidc run`", "Web", typeof(WebOptions)),
+        ("Consul's API of `multidc run`", ConsulApiOptions.Section, typeof(ConsulApiOptions)),
     ];
 
     private readonly Dictionary<Assembly, XDocument> comments = [];

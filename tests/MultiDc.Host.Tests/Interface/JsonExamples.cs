@@ -3,6 +3,7 @@ using MultiDc.Client;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;
 using MultiDc.Grains;
+using MultiDc.Host.Consul;
 using MultiDc.Host.Tests.Backups;
 using MultiDc.Host.Tests.Commands;
 using MultiDc.Host.Tests.Drills;
@@ -25,6 +26,8 @@ internal static class JsonExamples
         .. JsonShape.Describe("multidc bench --json", Printed(Bench.BenchReportTests.Report().WriteJson)),
         .. SampleReports.All.SelectMany(static sample =>
             JsonShape.Describe($"multidc drill {sample.Key.Split('.')[0]} --json", Printed(sample.Value.WriteJson))),
+        .. JsonShape.Describe("multidc services --json", Printed(static output =>
+            ServicesCommand.Write(output, null, [Consul.ServicesCommandTests.Instance], isJson: true))),
         .. await DescribeStoreCommandsAsync(),
         .. await DescribeBackupCommandsAsync(),
     ];
@@ -119,6 +122,8 @@ internal static class JsonExamples
             await AddAsync("datacenter", "remove", "west");
             await AddAsync("access", "grant", "shop", "write", "orders");
             await AddAsync("access", "revoke", "shop");
+            await AddAsync("access", "token", "create", "shop");
+            await AddAsync("access", "token", "revoke", "00112233aabb");
             await AddAsync("datacenter", "replace", "dc1", "west");
             await AddAsync("keyspace", "alter", "k", "--replicas", "dc1=3");
             await AddAsync("keyspace", "restore", "k");
@@ -134,6 +139,8 @@ internal static class JsonExamples
         operators.Answers[new("dc1")] = () =>
             new CallerReport(AccessMode.Enforce, "shop", false, TimeSpan.FromMinutes(50), [.. roles]) { Problem = "it ended" };
         await AddAsync("whoami");
+        operators.Answers[new("dc1")] = static () => new TokenReport(null, [new("00112233aabb", "shop", DateTimeOffset.UnixEpoch)]);
+        await AddAsync("access", "token", "list");
 
         operators.Answers[new("dc1")] = static () => new BalanceReport(
             null,
@@ -177,7 +184,7 @@ internal static class JsonExamples
             if (exitCode != (int)ExitCode.WrongUsage)
             {
                 var hasVerb = arguments[0] is "keyspace" or "silo" or "replica" or "balance" or "datacenter" or "access";
-                var command = string.Join(' ', arguments.Take(hasVerb ? 2 : 1));
+                var command = string.Join(' ', arguments.Take(arguments is ["access", "token", ..] ? 3 : hasVerb ? 2 : 1));
                 members.AddRange(JsonShape.Describe($"multidc {command} --json", output));
             }
         }

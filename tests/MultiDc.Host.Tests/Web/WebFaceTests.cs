@@ -109,7 +109,7 @@ public sealed class WebFaceTests : IDisposable
         // What a stranger's certificate names is never fetched.
         var set = CertificateSet.Read(
             new(own, own, Path.Combine(folder.Path, "certs", "ca.pem")), CertificateDemand.OfSilo("dc1.dc.multidc"), DateTimeOffset.UtcNow);
-        Assert.True(WebFace.AnswerHandshake(set, null).CertificateChainPolicy?.DisableCertificateDownloads);
+        Assert.True(WebTls.AnswerHandshake(set, null).CertificateChainPolicy?.DisableCertificateDownloads);
         Assert.Equal([HttpStatusCode.OK, HttpStatusCode.Forbidden, HttpStatusCode.Forbidden], await AskAsync(address, null));
         Assert.Equal([HttpStatusCode.OK, HttpStatusCode.OK, HttpStatusCode.Forbidden], await AskAsync(address, user));
         Assert.Equal([HttpStatusCode.OK, HttpStatusCode.OK, HttpStatusCode.OK], await AskAsync(address, admin));

@@ -1,0 +1,39 @@
+namespace MultiDc.Host.Consul;
+
+/// <summary>The configuration section <c>ConsulApi</c>: the port on which the silo serves Consul's HTTP API.</summary>
+internal sealed class ConsulApiOptions
+{
+    /// <summary>The name of the section.</summary>
+    public const string Section = "ConsulApi";
+
+    /// <summary>Where it listens without another address. Consul's clients look there by default.</summary>
+    public const string DefaultAddress = "127.0.0.1:8500";
+
+    /// <summary>The keyspace without another name.</summary>
+    public const string DefaultKeyspace = "consul";
+
+    /// <summary>
+    /// The address and port on which it listens, such as <c>127.0.0.1:8500</c>. Port 0: any free one. An address that other machines can
+    /// reach needs TLS and enforced rights, and serves HTTPS. Default: none, it is off.
+    /// </summary>
+    public string Address { get; set; } = "";
+
+    /// <summary>
+    /// The keyspace for keys, sessions and services. It must have one shard. It is created if it does not exist. Default: <c>consul</c>.
+    /// </summary>
+    public string Keyspace { get; set; } = DefaultKeyspace;
+
+    /// <summary>
+    /// The list of networks to which HTTP and TCP checks may connect, such as <c>10.1.0.0/16</c>. Default: none, such checks are refused.
+    /// </summary>
+    public IList<string> CheckNetworks { get; set; } = [];
+
+    /// <summary>
+    /// The certificate for HTTPS in PEM format, then the CAs between it and the root, and the private key. Default: plain HTTP on the
+    /// loopback address, and elsewhere the certificate of the silo (<c>MultiDc:Tls</c>).
+    /// </summary>
+    public string CertificateFile { get; set; } = "";
+
+    /// <summary>The private key, if it is not in <see cref="CertificateFile"/>.</summary>
+    public string KeyFile { get; set; } = "";
+}
