@@ -20,9 +20,14 @@ public sealed record ServiceInstance(
     {
         var registry = new Registry(0, new());
         await LoadAsync(name is null ? StoredKeys.Service : StoredKeys.OfService(name)).ConfigureAwait(false);
-        if (registry.All().Any(static one => !one.Registration.IsOfAgent))
+        try
         {
-            await LoadAsync(StoredKeys.Node).ConfigureAwait(false);
+            await (registry.All().All(static one => one.Registration.IsOfAgent) ? Task.CompletedTask : LoadAsync(StoredKeys.Node))
+                .ConfigureAwait(false);
+        }
+        catch (MultiDcUnavailableException exception) when (exception.Reason == RejectionReason.AccessDenied)
+        {
+            // Each instance has the address of its node too. Only the checks of nodes are missing.
         }
 
         return

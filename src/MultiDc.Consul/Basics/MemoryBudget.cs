@@ -29,7 +29,16 @@ internal sealed class MemoryBudget(long mostBytes)
 /// <summary>What one request has taken of a <see cref="MemoryBudget"/>.</summary>
 internal sealed class MemoryShare(MemoryBudget budget)
 {
+    private const int EntryOverheadBytes = 256;
+
     public long TakenBytes { get; private set; }
+
+    /// <summary>Pays for an entry, and returns it.</summary>
+    public KeyValueEntry Take(KeyValueEntry entry)
+    {
+        Take(entry.Key.Length + entry.Value.Length + EntryOverheadBytes);
+        return entry;
+    }
 
     public void Take(long bytes)
     {

@@ -4,9 +4,14 @@ using System.Text.Unicode;
 namespace MultiDc.Consul.Basics;
 
 /// <summary>The keyspace, with keys as text. Whatever MultiDc does not serve becomes a <see cref="RefusedException"/>.</summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle holds nothing.")]
 internal sealed class Store(IMultiDcClient client, string keyspace, TimeSpan timeout)
 {
-    private const int EntryOverheadBytes = 256;
+    // After a restart, thousands of clients ask at once. MultiDc's client lets only 512 calls wait, and would refuse the rest. So they take
+    // turns here, where the connections bound them. Writes have turns of their own, so that sessions are renewed meanwhile.
+    private readonly SemaphoreSlim gets = new(192);
+    private readonly SemaphoreSlim scans = new(96);
+    private readonly SemaphoreSlim writes = new(192);
 
     public IMultiDcClient Client => client;
 
@@ -24,46 +29,61 @@ internal sealed class Store(IMultiDcClient client, string keyspace, TimeSpan tim
     public static Compare Unchanged(string key, KeyValueEntry? read) =>
         Compare.ModifyRevision(StoredKeys.Bytes(key), CompareRelation.Equal, read?.ModifyRevision ?? default);
 
-    public async Task<ReadServed> GetAsync(string key, ReadLevel level) =>
-        await client.GetAsync(keyspace, StoredKeys.Bytes(key), level, timeout) switch
+    public async Task<ReadServed> GetAsync(string key, ReadLevel level)
+    {
+        // In a datacenter that is cut off, fresh reads hold their turns until they fail. Local ones must pass them.
+        using var turn = level.IsLocal ? default : await TakeTurnAsync(gets);
+        return await client.GetAsync(keyspace, StoredKeys.Bytes(key), level, timeout) switch
         {
             ReadServed served => served,
             var other => throw RefusedException.Of(((ReadRejected)other).Reason, ((ReadRejected)other).Detail),
         };
+    }
 
-    /// <summary>All entries with a prefix, in the order of their bytes.</summary>
-    /// <param name="prefix">The prefix.</param>
-    /// <param name="memory">Pays for the entries. Null: the caller has another bound.</param>
-    /// <param name="cancellationToken">Cancels the scan.</param>
-    public async Task<List<(string Key, KeyValueEntry Entry)>> ScanAsync(
-        string prefix, MemoryShare? memory, CancellationToken cancellationToken)
+    /// <summary>Hands over all entries with a prefix, one by one in the order of their bytes.</summary>
+    public Task ScanAsync(string prefix, Action<string, KeyValueEntry> take, CancellationToken cancellationToken) => ScanAsync(
+        prefix,
+        (key, entry) =>
+        {
+            take(key, entry);
+            return Task.CompletedTask;
+        },
+        cancellationToken);
+
+    /// <inheritdoc cref="ScanAsync(string, Action{string, KeyValueEntry}, CancellationToken)"/>
+    public async Task ScanAsync(string prefix, Func<string, KeyValueEntry, Task> take, CancellationToken cancellationToken)
     {
-        var found = new List<(string, KeyValueEntry)>();
+        using var turn = await TakeTurnAsync(scans);
         try
         {
             await foreach (var entry in client.ScanAsync(keyspace, StoredKeys.Bytes(prefix), timeout, cancellationToken))
             {
-                memory?.Take(entry.Key.Length + entry.Value.Length + EntryOverheadBytes);
-                if (TextOf(entry.Key) is { } key)
-                {
-                    found.Add((key, entry));
-                }
+                await (TextOf(entry.Key) is { } key ? take(key, entry) : Task.CompletedTask);
             }
         }
         catch (MultiDcUnavailableException exception)
         {
             throw RefusedException.Of(exception.Reason, exception.Message);
         }
-
-        return found;
     }
 
     public async Task<AppliedBatch> CommitAsync(
-        IEnumerable<Compare> conditions, IEnumerable<WriteOperation> then, IEnumerable<WriteOperation>? otherwise = null) =>
-        await client.WriteAsync(keyspace, BatchOperation.Of(conditions, then, otherwise), timeout) switch
+        IEnumerable<Compare> conditions, IEnumerable<WriteOperation> then, IEnumerable<WriteOperation>? otherwise = null)
+    {
+        using var turn = await TakeTurnAsync(writes);
+        return await client.WriteAsync(keyspace, BatchOperation.Of(conditions, then, otherwise), timeout) switch
         {
             AppliedBatch applied => applied,
             Rejected rejected => throw RefusedException.Of(rejected.Reason, rejected.Detail),
             var other => throw RefusedException.Failed($"No cluster leader: the write may have happened. {((Unknown)other).Detail}"),
         };
+    }
+
+    private async ValueTask<Turn> TakeTurnAsync(SemaphoreSlim turns) => await turns.WaitAsync(timeout) ? new(turns)
+        : throw RefusedException.Of(RejectionReason.Unavailable, "too many earlier requests still wait for MultiDc");
+
+    private readonly record struct Turn(SemaphoreSlim? Turns) : IDisposable
+    {
+        public void Dispose() => Turns?.Release();
+    }
 }

@@ -62,14 +62,18 @@ IDisposable
             endpoints.AddChangeToken(changed);
 
             // A name such as _admin.orders asks for the instances with that tag. An instance with a warning serves only if no other does.
+            // Those whose results have only expired are the last resort: after an outage of MultiDc, all are.
             var best = (from instance in all
                         let scheme = instance.Registration.Meta.GetValueOrDefault("scheme")
-                        where instance is { Status: not CheckStatus.Critical, Registration.Port: > 0 }
+                        where instance.Registration.Port > 0
+                            && instance.Checks().All(static check => check.Result?.Status != CheckStatus.Critical)
                             && (scheme is null || query.IncludedSchemes.Count == 0 || query.IncludedSchemes.Contains(scheme))
                             && (string.IsNullOrEmpty(query.EndpointName) || instance.Registration.Tags.Contains(query.EndpointName))
                         let endpoint = EndpointOf(new(instance, null), scheme)
                         where endpoint is not null
-                        group endpoint by (instance.Registration.Datacenter != datacenter, instance.Status)).MinBy(static same => same.Key);
+                        let isSilent = instance.Status == CheckStatus.Critical
+                        group endpoint by (isSilent, instance.Registration.Datacenter != datacenter, instance.Status))
+                .MinBy(static same => same.Key);
             foreach (var endpoint in best?.AsEnumerable() ?? [])
             {
                 var features = new FeatureCollection();

@@ -34,7 +34,7 @@ internal sealed class ServiceCopy(Store store, string name) : ICopy
     {
         var from = (await store.GetAsync(Prefix, ReadLevel.Linearizable)).Revision;
         var loaded = new Registry(0, gate);
-        (await store.ScanAsync(Prefix, null, cancellationToken)).ForEach(one => loaded.Set(one.Key, one.Entry, 0));
+        await store.ScanAsync(Prefix, (key, entry) => loaded.Set(key, entry, 0), cancellationToken);
         lock (gate)
         {
             registry = loaded;

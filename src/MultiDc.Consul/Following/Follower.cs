@@ -16,6 +16,9 @@ internal interface ICopy
 /// <summary>Keeps a copy up to date by one watch, and loads it again whenever that watch ends.</summary>
 internal static partial class Follower
 {
+    // In a datacenter that is cut off, blocking queries must fail. Only that tells the holder of a lock that he may have lost it.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
+
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
@@ -30,7 +33,7 @@ internal static partial class Follower
                 var from = await copy.LoadAsync(cancellationToken);
                 var filter = WatchFilter.Prefix(StoredKeys.Bytes(prefix));
                 await foreach (var batch in store.Client.WatchAsync(
-                    store.Keyspace, filter, WatchStart.After(from), null, cancellationToken))
+                    store.Keyspace, filter, WatchStart.After(from), Patience, cancellationToken))
                 {
                     copy.Apply(batch);
                     (pause, told) = (ShortestPause, null);

@@ -61,17 +61,10 @@ internal sealed class Mirror : ICopy
         await keyspace.RequireAsync(cancellationToken);
         Update(() => (hasKeyspace, problem) = (true, null));
         var from = (await store.GetAsync(StoredKeys.Version, ReadLevel.Linearizable)).Revision;
-        var scans = await Task.WhenAll(Loaded.Select(prefix => store.ScanAsync(prefix, null, cancellationToken)));
-        Update(() =>
-        {
-            (Registry, Sessions, deletions) = (new(from.Value, gate), new(from.Value, gate), new(from.Value));
-            foreach (var (key, entry) in scans.SelectMany(static scan => scan))
-            {
-                Set(key, entry, from.Value);
-            }
-
-            revision = Math.Max(1, from.Value);
-        });
+        var (registry, sessions) = (new Registry(from.Value, gate), new SessionTable(from.Value, gate));
+        await Task.WhenAll(Loaded.Select(prefix =>
+            store.ScanAsync(prefix, (key, entry) => Set(registry, sessions, key, entry, from.Value), cancellationToken)));
+        Update(() => (Registry, Sessions, deletions, revision) = (registry, sessions, new(from.Value), Math.Max(1, from.Value)));
         Waiters.WakeAll();
         return from;
     }
@@ -80,9 +73,20 @@ internal sealed class Mirror : ICopy
     {
         foreach (var change in batch.Events)
         {
-            if (Store.TextOf(change.Key) is { } key)
+            if (Store.TextOf(change.Key) is not { } key)
             {
-                Set(key, change.Entry, batch.Revision.Value);
+                continue;
+            }
+
+            if (change.Entry is null && key.StartsWith(StoredKeys.Kv, StringComparison.Ordinal))
+            {
+                deletions.Add(key, batch.Revision.Value);
+            }
+
+            // Whoever is woken here waits for the lock, and then sees the whole revision.
+            foreach (var topic in Set(Registry, Sessions, key, change.Entry, batch.Revision.Value))
+            {
+                Waiters.Wake(topic, new(batch.Revision.Value, change.Entry));
             }
         }
 
@@ -102,35 +106,26 @@ internal sealed class Mirror : ICopy
         Waiters.WakeAll();
     }
 
-    // Whoever is woken here waits for the lock, and then sees the whole revision.
-    private void Set(string key, KeyValueEntry? entry, ulong at)
+    // Returns the topics that the change concerns.
+    private static string[] Set(Registry registry, SessionTable sessions, string key, KeyValueEntry? entry, ulong at)
     {
-        switch (key[..(key.IndexOf('/') + 1)])
+        var prefix = key[..(key.IndexOf('/') + 1)];
+        var name = key[prefix.Length..];
+        if (prefix == StoredKeys.Lock)
         {
-            case StoredKeys.Kv:
-                if (entry is null)
-                {
-                    deletions.Add(key, at);
-                }
-
-                Waiters.Wake(key, new(at, entry));
-                break;
-            case StoredKeys.Lock:
-                Sessions.SetHold(key[StoredKeys.Lock.Length..], entry);
-                break;
-            case StoredKeys.Session when Session.ParseId(key[StoredKeys.Session.Length..]) is { } id && Sessions.SetSession(id, entry, at):
-                Waiters.Wake(Topic.Sessions.Name, new(at));
-                break;
-            case StoredKeys.Service or StoredKeys.Node when Registry.Set(key, entry, at) is { } change:
-                Waiters.Wake(Topic.OfGroup(change.Group).Name, new(at));
-                Waiters.Wake(Topic.Registry.Name, new(at));
-                if (change.IsOfRegistration)
-                {
-                    Waiters.Wake(Topic.Registrations.Name, new(at));
-                }
-
-                break;
+            sessions.SetHold(name, entry);
         }
+
+        // A restore brings locks back whose sessions have ended, and it writes their keys in any order.
+        return prefix switch
+        {
+            StoredKeys.Kv or StoredKeys.Lock => sessions.IsOrphaned(name) ? [key, Topic.Sessions.Name] : [key],
+            StoredKeys.Session when Session.ParseId(name) is { } id && sessions.SetSession(id, entry, at) => [Topic.Sessions.Name],
+            StoredKeys.Service or StoredKeys.Node when registry.Set(key, entry, at) is { } change =>
+                [Topic.OfGroup(change.Group).Name, Topic.Registry.Name, .. change.IsOfRegistration
+                    ? [Topic.Registrations.Name] : (string[])[]],
+            _ => [],
+        };
     }
 
     private void Update(Action change)

@@ -8,9 +8,6 @@ namespace MultiDc.Consul.Http;
 /// <summary>The reads of <c>/v1/catalog</c> and <c>/v1/health</c>. Each shows only what the visitor may read.</summary>
 internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Datacenters datacenters)
 {
-    // What an instance or a check costs as objects of JSON.
-    private const int ItemBytes = 2048;
-
     private static CheckState SampleCheck => PlacedInstance.Sample.Instance.Checks().First();
 
     public Task<Reply> HealthOfServiceAsync(ConsulRequest request) => ServeServiceAsync(request, CatalogJson.Health);
@@ -135,7 +132,8 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
         var agents = (datacenter == Datacenters.Any ? datacenters.All : [datacenter])
             .Select(name => Registration.OfAgent(name) with { NodeAddress = name == datacenters.Local ? request.LocalAddress : "" });
         return agents.Where(NodeMetaOf(request)).Select(static agent => CatalogJson.Node(agent, null)).Concat(
-            Visible(request, mirror.Registry.In(StoredKeys.Node), datacenter).Where(static placed => !placed.Service.IsOfAgent)
+            Paid(request, Visible(request, mirror.Registry.In(StoredKeys.Node), datacenter))
+                .Where(static placed => !placed.Service.IsOfAgent)
                 .Select(static placed => CatalogJson.Node(placed.Service, placed.Instance)));
     }
 
@@ -170,10 +168,21 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     private static Reply Items(ConsulRequest request, IEnumerable<PlacedInstance> instances, Func<PlacedInstance, JsonObject> jsonOf) =>
         Reply.Array(Paid(request, instances).Select(jsonOf));
 
+    // What the items will cost as objects of JSON. Each check repeats the tags of its instance.
     private static T[] Paid<T>(ConsulRequest request, IEnumerable<T> items)
     {
         T[] all = [.. items];
-        request.Memory.Take((long)all.Length * ItemBytes);
+        request.Memory.Take(all.Sum(static item => item switch
+        {
+            PlacedInstance placed => BytesOf(placed.Instance) + (placed.Node is { } node ? BytesOf(node) : 0),
+            CheckState check => BytesOf(check),
+            _ => BytesOf((Instance)(object)item!),
+        }));
         return all;
     }
+
+    private static long BytesOf(Instance instance) => 1024 + (4L * instance.Stored.Value.Length) + instance.Checks().Sum(BytesOf);
+
+    private static long BytesOf(CheckState check) =>
+        1024L + check.Output.Length + check.Owner.Registration.Tags.Sum(static tag => 64L + tag.Length);
 }

@@ -91,7 +91,14 @@ internal sealed class Door(Store store)
                     && link.TryGetGrain<ITokenGrain>(datacenter.Value, out var silo))
                 {
                     var report = await silo.IdentifyAsync(proof).WaitAsync(store.Timeout / 2);
-                    return new(report.Mode == AccessMode.Enforce, report.Problem, Rights.Of(report, store.Keyspace));
+
+                    // While rights are turned on, another datacenter may not enforce them yet.
+                    if (report.Mode == AccessMode.Enforce || datacenter == links.Local)
+                    {
+                        return new(report.Mode == AccessMode.Enforce, report.Problem, Rights.Of(report, store.Keyspace));
+                    }
+
+                    problem ??= $"datacenter {links.Local} is not connected";
                 }
             }
             catch (Exception exception)

@@ -82,13 +82,21 @@ internal sealed class KvRoutes(Store store, Mirror mirror, BlockingQueries queri
         return queries.ServeAsync(request, topics, async change =>
         {
             request.Rights.Require(AccessRight.Read, key);
-            var read = change is null ? await store.GetAsync(key, request.Level) : new(change.Entry, new(change.Revision), TimeSpan.Zero);
+            var read = change is null ? await ReadAsync(request, key) : new(change.Entry, new(change.Revision), TimeSpan.Zero);
             var entry = read.Entry is null ? null : KvEntry.Of(key, read.Entry);
             request.Memory.Take(entry?.Value.Bytes.Length ?? 0);
             var index = entry?.ModifyIndex ?? IndexOf(request, topics, read.Revision.Value, newest: change?.Revision ?? 0);
             return new(read.Revision.Value, index, read.Staleness, () =>
                 entry is null ? Absent : request.Has("raw") ? new(200, null, entry.Value.Bytes) : Entries([entry]));
         });
+    }
+
+    // The mirror may follow another replica, which is ahead. It would not tell again what it has seen already.
+    private async Task<ReadServed> ReadAsync(ConsulRequest request, string key)
+    {
+        var seen = BlockingQueries.IndexOf(request) > 0 ? mirror.Revision : 0;
+        var read = await store.GetAsync(key, request.Level);
+        return read.Revision.Value >= seen ? read : await store.GetAsync(key, ReadLevel.Linearizable);
     }
 
     private Task<Reply> ListAsync(ConsulRequest request)
@@ -99,16 +107,18 @@ internal sealed class KvRoutes(Store store, Mirror mirror, BlockingQueries queri
         {
             // From before the first page, so that a change of an earlier page is after this index.
             var revision = (await store.GetAsync(StoredKeys.Version, ReadLevel.Linearizable)).Revision.Value;
-            var entries = new List<KvEntry>();
+            var (entries, hasValues) = (new List<KvEntry>(), !request.Has("keys"));
             foreach (var part in request.Rights.Narrow(prefix))
             {
-                var found = await store.ScanAsync(part, request.Memory, request.Context.RequestAborted);
-                entries.AddRange(found.Select(static one => KvEntry.Of(one.Key, one.Entry)));
+                await store.ScanAsync(
+                    part,
+                    (key, entry) => entries.Add(KvEntry.Of(key, request.Memory.Take(hasValues ? entry : entry with { Value = default }))),
+                    request.Context.RequestAborted);
             }
 
             var newest = entries.Select(static entry => entry.ModifyIndex).Append(change?.Revision ?? 0).Max();
             return new(revision, IndexOf(request, topics, revision, newest), TimeSpan.Zero, () =>
-                entries.Count == 0 ? Absent : request.Has("keys") ? Keys(request, entries) : Entries(entries));
+                entries.Count == 0 ? Absent : hasValues ? Entries(entries) : Keys(request, entries));
         });
     }
 

@@ -80,10 +80,13 @@ internal sealed class SessionRoutes(Store store, Mirror mirror, BlockingQueries 
         return ServeAsync(request, () => mirror.Sessions.All().Where(live => live.Session.Node == node));
     }
 
-    private Task<Reply> ServeAsync(ConsulRequest request, Func<IEnumerable<LiveSession>> find) => queries.ServeAsync(
-        request, [Topic.Sessions], () => mirror.Sessions.Index,
-        () => Reply.Array(
-            find().Where(live => live.Session.Allows(request.Rights, AccessRight.Read)).OrderBy(static live => live.Id).Select(JsonOf)));
+    private Task<Reply> ServeAsync(ConsulRequest request, Func<IEnumerable<LiveSession>> find) =>
+        queries.ServeAsync(request, [Topic.Sessions], () => mirror.Sessions.Index, () =>
+        {
+            LiveSession[] visible = [.. find().Where(live => live.Session.Allows(request.Rights, AccessRight.Read))];
+            request.Memory.Take(visible.Length * 1024L);
+            return Reply.Array(visible.OrderBy(static live => live.Id).Select(JsonOf));
+        });
 
     // A session never changes. So the mirror is right if it has one, except that it may have ended.
     private async Task<LiveSession?> FindOwnAsync(ConsulRequest request)

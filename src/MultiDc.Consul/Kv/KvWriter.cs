@@ -10,6 +10,9 @@ internal sealed class KvWriter(Store store)
 {
     public const int MaxOperations = 128;
 
+    // Their values are paid for only when they have come.
+    private const int ReadsAtOnce = 16;
+
     // Each lost attempt means that another writer has won.
     private const int MaxAttempts = 100;
 
@@ -31,6 +34,8 @@ internal sealed class KvWriter(Store store)
             var isGuess = attempt == 0 && operations.Any(static one => one.Right == AccessRight.Write);
             memory.KeepOnly(bodyBytes);
             var (read, revision) = await ReadAsync(operations, isGuess ? ReadLevel.Local : ReadLevel.Linearizable, rights, memory);
+            var isList = operations is [{ Verb: KvVerb.GetTree }];
+            RequireFew(isList ? 0 : read.Count);
             var transaction = new Transaction(operations, read, rights);
             WriteOperation[] writes = [.. transaction.Writes()];
             if (writes.Length == 0 && isGuess)
@@ -39,13 +44,14 @@ internal sealed class KvWriter(Store store)
             }
 
             // One read is one moment. Several are if none has changed. A tree alone is as much of one as a list is.
-            if (writes.Length > 0 || (read.Count > 1 && operations is not [{ Verb: KvVerb.GetTree }]))
+            if (writes.Length > 0 || (read.Count > 1 && !isList))
             {
                 Compare[] conditions = isGuess && !needsResults && operations is [{ Verb: KvVerb.Set or KvVerb.Delete } only]
                     && !transaction.TouchesLock
                     ? [Compare.Absent(StoredKeys.Bytes(StoredKeys.Lock + only.Key))]
                     : [.. transaction.Conditions()];
-                if (await store.CommitAsync(RequireFew(conditions), RequireFew(writes)) is not { Succeeded: true } committed)
+                RequireFew(writes.Length);
+                if (await store.CommitAsync(conditions, writes) is not { Succeeded: true } committed)
                 {
                     continue;
                 }
@@ -64,30 +70,23 @@ internal sealed class KvWriter(Store store)
     public async Task<ulong> DeleteTreeAsync(string prefix, Rights rights)
     {
         rights.Require(AccessRight.Write, StoredKeys.Kv + prefix);
-        var revision = 0UL;
-        for (ScanToken? next = null; ;)
-        {
-            var page = await store.Client.ScanPageAsync(
-                store.Keyspace, StoredKeys.Bytes(StoredKeys.Kv + prefix), BatchOperation.MaxOperations / 2, next, store.Timeout);
-            if (page.Rejection is { } rejection)
+        var (revision, deletions) = (0UL, new List<WriteOperation>());
+        await store.ScanAsync(
+            StoredKeys.Kv + prefix,
+            (key, _) =>
             {
-                throw RefusedException.Of(rejection.Reason, rejection.Detail);
-            }
+                // It may be locked after the scan.
+                deletions.AddRange(StoredKeys.Delete(key), StoredKeys.Delete(StoredKeys.Lock + key[StoredKeys.Kv.Length..]));
+                return deletions.Count < BatchOperation.MaxOperations ? Task.CompletedTask : CommitAsync();
+            },
+            CancellationToken.None);
+        await (deletions.Count > 0 ? CommitAsync() : Task.CompletedTask);
+        return revision;
 
-            // A key may have been locked since the scan.
-            WriteOperation[] deletions =
-            [
-                .. from entry in page.Entries
-                   let key = Store.TextOf(entry.Key)
-                   where key is not null
-                   from stored in new[] { key, StoredKeys.Lock + key[StoredKeys.Kv.Length..] }
-                   select StoredKeys.Delete(stored),
-            ];
-            revision = deletions.Length == 0 ? revision : (await store.CommitAsync([], deletions)).Revision.Value;
-            if ((next = page.Next) is null)
-            {
-                return revision;
-            }
+        async Task CommitAsync()
+        {
+            revision = (await store.CommitAsync([], deletions)).Revision.Value;
+            deletions.Clear();
         }
     }
 
@@ -98,21 +97,27 @@ internal sealed class KvWriter(Store store)
         foreach (var prefix in operations.Where(static one => one.IsOfTree)
             .SelectMany(one => rights.Narrow(StoredKeys.Kv + one.Key)).Distinct())
         {
-            (await store.ScanAsync(prefix, memory, CancellationToken.None)).ForEach(one => read[one.Key] = one.Entry);
+            await store.ScanAsync(prefix, (key, entry) => read[key] = memory.Take(entry), CancellationToken.None);
         }
 
-        string[] keys = [.. operations.SelectMany(Transaction.KeysOf).Distinct()];
-        var served = await Task.WhenAll(keys.Select(key => store.GetAsync(key, level)));
-        foreach (var (key, one) in keys.Zip(served))
+        var revision = 0UL;
+        foreach (var keys in operations.SelectMany(Transaction.KeysOf).Distinct().Chunk(ReadsAtOnce))
         {
-            memory.Take(one.Entry?.Value.Length ?? 0);
-            read[key] = one.Entry;
+            foreach (var (key, served) in keys.Zip(await Task.WhenAll(keys.Select(key => store.GetAsync(key, level)))))
+            {
+                (read[key], revision) = (served.Entry is { } entry ? memory.Take(entry) : null, Math.Max(revision, served.Revision.Value));
+            }
         }
 
-        return (read, served.Select(static one => one.Revision.Value).DefaultIfEmpty().Max());
+        return (read, revision);
     }
 
-    private static T[] RequireFew<T>(T[] parts) => parts.Length <= MaxOperations ? parts : throw RefusedException.TooLarge(
-        $"the transaction touches {parts.Length} keys; at most {MaxOperations} are allowed. "
-        + "Each key of a tree counts, and a lock up to three times");
+    private static void RequireFew(int keys)
+    {
+        if (keys > MaxOperations)
+        {
+            throw RefusedException.TooLarge($"the transaction touches {keys} keys; at most {MaxOperations} are allowed. "
+                + "Each key of a tree counts, and a lock up to three times");
+        }
+    }
 }

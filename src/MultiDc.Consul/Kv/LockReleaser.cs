@@ -20,7 +20,9 @@ internal sealed class LockReleaser(Store store, TimeProvider time)
         {
             cancellationToken.ThrowIfCancellationRequested();
             var (marker, stored) = (await ReadAsync(lockKey), await ReadAsync(storedKey));
-            if (marker is null || StoredJson.Read<Hold>(marker.Value) is not { } hold
+
+            // Without the key, a restore may still be under way.
+            if (marker is null || stored is null || StoredJson.Read<Hold>(marker.Value) is not { } hold
                 || await ReadAsync(StoredKeys.OfSession(hold.Session)) is not null)
             {
                 return;
@@ -32,7 +34,7 @@ internal sealed class LockReleaser(Store store, TimeProvider time)
                 await Task.Delay(hold.LockDelay, time, cancellationToken);
             }
 
-            var value = stored is null ? null : KvValue.Decode(stored.Value);
+            var value = KvValue.Decode(stored.Value);
             if ((await store.CommitAsync(
                 [Store.Unchanged(lockKey, marker), Store.Unchanged(storedKey, stored)], WritesOf(key, hold, value))).Succeeded)
             {
@@ -41,12 +43,12 @@ internal sealed class LockReleaser(Store store, TimeProvider time)
         }
     }
 
-    private static IEnumerable<WriteOperation> WritesOf(string key, Hold hold, KvValue? value)
+    private static IEnumerable<WriteOperation> WritesOf(string key, Hold hold, KvValue value)
     {
         var (storedKey, lockKey) = (StoredKeys.Bytes(StoredKeys.Kv + key), StoredKeys.Bytes(StoredKeys.Lock + key));
 
         // A native client may have written over the lock.
-        WriteOperation[] release = value?.Session != hold.Session ? [new DeleteOperation(lockKey)]
+        WriteOperation[] release = value.Session != hold.Session ? [new DeleteOperation(lockKey)]
             : hold.DeletesKey ? [new DeleteOperation(storedKey), new DeleteOperation(lockKey)]
             : [new PutOperation(storedKey, (value with { Session = null }).Encode()), new PutOperation(lockKey, default)];
         return hold.LockDelay < TimeToLive.MinLength ? release

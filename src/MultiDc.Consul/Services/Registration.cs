@@ -46,8 +46,7 @@ internal sealed record Registration(string Datacenter, string Node, string Name,
     public byte[] ToBytes()
     {
         var bytes = StoredJson.Write(this);
-        var longestKey = Checks.Select(static check => check.Id).Append(Instance.MaintenanceId(this))
-            .Max(id => StoredKeys.OfResult(Key, id).Length);
+        var longestKey = LongestKeyBytes();
         return Checks.Length > MaxChecks
             ? throw RefusedException.BadRequest($"there are {Checks.Length} checks; at most {MaxChecks} are allowed")
             : longestKey > KeyLimits.MaxKeyBytes ? throw RefusedException.BadRequest(
@@ -59,7 +58,10 @@ internal sealed record Registration(string Datacenter, string Node, string Name,
 
     public override bool IsWellFormed() => Port is >= 0 and <= ushort.MaxValue && Checks.Length <= MaxChecks
         && Tags.Concat<object?>(Meta.Values).Concat(TaggedAddresses.Values).Concat(Checks).All(static part => part is not null)
-        && Checks.All(static check => check.IsWellFormed());
+        && Checks.All(static check => check.IsWellFormed()) && LongestKeyBytes() <= KeyLimits.MaxKeyBytes;
+
+    private int LongestKeyBytes() => Checks.Select(static check => check.Id).Append(Instance.MaintenanceId(this))
+        .Max(id => StoredKeys.Bytes(StoredKeys.OfResult(Key, id)).Length);
 }
 
 /// <summary>A further address of an instance, such as the one for a WAN.</summary>
@@ -86,6 +88,7 @@ internal sealed record CheckDefinition(string Id, string Name, CheckKind Kind)
 {
     public static readonly TimeSpan MinTime = TimeToLive.MinLength;
     public static readonly TimeSpan MaxTime = TimeSpan.FromDays(30);
+    public static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(1);
     public static readonly TimeSpan MinDeregisterAfter = TimeSpan.FromMinutes(1);
 
     public string Notes { get; init; } = "";
@@ -110,7 +113,7 @@ internal sealed record CheckDefinition(string Id, string Name, CheckKind Kind)
 
     public bool IsWellFormed() => Kind == CheckKind.External ? Probe is null
         : IsTime(Interval) && (DeregisterAfter == TimeSpan.Zero || DeregisterAfter >= MinDeregisterAfter)
-            && (Kind == CheckKind.Ttl ? Probe is null : Probe is not null && Timeout > TimeSpan.Zero && Timeout <= MaxTime);
+            && (Kind == CheckKind.Ttl ? Probe is null : Probe is not null && Timeout > TimeSpan.Zero && Timeout <= MaxTimeout);
 
     private static bool IsTime(TimeSpan time) => time >= MinTime && time <= MaxTime;
 }

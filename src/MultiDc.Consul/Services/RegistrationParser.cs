@@ -86,8 +86,9 @@ internal static class RegistrationParser
         var timeout = kinds[0] == CheckKind.Ttl ? TimeSpan.Zero : body.Duration("Timeout") is { Ticks: > 0 } given ? given : DefaultTimeout;
         var deregisterAfter = body.Duration("DeregisterCriticalServiceAfter") ?? TimeSpan.Zero;
         Require(interval > TimeSpan.Zero, "Invalid check: Interval must be > 0 for HTTP or TCP checks");
-        Require(Max(interval, timeout) <= CheckDefinition.MaxTime,
-            $"Invalid check: its times are at most {CheckDefinition.MaxTime.TotalHours}h");
+        Require(
+            interval <= CheckDefinition.MaxTime && timeout <= CheckDefinition.MaxTimeout,
+            $"Invalid check: its times are at most {CheckDefinition.MaxTime.TotalHours}h, and Timeout 1m");
         var definition = new CheckDefinition(id, name, kinds[0])
         {
             Notes = body.Text("Notes"),

@@ -13,11 +13,15 @@ internal readonly record struct RegistryChange(string Group, bool IsOfRegistrati
 internal sealed class Registry(ulong loadedAt, Lock gate)
 {
     /// <summary>Registrations are refused beyond this size, because every gateway keeps all of them in memory.</summary>
-    public const long MaxBytes = 32L << 20;
+    public static readonly long MaxBytes = Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 64, 1L << 20, 32L << 20);
+
+    /// <summary>So the user of one service cannot take all.</summary>
+    public static readonly long MaxBytesOfGroup = MaxBytes / 4;
 
     private readonly Dictionary<string, Slot> slots = [];
     private readonly SortedDictionary<string, Group> groups = new(StringComparer.Ordinal);
     private readonly Dictionary<Name, ImmutableList<string>> keysOfNames = [];
+    private readonly Dictionary<string, long> bytesOfGroups = [];
     private ulong lastIndex = loadedAt;
     private ulong registrationIndex = loadedAt;
     private ulong emptiedIndex = loadedAt;
@@ -30,8 +34,8 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
 
         public ulong StatusIndex { get; init; }
 
-        public long Bytes =>
-            (Stored?.Value.Length ?? 0) + Results.Sum(static result => 64L + result.Key.Length + result.Value.Output.Length);
+        public long Bytes => (Stored is null ? 0 : 64L + Stored.Key.Length + Stored.Value.Length)
+            + Results.Sum(static result => 256L + result.Key.Length + result.Value.Output.Length + result.Value.Checker.Length);
     }
 
     private sealed class Group
@@ -44,6 +48,11 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
     private readonly record struct Name(string Datacenter, string Node, string Id, bool IsOfCheck);
 
     public long Bytes => Locked(() => bytes);
+
+    /// <summary>True if the service of this key may grow by so many bytes.</summary>
+    public bool HasRoom(string key, long moreBytes, int timesLimit = 1) => moreBytes <= 0 || Locked(() =>
+        bytes + moreBytes <= timesLimit * MaxBytes
+            && bytesOfGroups.GetValueOrDefault(GroupOf(key)) + moreBytes <= timesLimit * MaxBytesOfGroup);
 
     /// <summary>The revision of the last change, or a later one.</summary>
     public ulong Index => Locked(() => lastIndex);
@@ -85,9 +94,15 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
                 return null;
             }
 
-            var result = checkId is null || entry is null ? null : StoredJson.Read<CheckResult>(entry.Value);
-            var now = checkId is null ? before with { Stored = entry, Registration = Read(key, entry) }
-                : before with { Results = result is null ? before.Results.Remove(checkId) : before.Results.SetItem(checkId, result) };
+            if (checkId is not null && StoredKeys.OfResult(key, checkId) != storedKey)
+            {
+                return null;
+            }
+
+            // Native clients and results of checks pass no gateway's limit. What is far beyond it counts as absent.
+            var now = With(before, key, checkId, entry?.Value.Length <= Registration.MaxBytes ? entry : null);
+            now = HasRoom(key, now.Bytes - before.Bytes, timesLimit: 2) ? now : With(before, key, checkId, null);
+            var result = checkId is null ? null : now.Results.GetValueOrDefault(checkId);
             var earlier = checkId is null ? null : before.Results.GetValueOrDefault(checkId);
             Replace(key, before, checkId is null || earlier?.Status != result?.Status ? now with { StatusIndex = revision } : now);
             if ((before.Registration ?? now.Registration) is null
@@ -115,9 +130,21 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
     public static (string InstanceKey, string? CheckId) Split(string storedKey) =>
         storedKey.Split('#', 2) is [var key, var check] ? (key, Uri.UnescapeDataString(check)) : (storedKey, null);
 
+    private static Slot With(Slot slot, string key, string? checkId, KeyValueEntry? entry) =>
+        checkId is null ? slot with { Stored = entry, Registration = Read(key, entry) }
+        : entry is not null && StoredJson.Read<CheckResult>(entry.Value) is { } result
+            ? slot with { Results = slot.Results.SetItem(checkId, result) }
+        : slot with { Results = slot.Results.Remove(checkId) };
+
     private void Replace(string key, Slot before, Slot now)
     {
-        bytes += now.Bytes - before.Bytes;
+        var (name, moreBytes) = (GroupOf(key), now.Bytes - before.Bytes);
+        bytes += moreBytes;
+        if ((bytesOfGroups[name] = bytesOfGroups.GetValueOrDefault(name) + moreBytes) == 0)
+        {
+            bytesOfGroups.Remove(name);
+        }
+
         slots[key] = now;
         if (now is { Stored: null, Results.IsEmpty: true })
         {
@@ -129,7 +156,6 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
             Rename(key, before.Registration, now.Registration);
         }
 
-        var name = GroupOf(key);
         if (now.Registration is { } registration)
         {
             groups.TryAdd(name, new());

@@ -31,6 +31,8 @@ internal sealed class SessionTable(ulong loadedAt, Lock gate)
 
     public string[] KeysHeldBy(Guid id) => Locked(() => heldKeys.GetValueOrDefault(id)?.ToArray() ?? []);
 
+    public bool IsOrphaned(string key) => Locked(() => holders.TryGetValue(key, out var holder) && !sessions.ContainsKey(holder));
+
     /// <summary>The keys whose sessions have ended.</summary>
     public string[] OrphanedKeys() =>
         Locked(() => heldKeys.Where(held => !sessions.ContainsKey(held.Key)).SelectMany(static held => held.Value).ToArray());

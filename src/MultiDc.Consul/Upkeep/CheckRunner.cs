@@ -15,6 +15,9 @@ internal sealed partial class CheckRunner(
     // Each takes a socket. Further ones wait, the longest overdue first.
     private const int MaxRunning = 512;
 
+    // A service that hangs must not keep the others from being checked.
+    private const int MaxRunningOfService = MaxRunning / 4;
+
     private readonly string self = Guid.NewGuid().ToString("N")[..12];
     private readonly long origin = time.GetTimestamp();
     private Dictionary<(string Key, string CheckId), Schedule> schedules = [];
@@ -36,6 +39,7 @@ internal sealed partial class CheckRunner(
     {
         var (now, known) = (time.GetElapsedTime(origin), schedules);
         var due = new List<(CheckState Check, Schedule Schedule)>();
+        var ofServices = new Dictionary<string, int>();
         schedules = [];
         foreach (var check in mirror.Registry.All().Where(one => one.Registration.Datacenter == datacenter)
             .SelectMany(static one => one.Checks()).Where(static one => one.Definition.Probe is not null))
@@ -48,19 +52,27 @@ internal sealed partial class CheckRunner(
             }
 
             schedule.Seen = check.Result;
-            if (schedule.Run.IsCompleted && schedule.DueAt <= now)
+            if (!schedule.Run.IsCompleted)
+            {
+                Count(ofServices, check);
+            }
+            else if (schedule.DueAt <= now)
             {
                 due.Add((check, schedule));
             }
         }
 
-        foreach (var (check, schedule) in due.OrderBy(static one => one.Schedule.DueAt).Take(MaxRunning - Volatile.Read(ref running)))
+        foreach (var (check, schedule) in due.OrderBy(static one => one.Schedule.DueAt)
+            .Where(one => Count(ofServices, one.Check) <= MaxRunningOfService).Take(MaxRunning - Volatile.Read(ref running)))
         {
             Interlocked.Increment(ref running);
             schedule.DueAt = now + check.Definition.Interval - (Period / 2);
             schedule.Run = RunAsync(check, schedule, cancellationToken);
         }
     }
+
+    private static int Count(Dictionary<string, int> ofServices, CheckState check) =>
+        ofServices[check.Owner.Registration.Name] = ofServices.GetValueOrDefault(check.Owner.Registration.Name) + 1;
 
     private async Task RunAsync(CheckState check, Schedule schedule, CancellationToken cancellationToken)
     {

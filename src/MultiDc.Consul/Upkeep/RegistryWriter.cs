@@ -24,10 +24,10 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
         rights.Require(AccessRight.Write, registration.Key);
         return ChangeAsync(registry =>
         {
-            var plan = Put(registry, registration, checks, _ => !replacesChecks);
+            var plan = Put(registry, registration, checks, rights, _ => !replacesChecks);
 
             // The id may have belonged to another service.
-            return Find(registry, registration, registration.Id, isOfCheck: false)
+            return Find(registry, registration, registration.Id, isOfCheck: false, rights)
                 .FirstOrDefault(one => one.Key != registration.Key) is { } former
                 ? new([.. plan.Conditions, Own(former, rights).Unchanged], [.. plan.Writes, .. former.Deletions()]) : plan;
         });
@@ -36,20 +36,21 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
     /// <summary>Adds a check to an instance of a node, or to the node itself if the id is empty.</summary>
     public Task<ulong> AddCheckAsync(Registration node, string serviceId, NewCheck check, Rights rights) => ChangeAsync(registry =>
     {
-        var owner = Find(registry, node, serviceId, isOfCheck: false).FirstOrDefault()?.Registration ?? (serviceId.Length == 0 ? node
+        var owner = Find(registry, node, serviceId, isOfCheck: false, rights).FirstOrDefault()?.Registration
+            ?? (serviceId.Length == 0 ? node
             : throw RefusedException.BadRequest($"ServiceID \"{serviceId}\" does not exist"));
         rights.Require(AccessRight.Write, owner.Key);
-        return Put(registry, owner, [check], static _ => true);
+        return Put(registry, owner, [check], rights, static _ => true);
     });
 
     public Task<ulong> RemoveCheckAsync(Registration node, string checkId, Rights rights) => ChangeAsync(registry =>
-        Find(registry, node, checkId, isOfCheck: true) is [var owner, ..]
-            ? Put(registry, Own(owner, rights).Registration, [], check => check.Id != checkId) : new([], []));
+        Find(registry, node, checkId, isOfCheck: true, rights) is [var owner, ..]
+            ? Put(registry, Own(owner, rights).Registration, [], rights, check => check.Id != checkId) : new([], []));
 
     /// <summary>Removes an instance of a node, with its checks.</summary>
     public Task<ulong> DeregisterAsync(Registration node, string serviceId, Rights rights) => ChangeAsync(registry =>
     {
-        Instance[] found = [.. Find(registry, node, serviceId, isOfCheck: false).Take(3).Select(one => Own(one, rights))];
+        Instance[] found = [.. Find(registry, node, serviceId, isOfCheck: false, rights).Take(3).Select(one => Own(one, rights))];
         return new([.. found.Select(static one => one.Unchanged)], [.. found.SelectMany(static one => one.Deletions())]);
     });
 
@@ -73,7 +74,7 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
     public Task<ulong> ReportAsync(Registration node, string checkId, CheckResult result, Rights rights) => ChangeAsync(
         registry =>
         {
-            var owner = Own(Find(registry, node, checkId, isOfCheck: true).FirstOrDefault()
+            var owner = Own(Find(registry, node, checkId, isOfCheck: true, rights).FirstOrDefault()
                 ?? throw RefusedException.NotFound($"Unknown check ID \"{checkId}\" in datacenter {node.Datacenter}"), rights);
             var check = owner.Registration.Checks.First(one => one.Id == checkId);
             var put = check.Kind == CheckKind.Ttl ? result.Put(owner.Key, checkId, check.Lifetime)
@@ -82,26 +83,26 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
                 ? new([owner.Unchanged, Compare.ValueEquals(put.Key, StoredJson.Write(result))], [put], IsNews: false)
                 : new([owner.Unchanged], [put]);
         },
-        isKnown: Find(mirror.Registry, node, checkId, isOfCheck: true).Length > 0);
+        isKnown: Find(mirror.Registry, node, checkId, isOfCheck: true, rights).Length > 0);
 
     /// <summary>Begins the maintenance of an instance, or ends it if the reason is null.</summary>
     public Task<ulong> SetMaintenanceAsync(Registration node, string serviceId, string? reason, Rights rights) => ChangeAsync(registry =>
     {
-        var owner = Own(Find(registry, node, serviceId, isOfCheck: false).FirstOrDefault()
+        var owner = Own(Find(registry, node, serviceId, isOfCheck: false, rights).FirstOrDefault()
             ?? throw RefusedException.NotFound($"Unknown service ID \"{serviceId}\" in datacenter {node.Datacenter}"), rights);
         var id = Instance.MaintenanceId(owner.Registration);
         return new([owner.Unchanged],
             [reason is null ? DeleteResult(owner.Key, id) : CheckResult.Of(CheckStatus.Critical, reason).Put(owner.Key, id, null)]);
     });
 
-    private Plan Put(Registry registry, Registration registration, NewCheck[] checks, Func<CheckDefinition, bool> stays)
+    private Plan Put(Registry registry, Registration registration, NewCheck[] checks, Rights rights, Func<CheckDefinition, bool> stays)
     {
         var key = registration.Key;
         foreach (var check in checks.Select(static one => one.Definition))
         {
             networks.Require(check);
             if (checks.Count(one => one.Definition.Id == check.Id) > 1 || check.Id == Instance.MaintenanceId(registration)
-                || Find(registry, registration, check.Id, isOfCheck: true).Any(one => one.Registration.Id != registration.Id))
+                || Find(registry, registration, check.Id, isOfCheck: true, rights).Any(one => one.Registration.Id != registration.Id))
             {
                 throw RefusedException.BadRequest($"another check of this node has the ID \"{check.Id}\"");
             }
@@ -114,10 +115,10 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
                 .Concat(checks.Select(static one => one.Definition)).OrderBy(static check => check.Id, StringComparer.Ordinal),
         ];
         var bytes = (registration with { Checks = all }).ToBytes();
-        if (bytes.Length > (stored?.Value.Length ?? 0) && registry.Bytes + bytes.Length > Registry.MaxBytes)
+        if (!registry.HasRoom(key, bytes.Length - (stored?.Value.Length ?? 0)))
         {
-            throw RefusedException.TooLarge(
-                $"all services together have {Registry.MaxBytes >> 20} MiB, which is the limit. Deregister some");
+            throw RefusedException.TooLarge($"a service may have {Registry.MaxBytesOfGroup >> 10} KiB with its checks, "
+                + $"and all together {Registry.MaxBytes >> 10} KiB. Deregister some instances");
         }
 
         WriteOperation[] put = stored?.Value.Span.SequenceEqual(bytes) == true ? [] : [new PutOperation(StoredKeys.Bytes(key), bytes)];
@@ -159,8 +160,12 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
         throw RefusedException.Failed($"others have changed this service {MaxAttempts} times in a row. Nothing was written. Try again");
     }
 
-    private static Instance[] Find(Registry registry, Registration node, string id, bool isOfCheck) =>
-        registry.FindById(node.Datacenter, node.Node, id, isOfCheck);
+    // A native client can give his own service the id of another. That must not keep its owner from it.
+    private static Instance[] Find(Registry registry, Registration node, string id, bool isOfCheck, Rights rights)
+    {
+        var all = registry.FindById(node.Datacenter, node.Node, id, isOfCheck);
+        return Array.FindAll(all, one => rights.Has(AccessRight.Write, one.Key)) is { Length: > 0 } own ? own : all;
+    }
 
     // The message must not name a service that he may not read.
     private static Instance Own(Instance instance, Rights rights) => rights.Has(AccessRight.Write, instance.Key) ? instance
