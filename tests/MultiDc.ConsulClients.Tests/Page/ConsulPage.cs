@@ -1,0 +1,53 @@
+using System.Text.RegularExpressions;
+
+namespace MultiDc.ConsulClients.Tests.Page;
+
+/// <summary>One thing that the page tells its reader to do.</summary>
+internal abstract record Step;
+
+/// <summary>A block of configuration, and the file that the text before it names.</summary>
+internal sealed record SavedFile(string Name, string Text) : Step;
+
+/// <summary>A command, and what its comments say that it prints. There, an ellipsis stands for any text.</summary>
+internal sealed record Command(string Text, string? Answer) : Step
+{
+    /// <summary>Whether it keeps its terminal until it is stopped.</summary>
+    public bool Stays => Text.StartsWith("multidc run", StringComparison.Ordinal) && !Text.EndsWith('&');
+}
+
+/// <summary>Reads docs/consul.md word for word. Its C# is tested with the code that it shows.</summary>
+internal static partial class ConsulPage
+{
+    private static readonly string[] Sections = File.ReadAllText(Repository.PathOf("docs/consul.md")).Split("\n## ")[1..];
+
+    public static IEnumerable<string> Headings => Sections.Select(static section => section[..section.IndexOf('\n')]);
+
+    public static IReadOnlyList<Step> StepsOf(string heading)
+    {
+        var section = Sections.Single(section => section.StartsWith($"{heading}\n", StringComparison.Ordinal));
+        return [.. Block().Matches(section).SelectMany(block => block.Groups["language"].Value switch
+        {
+            "sh" => CommandsOf(block.Groups["text"].Value),
+            "yaml" or "json" => [new SavedFile(FileName().Matches(section[..block.Index])[^1].Groups[1].Value, block.Groups["text"].Value)],
+            "csharp" => [],
+            var other => throw new InvalidDataException($"no test runs the block of the language '{other}' in '{heading}'"),
+        })];
+    }
+
+    private static IEnumerable<Step> CommandsOf(string block) => CommandStart().Split(block.TrimEnd())
+        .Select(static command => Comment().Split(command))
+        .Select(static parts => new Command(parts[0], parts.Length > 1 ? string.Join('\n', parts[1..]) : null));
+
+    [GeneratedRegex("^```(?<language>\\w*)\n(?<text>.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
+    private static partial Regex Block();
+
+    [GeneratedRegex(@"`(\w+\.(?:yml|json))`")]
+    private static partial Regex FileName();
+
+    // Indented lines, comments and the end of a loop belong to the command before them.
+    [GeneratedRegex(@"\n(?![ #]|done\b)")]
+    private static partial Regex CommandStart();
+
+    [GeneratedRegex(@"(?: {2,}|\n)# ")]
+    private static partial Regex Comment();
+}
