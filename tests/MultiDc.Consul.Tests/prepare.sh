@@ -1,0 +1,6 @@
+#!/usr/bin/env bash
+# Installs the real Consul from conda-forge, which the conformance table runs against too.
+set -euo pipefail
+
+# Exit code 69: it cannot be installed here. Its tests are then skipped, and say so.
+"$(dirname "$0")/../../infra/consul/tools.sh" consul || [ $? = 69 ]
