@@ -30,6 +30,8 @@ internal sealed partial class MultiDcClient(
 
     public IDatacenterLinks Links => links;
 
+    private RegisterRouter Registers => new(links, time, router.Ended);
+
     /// <summary>Ends all waiting calls with <see cref="ObjectDisposedException"/>, including those of sessions.</summary>
     public void Dispose() => router.Dispose();
 
@@ -82,6 +84,12 @@ internal sealed partial class MultiDcClient(
 
     private Task<ReadResult> ReadAsync(KeyspaceDescriptor descriptor, ReadOnlyMemory<byte> key, ReadLevel level, Deadline deadline, CancellationToken cancellationToken)
     {
+        // A linearizable read keeps the promise of every level.
+        if (descriptor.HasRegisters)
+        {
+            return Registers.ReadAsync(descriptor, key, deadline, cancellationToken);
+        }
+
         var shard = RingSnapshot.ShardOf(descriptor, key.Span);
         return session is null && level.OfSession is null
             ? AskAsync(shard, descriptor, key, level, null, deadline, cancellationToken)
@@ -172,6 +180,11 @@ internal sealed partial class MultiDcClient(
         if (descriptor.DescribeProblem(operation) is { } overLimit)
         {
             return Task.FromResult<WriteResult>(new Rejected(RejectionReason.InvalidArgument, overLimit));
+        }
+
+        if (descriptor.HasRegisters)
+        {
+            return Registers.WriteAsync(descriptor, operation, deadline, cancellationToken);
         }
 
         var shard = RingSnapshot.ShardOf(descriptor, operation.Key.Span);

@@ -36,6 +36,11 @@ public static class Names
     /// <summary>True if the keyspace belongs to the system. Users may not create or write it.</summary>
     public static bool IsSystemKeyspace(string name) => name.StartsWith("multidc.", StringComparison.Ordinal);
 
+    internal const string AcceptorPrefix = "multidc.acceptor.";
+
+    /// <summary>True for the hidden groups that keep the registers of a keyspace.</summary>
+    internal static bool IsAcceptor(string group) => group.StartsWith(AcceptorPrefix, StringComparison.Ordinal);
+
     private static bool IsName(string name, bool allowDot)
     {
         if (name.Length is 0 or > MaxLength || !char.IsAsciiLetterLower(name[0]))

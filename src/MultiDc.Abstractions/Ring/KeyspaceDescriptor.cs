@@ -109,6 +109,24 @@ public sealed record KeyspaceDescriptor(
     public ulong FirstIndex { get; init; }
 
     /// <summary>
+    /// True if its keys are registers: each is decided by Paxos among <see cref="Acceptors"/>, and nobody leads. It has no shard of its own,
+    /// and its <see cref="ShardCount"/> is 1. See <see cref="RegisterLimits"/>. It cannot be changed.
+    /// </summary>
+    [Id(20)]
+    public bool HasRegisters { get; init; }
+
+    /// <summary>With registers: the ring's version that created the present acceptors. The ring sets it.</summary>
+    [Id(21)]
+    public ulong AcceptorGeneration { get; init; }
+
+    /// <summary>With registers: one hidden group for each of <see cref="Datacenters"/>, with one shard and one replica.</summary>
+    internal ImmutableArray<KeyspaceDescriptor> Acceptors => !HasRegisters ? [] :
+    [
+        .. Datacenters.Select((datacenter, i) =>
+            new KeyspaceDescriptor($"{Names.AcceptorPrefix}{i + 1}", 1, [datacenter]) { Incarnation = AcceptorGeneration }),
+    ];
+
+    /// <summary>
     /// The name of its shards and replicas, which no other keyspace ever has: the keyspace's name, with the incarnation if there is one, as
     /// in <c>orders~17</c>.
     /// </summary>
@@ -292,6 +310,7 @@ public sealed record KeyspaceDescriptor(
     /// <summary>Describes which limit of the keyspace a write exceeds. Null if none.</summary>
     public string? DescribeProblem(Grains.WriteOperation operation) => operation switch
     {
+        _ when HasRegisters && RegisterLimits.DescribeProblem(Name, operation) is { } lack => lack,
         Grains.PutOperation put => DescribeValueProblem(put.Value.Length),
         Grains.CompareAndSetOperation set => DescribeValueProblem(set.Value.Length),
         Grains.AppendOperation append => DescribeValueProblem(append.Value.Length),

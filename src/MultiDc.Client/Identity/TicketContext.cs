@@ -41,6 +41,7 @@ internal static class TicketContext
     // Every user may see how a replica is.
     private static bool WantsLogin(object? result) =>
         result is ReplicaStatus { State: ReplicaStatus.Denied } or CallerReport { User.Length: 0 }
+            or ReadRejected { Reason: RejectionReason.LoginRequired }
         || FailureOf(result) is Rejected { Reason: RejectionReason.LoginRequired };
 
     private static WriteResult? FailureOf(object? result) => result switch
@@ -62,6 +63,7 @@ internal static class TicketContext
         return result switch
         {
             WriteResult => refusal,
+            ReadResult => new ReadRejected(refusal.Reason, problem),
             OperatorReply reply => reply with { Failure = refusal },
             ForgetSiloReply reply => reply with { Failure = refusal },
             BalanceReport report => report with { Failure = refusal },

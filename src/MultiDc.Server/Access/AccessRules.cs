@@ -71,6 +71,8 @@ internal static class AccessRules
         [Method<ITokenGrain>(nameof(ITokenGrain.CreateTokenAsync))] = AccessRule.Open,
         [Method<ITokenGrain>(nameof(ITokenGrain.RevokeTokenAsync))] = AccessRule.Open,
         [Method<ITokenGrain>(nameof(ITokenGrain.GetTokensAsync))] = AccessRule.Open,
+        [Method<IRegisterGrain>(nameof(IRegisterGrain.ReadAsync))] = AccessRule.Open,
+        [Method<IRegisterGrain>(nameof(IRegisterGrain.WriteAsync))] = AccessRule.Open,
     }.ToFrozenDictionary();
 
     /// <summary>The rule for a method. Null if there is none, so that nobody but silos may call it.</summary>

@@ -16,6 +16,7 @@ using MultiDc.Server.Control;
 using MultiDc.Server.Control.Balancing;
 using MultiDc.Server.Diagnostics;
 using MultiDc.Server.Pump;
+using MultiDc.Server.Registers;
 using MultiDc.Server.Replicas;
 using MultiDc.Server.Replicas.Founding;
 using MultiDc.Server.Replicas.Openings;
@@ -141,6 +142,10 @@ internal static class SiloServices
     }
 
     public static IServiceCollection AddServing(this IServiceCollection services) => services
+        .AddSingleton<AcceptorLinks>()
+        .AddSingleton(static provider => new Proposer(
+            () => provider.Get<RingView>().Ring, provider.Get<AcceptorLinks>(), provider.Get<TimeProvider>(),
+            provider.GetService<IMeterFactory>()))
         .AddSingleton<SeatForwarder>()
         .AddSingleton<ISeatForwarder>(static provider => provider.Get<SeatForwarder>())
         .AddSingleton(static provider => new SiloMetrics(provider.GetService<IMeterFactory>(), provider.Get<ReplicaReports>()));

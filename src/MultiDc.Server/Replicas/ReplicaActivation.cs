@@ -19,6 +19,9 @@ internal sealed partial class ReplicaActivation(
     private volatile StrongBox<ReplicaAddress>? lastSuccessor;
     private ReplicaPhase phase = ReplicaPhase.Founding;
 
+    /// <summary>An opening of the replica has begun to run.</summary>
+    public event Action<RunningReplica>? Started;
+
     public ReplicaAddress Address => address;
 
     /// <summary>The replica while it takes part in its group.</summary>
@@ -65,6 +68,7 @@ internal sealed partial class ReplicaActivation(
     {
         running = replica;
         Enter(ReplicaPhase.Running);
+        Started?.Invoke(replica);
     }
 
     public void EndRun()

@@ -6,6 +6,7 @@ using MultiDc.Ring;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Access;
 using MultiDc.Server.Basics;
+using MultiDc.Server.Registers;
 using MultiDc.Server.Replicas;
 using MultiDc.Server.Replicas.Placement;
 using MultiDc.Server.Ring;
@@ -26,7 +27,7 @@ namespace MultiDc.Server.Serving;
 internal sealed class ReplicaGrain(
     SiloAuthenticator gate, IDatacenterLinks links, ReplicaRecords records, DatacenterSiloChooser chooser, SeatForwarder door,
     FormerSeats formerSeats, AccessGate access, LeaseOwners owners, TimeProvider time, ReplicaMetrics metrics)
-    : Grain, IReplicaGrain, IReplicaPeerGrain, IIncomingGrainCallFilter, IDisposable
+    : Grain, IReplicaGrain, IReplicaPeerGrain, IAcceptorGrain, IIncomingGrainCallFilter, IDisposable
 {
     private static readonly TimeSpan SeatCheckPeriod = TimeSpan.FromSeconds(1);
 
@@ -36,10 +37,13 @@ internal sealed class ReplicaGrain(
     private OwnStateReads ownReads = null!;
     private PeerRequests peerRequests = null!;
     private StatusRequests status = null!;
+    private AcceptorRequests? acceptor;
     private SystemShardGate? systemGate;
     private ReplicaAccess? clientAccess;
     private ReplicaAddress? occupant;
     private IGrainTimer? seatCheck;
+
+    private AcceptorRequests Acceptor => acceptor ?? throw new InvalidOperationException($"replica {address} is no acceptor");
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -71,6 +75,8 @@ internal sealed class ReplicaGrain(
         ownReads = ActivatorUtilities.CreateInstance<OwnStateReads>(ServiceProvider, address, lifecycle.Activation, requests);
         peerRequests = ActivatorUtilities.CreateInstance<PeerRequests>(ServiceProvider, address, lifecycle);
         status = ActivatorUtilities.CreateInstance<StatusRequests>(ServiceProvider, lifecycle);
+        acceptor = Names.IsAcceptor(address.Shard.Keyspace)
+            ? ActivatorUtilities.CreateInstance<AcceptorRequests>(ServiceProvider, lifecycle.Activation) : null;
         systemGate = Names.IsSystemKeyspace(address.Shard.Keyspace) ? NewSystemGate(ownReads.ReadRingAsync) : null;
         if (!address.IsSeat())
         {
@@ -103,7 +109,7 @@ internal sealed class ReplicaGrain(
     }
 
     private SystemShardGate NewSystemGate(Func<Task<RingSnapshot?>> readRing) =>
-        new(gate, links, readRing) { IsStrict = access.Mode == AccessMode.Enforce };
+        new(gate, links, readRing) { IsStrict = access.Mode == AccessMode.Enforce || Names.IsAcceptor(address.Shard.Keyspace) };
 
     private async ValueTask<ReplicaAddress?> FindOccupantAsync()
     {
@@ -209,7 +215,7 @@ internal sealed class ReplicaGrain(
         ? new ReplicaWatches(address, replica.Pump, replica.Freshness, time, metrics) { First = replica.FirstRevision }.WatchAsync(request)
         : Task.FromResult(new WatchReply([], request.After ?? default, null, lifecycle.Activation.NotServed));
 
-    public Task<ReplicaStatus> GetStatusAsync() => Task.FromResult(status.GetStatus());
+    public Task<ReplicaStatus> GetStatusAsync() => Task.FromResult(acceptor?.Describe(status.GetStatus()) ?? status.GetStatus());
 
     public Task<bool> TransferLeadershipAsync(DatacenterId to) => lifecycle.Running is { } replica
         ? replica.TransferLeadershipAsync(to)
@@ -276,4 +282,14 @@ internal sealed class ReplicaGrain(
     }
 
     public Task<bool> EndIfDroppedAsync(SiloCredential credential) => peerRequests.EndIfDroppedAsync();
+
+    public Task<AcceptorAnswer> AskAsync(ReadOnlyMemory<byte> key, byte[] request, SiloCredential credential) =>
+        Acceptor.AskAsync(key, request);
+
+    public Task<ImmutableArray<long>> NoteAsync(ImmutableArray<long> writeCounts, SiloCredential credential) =>
+        Acceptor.NoteAsync(writeCounts);
+
+    public Task<string?> SealAsync(SiloCredential credential) => Acceptor.SealAsync();
+
+    public Task<AcceptorRows> ReadRowsAsync(ReadOnlyMemory<byte>? after, SiloCredential credential) => Acceptor.ReadRowsAsync(after);
 }

@@ -42,7 +42,8 @@ internal sealed class SeatForwarder(IGrainFactory grains) : ISeatForwarder
 
     /// <summary>True if the call is for a replica, and not one of Orleans' own.</summary>
     public static bool IsOfReplica(IIncomingGrainCallContext call) =>
-        IsOfClient(call) || call.InterfaceMethod.DeclaringType == typeof(IReplicaPeerGrain);
+        IsOfClient(call) || call.InterfaceMethod.DeclaringType == typeof(IReplicaPeerGrain)
+        || call.InterfaceMethod.DeclaringType == typeof(IAcceptorGrain);
 
     /// <summary>Calls the member instead.</summary>
     public async Task PassOnAsync(IIncomingGrainCallContext call, ReplicaAddress member)

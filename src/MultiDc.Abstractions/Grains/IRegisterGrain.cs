@@ -1,0 +1,23 @@
+namespace MultiDc.Grains;
+
+/// <summary>
+/// Proposes for keyspaces of registers. Any silo answers, whatever the key is. The ticket is in the request context, as for
+/// <see cref="IAccessGrain"/>. Silos of release 0.2.0 do not have this grain.
+/// </summary>
+[Alias("MultiDc.IRegisterGrain")]
+public interface IRegisterGrain : IGrainWithStringKey
+{
+    /// <summary>Reads a register, linearizably.</summary>
+    /// <param name="group">The <see cref="Ring.KeyspaceDescriptor.Group"/> of the keyspace.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="timeout">The time limit.</param>
+    [Alias("Read")]
+    Task<ReadResult> ReadAsync(string group, ReadOnlyMemory<byte> key, TimeSpan timeout);
+
+    /// <summary>Changes a register. Never send the operation again unless it was rejected: it could happen twice.</summary>
+    /// <param name="group">The <see cref="Ring.KeyspaceDescriptor.Group"/> of the keyspace.</param>
+    /// <param name="operation">The operation, see <see cref="RegisterLimits"/>.</param>
+    /// <param name="timeout">The time limit.</param>
+    [Alias("Write")]
+    Task<WriteResult> WriteAsync(string group, WriteOperation operation, TimeSpan timeout);
+}

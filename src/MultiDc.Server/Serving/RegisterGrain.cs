@@ -1,0 +1,58 @@
+using MultiDc.Access;
+using MultiDc.Grains;
+using MultiDc.Ring;
+using MultiDc.Routing.Links;
+using MultiDc.Server.Access;
+using MultiDc.Server.Registers;
+using MultiDc.Server.Replicas.Placement;
+using Orleans.Concurrency;
+using Orleans.GrainDirectory;
+using Orleans.Placement;
+
+namespace MultiDc.Server.Serving;
+
+/// <inheritdoc/>
+/// <remarks>Every silo has an activation of its own. So a request depends on no other silo than the client's gateway.</remarks>
+[PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
+internal sealed class RegisterGrain(Proposer proposer, AccessGate gate, IDatacenterLinks links) : Grain, IRegisterGrain
+{
+    // Orleans gives up a call after 30 s.
+    private static readonly TimeSpan LongestTimeout = TimeSpan.FromSeconds(25);
+
+    public async Task<ReadResult> ReadAsync(string group, ReadOnlyMemory<byte> key, TimeSpan timeout)
+    {
+        var (keyspace, refusal) = Admit(
+            group, rights => OperationRights.Find(rights, AccessRight.Read, key), _ => RegisterLimits.DescribeKeyProblem(key.Span));
+        return keyspace is null
+            ? new ReadRejected(refusal!.Reason, refusal.Detail) : await proposer.ReadAsync(keyspace, key, links.Local, Limit(timeout));
+    }
+
+    public async Task<WriteResult> WriteAsync(string group, WriteOperation operation, TimeSpan timeout)
+    {
+        var (keyspace, refusal) = Admit(
+            group, rights => OperationRights.FindMissing(rights, operation),
+            found => OperationLimits.DescribeProblem(operation) ?? found.DescribeProblem(operation));
+        return keyspace is null ? refusal! : await proposer.WriteAsync(keyspace, operation, Limit(timeout));
+    }
+
+    private (KeyspaceDescriptor? Keyspace, Rejected? Refusal) Admit(
+        string group, Func<KeyspaceRights, MissingRight?> findMissing, Func<KeyspaceDescriptor, string?> describeProblem)
+    {
+        if (gate.IsOn)
+        {
+            var (caller, name) = (gate.Identify(null) with { Source = ClientAddresses.CurrentSource }, Names.KeyspaceOf(group));
+            var rights = gate.RightsOf(caller, name) ?? KeyspaceRights.None;
+            if (findMissing(rights) is { } missing
+                && gate.Refuse(caller, missing.Describe(name), missing.Right, name, rights) is { } denial)
+            {
+                return (null, denial);
+            }
+        }
+
+        return proposer.Find(group) is not { } keyspace ? (null, proposer.DescribeAbsence(group))
+            : describeProblem(keyspace) is { } problem ? (null, new(RejectionReason.InvalidArgument, problem))
+            : (keyspace, null);
+    }
+
+    private static TimeSpan Limit(TimeSpan timeout) => TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, 0, LongestTimeout.Ticks));
+}
