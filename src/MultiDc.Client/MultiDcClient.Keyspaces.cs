@@ -25,8 +25,38 @@ internal sealed partial class MultiDcClient
             ? keyspace with { Datacenters = await AllDatacentersAsync(cancellationToken).ConfigureAwait(false) }
             : keyspace;
         return descriptor.DescribeProblem() is { } problem ? new Rejected(RejectionReason.InvalidArgument, problem)
+            : descriptor.HasRegisters ? await CreateRegistersAsync(keyspace, cancellationToken).ConfigureAwait(false)
             : descriptor.HasNoPolicy ? await ChangeRingAsync(grain => grain.CreateKeyspaceAsync(descriptor), cancellationToken).ConfigureAwait(false)
             : await ChangeRingAsync(grain => grain.DefineKeyspaceAsync(descriptor), cancellationToken).ConfigureAwait(false);
+    }
+
+    // A silo of release 0.2.0 or earlier would overlook that it has registers, and create Raft shards.
+    private async Task<WriteResult> CreateRegistersAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
+        var (known, problem) = await ring.GetAsync(options.DefaultTimeout, cancellationToken).ConfigureAwait(false);
+        if (known is null)
+        {
+            return problem!;
+        }
+
+        known = await ring.RefreshAsync(cancellationToken).ConfigureAwait(false) ?? known;
+        if (known.Members.FirstOrDefault(static member => member.Protocol < RingMember.FirstProtocolWithRegisters) is { } earlier)
+        {
+            return new Rejected(
+                RejectionReason.PreconditionFailed,
+                $"keyspace '{keyspace.Name}' is not created: silo {earlier.Silo} of datacenter {earlier.Datacenter} is of an earlier "
+                + "release, which has no registers. Upgrade all silos first");
+        }
+
+        // Only silos know the witnesses, so they choose the default datacenters.
+        var wanted = keyspace.Datacenters.IsDefault ? keyspace with { Datacenters = [] } : keyspace;
+        var result = await ChangeRingAsync(grain => grain.DefineKeyspaceAsync(wanted), cancellationToken).ConfigureAwait(false);
+        return result is Applied && await ring.RefreshAsync(cancellationToken).ConfigureAwait(false) is { } after
+            && after.TryGetKeyspace(keyspace.Name, out var created) && !created.HasRegisters
+            ? new Unknown(
+                $"keyspace '{keyspace.Name}' has Raft shards, not registers: a silo of an earlier release has taken the request. "
+                + "Upgrade all silos, drop the keyspace, and create it again")
+            : result;
     }
 
     // Connected datacenters also report datacenters that are missing in this client's options. Silos of release 0.1.0 do not, but then the

@@ -276,7 +276,7 @@ internal sealed partial class MultiDcClient(
             (known.RingShard?.Places.AsEnumerable() ?? links.Datacenters.Except(known.AddedDatacenters.Select(static added => added.Name))
                 .Select(static datacenter => new ReplicaPlace(datacenter)))
             .Select(static place => ReplicaAddress.Of(ShardId.Ring, place)).Concat(
-                from keyspace in known.Keyspaces
+                from keyspace in known.Keyspaces.SelectMany(static keyspace => keyspace.Groups)
                 from number in Enumerable.Range(0, keyspace.ShardCount)
                 from place in keyspace.Places.OrderBy(static place => place.Datacenter)
                 select ReplicaAddress.Of(keyspace.ShardAt(number), place));

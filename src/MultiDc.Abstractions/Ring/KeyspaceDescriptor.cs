@@ -51,6 +51,9 @@ public sealed record KeyspaceDescriptor(
     [NonSerialized]
     private PlaceList? fullPlaces;
 
+    [NonSerialized]
+    private AcceptorList? acceptors;
+
     /// <summary>How the keyspace is split into shards. It cannot be changed. Default: by hash.</summary>
     [Id(4)]
     public Partitioning Partitioning { get; init; }
@@ -119,12 +122,39 @@ public sealed record KeyspaceDescriptor(
     [Id(21)]
     public ulong AcceptorGeneration { get; init; }
 
+    /// <summary>With registers: the acceptors that a rebuild fills. Null: no rebuild is unfinished. The ring sets it.</summary>
+    [Id(22)]
+    public AcceptorSet? NextAcceptors { get; init; }
+
     /// <summary>With registers: one hidden group for each of <see cref="Datacenters"/>, with one shard and one replica.</summary>
-    internal ImmutableArray<KeyspaceDescriptor> Acceptors => !HasRegisters ? [] :
-    [
-        .. Datacenters.Select((datacenter, i) =>
-            new KeyspaceDescriptor($"{Names.AcceptorPrefix}{i + 1}", 1, [datacenter]) { Incarnation = AcceptorGeneration }),
-    ];
+    internal ImmutableArray<KeyspaceDescriptor> Acceptors
+    {
+        get
+        {
+            if (!HasRegisters)
+            {
+                return [];
+            }
+
+            // This is called for every request, so keep the result.
+            if (acceptors is not { } known || known.Set.Generation != AcceptorGeneration || known.Set.Datacenters != Datacenters)
+            {
+                AcceptorSet set = new(AcceptorGeneration, Datacenters);
+                acceptors = known = new(set, set.Groups);
+            }
+
+            return known.Groups;
+        }
+    }
+
+    /// <summary>What has replicas: the keyspace itself, or with registers its present and next acceptors.</summary>
+    internal ImmutableArray<KeyspaceDescriptor> Groups => HasRegisters ? Acceptors.AddRange(NextAcceptors?.Groups ?? []) : [this];
+
+    /// <summary>The present or next acceptor with this <see cref="Group"/>. Null if there is none.</summary>
+    internal KeyspaceDescriptor? FindAcceptor(string group) =>
+        HasRegisters && Names.IncarnationOf(group) is var generation
+            && (generation == AcceptorGeneration || generation == NextAcceptors?.Generation)
+            ? Groups.FirstOrDefault(acceptor => acceptor.Group == group) : null;
 
     /// <summary>
     /// The name of its shards and replicas, which no other keyspace ever has: the keyspace's name, with the incarnation if there is one, as
@@ -205,9 +235,9 @@ public sealed record KeyspaceDescriptor(
     /// <summary>The datacenters whose replicas can lead and serve, which are all except witnesses.</summary>
     public ImmutableArray<DatacenterId> FullDatacenters => Witnesses.IsDefaultOrEmpty ? Datacenters : [.. Datacenters.Where(d => !Witnesses.Contains(d))];
 
-    /// <summary>True if the keyspace has hashed shards, one replica in each datacenter, and default options.</summary>
+    /// <summary>True if the keyspace has hashed Raft shards, one replica in each datacenter, and default options.</summary>
     public bool HasNoPolicy =>
-        Partitioning == Partitioning.Hash && Splits.IsEmpty && HasOneReplicaEach && IsUnaltered && !IsChangingReplicas;
+        !HasRegisters && Partitioning == Partitioning.Hash && Splits.IsEmpty && HasOneReplicaEach && IsUnaltered && !IsChangingReplicas;
 
     /// <summary>True if no datacenter has more than one replica of a shard.</summary>
     public bool HasOneReplicaEach => Replicas.IsDefaultOrEmpty || Replicas.All(static count => count == 1);
@@ -224,6 +254,14 @@ public sealed record KeyspaceDescriptor(
         ImmutableArray<ReadOnlyMemory<byte>> splits = [.. splitPoints];
         return new(name, splits.Length + 1, datacenters) { Partitioning = Partitioning.Range, SplitPoints = splits };
     }
+
+    /// <summary>A keyspace of registers, see <see cref="HasRegisters"/>.</summary>
+    /// <param name="name">See <see cref="Names"/>.</param>
+    /// <param name="datacenters">
+    /// The datacenters of its acceptors, sorted. None may be a witness. Default: all, without witnesses if at least three others remain.
+    /// </param>
+    public static KeyspaceDescriptor OfRegisters(string name, ImmutableArray<DatacenterId> datacenters = default) =>
+        new(name, 1, datacenters) { HasRegisters = true };
 
     /// <summary>The keys that belong to a shard.</summary>
     public KeyRange RangeOf(int number)
@@ -263,6 +301,7 @@ public sealed record KeyspaceDescriptor(
         : ShardCount is < 1 or > MaxShardCount ? $"keyspace '{Name}': {ShardCount} shards; 1 to {MaxShardCount} are allowed"
         : Datacenters.IsDefaultOrEmpty ? $"keyspace '{Name}' has no datacenter"
         : !Datacenters.SequenceEqual(Datacenters.Distinct().Order()) ? $"keyspace '{Name}': its datacenters {string.Join(", ", Datacenters)} are not sorted and distinct"
+        : HasRegisters && DescribeRegistersProblem() is { } registers ? $"keyspace '{Name}' has registers, {registers}"
         : !KnownWitnesses.SequenceEqual(Datacenters.Where(KnownWitnesses.Contains)) ? $"keyspace '{Name}': its witnesses {string.Join(", ", KnownWitnesses)} are not sorted, distinct and among its datacenters"
         : KnownWitnesses.Length > 0 && 2 * KnownWitnesses.Length >= Datacenters.Length
             ? $"keyspace '{Name}' needs more datacenters with data than witnesses"
@@ -278,7 +317,7 @@ public sealed record KeyspaceDescriptor(
     public KeyspaceDescriptor WithReplicas(IReadOnlyDictionary<DatacenterId, int> replicas)
     {
         ArgumentNullException.ThrowIfNull(replicas);
-        var now = Changed;
+        var now = RequireRaftShards().Changed;
         ImmutableArray<DatacenterId> all = [.. Datacenters.Union(replicas.Where(static at => at.Value > 0).Select(static at => at.Key)).Order()];
         ImmutableArray<int> after = [.. all.Select(datacenter => replicas.TryGetValue(datacenter, out var count) ? count : now.ReplicasIn(datacenter))];
         if (after.All(static count => count == 0))
@@ -300,6 +339,12 @@ public sealed record KeyspaceDescriptor(
         var wanted = next.Changed.Places;
         return wanted.SequenceEqual(now.Places) ? this : next;
     }
+
+    /// <summary>Returns the same keyspace if its replicas can be changed.</summary>
+    /// <exception cref="ArgumentException">They are acceptors.</exception>
+    internal KeyspaceDescriptor RequireRaftShards() => !HasRegisters && !Names.IsAcceptor(Name) ? this : throw new ArgumentException(
+        $"keyspace '{Name}' has registers, with one acceptor in each of its datacenters. "
+        + "Change these with 'multidc keyspace rebuild --datacenters'");
 
     /// <summary>Describes which preferred leaders are in a datacenter that the replicas leave. Null if none.</summary>
     internal string? DescribeLeadersThatLeave() =>
@@ -323,7 +368,8 @@ public sealed record KeyspaceDescriptor(
 
     /// <summary>Describes how another keyspace differs in what cannot be changed. Null if it does not.</summary>
     public string? DescribeOther(KeyspaceDescriptor other) =>
-        ShardCount != other.ShardCount ? $"it has {ShardCount} shards, not {other.ShardCount}"
+        HasRegisters != other.HasRegisters ? HasRegisters ? "it has registers, not Raft shards" : "it has Raft shards, not registers"
+        : ShardCount != other.ShardCount ? $"it has {ShardCount} shards, not {other.ShardCount}"
         : !Datacenters.SequenceEqual(other.Datacenters) ? $"its replicas are in {string.Join(", ", Datacenters)}, not in {string.Join(", ", other.Datacenters)}"
         : !Datacenters.Select(ReplicasIn).SequenceEqual(Datacenters.Select(other.ReplicasIn)) ? $"it has {DescribeReplicas()} replicas in {string.Join(", ", Datacenters)}, not {other.DescribeReplicas()}"
         : !KnownWitnesses.SequenceEqual(other.KnownWitnesses) ? $"its witnesses are {Words(KnownWitnesses)}, not {Words(other.KnownWitnesses)}"
@@ -335,6 +381,7 @@ public sealed record KeyspaceDescriptor(
     public bool Equals(KeyspaceDescriptor? other) => other is not null && Name == other.Name && Incarnation == other.Incarnation && DescribeOther(other) is null
         && Leaders.SequenceEqual(other.Leaders) && ReadDefault == other.ReadDefault && MaxValueBytes == other.MaxValueBytes
         && MaxShardBytes == other.MaxShardBytes && Survives == other.Survives
+        && AcceptorGeneration == other.AcceptorGeneration && NextAcceptors == other.NextAcceptors
         && ReplicasChange == other.ReplicasChange && (ReplicasAfter.IsDefault ? [] : ReplicasAfter).SequenceEqual(other.ReplicasAfter.IsDefault ? [] : other.ReplicasAfter);
 
     /// <inheritdoc/>
@@ -342,7 +389,7 @@ public sealed record KeyspaceDescriptor(
 
     /// <summary>Describes the keyspace in a few words. A record would print all properties, and <see cref="Changed"/> without end.</summary>
     public override string ToString() =>
-        $"{Group}, {ShardCount} {(ShardCount == 1 ? "shard" : "shards")} in "
+        $"{Group}, {(HasRegisters ? "registers" : ShardCount == 1 ? "1 shard" : $"{ShardCount} shards")} in "
         + (Datacenters.IsDefaultOrEmpty ? "all datacenters" : string.Join(", ", Places))
         + (IsChangingReplicas ? $", becoming {string.Join(", ", Changed.Places)}" : "");
 
@@ -357,6 +404,19 @@ public sealed record KeyspaceDescriptor(
 
     private bool SameSplits(KeyspaceDescriptor other) =>
         Splits.Length == other.Splits.Length && Splits.Zip(other.Splits).All(static pair => pair.First.Span.SequenceEqual(pair.Second.Span));
+
+    private string? DescribeRegistersProblem() =>
+        Partitioning != Partitioning.Hash || !Splits.IsEmpty ? "which have no ranges: each key is decided by itself"
+        : ShardCount != 1 ? "which have no shards: each key is decided by itself"
+        : !HasOneReplicaEach || IsChangingReplicas ? "which have one acceptor in each datacenter, not several replicas"
+        : !KnownWitnesses.IsEmpty
+            ? $"whose acceptors keep the data, so none can be in a witness ({Words(KnownWitnesses)}). "
+                + "Name other datacenters; it takes three to survive the loss of one"
+        : !Leaders.IsEmpty ? "which have no leaders"
+        : ReadDefault is not null ? "which have no default for reads: all reads are linearizable"
+        : MaxShardBytes is not null ? "which have no shards whose size could be limited"
+        : MaxValueBytes > RegisterLimits.MaxValueBytes ? $"whose values have at most {RegisterLimits.MaxValueBytes} bytes"
+        : null;
 
     private string? DescribePolicyProblem() =>
         !Enum.IsDefined(Partitioning) ? "its partitioning is neither by hash nor by range"
@@ -412,6 +472,8 @@ public sealed record KeyspaceDescriptor(
 
     // The values from which the places were computed. A copy with other datacenters computes them again.
     private sealed record PlaceList(ImmutableArray<DatacenterId> Datacenters, ImmutableArray<DatacenterId> Witnesses, ImmutableArray<int> Replicas, IReadOnlyList<ReplicaPlace> Places);
+
+    private sealed record AcceptorList(AcceptorSet Set, ImmutableArray<KeyspaceDescriptor> Groups);
 
     private static string Words(ImmutableArray<DatacenterId> witnesses) => witnesses.IsEmpty ? "none" : string.Join(", ", witnesses);
 

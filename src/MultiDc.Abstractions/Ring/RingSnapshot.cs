@@ -15,6 +15,9 @@ public readonly record struct RingVersion([property: Id(0)] ulong Value);
 [GenerateSerializer, Immutable, Alias("MultiDc.RingMember")]
 public sealed record RingMember([property: Id(0)] string Silo, [property: Id(1)] DatacenterId Datacenter, [property: Id(2)] int Weight)
 {
+    /// <summary>Silos with a lower <see cref="Protocol"/> know no registers.</summary>
+    internal const int FirstProtocolWithRegisters = 3;
+
     /// <summary>Grows with the abilities of silos. 0: release 0.1.0, or not known yet.</summary>
     [Id(3)]
     public int Protocol { get; init; }
@@ -28,11 +31,12 @@ public sealed record RingMember([property: Id(0)] string Silo, [property: Id(1)]
 /// <param name="Members">The silos.</param>
 /// <param name="Keyspaces">The keyspaces.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.RingSnapshot")]
-public sealed record RingSnapshot(
+public sealed partial record RingSnapshot(
     [property: Id(0)] RingVersion Version, [property: Id(1)] ImmutableArray<RingMember> Members, [property: Id(2)] ImmutableArray<KeyspaceDescriptor> Keyspaces)
 {
     /// <summary>
-    /// The version that was created by the last drop of a keyspace, or by the last erasure of a dropped one. Zero: none was ever dropped.
+    /// The version that was created by the last drop of a keyspace, or by the last erasure of a dropped one or of acceptors. Zero:
+    /// none was ever dropped.
     /// Keyspaces that are created after a drop have an <see cref="KeyspaceDescriptor.Incarnation"/>. So this number is enough to tell for
     /// every shard whether its keyspace was dropped, without a list of dropped ones.
     /// </summary>
@@ -105,14 +109,25 @@ public sealed record RingSnapshot(
         if (TryGetKeyspace(keyspace.Name, out var present))
         {
             return present.DescribeOther(keyspace) is { } difference
-                ? throw new ArgumentException($"keyspace '{keyspace.Name}' exists with {present.ShardCount} shards in {string.Join(", ", present.Datacenters)}{(present.Witnesses.IsDefaultOrEmpty ? "" : $", witnesses {string.Join(", ", present.Witnesses)}")}: {difference}")
-                : present.Equals(keyspace with { Incarnation = present.Incarnation }) || keyspace.IsUnaltered ? this
+                ? throw new ArgumentException($"keyspace '{keyspace.Name}' exists with {(present.HasRegisters ? "registers" : $"{present.ShardCount} shards")} in {string.Join(", ", present.Datacenters)}{(present.Witnesses.IsDefaultOrEmpty ? "" : $", witnesses {string.Join(", ", present.Witnesses)}")}: {difference}")
+                : keyspace.IsUnaltered || present.Equals(keyspace with
+                {
+                    Incarnation = present.Incarnation,
+                    AcceptorGeneration = present.AcceptorGeneration,
+                    NextAcceptors = present.NextAcceptors,
+                }) ? this
                 : throw new ArgumentException(
                     $"keyspace '{keyspace.Name}' exists with other leaders, reads or limits, or another survival goal. "
                     + "Change them with 'keyspace alter'");
         }
 
-        return this with { Version = Next, Keyspaces = [.. Keyspaces.Append(keyspace with { Incarnation = LastDrop.Value == 0 ? 0 : Next.Value }).OrderBy(static k => k.Name, StringComparer.Ordinal)] };
+        var added = keyspace with
+        {
+            Incarnation = LastDrop.Value == 0 ? 0 : Next.Value,
+            AcceptorGeneration = keyspace.HasRegisters ? Next.Value : 0,
+            NextAcceptors = null,
+        };
+        return this with { Version = Next, Keyspaces = [.. Keyspaces.Append(added).OrderBy(static k => k.Name, StringComparer.Ordinal)] };
     }
 
     /// <summary>Changes a keyspace. Returns the same snapshot if nothing changes.</summary>
@@ -139,8 +154,12 @@ public sealed record RingSnapshot(
         ? present.WithReplicas(replicas) is var next && !ReferenceEquals(next, present) ? With(present, next with { ReplicasChange = Next.Value }) : this
         : throw new KeyNotFoundException($"there is no keyspace '{name}'");
 
-    /// <summary>All keyspaces, with the ring's own shard if its replicas were ever changed.</summary>
-    public IEnumerable<KeyspaceDescriptor> AllGroups => RingShard is { } own ? Keyspaces.Append(own) : Keyspaces;
+    /// <summary>
+    /// All that has replicas: the keyspaces with Raft shards, the acceptors of those with registers, and the ring's own shard if its
+    /// replicas were ever changed.
+    /// </summary>
+    public IEnumerable<KeyspaceDescriptor> AllGroups =>
+        Keyspaces.SelectMany(static keyspace => keyspace.Groups).Concat(RingShard is { } own ? [own] : []);
 
     /// <summary>
     /// All shards of a keyspace have the replicas that they were to get. Returns the same snapshot if somebody has changed that meanwhile.
@@ -271,6 +290,7 @@ public sealed record RingSnapshot(
             throw new KeyNotFoundException($"there is no datacenter '{datacenter}'");
         }
 
+        WithNoAcceptorsIn(datacenter);
         if (present is null && RingShard is null)
         {
             throw new ArgumentException(
@@ -294,7 +314,7 @@ public sealed record RingSnapshot(
     /// <summary>Returns the same snapshot if the datacenter has no data of dropped keyspaces. These cannot move.</summary>
     /// <exception cref="ArgumentException">It has.</exception>
     internal RingSnapshot WithNothingDroppedIn(DatacenterId datacenter) =>
-        DroppedKeyspaces.FirstOrDefault(dropped => dropped.Keyspace.Datacenters.Contains(datacenter)) is { } kept
+        DroppedKeyspaces.FirstOrDefault(dropped => dropped.Keyspace.Groups.Any(group => group.Datacenters.Contains(datacenter))) is { } kept
             ? throw new ArgumentException(
                 $"datacenter '{datacenter}' has data of the dropped keyspace '{kept.Keyspace.Name}'. Restore or erase it first, with "
                 + "'multidc keyspace restore' or 'multidc keyspace erase'")
@@ -304,11 +324,12 @@ public sealed record RingSnapshot(
     /// True if the keyspace of shards with this name was dropped, also if it can be restored. False if the keyspace was created after this
     /// snapshot. A keyspace without an incarnation is older than the first drop. So if this ring knows a drop, but not this keyspace, the
     /// keyspace was dropped. A keyspace with an incarnation can only be dropped in a later version than that. So if the last drop is
-    /// earlier, nobody has dropped the keyspace: the ring has lost it.
+    /// earlier, nobody has dropped the keyspace: the ring has lost it. The incarnation of acceptors is their generation, and a rebuild
+    /// drops those that it replaces.
     /// </summary>
     /// <param name="group">The name of the shards.</param>
     public bool HasDropped(string group) =>
-        !TryGetGroup(group, out _) && !Names.IsSystemKeyspace(group)
+        !TryGetGroup(group, out _) && !HasRegistersAs(group) && (!Names.IsSystemKeyspace(group) || Names.IsAcceptor(group))
         && (Names.IncarnationOf(group) is > 0 and var incarnation ? incarnation < LastDrop.Value : LastDrop.Value > 0);
 
     /// <summary>
@@ -320,12 +341,15 @@ public sealed record RingSnapshot(
 
     /// <summary>True if the keyspace of shards with this name was dropped and can still be restored.</summary>
     /// <param name="group">The name of the shards.</param>
-    internal bool IsKept(string group) => DroppedKeyspaces.Any(dropped => dropped.Keyspace.Group == group);
+    internal bool IsKept(string group) =>
+        DroppedKeyspaces.Any(dropped => dropped.Keyspace.Group == group || dropped.Keyspace.FindAcceptor(group) is not null);
 
-    /// <summary>Finds a keyspace by the name of its shards.</summary>
+    /// <summary>Finds one of <see cref="AllGroups"/> by the name of its shards.</summary>
     public bool TryGetGroup(string group, [NotNullWhen(true)] out KeyspaceDescriptor? keyspace)
     {
-        keyspace = group == ShardId.Ring.Keyspace ? RingShard : Keyspaces.FirstOrDefault(k => k.Group == group);
+        keyspace = group == ShardId.Ring.Keyspace ? RingShard
+            : Names.IsAcceptor(group) ? FindOwnerOf(group)?.FindAcceptor(group)
+            : Keyspaces.FirstOrDefault(k => !k.HasRegisters && k.Group == group);
         return keyspace is not null;
     }
 

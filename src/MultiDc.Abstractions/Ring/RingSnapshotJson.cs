@@ -9,17 +9,18 @@ namespace MultiDc.Ring;
 /// Format 2 adds <c>witnesses</c> to keyspaces. Format 3 adds partitioning and policies. Format 4 adds the last drop, incarnations,
 /// <c>maxShardBytes</c> and <c>replicas</c>. Format 5 adds <c>replicasAfter</c>, <c>replicasChange</c>, <c>ringShard</c> and
 /// <c>datacenters</c>. Format 6 adds <c>dropped</c>, because a silo that ignored it would erase these keyspaces. Format 7 adds
-/// <c>firstIndex</c> and <c>droppedFirstIndex</c>, because a silo that ignored them would found replicas with another log. A ring is
-/// written in the lowest format that can hold it.
+/// <c>firstIndex</c> and <c>droppedFirstIndex</c>, because a silo that ignored them would found replicas with another log. Format 8 adds
+/// <c>acceptorGeneration</c>, which marks a keyspace of registers, and <c>nextAcceptors</c>. A ring is written in the lowest format that can hold it.
 /// Members can have a <c>protocol</c> in any format, and the ring a <c>founding</c>. Silos that do not know them leave them out.
 /// </remarks>
 public static class RingSnapshotJson
 {
     /// <summary>The highest format that this version reads.</summary>
-    public const int Format = 7;
+    public const int Format = 8;
 
     private const string Silo = "silo";
     private const string Datacenter = "datacenter";
+    private const int FormatWithoutRegisters = 7;
     private const int FormatWithoutFirstIndexes = 6;
     private const int FormatWithoutDroppedKeyspaces = 5;
     private const int FormatWithoutChangingReplicas = 4;
@@ -30,7 +31,8 @@ public static class RingSnapshotJson
     /// <summary>Converts a snapshot to bytes.</summary>
     public static byte[] Serialize(RingSnapshot snapshot) => JsonSerializer.SerializeToUtf8Bytes(
         new Stored(
-            snapshot.DroppedFirstIndex > 0 || snapshot.Keyspaces.Any(static k => k.FirstIndex > 0) ? Format
+            snapshot.Keyspaces.Concat(snapshot.DroppedKeyspaces.Select(static d => d.Keyspace)).Any(static k => k.HasRegisters) ? Format
+                : snapshot.DroppedFirstIndex > 0 || snapshot.Keyspaces.Any(static k => k.FirstIndex > 0) ? FormatWithoutRegisters
                 : !snapshot.DroppedKeyspaces.IsEmpty ? FormatWithoutFirstIndexes
                 : !snapshot.AddedDatacenters.IsEmpty || snapshot.RingShard is not null
                     || snapshot.Keyspaces.Any(static k => k.IsChangingReplicas) ? FormatWithoutDroppedKeyspaces
@@ -119,7 +121,9 @@ public static class RingSnapshotJson
             k.HasOneReplicaEach ? null : [.. k.Replicas],
             k.IsChangingReplicas ? [.. k.ReplicasAfter] : null,
             k.IsChangingReplicas ? k.ReplicasChange : null,
-            k.FirstIndex == 0 ? null : k.FirstIndex);
+            k.FirstIndex == 0 ? null : k.FirstIndex,
+            k.HasRegisters ? k.AcceptorGeneration : null,
+            k.NextAcceptors is { } next ? new(next.Generation, [.. next.Datacenters.Select(static d => d.Value)]) : null);
 
     private static KeyspaceDescriptor FromStored(StoredKeyspace k) => new KeyspaceDescriptor(
         k.Name, k.ShardCount, [.. k.Datacenters.Select(static d => new DatacenterId(d))], [.. (k.Witnesses ?? []).Select(static d => new DatacenterId(d))])
@@ -136,6 +140,10 @@ public static class RingSnapshotJson
         ReplicasAfter = [.. k.ReplicasAfter ?? []],
         ReplicasChange = k.ReplicasChange ?? 0,
         FirstIndex = k.FirstIndex ?? 0,
+        HasRegisters = k.AcceptorGeneration is not null,
+        AcceptorGeneration = k.AcceptorGeneration ?? 0,
+        NextAcceptors = k.NextAcceptors is { } next
+            ? new(next.Generation, [.. next.Datacenters.Select(static d => new DatacenterId(d))]) : null,
     };
 
     // The serializer sets null or zero for fields that the text does not have.
@@ -164,7 +172,13 @@ public static class RingSnapshotJson
             && (k.PreferredLeaders ?? []).All(leader => k.Datacenters.Contains(leader))
             && (k.ReadDefault is null || ReadDefault.TryParse(k.ReadDefault, out _))
             && (k.FirstIndex is null || stored.Format > FormatWithoutFirstIndexes)
+            && (k is { AcceptorGeneration: null, NextAcceptors: null } || AreAcceptorsComplete(k, stored))
             && (k.Survives is null or Silo or Datacenter));
+
+    private static bool AreAcceptorsComplete(StoredKeyspace k, Stored stored) => stored.Format > FormatWithoutRegisters
+        && k is { AcceptorGeneration: > 0, ShardCount: 1 } && k.AcceptorGeneration <= stored.Version
+        && (k.NextAcceptors is not { } next || (next.Generation > k.AcceptorGeneration && next.Generation <= stored.Version
+            && next.Datacenters is { Length: > 0 } && next.Datacenters.All(static d => d is not null)));
 
     private static bool AreComplete(StoredDrop[] drops, ulong lastDrop) => drops.Length > 0
         && drops.All(d => d is { Keyspace: not null, DroppedIn: > 0, HoursLeft: > 0 } && d.DroppedIn <= lastDrop
@@ -185,11 +199,14 @@ public static class RingSnapshotJson
 
     internal sealed record StoredDatacenter(string Name, string[] Gateways, string? OrleansClusterId = null, string? OrleansServiceId = null);
 
+    internal sealed record StoredAcceptors(ulong Generation, string[] Datacenters);
+
     internal sealed record StoredMember(string Silo, string Datacenter, int Weight, int? Protocol = null);
 
     internal sealed record StoredKeyspace(string Name, int ShardCount, ImmutableArray<string> Datacenters, string[]? Witnesses = null,
         byte[][]? SplitPoints = null, string[]? PreferredLeaders = null, string? ReadDefault = null, int? MaxValueBytes = null, string? Survives = null, ulong? Incarnation = null, long? MaxShardBytes = null,
-        int[]? Replicas = null, int[]? ReplicasAfter = null, ulong? ReplicasChange = null, ulong? FirstIndex = null);
+        int[]? Replicas = null, int[]? ReplicasAfter = null, ulong? ReplicasChange = null, ulong? FirstIndex = null,
+        ulong? AcceptorGeneration = null, StoredAcceptors? NextAcceptors = null);
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

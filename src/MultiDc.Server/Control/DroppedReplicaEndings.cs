@@ -59,13 +59,15 @@ internal sealed partial class DroppedReplicaEndings(
 
     /// <summary>
     /// Ends the replicas of all datacenters. When a majority of a shard's replicas has ended, wherever they are, nothing can be committed
-    /// and no leadership confirmed.
+    /// and no leadership confirmed. The acceptors of registers count as the replicas of one shard.
     /// </summary>
     /// <param name="ring">The ring without the keyspace.</param>
     /// <param name="keyspace">The keyspace.</param>
     /// <returns>The number of shards that may still serve.</returns>
     public async Task<int> EndEverywhereAsync(RingSnapshot ring, KeyspaceDescriptor keyspace)
     {
+        // Next acceptors serve nobody, so they must not count. They end when their silos see the ring.
+        keyspace = keyspace with { NextAcceptors = null };
         var ended = new int[keyspace.ShardCount];
 
         // While replicas change, the voters may be any of them.
@@ -83,7 +85,7 @@ internal sealed partial class DroppedReplicaEndings(
             }
         }
 
-        if (options.Value.LeaderLeases && ended.Any(count => count < keyspace.Places.Length))
+        if (options.Value.LeaderLeases && !keyspace.HasRegisters && ended.Any(count => count < keyspace.Places.Length))
         {
             // A replica that does not know it yet may still lead, under a lease that it got before the others ended.
             await Task.Delay(options.Value.TickInterval * options.Value.ElectionTimeoutTicks, time);

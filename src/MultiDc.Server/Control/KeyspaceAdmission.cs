@@ -43,6 +43,14 @@ internal static class KeyspaceAdmission
     public static Rejected? FindAbsence(KeyspaceDescriptor keyspace, Func<DatacenterId, bool> isUp)
     {
         var down = keyspace.Datacenters.Where(datacenter => !isUp(datacenter)).ToArray();
+        if (keyspace.HasRegisters)
+        {
+            return down.Length == 0 ? null : new(
+                RejectionReason.Unavailable,
+                $"keyspace '{keyspace.Name}' is not created, because there is no answer from {string.Join(", ", down)}: "
+                + "new registers need all their acceptors to begin. Wait, or choose other datacenters for it");
+        }
+
         var all = keyspace.Places.Length;
         var needed = Math.Min(all, ((all - 1) / 2) + 2);
         return all - down.Sum(keyspace.ReplicasIn) >= needed ? null : new(

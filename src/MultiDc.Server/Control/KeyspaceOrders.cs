@@ -40,6 +40,13 @@ internal sealed partial class KeyspaceOrders(
     /// <summary>Creates a keyspace. Changes nothing if it exists already.</summary>
     public async Task<WriteResult> CreateAsync(KeyspaceDescriptor keyspace, RingChange change)
     {
+        if (keyspace is { HasRegisters: true, Datacenters.IsDefaultOrEmpty: true })
+        {
+            // Three acceptors survive the loss of one. With fewer, the witnesses stay in, and the refusal says why they cannot.
+            var chosen = links.FullDatacenters.Count >= 3 ? links.FullDatacenters : links.Datacenters;
+            keyspace = keyspace with { Datacenters = [.. chosen.Order()] };
+        }
+
         if (FindProblem(keyspace, links.Datacenters) is { } problem)
         {
             return problem;
@@ -98,7 +105,12 @@ internal sealed partial class KeyspaceOrders(
     }
 
     private Rejected? FindRefusal(RingSnapshot ring, KeyspaceDescriptor keyspace) => ring.TryGetKeyspace(keyspace.Name, out _)
-        ? null : KeyspaceAdmission.FindExcess(ring, keyspace) ?? KeyspaceAdmission.FindAbsence(keyspace, IsUp);
+        ? null
+        : keyspace.HasRegisters && FirstNumbers.FindEarlier(ring, links, topology) is { } earlier ? new(
+            RejectionReason.PreconditionFailed,
+            $"keyspace '{keyspace.Name}' is not created: {earlier} is of an earlier release, which has no registers. "
+            + "Upgrade all silos first")
+        : KeyspaceAdmission.FindExcess(ring, keyspace) ?? KeyspaceAdmission.FindAbsence(keyspace, IsUp);
 
     // A link within this silo's own Orleans cluster is always up. There the membership table tells.
     private bool IsUp(DatacenterId datacenter) => datacenter == links.Local || topology.SilosOf(datacenter).Count > 0
@@ -223,15 +235,16 @@ internal sealed partial class KeyspaceOrders(
             return new Rejected(RejectionReason.PreconditionFailed, exception.Message);
         }
 
-        if (changed is not Applied || after.TryGetGroup(dropped!.Group, out _))
+        if (changed is not Applied || after.Keyspaces.Any(present => present.Group == dropped!.Group))
         {
             return changed;
         }
 
-        LogDropped(logger, links.Local, dropped.Group);
+        LogDropped(logger, links.Local, dropped!.Group);
         var serving = await endings.EndEverywhereAsync(after, dropped);
         return serving == 0 ? changed : new Unknown(
-            $"keyspace '{keyspace}' is {how}dropped, but {serving} of its {dropped.ShardCount} shards have not confirmed it yet. "
+            $"keyspace '{keyspace}' is {how}dropped, but "
+            + $"{(dropped.HasRegisters ? "its acceptors" : $"{serving} of its {dropped.ShardCount} shards")} have not confirmed it yet. "
             + "They may serve requests until they do");
     }
 

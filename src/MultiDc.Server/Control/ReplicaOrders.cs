@@ -18,7 +18,7 @@ internal sealed class ReplicaOrders(
     private static readonly TimeSpan NewcomerPause = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Begins to give keyspaces other replicas.</summary>
-    /// <param name="keyspace">The keyspace. Null: all, with the ring's own shard.</param>
+    /// <param name="keyspace">The keyspace. Null: all that have Raft shards, with the ring's own shard.</param>
     /// <param name="replicas">The number of replicas that each shard shall have in a datacenter. The others keep theirs.</param>
     /// <param name="change">Reads and changes the ring.</param>
     public Task<OperatorReply> AlterAsync(string? keyspace, IReadOnlyDictionary<DatacenterId, int> replicas, RingChange change) =>
@@ -34,7 +34,8 @@ internal sealed class ReplicaOrders(
                 $"there is no datacenter '{unknown}'; there are {string.Join(", ", links.Datacenters.Order())}. "
                 + "Add a new one first, with 'multidc datacenter add'")))
             : OrderAsync(
-                null, keyspace => Move(keyspace, datacenter, successor), next => change(now => next(now.WithNothingDroppedIn(datacenter))));
+                null, keyspace => Move(keyspace, datacenter, successor),
+                next => change(now => next(now.WithNothingDroppedIn(datacenter).WithNoAcceptorsIn(datacenter, successor))));
 
     private static Dictionary<DatacenterId, int> Move(KeyspaceDescriptor keyspace, DatacenterId datacenter, DatacenterId successor)
     {
@@ -123,12 +124,12 @@ internal sealed class ReplicaOrders(
         // A datacenter lists its silos in the ring a moment after it was added.
         bool LacksNewcomer(RingSnapshot ring) => ring.AddedDatacenters.Any(added =>
             ring.Members.All(member => member.Datacenter != added.Name)
-            && ring.AllGroups.Any(keyspace => (name is null || name == keyspace.Name)
+            && ring.AllGroups.Any(keyspace => (name is null || name == keyspace.Name) && !Names.IsAcceptor(keyspace.Name)
                 && replicasOf(keyspace).GetValueOrDefault(added.Name) > 0));
 
         KeyspaceDescriptor[] Choose(RingSnapshot ring) =>
-            name is null ? [.. ring.AllGroups]
-            : ring.TryGetKeyspace(name, out var found) || ring.TryGetGroup(name, out found) ? [found]
+            name is null ? [.. ring.AllGroups.Where(static keyspace => !Names.IsAcceptor(keyspace.Name))]
+            : ring.TryGetKeyspace(name, out var found) || ring.TryGetGroup(name, out found) ? [found.RequireRaftShards()]
             : throw new KeyNotFoundException($"there is no keyspace '{name}'");
     }
 

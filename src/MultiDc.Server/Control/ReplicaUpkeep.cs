@@ -75,9 +75,10 @@ internal sealed partial class ReplicaUpkeep(
     }
 
     private IEnumerable<ReplicaAddress> ReplicasHere(KeyspaceDescriptor keyspace) =>
-        from number in Enumerable.Range(0, keyspace.ShardCount)
-        from ordinal in Enumerable.Range(1, keyspace.ReplicasIn(links.Local))
-        select new ReplicaAddress(keyspace.ShardAt(number), links.Local, ordinal);
+        from one in keyspace.Groups
+        from number in Enumerable.Range(0, one.ShardCount)
+        from ordinal in Enumerable.Range(1, one.ReplicasIn(links.Local))
+        select new ReplicaAddress(one.ShardAt(number), links.Local, ordinal);
 
     [LoggerMessage(1183, LogLevel.Debug, "Datacenter {Datacenter} could not look after the places of its replicas: {Reason}")]
     private static partial void LogNotBalanced(ILogger logger, DatacenterId datacenter, string reason);

@@ -56,9 +56,14 @@ internal sealed partial class ReplicaActivation(
     /// <summary>What to say then.</summary>
     public KeyspaceDropped Drop => new($"keyspace '{Names.KeyspaceOf(address.Shard.Keyspace)}' was dropped");
 
+    /// <summary>Not null if the replica's keyspace has registers.</summary>
+    public NoSuchReplica? Absence => !policies.Ring.HasRegistersAs(address.Shard.Keyspace) ? null
+        : new($"keyspace '{Names.KeyspaceOf(address.Shard.Keyspace)}' has registers, and needs a client of release 0.3.0 or later");
+
     /// <summary>Tells a caller why the replica does not serve.</summary>
     public ReadRejected NotServed =>
-        IsDropped || (phase == ReplicaPhase.Dropped && !policies.Ring.TryGetGroup(address.Shard.Keyspace, out _))
+        Absence is { } absence ? new(RejectionReason.InvalidArgument, absence.Detail)
+        : IsDropped || (phase == ReplicaPhase.Dropped && !policies.Ring.TryGetGroup(address.Shard.Keyspace, out _))
         ? new(RejectionReason.UnknownKeyspace, Drop.Detail)
         : new(RejectionReason.NotReady, $"replica {address} is {Phase}{(Detail.Length > 0 ? ": " : "")}{Detail}");
 

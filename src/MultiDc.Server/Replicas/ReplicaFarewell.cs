@@ -30,6 +30,10 @@ internal sealed partial class ReplicaFarewell(
             case KeyspaceDropped dropped:
                 await DropAsync(dropped);
                 break;
+            case NoSuchReplica absence:
+                activation.Enter(ReplicaPhase.Stopped, absence.Detail);
+                await activation.PauseAsync(ExplainingTime);
+                break;
             case TakenOver taken:
                 activation.Enter(ReplicaPhase.Stopped, $"replica {taken.Member} has this place now");
                 break;

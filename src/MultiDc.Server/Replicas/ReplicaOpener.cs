@@ -101,6 +101,7 @@ internal sealed class ReplicaOpener(ReplicaActivation activation, ReplicaFounder
         try
         {
             return activation.IsDropped ? activation.Drop
+                : activation.Absence is { } absence ? absence
                 : await founder.IsRestingAsync(activation.Address, activation.KnownRing)
                     ? new NotYet("its keyspace was dropped, and this silo does not know yet whether it was restored")
                 : await founder.TryOpenAsync(activation.Address);
