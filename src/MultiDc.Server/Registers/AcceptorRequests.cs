@@ -68,7 +68,12 @@ internal sealed class AcceptorRequests
     public Task<string?> SealAsync() => ServeAsync(
         () => CheckedAsync<string?>(async () =>
         {
-            await store.SealAsync();
+            var count = await store.SealAsync();
+            if (OpeningCheck.Find(ring.Ring, activation.Address.Shard.Keyspace) is var (keyspace, self))
+            {
+                links.Note(keyspace, self, count);
+            }
+
             return null;
         }),
         static problem => problem);

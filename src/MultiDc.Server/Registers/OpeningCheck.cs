@@ -17,11 +17,11 @@ internal sealed partial class OpeningCheck(
     /// <summary>
     /// The keyspace with the set to which the acceptor belongs, and its place there. Null if the ring has no such set now.
     /// </summary>
-    public static (KeyspaceDescriptor Keyspace, int Number)? Find(RingSnapshot ring, string group) => (
+    public static (KeyspaceDescriptor Keyspace, int Number)? Find(RingSnapshot ring, string name) => (
         from keyspace in ring.Keyspaces
         where keyspace.HasRegisters
         from acceptor in keyspace.Acceptors.Index()
-        where acceptor.Item.Group == group
+        where acceptor.Item.Group == name
         select ((KeyspaceDescriptor, int)?)(keyspace, acceptor.Index)).FirstOrDefault();
 
     /// <returns>Null if the acceptor may answer. Otherwise why it never may.</returns>

@@ -63,14 +63,15 @@ internal sealed record RegisterValue(ulong Revision, ulong CreateRevision, ulong
     {
         PutOperation put => Set(put.Value),
         DeleteOperation => (new(Revision + 1, 0, 0, default), new Applied(new(Revision + 1))),
-        CompareAndSetOperation set when set.Expected is { } expected
-            ? Version > 0 && Value.Span.SequenceEqual(expected.Span) : Version == 0 =>
-            Set(set.Value),
+        CompareAndSetOperation set when Has(set.Expected) => Set(set.Value),
         CompareAndSetOperation => Reject(RejectionReason.PreconditionFailed, "the key does not have the expected value"),
         AddOperation add => Add(add.Delta),
         BatchOperation batch => Branch(batch),
         _ => (this, new Applied(new(Revision))),
     };
+
+    private bool Has(ReadOnlyMemory<byte>? expected) =>
+        expected is { } value ? Version > 0 && Value.Span.SequenceEqual(value.Span) : Version == 0;
 
     private (RegisterValue After, WriteResult Result) Set(ReadOnlyMemory<byte> value) =>
         (new(Revision + 1, Version == 0 ? Revision + 1 : CreateRevision, Version + 1, value), new Applied(new(Revision + 1)));
