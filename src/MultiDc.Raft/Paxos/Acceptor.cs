@@ -23,6 +23,9 @@ public sealed record Acceptor(Ballot Promised, Ballot Accepted, RegisterState St
 
         // Strictly greater, so only one proposer ever gets a majority for a ballot, even if it restarts.
         Prepare prepare when prepare.Ballot > Promised => (this with { Promised = prepare.Ballot }, new Promise(Accepted, State)),
+
+        // A read only asks whether the state was accepted. The writer's reservation, or a later promise, does not change that.
+        Accept { ReservesNext: false } repeated when repeated.Ballot == Accepted => (this, new Accepted()),
         Accept accept when !(accept.Ballot < Promised) =>
             (new(accept.ReservesNext ? accept.Ballot.Next : accept.Ballot, accept.Ballot, accept.State), new Accepted()),
         _ => (this, new Refusal(Promised)),

@@ -2,7 +2,7 @@ namespace MultiDc.Raft.Paxos;
 
 /// <summary>A ballot number. The default is less than all that proposers use.</summary>
 /// <param name="Round">Compared first.</param>
-/// <param name="Proposer">A random number of the proposer. It only breaks ties: an acceptor promises each ballot once.</param>
+/// <param name="Proposer">A random number of the proposer. Safety does not need it to be unique.</param>
 public readonly record struct Ballot(ulong Round, ulong Proposer) : IComparable<Ballot>
 {
     /// <summary>The same proposer's next ballot.</summary>

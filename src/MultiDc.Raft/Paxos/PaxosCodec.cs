@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using MultiDc.Raft.Codec;
 
 namespace MultiDc.Raft.Paxos;
 

@@ -15,5 +15,5 @@ public sealed record Lost(Ballot Rival) : Step;
 /// <param name="State">The state.</param>
 public sealed record Decided(Ballot Ballot, RegisterState State) : Step;
 
-/// <summary>So many changes have followed an earlier attempt that nobody can tell any more whether it has happened.</summary>
+/// <summary>So many proposers have followed an earlier attempt that nobody can tell any more whether it has happened.</summary>
 public sealed record Undecidable : Step;

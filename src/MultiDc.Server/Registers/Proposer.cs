@@ -14,11 +14,13 @@ internal sealed class Proposer : IDisposable
     public const long MaxPendingBytes = 16L << 20;
 
     private const int BytesOfRequest = 4096;
+    private const int BytesOfRead = BytesOfRequest + RegisterLimits.MaxValueBytes;
     private const int MaxChangesOfProposal = 32;
     private const long MaxReservedBytes = 16L << 20;
 
     private readonly Func<RingSnapshot> ring;
     private readonly TimeProvider time;
+    private readonly TaskScheduler scheduler;
     private readonly ProposerLoop loop;
     private readonly Meter meter;
     private readonly Counter<long> attempts;
@@ -30,9 +32,13 @@ internal sealed class Proposer : IDisposable
     private long reservedBytes;
     private long pendingBytes;
 
-    public Proposer(Func<RingSnapshot> ring, IAcceptorLinks links, TimeProvider time, IMeterFactory? meters)
+    // The simulator brings a scheduler and random numbers of its own.
+    public Proposer(
+        Func<RingSnapshot> ring, IAcceptorLinks links, TimeProvider time, IMeterFactory? meters, TaskScheduler? scheduler = null,
+        Random? random = null)
     {
-        (this.ring, this.time, loop) = (ring, time, new(links, time));
+        (this.ring, this.time, this.scheduler) = (ring, time, scheduler ?? TaskScheduler.Default);
+        loop = new(links, time, random ?? Random.Shared);
         var options = new MeterOptions("MultiDc");
         meter = meters?.Create(options) ?? new Meter(options);
         attempts = meter.CreateCounter<long>("multidc.registers.attempts", "{attempt}", "Attempts of Paxos for registers, by outcome.");
@@ -65,15 +71,16 @@ internal sealed class Proposer : IDisposable
 
     public async Task<ReadResult> ReadAsync(KeyspaceDescriptor keyspace, ReadOnlyMemory<byte> key, DatacenterId local, TimeSpan timeout)
     {
-        if (Admit(BytesOfRequest) is { } full)
+        if (Admit(BytesOfRead) is { } full)
         {
             return new ReadRejected(full.Reason, full.Detail);
         }
 
         var (reading, startedAt) = (new Reading(keyspace.Datacenters.Length), time.GetTimestamp());
         var read = loop.RunAsync(keyspace, key, reading.Begin(), reading.Receive, static (_, _) => { });
-        await ((Task)read).WaitAsync(timeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Interlocked.Add(ref pendingBytes, -BytesOfRequest);
+        await ((Task)read).WaitAsync(timeout, time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        Interlocked.Add(ref pendingBytes, -BytesOfRead);
         if (read.IsCompleted && await read is Decided decided)
         {
             var value = RegisterValue.Decode(decided.State.Value, keyspace.FirstIndex);
@@ -103,26 +110,30 @@ internal sealed class Proposer : IDisposable
         {
             if (queues.TryAdd(name, []))
             {
-                _ = Task.Run(() => ProposeAllAsync(name, operation.Key));
+                _ = Task.Factory.StartNew(() => ProposeAllAsync(name, operation.Key), default, TaskCreationOptions.None, scheduler);
             }
 
             queues[name].Add(change);
         }
 
-        await ((Task)change.Result.Task).WaitAsync(timeout > TimeSpan.Zero ? timeout : TimeSpan.Zero, time)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var deadline = time.CreateTimer(
+            _ => GiveUp(name, change), null, timeout > TimeSpan.Zero ? timeout : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        var result = await change.Result.Task;
         Interlocked.Add(ref pendingBytes, -bytes);
+        return result;
+    }
+
+    public void Dispose() => meter.Dispose();
+
+    private void GiveUp((string Group, string Key) name, Change change)
+    {
         lock (gate)
         {
             queues.GetValueOrDefault(name)?.Remove(change);
             var why = string.Concat(change.Problems.Select(static problem => $"; the acceptor in {problem.Key}: {problem.Value}"));
             Fail([change], new(RejectionReason.Unavailable, $"no majority of acceptors has decided in time{why}"));
         }
-
-        return await change.Result.Task;
     }
-
-    public void Dispose() => meter.Dispose();
 
     private async Task ProposeAllAsync((string Group, string Key) name, ReadOnlyMemory<byte> key)
     {
@@ -168,7 +179,7 @@ internal sealed class Proposer : IDisposable
                     Array.ForEach(proposal.Result!, static one => one.Change.Result.TrySetResult(one.Result));
                     return null;
                 case Undecidable:
-                    return new(RejectionReason.Unavailable, $"more than {RegisterState.MaxRecent} other writes of the key came in between");
+                    return new(RejectionReason.Unavailable, $"more than {RegisterState.MaxRecent} other silos have written the key since");
                 // Whoever has taken an old reservation away has finished long ago.
                 case Lost lost when held is not var (_, at) || time.GetElapsedTime(at) < 4 * loop.Phase:
                     await loop.PauseAsync(lost, losses);

@@ -4,7 +4,7 @@ using MultiDc.Ring;
 namespace MultiDc.Server.Registers;
 
 /// <summary>Carries out the steps of proposals and reads: sends, waits for a majority, and pauses after a lost ballot.</summary>
-internal sealed class ProposerLoop(IAcceptorLinks links, TimeProvider time)
+internal sealed class ProposerLoop(IAcceptorLinks links, TimeProvider time, Random random)
 {
     private static readonly TimeSpan ShortestPhase = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan LongestPhase = TimeSpan.FromMilliseconds(200);
@@ -12,12 +12,18 @@ internal sealed class ProposerLoop(IAcceptorLinks links, TimeProvider time)
     // Without a majority, an attempt can fail at once.
     private static readonly TimeSpan PauseWithoutMajority = TimeSpan.FromMilliseconds(50);
 
-    private readonly Ballots ballots = new((ulong)Random.Shared.NextInt64());
+    private readonly Ballots ballots = new((ulong)random.NextInt64());
     private long usualPhaseTicks;
 
-    /// <summary>About how long a request to a majority takes, from any datacenter.</summary>
-    public TimeSpan Phase => TimeSpan.FromTicks(
-        Math.Clamp(Math.Max(Volatile.Read(ref usualPhaseTicks), links.LongestRoundTrip.Ticks), ShortestPhase.Ticks, LongestPhase.Ticks));
+    /// <summary>About how long a rival's request to a majority takes. A datacenter that limps does not count in full.</summary>
+    public TimeSpan Phase
+    {
+        get
+        {
+            var own = Math.Max(Volatile.Read(ref usualPhaseTicks), ShortestPhase.Ticks);
+            return TimeSpan.FromTicks(Math.Min(Math.Clamp(links.LongestRoundTrip.Ticks, own, 4 * own), LongestPhase.Ticks));
+        }
+    }
 
     private ulong Clock => (ulong)Math.Max(0, (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
 
@@ -43,9 +49,14 @@ internal sealed class ProposerLoop(IAcceptorLinks links, TimeProvider time)
         while (step is Broadcast { Request: var request })
         {
             var (bytes, sentAt) = (PaxosCodec.Encode(request), time.GetTimestamp());
-            var calls = keyspace.Datacenters.Select(async (_, i) => (From: i, Answer: await links.AskAsync(keyspace, i, key, bytes)));
-            await foreach (var call in Task.WhenEach(calls))
+            var calls = keyspace.Datacenters.Select(async (_, i) => (From: i, Answer: await links.AskAsync(keyspace, i, key, bytes)))
+                .ToList();
+
+            // Not Task.WhenEach: it goes through the thread pool, so the simulator could not repeat a run.
+            while (calls.Count > 0)
             {
+                var call = await Task.WhenAny(calls);
+                calls.Remove(call);
                 var (from, (reply, problem)) = await call;
                 if (problem is not null)
                 {
@@ -78,5 +89,5 @@ internal sealed class ProposerLoop(IAcceptorLinks links, TimeProvider time)
 
     /// <summary>Lets the rival finish.</summary>
     public Task PauseAsync(Lost lost, int losses) =>
-        Task.Delay(lost.Rival == default ? PauseWithoutMajority : Phase * Ballots.PauseInPhases(losses, Random.Shared.NextDouble()), time);
+        Task.Delay(lost.Rival == default ? PauseWithoutMajority : Phase * Ballots.PauseInPhases(losses, random.NextDouble()), time);
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using MultiDc.Simulation.Registers;
 
 namespace MultiDc.Simulation;
 
@@ -14,11 +15,13 @@ internal static class SimulationCommand
           run --seed 7                          one run, in figures
           replay --seed 7                       the same run, with everything that happens written to a file
           sweep --seeds 1000 --minutes 10       many runs; ends after ten minutes at the latest
+          registers sweep --seeds 10000         the same for keyspaces of registers, which Paxos decides
 
         Exit codes: 0 no violation, 1 a violation was found.
         """;
 
-    public static RootCommand Create() => new(Description) { RunCommand.Create(), ReplayCommand.Create(), SweepCommand.Create() };
+    public static RootCommand Create() =>
+        new(Description) { RunCommand.Create(), ReplayCommand.Create(), SweepCommand.Create(), RegistersCommand.Create() };
 
     public static Option<ulong> SeedOption() => new("--seed") { Description = "Which run.", Required = true };
 }
