@@ -16,6 +16,11 @@ internal sealed partial class MultiDcClient
             return unknown!;
         }
 
+        if (descriptor.HasRegisters)
+        {
+            return new Rejected(RejectionReason.InvalidArgument, RegisterLimits.DescribeLack(keyspace, "times to live"));
+        }
+
         var sharing = operation is ExpiringPutOperation put && put.TimeToLive.Length <= SharedLeases.MaxLength ? put : null;
         if (sharing is null || KeyExpiry.IsKnownToAll(ring.Known))
         {

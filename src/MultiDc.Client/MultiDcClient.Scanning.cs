@@ -60,6 +60,7 @@ internal sealed partial class MultiDcClient
     private async Task<long> CountAsync(
         KeyspaceDescriptor descriptor, ScanRequest request, TimeSpan patience, CancellationToken cancellationToken)
     {
+        RequireRaftShards(descriptor, "counts");
         var shards = Enumerable.Range(0, descriptor.ShardCount).Where(number => MayHave(descriptor, number, request));
         var count = 0L;
         await Parallel.ForEachAsync(
@@ -89,6 +90,14 @@ internal sealed partial class MultiDcClient
     {
         var (descriptor, unknown) = await ring.FindAsync(keyspace, patience, cancellationToken).ConfigureAwait(false);
         return descriptor ?? throw new MultiDcUnavailableException(unknown!.Reason, unknown.Detail);
+    }
+
+    private static void RequireRaftShards(KeyspaceDescriptor keyspace, string what)
+    {
+        if (keyspace.HasRegisters)
+        {
+            throw new MultiDcUnavailableException(RejectionReason.InvalidArgument, RegisterLimits.DescribeLack(keyspace.Name, what));
+        }
     }
 
     private static ScanRequest RequestFor(KeyInterval keys) =>
@@ -166,6 +175,7 @@ internal sealed partial class MultiDcClient
         KeyspaceDescriptor descriptor, ScanRequest request, Func<TimeSpan> patience,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        RequireRaftShards(descriptor, "scans, or deletions of ranges");
         if (descriptor.Partitioning == Partitioning.Range)
         {
             var found = Enumerable.Range(0, descriptor.ShardCount).Where(number => MayHave(descriptor, number, request));

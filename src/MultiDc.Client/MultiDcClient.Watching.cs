@@ -52,6 +52,8 @@ internal sealed partial class MultiDcClient
         KeyspaceDescriptor descriptor, WatchFilter filter, WatchStart start, TimeSpan? timeout,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        RequireRaftShards(descriptor, "watches");
+
         // A token of all shards, such as that of a watch of all keys, continues on all shards.
         int? only = !IsOfOneShard(descriptor, filter) || (filter.IsPrefix && start.Token is { IsOfAllShards: true }) ? null : RingSnapshot.ShardOf(descriptor, filter.Bytes.Span).Number;
         int[] shards = only is { } one ? [one] : [.. Enumerable.Range(0, descriptor.ShardCount)];

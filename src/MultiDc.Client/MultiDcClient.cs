@@ -222,6 +222,11 @@ internal sealed partial class MultiDcClient(
             deadline,
             async descriptor =>
             {
+                if (descriptor.HasRegisters)
+                {
+                    return new(null, new(RejectionReason.InvalidArgument, RegisterLimits.DescribeLack(keyspace, "leases")));
+                }
+
                 var shard = RingSnapshot.ShardOf(descriptor, key.Span);
                 var read = session?.Begin(shard);
                 var reply = await router.ReadLeaseAsync(shard, descriptor.FullPlaces, lease, deadline.Remaining, cancellationToken).ConfigureAwait(false);

@@ -17,14 +17,15 @@ public sealed partial class MultiDcTestCluster
         "all replicas run and have a leader", static all => all.All(static r => r is { State: "running", Leader: not null }));
 
     /// <summary>Finds the datacenter that leads the shard of a key. Its loss is the one that callers notice.</summary>
-    /// <exception cref="ArgumentException">The keyspace does not exist.</exception>
+    /// <exception cref="ArgumentException">The keyspace does not exist, or has registers.</exception>
     /// <exception cref="TimeoutException">The shard got no leader within two minutes. The message ends with the log.</exception>
     public async Task<string> FindLeaderAsync(string keyspace, string key)
     {
         var ring = await WaitAsync("there is a ring", () => Observer.GetRingAsync(), static ring => ring is not null, static _ => "none");
-        return ring!.TryGetKeyspace(keyspace, out var found)
-            ? (await LeaderOfAsync(found.ShardOf(Encoding.UTF8.GetBytes(key)))).Leader!.Value.Value
-            : throw new ArgumentException($"there is no keyspace '{keyspace}'", nameof(keyspace));
+        return !ring!.TryGetKeyspace(keyspace, out var found)
+                ? throw new ArgumentException($"there is no keyspace '{keyspace}'", nameof(keyspace))
+            : found.HasRegisters ? throw new ArgumentException($"keyspace '{keyspace}' has registers, so nobody leads", nameof(keyspace))
+            : (await LeaderOfAsync(found.ShardOf(Encoding.UTF8.GetBytes(key)))).Leader!.Value.Value;
     }
 
     /// <summary>Waits until most replicas of a shard follow one leader, and returns that one's status.</summary>

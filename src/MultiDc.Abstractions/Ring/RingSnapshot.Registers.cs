@@ -56,6 +56,11 @@ public sealed partial record RingSnapshot
         : With(present, present with { Datacenters = next.Datacenters, AcceptorGeneration = generation, NextAcceptors = null })
             with { LastDrop = Next };
 
+    /// <summary>Gives up a rebuild that has sealed nothing. Returns the same snapshot if the generation is not the next one.</summary>
+    internal RingSnapshot WithRebuildCancelled(string name, ulong generation) =>
+        TryGetKeyspace(name, out var present) && present.NextAcceptors?.Generation == generation
+            ? With(present, present with { NextAcceptors = null }) with { LastDrop = Next } : this;
+
     /// <summary>Returns the same snapshot if the datacenter has no acceptors. Only a rebuild takes them away.</summary>
     /// <param name="datacenter">The datacenter.</param>
     /// <param name="successor">The datacenter that shall have them instead. Null: none.</param>

@@ -51,20 +51,21 @@ internal sealed class MultiDcHealthCheck(IDatacenterLinks links, RingCache ring,
             return new(unhealthy, problem!.Detail, null, data);
         }
 
-        var (leaderless, looked) = await FindLeaderlessAsync(snapshot, deadline, cancellationToken).ConfigureAwait(false);
-        if (leaderless.Length > 0)
+        var (stopped, lacks, looked) = await CheckShardsAsync(snapshot, deadline, cancellationToken).ConfigureAwait(false);
+        if (stopped.Length > 0)
         {
             // An election in one shard is no reason to take this process out of service.
-            var status = leaderless.Length == looked ? unhealthy : HealthStatus.Degraded;
-            return new(status, string.Join("; ", leaderless.Concat(away)), null, data);
+            var status = stopped.Length == looked ? unhealthy : HealthStatus.Degraded;
+            return new(status, string.Join("; ", stopped.Concat(away)), null, data);
         }
 
-        string[] missing = trouble is { } one ? [one.Problem, .. away] : away;
+        string[] missing = trouble is { } one ? [one.Problem, .. away, .. lacks] : [.. away, .. lacks];
         return missing.Length > 0 ? HealthCheckResult.Degraded($"all goes on, but {string.Join("; ", missing)}", null, data)
             : HealthCheckResult.Healthy(null, data);
     }
 
-    private async Task<(string[] Problems, int Looked)> FindLeaderlessAsync(
+    // A keyspace of registers counts as one shard. It goes on although it lacks an acceptor.
+    private async Task<(string[] Stopped, string[] Lacks, int Looked)> CheckShardsAsync(
         RingSnapshot snapshot, Deadline deadline, CancellationToken cancellationToken)
     {
         var shards = snapshot.Keyspaces.SelectMany(static keyspace =>
@@ -76,9 +77,20 @@ internal sealed class MultiDcHealthCheck(IDatacenterLinks links, RingCache ring,
 
         var check = new ShardCheck(links, router, time);
         var patience = deadline.Remaining;
-        var problems = await Task.WhenAll(shards.Take(MaxShards).Select(async shard =>
-            await check.FindProblemAsync(shard.Keyspace, shard.Number, patience, cancellationToken).ConfigureAwait(false) is { } problem
-                ? $"shard {shard.Keyspace.ShardAt(shard.Number)} has no leader: {problem}" : null)).ConfigureAwait(false);
-        return ([.. problems.OfType<string>()], problems.Length);
+        var found = await Task.WhenAll(shards.Take(MaxShards).Select(shard => CheckOneAsync(shard.Keyspace, shard.Number)))
+            .ConfigureAwait(false);
+        return ([.. found.Select(static one => one.Stop).OfType<string>()], [.. found.SelectMany(static one => one.Lacks)], found.Length);
+
+        async Task<(string? Stop, string[] Lacks)> CheckOneAsync(KeyspaceDescriptor keyspace, int number)
+        {
+            if (!keyspace.HasRegisters)
+            {
+                var problem = await check.FindProblemAsync(keyspace, number, patience, cancellationToken).ConfigureAwait(false);
+                return (problem is null ? null : $"shard {keyspace.ShardAt(number)} has no leader: {problem}", []);
+            }
+
+            var (serves, lacks) = await check.CheckAcceptorsAsync(keyspace, patience / 2, cancellationToken).ConfigureAwait(false);
+            return (serves ? null : $"keyspace {keyspace.Name} has no majority of its acceptors: {string.Join(", ", lacks)}", lacks);
+        }
     }
 }

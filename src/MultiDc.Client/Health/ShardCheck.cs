@@ -5,9 +5,29 @@ using MultiDc.Routing.Shards;
 
 namespace MultiDc.Client.Health;
 
-/// <summary>Checks whether a shard has a leader.</summary>
+/// <summary>Checks whether a shard has a leader, or registers have a majority of their acceptors.</summary>
 internal sealed class ShardCheck(IDatacenterLinks links, ShardRouter router, TimeProvider time)
 {
+    /// <summary>Adds a silo's credential to calls. A client's links have its ticket already.</summary>
+    public Func<IReplicaGrain, IReplicaGrain> Sign { get; init; } = static grain => grain;
+
+    /// <summary>Describes the acceptors of a keyspace that do not run.</summary>
+    /// <returns>No problems if all run. <c>Serves</c> is true if a majority does.</returns>
+    public async Task<(bool Serves, string[] Problems)> CheckAcceptorsAsync(
+        KeyspaceDescriptor keyspace, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        var states = await Task.WhenAll(keyspace.Acceptors.Select(acceptor =>
+            GetStatusAsync(new(acceptor.ShardAt(0), acceptor.Datacenters[0]), patience, cancellationToken))).ConfigureAwait(false);
+        string[] problems =
+        [
+            .. keyspace.Datacenters.Zip(states, static (datacenter, status) => (Datacenter: datacenter, status?.State))
+                .Where(static one => one.State != "running")
+                .Select(one => $"the acceptor of keyspace {keyspace.Name} in {one.Datacenter} is {one.State ?? "unreachable"}"
+                    + (one.State is "joining" or "refused" ? $", and needs 'multidc keyspace rebuild {keyspace.Name}'" : "")),
+        ];
+        return (states.Length - problems.Length > states.Length / 2, problems);
+    }
+
     /// <summary>Describes the problem of a shard without a leader. Null if it has one.</summary>
     /// <param name="keyspace">The shard's keyspace.</param>
     /// <param name="number">The number of the shard.</param>
@@ -54,7 +74,7 @@ internal sealed class ShardCheck(IDatacenterLinks links, ShardRouter router, Tim
         {
             return links.TryGetLink(replica.Datacenter, out var link) && link.IsUp
                 && link.TryGetGrain<IReplicaGrain>(replica.ToString(), out var grain)
-                ? await grain.GetStatusAsync().WaitAsync(patience, time, cancellationToken).ConfigureAwait(false)
+                ? await Sign(grain).GetStatusAsync().WaitAsync(patience, time, cancellationToken).ConfigureAwait(false)
                 : null;
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)

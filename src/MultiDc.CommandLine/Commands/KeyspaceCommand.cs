@@ -21,6 +21,7 @@ internal static class KeyspaceCommand
         ListCommand(surroundings),
         ShowCommand(surroundings),
         AlterCommand(surroundings),
+        RebuildCommand.Create(surroundings),
         DropCommand(surroundings),
         DroppedCommand(surroundings),
         RestoreCommand(surroundings),
@@ -33,11 +34,16 @@ internal static class KeyspaceCommand
         var shards = ShardsOption();
         var splits = SplitOption();
         var replicas = ReplicasOption();
+        var registers = new Option<bool>("--registers")
+        {
+            Description = "Instead of Raft shards: Paxos decides each key by itself, so nothing pauses when a datacenter is lost. "
+                + "Registers have no scans, watches, leases or times to live. --replicas dc1=1,dc2=1,dc3=1 chooses their datacenters.",
+        };
         var policy = new PolicyOptions();
         var command = new Command(
             "create",
             "Create a keyspace. It is no error if the same one exists. Its shards and split points can never be changed.")
-        { name, shards, splits, replicas };
+        { name, shards, splits, replicas, registers };
         policy.AddTo(command);
         command.Validators.Add(result =>
         {
@@ -48,9 +54,11 @@ internal static class KeyspaceCommand
         });
         return command.Connected(surroundings, parsed => async (work, cancellationToken) =>
         {
+            var hasRegisters = parsed.GetValue(registers);
             var keyspace = parsed.GetResult(splits) is { Implicit: false }
                 ? KeyspaceDescriptor.OfRanges(parsed.GetRequiredValue(name), parsed.GetValue(splits) ?? [])
-                : new KeyspaceDescriptor(parsed.GetRequiredValue(name), parsed.GetValue(shards) ?? 8, default);
+                : new KeyspaceDescriptor(parsed.GetRequiredValue(name), parsed.GetValue(shards) ?? (hasRegisters ? 1 : 8), default);
+            keyspace = keyspace with { HasRegisters = hasRegisters };
             if (parsed.GetValue(replicas) is { Length: > 0 } counts)
             {
                 keyspace = keyspace with { Datacenters = [.. counts.Select(static at => at.Datacenter)], Replicas = [.. counts.Select(static at => at.Count)] };
@@ -123,8 +131,8 @@ internal static class KeyspaceCommand
         name.Arity = ArgumentArity.ZeroOrOne;
         var all = new Option<bool>("--all")
         {
-            Description = "With --replicas: change all keyspaces, and the register of keyspaces and silos. Either all of them begin to "
-                + "change, or none.",
+            Description = "With --replicas: change all keyspaces with Raft shards, and the register of keyspaces and silos. Either all of "
+                + "them begin to change, or none.",
         };
         var shards = ShardsOption();
         var splits = SplitOption();

@@ -213,6 +213,8 @@ internal sealed class JsonResultWriter(TextWriter output) : IResultWriter
     public void ReplicasAltered(string? keyspace, OperatorReply reply) =>
         Operated(reply, keyspace is null ? ("keyspaces", "all") : ("keyspace", keyspace));
 
+    public void KeyspaceRebuilt(string keyspace, OperatorReply reply) => Operated(reply, ("keyspace", keyspace));
+
     public void ReplicasChange(KeyspaceDescriptor keyspace, ReplicaChangeReport report) => Line(json =>
     {
         if (report.Failure is { } failure)
@@ -375,7 +377,7 @@ internal sealed class JsonResultWriter(TextWriter output) : IResultWriter
 
         foreach (var replica in replicas)
         {
-            Line(json => RingJson.WriteReplica(json, replica));
+            Line(json => RingJson.WriteReplica(json, replica, ring));
         }
     }
 

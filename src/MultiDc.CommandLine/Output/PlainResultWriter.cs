@@ -140,16 +140,21 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
 
         foreach (var keyspace in ring?.Keyspaces ?? [])
         {
-            output.WriteLine($"keyspace {keyspace.Name}: {keyspace.ShardCount} shards in {string.Join(", ", keyspace.Datacenters.Select(d => Replicas(keyspace, d)))}{(keyspace.Witnesses.IsDefaultOrEmpty ? "" : $", witness {string.Join(", ", keyspace.Witnesses)}")}");
+            output.WriteLine(
+                $"keyspace {keyspace.Name}: {(keyspace.HasRegisters ? "registers" : $"{keyspace.ShardCount} shards")} in "
+                + string.Join(", ", keyspace.Datacenters.Select(d => Replicas(keyspace, d))) + DescribeRebuild(keyspace)
+                + (keyspace.Witnesses.IsDefaultOrEmpty ? "" : $", witness {string.Join(", ", keyspace.Witnesses)}"));
         }
 
         TextTable.Write(
             output,
             width,
             ["REPLICA", "STATE", "ROLE", "TERM", "LEADER", "COMMIT", "APPLIED", "LAST", "SILO", "DETAIL"],
-            [.. replicas.Select(static r => new[]
+            [.. replicas.Select(r => new[]
             {
-                r.Replica, r.State, r.Role, r.Term.ToString(), r.LeaderPlace?.ToString() ?? "", r.CommitIndex.ToString(), r.AppliedIndex.ToString(), r.LastIndex.ToString(), r.Silo, r.Detail,
+                r.Replica, r.State, AcceptorStatus.Of(ring, r) is { } acceptor ? $"Acceptor of {acceptor.Keyspace.Name}" : r.Role,
+                r.Term.ToString(), r.LeaderPlace?.ToString() ?? "", r.CommitIndex.ToString(), r.AppliedIndex.ToString(),
+                r.LastIndex.ToString(), r.Silo, r.Detail,
             })]);
         if (verdict is not null)
         {
@@ -182,16 +187,20 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
         [.. keyspaces.Select(static k => new[]
         {
             k.Name,
-            k.ShardCount.ToString(),
-            k.Partitioning == Partitioning.Hash ? "hash" : "range",
-            string.Join(", ", k.Datacenters.Select(d => k.FullDatacenters.Contains(d) ? Replicas(k, d) : $"{d} (witness)")),
+            k.HasRegisters ? "-" : k.ShardCount.ToString(),
+            k.HasRegisters ? "registers" : k.Partitioning == Partitioning.Hash ? "hash" : "range",
+            string.Join(", ", k.Datacenters.Select(d => k.FullDatacenters.Contains(d) ? Replicas(k, d) : $"{d} (witness)"))
+                + DescribeRebuild(k),
             k.PreferredLeaders.IsDefaultOrEmpty ? "-" : string.Join(", ", k.PreferredLeaders),
             (k.ReadDefault ?? new(ReadLevelKind.Linearizable)).ToString(),
-            (k.MaxValueBytes ?? KeyLimits.MaxValueBytes).ToString(),
+            (k.MaxValueBytes ?? (k.HasRegisters ? RegisterLimits.MaxValueBytes : KeyLimits.MaxValueBytes)).ToString(),
             k.MaxShardBytes?.ToString() ?? "-",
             k.Survives is { } goal ? JsonNamingPolicy.CamelCase.ConvertName(goal.ToString()) : "-",
             k.SplitPoints.IsDefaultOrEmpty ? "" : string.Join(", ", k.SplitPoints.Select(static split => Shown.Of(split.Span))),
         })]);
+
+    private static string DescribeRebuild(KeyspaceDescriptor keyspace) =>
+        keyspace.NextAcceptors is { } next ? $" (being rebuilt in {string.Join(", ", next.Datacenters)})" : "";
 
     private static string Replicas(KeyspaceDescriptor keyspace, DatacenterId datacenter) =>
         keyspace.IsChangingReplicas && keyspace.Changed.ReplicasIn(datacenter) is var next && next != keyspace.ReplicasIn(datacenter)
@@ -207,6 +216,9 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
             $"the shards of keyspace {Shown.Quoted(keyspace)} get their new replicas one after the other: see 'multidc keyspace show'",
         _ => $"keyspace {Shown.Quoted(keyspace)} has these replicas already, or is getting them, so nothing was written",
     });
+
+    public void KeyspaceRebuilt(string keyspace, OperatorReply reply) =>
+        Operated(reply, $"keyspace {Shown.Quoted(keyspace)} is rebuilt: its new acceptors have all keys");
 
     public void ReplicasChange(KeyspaceDescriptor keyspace, ReplicaChangeReport report)
     {
@@ -255,7 +267,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
             dropped.DroppedIn.Value.ToString(),
             dropped.DroppedAt.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", System.Globalization.CultureInfo.InvariantCulture),
             dropped.HoursLeft.ToString(),
-            dropped.Keyspace.ShardCount.ToString(),
+            dropped.Keyspace.HasRegisters ? "registers" : dropped.Keyspace.ShardCount.ToString(),
         })]);
 
     public void KeyspaceRestored(string name, OperatorReply reply) =>

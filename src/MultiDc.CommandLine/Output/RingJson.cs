@@ -72,6 +72,16 @@ internal static class RingJson
         json.WriteString("name", keyspace.Name);
         json.WriteNumber("shardCount", keyspace.ShardCount);
         WriteNames("datacenters", keyspace.Datacenters);
+        if (keyspace.HasRegisters)
+        {
+            json.WriteBoolean("registers", true);
+        }
+
+        if (keyspace.NextAcceptors is { } next)
+        {
+            WriteNames("rebuildIn", next.Datacenters);
+        }
+
         if (!keyspace.HasOneReplicaEach)
         {
             WriteCounts("replicas", keyspace.Replicas);
@@ -148,10 +158,15 @@ internal static class RingJson
         }
     }
 
-    public static void WriteReplica(Utf8JsonWriter json, ReplicaStatus replica)
+    public static void WriteReplica(Utf8JsonWriter json, ReplicaStatus replica, RingSnapshot? ring)
     {
         json.WriteString("type", "replica");
         json.WriteString("replica", replica.Replica);
+        if (AcceptorStatus.Of(ring, replica) is { } acceptor)
+        {
+            json.WriteString("acceptorOf", acceptor.Keyspace.Name);
+        }
+
         json.WriteString("silo", replica.Silo);
         json.WriteString("state", replica.State);
         json.WriteString("detail", replica.Detail);

@@ -26,12 +26,13 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
     /// </param>
     public static StatusVerdict Of(RingSnapshot? ring, IReadOnlyList<ReplicaStatus> replicas, IReadOnlyList<ReplicaStatus> earlier)
     {
-        var shards = ByShard(replicas);
+        // An acceptor has no followers, and is no shard that could lack a leader.
+        var shards = ByShard(replicas.Where(one => AcceptorStatus.Of(ring, one) is null));
         var commits = ByShard(earlier).Where(static shard => shard.Any(Leads))
             .ToDictionary(static shard => shard.Key, static shard => shard.Where(Leads).Max(static leader => leader.CommitIndex));
         var behind = shards.SelectMany(shard => shard.Where(Leads).Take(1).SelectMany(leader => shard.Where(one =>
             Runs(one) && one.Role != "Witness" && one.AppliedIndex < commits.GetValueOrDefault(shard.Key, leader.CommitIndex))));
-        string[] wrong = [.. DescribeMissing(ring, replicas), .. DescribeLeaders(shards)];
+        string[] wrong = [.. DescribeMissing(ring, replicas), .. DescribeAcceptors(ring, replicas), .. DescribeLeaders(shards)];
         string[] late = [.. Describe(behind, "has not caught up", "have not caught up")];
         return new([.. wrong, .. late], [.. FindWeak(ring, shards)]) { IsOnlyBehind = wrong.Length == 0 && late.Length > 0 };
     }
@@ -55,8 +56,8 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
                 from keyspace in ring.AllGroups
                 where Enumerable.Range(0, keyspace.ShardCount).Any(number =>
                     keyspace.Places.Any(place => !listed.Contains(ReplicaAddress.Of(keyspace.ShardAt(number), place).ToString())))
-                select keyspace.Name;
-            if (unlisted.ToArray() is [_, ..] names)
+                select (ring.FindOwnerOf(keyspace.Group) ?? keyspace).Name;
+            if (unlisted.Distinct().ToArray() is [_, ..] names)
             {
                 yield return $"replicas of {Name(names)} are missing in the list";
             }
@@ -67,10 +68,41 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
             yield return $"the replicas of {Name(changing)} are being changed";
         }
 
-        var absent = replicas.Where(static one => !Runs(one) && one.Replica != ReplicaStatus.Others);
+        var absent = replicas.Where(one => !Runs(one) && one.Replica != ReplicaStatus.Others && AcceptorStatus.Of(ring, one) is null);
         foreach (var same in absent.GroupBy(static one => one.State))
         {
             yield return Describe(same, $"is {same.Key}", $"are {same.Key}").Single();
+        }
+    }
+
+    private static IEnumerable<string> DescribeAcceptors(RingSnapshot? ring, IReadOnlyList<ReplicaStatus> replicas)
+    {
+        AcceptorStatus[] present =
+            [.. replicas.Select(one => AcceptorStatus.Of(ring, one)).OfType<AcceptorStatus>().Where(static one => !one.IsNext)];
+        string[] stopped =
+        [
+            .. present.GroupBy(static one => one.Keyspace).Where(static all => all.Count(one => one.Runs) <= all.Key.Datacenters.Length / 2)
+                .Select(static all => all.Key.Name),
+        ];
+        if (stopped.Length > 0)
+        {
+            yield return $"the registers of {Name(stopped)} have no majority of their acceptors";
+        }
+
+        if (present.Where(static one => one is { Runs: false, NeedsRebuild: false }).Select(static one => $"{one}").ToArray()
+            is [_, ..] absent)
+        {
+            yield return Name(absent);
+        }
+
+        foreach (var lost in present.Where(static one => one.NeedsRebuild))
+        {
+            yield return $"{lost}: replace it with 'multidc keyspace rebuild {lost.Keyspace.Name}'";
+        }
+
+        foreach (var keyspace in (ring?.Keyspaces ?? []).Where(static one => one.NextAcceptors is not null))
+        {
+            yield return $"the rebuild of {keyspace.Name} has not finished: if it was interrupted, repeat it";
         }
     }
 

@@ -52,7 +52,10 @@ internal static class LeaderChecks
 
         // Those that may lead anywhere.
         KeyspaceDescriptor[] unbound =
-            [.. ring.Keyspaces.Where(static one => one.PreferredLeaders.IsDefaultOrEmpty && one.FullDatacenters.Length > 1)];
+        [
+            .. ring.Keyspaces.Where(static one =>
+                one is { HasRegisters: false, PreferredLeaders.IsDefaultOrEmpty: true, FullDatacenters.Length: > 1 }),
+        ];
         (ShardId Shard, DatacenterId Datacenter, string Silo)[] free = [.. unbound.SelectMany(one => leaders[one.Group])];
         if (free.Length >= FewestShards && free.Select(static one => one.Silo).Distinct().Count() == 1
             && facts.Silos.Count(one => one.Datacenter == free[0].Datacenter) > 1)

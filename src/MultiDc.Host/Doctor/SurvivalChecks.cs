@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using MultiDc.CommandLine.Output;
+using MultiDc.CommandLine.Status;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Server.Basics;
@@ -15,7 +16,7 @@ internal static class SurvivalChecks
     private const int FewestDatacenters = 3;
 
     public static IEnumerable<Finding> Of(SystemFacts facts) => facts.Ring is { } ring
-        ? OfPresentState(facts, ring).Concat(OfCopies(facts, ring)).Concat(OfReplicas(facts))
+        ? OfPresentState(facts, ring).Concat(OfCopies(facts, ring)).Concat(OfReplicas(facts)).Concat(OfAcceptors(facts, ring))
         : OfDown(facts);
 
     /// <summary>True if the shards cannot survive the loss of a datacenter, whatever runs.</summary>
@@ -75,7 +76,7 @@ internal static class SurvivalChecks
         string[] stopped =
         [
             .. PictureOf(facts, others, facts.Replicas).Shards
-                .Where(shard => shard.Leader is null && (verdict is null || shard.Id != ShardId.Ring)).Select(static shard => shard.Name),
+                .Where(shard => shard.IsStopped && (verdict is null || shard.Id != ShardId.Ring)).Select(static shard => shard.Name),
         ];
         if (stopped.Length > 0)
         {
@@ -99,7 +100,7 @@ internal static class SurvivalChecks
             yield return new(
                 Severity.Warning, Check.Copies,
                 $"{Describe(single)} one copy of each key. If its disk is lost, they are lost",
-                facts.Command($"keyspace alter {single[0].Name} --replicas {MoreReplicas(facts, single[0].Changed)}"));
+                Strengthen(facts, single[0].Changed));
         }
 
         // Who has set the goal "silo" knows that.
@@ -115,8 +116,7 @@ internal static class SurvivalChecks
                 Severity.Warning, Check.Copies,
                 $"{Describe(weak)} too few replicas elsewhere: after the loss of one datacenter, no majority is left, and writes stop",
                 isPossible
-                    ? facts.Command($"keyspace alter {weak[0].Name} --replicas {MoreReplicas(facts, weak[0].Changed)}")
-                        + "    # or --survives silo, if that is intended"
+                    ? Strengthen(facts, weak[0].Changed) + (weak[0].HasRegisters ? "" : "    # or --survives silo, if that is intended")
                     : "Add a third datacenter, which can be small: docs/grow.md");
         }
 
@@ -126,6 +126,21 @@ internal static class SurvivalChecks
     }
 
     private static int CopiesOf(KeyspaceDescriptor keyspace) => keyspace.FullDatacenters.Sum(keyspace.ReplicasIn);
+
+    private static string Strengthen(SystemFacts facts, KeyspaceDescriptor keyspace)
+    {
+        if (!keyspace.HasRegisters)
+        {
+            return facts.Command($"keyspace alter {keyspace.Name} --replicas {MoreReplicas(facts, keyspace)}");
+        }
+
+        var witnesses = facts.Ring!.Keyspaces.SelectMany(static one => one.Datacenters.Except(one.FullDatacenters));
+        DatacenterId[] places =
+            [.. keyspace.Datacenters.Union(facts.Datacenters.Select(static one => one.Name)).Except(witnesses).Take(FewestDatacenters)];
+        return places.Length < FewestDatacenters
+            ? "Registers need three datacenters that are no witnesses. Add what is missing (docs/grow.md), and rebuild the keyspace"
+            : facts.Command($"keyspace rebuild {keyspace.Name} --datacenters {string.Join(',', places)}");
+    }
 
     // In three datacenters or more, or three in the only one. It takes no replica away, unless one datacenter has half of them.
     private static string MoreReplicas(SystemFacts facts, KeyspaceDescriptor keyspace)
@@ -147,6 +162,7 @@ internal static class SurvivalChecks
     {
         // Those of datacenters and silos that do not answer are told elsewhere.
         foreach (var same in facts.Replicas.Where(static one => one.Detail.Length > 0 && one.State != Unreachable)
+            .Where(one => AcceptorStatus.Of(facts.Ring, one) is not ({ NeedsRebuild: true } or { IsNext: true }))
             .GroupBy(static one => (one.Silo, one.State)))
         {
             var ((silo, state), count, detail) = (same.Key, same.Count(), same.First().Detail);
@@ -156,6 +172,31 @@ internal static class SurvivalChecks
                     state is "founding" or "joining" or "presenting" ? Severity.Note : Severity.Warning, Check.Replicas,
                     $"{Counted.Of(count, "replica")} on silo {silo} {(count == 1 ? "is" : "are")} {state}: {detail}",
                     $"{facts.Command("status")}    # shows them. docs/stores.md says what to do");
+        }
+    }
+
+    private static IEnumerable<Finding> OfAcceptors(SystemFacts facts, RingSnapshot ring)
+    {
+        foreach (var status in facts.Replicas)
+        {
+            if (AcceptorStatus.Of(ring, status) is { NeedsRebuild: true } lost)
+            {
+                yield return new(
+                    Severity.Warning, Check.Replicas, $"Silo {status.Silo}: {lost}, because its store was lost or rolled back",
+                    facts.Command($"keyspace rebuild {lost.Keyspace.Name}"));
+            }
+        }
+
+        foreach (var keyspace in ring.Keyspaces)
+        {
+            if (keyspace.NextAcceptors is { } next)
+            {
+                yield return new(
+                    Severity.Warning, Check.Replicas,
+                    $"The rebuild of keyspace {keyspace.Name} has not finished. Its registers may serve nobody until it has",
+                    facts.Command($"keyspace rebuild {keyspace.Name} --datacenters {string.Join(',', next.Datacenters)}")
+                        + "    # unless it still runs");
+            }
         }
     }
 
@@ -189,7 +230,8 @@ internal static class SurvivalChecks
 
     private static ReplicaReport ReportOf(ReplicaAddress address, ReplicaStatus status, int voters) => new(
         address.Shard.Keyspace, address.Shard.Number, address.Ordinal,
-        GroupPart.Voter | (status.Leader is null ? GroupPart.None : GroupPart.HasLeader) | status.Role switch
+        Names.IsAcceptor(address.Shard.Keyspace) ? GroupPart.Acceptor
+        : GroupPart.Voter | (status.Leader is null ? GroupPart.None : GroupPart.HasLeader) | status.Role switch
         {
             LeaderChecks.Leader => GroupPart.Leader,
             "Witness" => GroupPart.Witness,

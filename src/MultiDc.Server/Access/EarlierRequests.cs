@@ -84,6 +84,7 @@ internal static class EarlierRequests
             && others.All(IsPossible);
 
         bool IsPossible(KeyspaceDescriptor keyspace) => keyspace.DescribeProblem() is null && !Names.IsSystemKeyspace(keyspace.Name)
+            && !keyspace.HasRegisters
             && (before.TryGetGroup(keyspace.Group, out var altered) ? altered.DescribeOther(keyspace) is null
                 : before.LastDrop.Value == 0 ? keyspace.Incarnation == 0
                 : keyspace.Incarnation > before.Version.Value && keyspace.Incarnation <= after.Version.Value);

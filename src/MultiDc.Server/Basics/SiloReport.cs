@@ -43,6 +43,9 @@ internal enum GroupPart
 
     /// <summary>It knows a leader.</summary>
     HasLeader = 16,
+
+    /// <summary>It answers as an acceptor of registers. It has no other part then.</summary>
+    Acceptor = 32,
 }
 
 /// <summary>What a silo tells about itself.</summary>

@@ -12,7 +12,7 @@ namespace MultiDc.Server.Control;
 
 /// <summary>Forgets silos of this datacenter that never come back, and removes those that have no replicas any more.</summary>
 internal sealed partial class SiloRetirement(
-    SystemShards shards, IDatacenterLinks links, ISiloTopology topology, ISiloStores stores, TimeProvider time,
+    SystemShards shards, IDatacenterLinks links, ISiloTopology topology, ISiloStores stores, SiloAuthenticator gate, TimeProvider time,
     ILogger<SiloRetirement> logger)
 {
     private const int ShardsAtOnce = 64;
@@ -43,7 +43,7 @@ internal sealed partial class SiloRetirement(
             var ids = await stores.GetStoresAsync(silos);
             var plan = RetirementPlan.For(
                 links.Local, silo, registered,
-                [.. silos.Select((one, i) => new RunningStore(one.Name, ids[i]))], ring.AllGroups,
+                [.. silos.Select((one, i) => new RunningStore(one.Name, ids[i]))], ring.Keyspaces.Concat(ring.AllGroups),
                 isRemoval ? settings.Leaving : null);
             if (plan.Refusal is { } refusal)
             {
@@ -109,15 +109,15 @@ internal sealed partial class SiloRetirement(
     // ring's own shard has a leader, because it has just answered.
     private async Task<string?> FindNeededAsync(Guid lost, RegisteredStores registered, RingSnapshot ring)
     {
-        var check = new ShardCheck(links, shards.Router, time);
-        var keyspaces = ring.Keyspaces.ToDictionary(static keyspace => keyspace.Group);
+        var check = new ShardCheck(links, shards.Router, time) { Sign = gate.Sign };
+        var keyspaces = ring.Keyspaces
+            .SelectMany(static keyspace => keyspace.HasRegisters ? keyspace.Acceptors : [keyspace], static (owner, one) => (owner, one))
+            .ToDictionary(static at => at.one.Group, static at => at.owner);
         foreach (var some in registered.Homes.Where(home => home.Value == lost).Chunk(ShardsAtOnce))
         {
             var problems = await Task.WhenAll(some.Select(async home =>
                 ReplicaAddress.TryParse(home.Key, out var replica) && keyspaces.TryGetValue(replica.Shard.Keyspace, out var keyspace)
-                && await check.FindProblemAsync(keyspace, replica.Shard.Number, Patience, CancellationToken.None) is { } problem
-                    ? $"shard {replica.Shard} has no leader without this silo, whose disk may hold the last copy of its data: {problem}"
-                    : null));
+                    ? await DescribeNeedAsync(keyspace, replica.Shard) : null));
             if (Array.Find(problems, static problem => problem is not null) is { } first)
             {
                 return first;
@@ -125,6 +125,15 @@ internal sealed partial class SiloRetirement(
         }
 
         return null;
+
+        async Task<string?> DescribeNeedAsync(KeyspaceDescriptor keyspace, ShardId shard) => keyspace.HasRegisters
+            ? await check.CheckAcceptorsAsync(keyspace, Patience, CancellationToken.None) is (false, var lacks)
+                ? $"keyspace '{keyspace.Name}' has no majority of its acceptors without this silo, whose disk may hold the last copy of "
+                    + $"its data: {string.Join(", ", lacks)}"
+                : null
+            : await check.FindProblemAsync(keyspace, shard.Number, Patience, CancellationToken.None) is { } problem
+                ? $"shard {shard} has no leader without this silo, whose disk may hold the last copy of its data: {problem}"
+                : null;
     }
 
     [LoggerMessage(

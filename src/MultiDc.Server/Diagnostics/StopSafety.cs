@@ -59,9 +59,11 @@ internal sealed class StopSafety(SiloReadiness readiness, SystemWatch watch, IDa
     private static bool IsIn(ShardPicture shard, DatacenterId datacenter) => shard.Keyspace is not { } keyspace
         || keyspace.Datacenters.Contains(datacenter) || shard.Replicas.Any(replica => replica.Datacenter == datacenter);
 
-    private static bool IsWhole(ShardPicture shard) => shard.Leader is { Report: { FormerVoters: 0 } group }
-        && group.Voters <= shard.Replicas.Count(replica => replica.Is(GroupPart.Voter) && replica.Is(GroupPart.HasLeader)
-            && !shard.IsBehind(replica))
+    private static bool IsWhole(ShardPicture shard) =>
+        (shard.HasRegisters ? shard.Acceptors.Count() == shard.Keyspace!.Datacenters.Length
+            : shard.Leader is { Report: { FormerVoters: 0 } group }
+                && group.Voters <= shard.Replicas.Count(replica => replica.Is(GroupPart.Voter) && replica.Is(GroupPart.HasLeader)
+                    && !shard.IsBehind(replica)))
         && !shard.Replicas.Any(one => shard.Replicas.Any(other => shard.Cuts.Contains((one.Datacenter, other.Datacenter))));
 
     private async Task<string?> LookAsync()

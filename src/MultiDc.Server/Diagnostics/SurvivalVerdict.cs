@@ -59,7 +59,8 @@ internal sealed record SurvivalVerdict(bool Survives, ImmutableArray<string> Rea
         }
 
         // What the number of replicas allows at best, whatever runs.
-        var weak = picture.Ring.AllGroups.Select(static keyspace => (Keyspace: keyspace, Why: DescribeWeakness(keyspace.Changed)))
+        var weak = picture.Ring.Keyspaces.Concat(picture.Ring.RingShard is { } own ? [own] : [])
+            .Select(static keyspace => (Keyspace: keyspace, Why: DescribeWeakness(keyspace.Changed)))
             .Where(static one => one.Why is not null).ToArray();
         foreach (var (keyspace, why) in weak)
         {
@@ -74,6 +75,16 @@ internal sealed record SurvivalVerdict(bool Survives, ImmutableArray<string> Rea
         {
             var lack = incomplete.Length == 1 ? "lacks" : "lack";
             yield return $"{Count(incomplete.Length, "shard")} {lack} a replica that runs: {Name(incomplete)}";
+        }
+
+        foreach (var shard in picture.Shards.Where(static shard => shard.HasRegisters))
+        {
+            var answering = picture.Datacenters.Where(static one => one.Report is not null).Select(static one => one.Name);
+            if (shard.Keyspace!.Datacenters.Intersect(answering).Except(shard.Acceptors).ToArray() is [_, ..] lacking)
+            {
+                yield return $"keyspace {shard.Keyspace.Name} lacks an acceptor in {string.Join(", ", lacking)}: if its store is lost or "
+                    + $"was rolled back, run 'multidc keyspace rebuild {shard.Keyspace.Name}'";
+            }
         }
 
         var late = picture.Shards.Where(static shard => shard.Replicas.Any(shard.IsBehind)).ToArray();

@@ -115,15 +115,22 @@ internal sealed record MoveOverview(string Replica, string? From, string? To, st
 internal sealed record ShardOverview(
     string Name, string? Leader, ulong Term, ulong Commit, bool Survives, ImmutableArray<ReplicaOverview> Replicas)
 {
+    /// <summary>Whether it is a keyspace of registers, which needs no leader. Its replicas are the acceptors.</summary>
+    public bool HasRegisters { get; init; }
+
     public static ShardOverview Of(ShardPicture shard, SystemPicture picture)
     {
         var leader = shard.Leader;
         return new(
             shard.Name, leader?.Datacenter.Value, leader?.Report.Term ?? 0, leader?.Report.Commit ?? 0,
             picture.Datacenters.Length > 1 && picture.Datacenters.All(datacenter => shard.GoesOnWithout(datacenter.Name)),
-            [.. shard.Replicas.Select(replica => new ReplicaOverview(
-                replica.Datacenter.Value, replica.Silo, ReferenceEquals(replica, leader), replica.Is(GroupPart.Witness),
-                shard.LagOf(replica)))]);
+            [.. shard.Replicas.Where(replica => !shard.HasRegisters || replica.Is(GroupPart.Acceptor))
+                .Select(replica => new ReplicaOverview(
+                    replica.Datacenter.Value, replica.Silo, ReferenceEquals(replica, leader), replica.Is(GroupPart.Witness),
+                    shard.LagOf(replica)))])
+        {
+            HasRegisters = shard.HasRegisters,
+        };
     }
 }
 

@@ -70,7 +70,7 @@ internal sealed class ShardTable
     /// <summary>The shards that cannot serve, then those that do not survive the loss of some datacenter, then the others.</summary>
     public IReadOnlyList<ShardPicture> WorstFirst => worstFirst ??=
     [
-        .. Shards.OrderBy(static shard => shard.Leader is not null)
+        .. Shards.OrderBy(static shard => !shard.IsStopped)
             .ThenBy(shard => figures.Keys.All(datacenter => shard.GoesOnWithout(datacenter))),
     ];
 
@@ -96,7 +96,7 @@ internal sealed class ShardTable
 /// <param name="Trouble">Why it does not answer. Null if it does, or if that is not known.</param>
 internal sealed record DatacenterPicture(DatacenterId Name, DatacenterReport? Report, string? Trouble);
 
-/// <summary>A shard and the replicas of it that answer.</summary>
+/// <summary>A shard and the replicas of it that answer. A keyspace of registers is one shard here, with its acceptors.</summary>
 /// <param name="Id">The shard.</param>
 /// <param name="Keyspace">Its keyspace. Null for the ring's own shard, unless its replicas were ever changed.</param>
 /// <param name="Replicas">Its replicas, by datacenter and number.</param>
@@ -107,7 +107,17 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
         .MaxBy(static replica => replica.Report.Term);
 
     /// <summary>The shard's name for people: the keyspace's name and a number.</summary>
-    public string Name => $"{Names.KeyspaceOf(Id.Keyspace)}/{Id.Number}";
+    public string Name => HasRegisters ? $"{Keyspace!.Name} (registers)" : $"{Names.KeyspaceOf(Id.Keyspace)}/{Id.Number}";
+
+    /// <summary>True if acceptors decide, and nobody leads.</summary>
+    public bool HasRegisters => Keyspace is { HasRegisters: true };
+
+    /// <summary>True if it has no leader, or no majority of its acceptors.</summary>
+    public bool IsStopped => HasRegisters ? !GoesOnWithout(null) : Leader is null;
+
+    /// <summary>The datacenters whose acceptors answer.</summary>
+    public IEnumerable<DatacenterId> Acceptors =>
+        Replicas.Where(static replica => replica.Is(GroupPart.Acceptor)).Select(static replica => replica.Datacenter).Distinct();
 
     /// <summary>
     /// What the leader had committed in the picture before. A replica that has not applied it by now is behind: without the others, the
@@ -128,6 +138,12 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
     /// <param name="lost">The datacenter. Null: none is lost.</param>
     public bool GoesOnWithout(DatacenterId? lost)
     {
+        if (HasRegisters)
+        {
+            DatacenterId[] left = [.. Acceptors.Where(datacenter => datacenter != lost)];
+            return left.Any(proposer => left.Count(other => !Cuts.Contains((proposer, other))) > Keyspace!.Datacenters.Length / 2);
+        }
+
         if (Leader is not { Report: var group })
         {
             return false;
@@ -199,7 +215,10 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
 
         ShardPicture New(ShardId shard, KeyspaceDescriptor? keyspace) => new(
             shard, keyspace,
-            [.. replicas[shard].OrderBy(static replica => replica.Datacenter).ThenBy(static replica => replica.Report.Ordinal)])
+            [
+                .. (keyspace is { HasRegisters: true } ? keyspace.Acceptors.SelectMany(one => replicas[one.ShardAt(0)]) : replicas[shard])
+                    .OrderBy(static replica => replica.Datacenter).ThenBy(static replica => replica.Report.Ordinal),
+            ])
         {
             Required = commitsBefore?.GetValueOrDefault(shard) ?? 0,
             Cuts = picture.Cuts,

@@ -33,7 +33,7 @@ internal sealed class RefillStreams(
         {
             // The keyspaces of the system are small, and everything depends on them.
             var datacenter = setup.Members.DatacenterOf(to) ?? default;
-            var isFree = Names.IsSystemKeyspace(self.Shard.Keyspace);
+            var isFree = Names.IsSystemKeyspace(self.Shard.Keyspace) && !Names.IsAcceptor(self.Shard.Keyspace);
             if (isFree || setup.RefillBudget.TryBeginStream(datacenter))
             {
                 Send(to, new(isFree ? null : setup.RefillBudget, datacenter));

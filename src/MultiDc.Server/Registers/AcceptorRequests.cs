@@ -31,7 +31,19 @@ internal sealed class AcceptorRequests
 
         // At once, not at the first request: that may come when another datacenter is lost, and must not wait for it.
         var openingCheck = new OpeningCheck(activation.Address.Seat(), store, ring, links, time, logger);
-        activation.Started += opening => check = (opening, openingCheck.RunAsync(() => activation.Running == opening));
+        activation.Started += opening => check = (opening, CheckAsync(opening));
+
+        async Task<string?> CheckAsync(RunningReplica opening)
+        {
+            _ = EndWritesAsync(opening);
+            var refusal = await openingCheck.RunAsync(() => activation.Running == opening);
+            if (refusal is null)
+            {
+                opening.ReportAsAcceptor();
+            }
+
+            return refusal;
+        }
     }
 
     /// <summary>The replica's status, as that of an acceptor.</summary>
@@ -50,6 +62,7 @@ internal sealed class AcceptorRequests
                 var (after, reply) = before.Handle(request);
                 if ((ReferenceEquals(after, before) ? 0 : await CheckedAsync(() => store.TryWriteAsync(key, revision, after))) is { } count)
                 {
+                    NoteOwn(count);
                     return new(PaxosCodec.Encode(reply), count, null);
                 }
             }
@@ -68,18 +81,30 @@ internal sealed class AcceptorRequests
     public Task<string?> SealAsync() => ServeAsync(
         () => CheckedAsync<string?>(async () =>
         {
-            var count = await store.SealAsync();
-            if (OpeningCheck.Find(ring.Ring, activation.Address.Shard.Keyspace) is var (keyspace, self))
-            {
-                links.Note(keyspace, self, count);
-            }
-
+            NoteOwn(await store.SealAsync());
             return null;
         }),
         static problem => problem);
 
     public Task<AcceptorRows> ReadRowsAsync(ReadOnlyMemory<byte>? after) =>
         ServeAsync(() => CheckedAsync(() => store.ReadRowsAsync(after)), static problem => new([], false, false, problem));
+
+    private async Task EndWritesAsync(RunningReplica opening)
+    {
+        using var ended = new CancellationTokenSource();
+        store.Ended = ended.Token;
+        await opening.Pump.Completion;
+        await ended.CancelAsync();
+    }
+
+    // The proposer may never get the answer, and a reader may still see the write.
+    private void NoteOwn(long writeCount)
+    {
+        if (writeCount > 0 && OpeningCheck.Find(ring.Ring, activation.Address.Shard.Keyspace) is var (keyspace, self))
+        {
+            links.Note(keyspace, self, writeCount);
+        }
+    }
 
     // The router repeats a call if the store is opened again meanwhile. What it got then is of an opening that nobody has checked.
     private async Task<T> CheckedAsync<T>(Func<Task<T>> use)
@@ -109,6 +134,10 @@ internal sealed class AcceptorRequests
         catch (AcceptorUnavailableException exception)
         {
             return refuse(exception.Message);
+        }
+        catch (OperationCanceledException)
+        {
+            return refuse("its replica has stopped");
         }
     }
 }

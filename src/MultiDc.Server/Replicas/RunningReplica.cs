@@ -30,6 +30,8 @@ internal sealed partial class RunningReplica(
     private StateFreshness? freshness;
     private int checksWithoutLeader;
     private TaskCompletionSource alone = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Action? whenReportChanges;
+    private bool isAcceptor;
 
     public ReplicaPump Pump => pump;
 
@@ -148,12 +150,21 @@ internal sealed partial class RunningReplica(
 
     public Task HandOverLeadershipAsync() => pump.HandOverLeadershipAsync();
 
+    /// <summary>The replica is an acceptor, and has found that its store was not rolled back.</summary>
+    public void ReportAsAcceptor()
+    {
+        Interlocked.Exchange(ref isAcceptor, true);
+        whenReportChanges?.Invoke();
+    }
+
     public ReplicaReport Report(Action whenChanged)
     {
+        Interlocked.Exchange(ref whenReportChanges, whenChanged);
         pump.WhenStatusChanges(whenChanged);
         var (status, own) = (pump.Status, self.Replica);
         var (group, leads) = (status.Configuration, status.Role == RaftRole.Leader);
-        var part = (leads ? GroupPart.Leader : 0) | (group.Voters.Contains(self.Id) ? GroupPart.Voter : 0)
+        var part = Names.IsAcceptor(own.Shard.Keyspace) ? (leads && isAcceptor ? GroupPart.Acceptor : 0)
+            : (leads ? GroupPart.Leader : 0) | (group.Voters.Contains(self.Id) ? GroupPart.Voter : 0)
             | (group.OutgoingVoters.Contains(self.Id) ? GroupPart.FormerVoter : 0) | (group.IsWitness(self.Id) ? GroupPart.Witness : 0)
             | (status.Leader is not null ? GroupPart.HasLeader : 0);
         return new(

@@ -16,11 +16,13 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, IDisposable
     private readonly Lock gate = new();
     private readonly TimeProvider time;
     private readonly Dictionary<ShardId, MemoryShard> shards = [];
+    private readonly MemoryRegisters registers;
     private volatile RingSnapshot ring;
 
     public MemorySystem(TimeProvider time)
     {
         this.time = time;
+        registers = new(this);
         ring = FirstNumbers.RingAt(time.GetUtcNow()) with
         {
             Members = [.. Datacenters.Select(static one => new RingMember(SiloOf(one), one, 1) { Protocol = SiloTopology.Protocol })],
@@ -76,7 +78,8 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, IDisposable
 
     public Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace) => Task.FromResult(Create(keyspace));
 
-    public Task<WriteResult> DefineKeyspaceAsync(KeyspaceDescriptor keyspace) => CreateKeyspaceAsync(keyspace);
+    public Task<WriteResult> DefineKeyspaceAsync(KeyspaceDescriptor keyspace) =>
+        CreateKeyspaceAsync(keyspace.Datacenters.IsEmpty ? keyspace with { Datacenters = [.. Datacenters.Order()] } : keyspace);
 
     public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change) =>
         Task.FromResult(Change(() => ring.WithChange(keyspace, change)));
@@ -138,7 +141,7 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, IDisposable
         public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
             where TGrain : class, IGrainWithStringKey
         {
-            grain = system as TGrain
+            grain = system as TGrain ?? system.registers as TGrain
                 ?? (ReplicaAddress.TryParse(key, out var address) ? new MemoryReplica(system, address) as TGrain : null);
             return grain is not null;
         }

@@ -6,7 +6,7 @@ namespace MultiDc.Server.Replicas.Founding;
 
 /// <summary>
 /// Knows which stores are needed to restore dropped keyspaces. The replicas of these do not run, and nobody replaces one whose store is
-/// lost. So a majority of each shard's replicas must keep its stores.
+/// lost. So a majority of each shard's replicas must keep its stores, and so must a majority of the acceptors of registers.
 /// </summary>
 internal sealed class DroppedStores(ReplicaHomes register)
 {
@@ -17,7 +17,9 @@ internal sealed class DroppedStores(ReplicaHomes register)
     /// <exception cref="RingUnavailableException">The ring's shard does not answer now.</exception>
     public async Task<string?> FindNeedAsync(Guid lost, RegisteredStores here, RingSnapshot ring)
     {
-        var keyspaces = ring.DroppedKeyspaces.ToDictionary(static dropped => dropped.Keyspace.Group, static dropped => dropped.Keyspace);
+        var keyspaces = ring.DroppedKeyspaces.Select(static dropped => dropped.Keyspace)
+            .SelectMany(static keyspace => keyspace.HasRegisters ? keyspace.Acceptors : [keyspace], static (owner, one) => (owner, one))
+            .ToDictionary(static at => at.one.Group, static at => at.owner);
         ReplicaAddress[] own =
         [
             .. here.Seats.Where(seat => (seat.Value.StoreId == lost || seat.Value.MovesTo == lost)
@@ -45,7 +47,10 @@ internal sealed class DroppedStores(ReplicaHomes register)
         {
             // While its replicas change, a shard may still have its former voters only.
             var keyspace = keyspaces[seat.Shard.Keyspace];
-            var kept = keyspace.Places.Count(place => place != seat.Place && IsKept(ReplicaAddress.Of(seat.Shard, place)));
+            var all = keyspace.HasRegisters
+                ? keyspace.Acceptors.Select(static acceptor => new ReplicaAddress(acceptor.ShardAt(0), acceptor.Datacenters[0]))
+                : keyspace.Places.Select(place => ReplicaAddress.Of(seat.Shard, place));
+            var kept = all.Count(other => other != seat && IsKept(other));
             if (keyspace.IsChangingReplicas || kept <= keyspace.Places.Length / 2)
             {
                 return $"the disk of this silo may hold data that the dropped keyspace '{keyspace.Name}' needs to be restored. "

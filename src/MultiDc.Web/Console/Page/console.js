@@ -204,11 +204,11 @@ async function listShards() {
     name.scope = 'row';
     return make('tr', [
       name,
-      make('td', shard.leader ?? 'none', shard.leader ? '' : 'bad'),
+      shard.hasRegisters ? make('td', 'needs none', 'quiet') : make('td', shard.leader ?? 'none', shard.leader ? '' : 'bad'),
       make('td', describeReplicas(shard)),
       make('td', shard.survives ? 'yes' : 'no', shard.survives ? 'good' : 'bad'),
-      make('td', number.format(shard.term), 'number'),
-      make('td', number.format(shard.commit), 'number'),
+      make('td', shard.hasRegisters ? '' : number.format(shard.term), 'number'),
+      make('td', shard.hasRegisters ? '' : number.format(shard.commit), 'number'),
     ]);
   })));
 }
@@ -229,7 +229,8 @@ byId('place').addEventListener('submit', async event => {
     method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ keyspace, key }),
   }).catch(() => null);
   const { shard, problem } = answer?.ok ? await answer.json() : { problem: 'the silo does not answer' };
-  byId('found').textContent = problem ?? `${key} is in shard ${shard.name}, led by ${shard.leader ?? 'nobody'}. Replicas: ${describeReplicas(shard)}`;
+  byId('found').textContent = problem ?? (shard.hasRegisters ? `${key} is a register. Acceptors: ${describeReplicas(shard)}`
+    : `${key} is in shard ${shard.name}, led by ${shard.leader ?? 'nobody'}. Replicas: ${describeReplicas(shard)}`);
 });
 
 open();
