@@ -10,7 +10,8 @@ namespace MultiDc.Ring;
 /// <c>maxShardBytes</c> and <c>replicas</c>. Format 5 adds <c>replicasAfter</c>, <c>replicasChange</c>, <c>ringShard</c> and
 /// <c>datacenters</c>. Format 6 adds <c>dropped</c>, because a silo that ignored it would erase these keyspaces. Format 7 adds
 /// <c>firstIndex</c> and <c>droppedFirstIndex</c>, because a silo that ignored them would found replicas with another log. Format 8 adds
-/// <c>acceptorGeneration</c>, which marks a keyspace of registers, and <c>nextAcceptors</c>. A ring is written in the lowest format that can hold it.
+/// <c>acceptorGeneration</c>, which marks a keyspace of registers, and <c>nextAcceptors</c>.
+/// A ring is written in the lowest format that can hold it.
 /// Members can have a <c>protocol</c> in any format, and the ring a <c>founding</c>. Silos that do not know them leave them out.
 /// </remarks>
 public static class RingSnapshotJson
