@@ -21,6 +21,7 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
 
     private readonly TimeProvider time = work.Time;
     private readonly Dictionary<string, KeyspaceCopy> copies = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, KeyspaceBackup> registers = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> beginnings = new(StringComparer.Ordinal);
 
     /// <summary>See <see cref="BackupManifest.Access"/>.</summary>
@@ -38,9 +39,10 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
         {
             var moment = await CopyAsync(keyspaces, cancellationToken).ConfigureAwait(false);
             var completed = new List<KeyspaceBackup>();
-            foreach (var copy in keyspaces.Select(keyspace => copies[keyspace.Name]))
+            foreach (var (name, hasRegisters) in keyspaces.Select(static keyspace => (keyspace.Name, keyspace.HasRegisters)))
             {
-                completed.Add(await CompleteAsync(copy, moment.Revisions[copy.Keyspace.Name], cancellationToken).ConfigureAwait(false));
+                completed.Add(hasRegisters ? registers[name]
+                    : await CompleteAsync(copies[name], moment.Revisions[name], cancellationToken).ConfigureAwait(false));
             }
 
             var manifest = new BackupManifest(NewId(moment.To), clusterId, startedAt, moment.From, moment.To, moment.IsExact, completed)
@@ -146,9 +148,10 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
         while (true)
         {
             var current = keyspaces[0];
+            var sharded = keyspaces.FindAll(static keyspace => !keyspace.HasRegisters);
             try
             {
-                foreach (var keyspace in keyspaces)
+                foreach (var keyspace in sharded)
                 {
                     current = keyspace;
                     if (!copies.TryGetValue(keyspace.Name, out var copy))
@@ -163,12 +166,20 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
                     await copy.ReadAsync(cancellationToken).ConfigureAwait(false);
                 }
 
-                var moment = await CommonMoment.FindAsync(work.Client, keyspaces, work.Timeout, time, cancellationToken)
+                var moment = await CommonMoment.FindAsync(work.Client, sharded, work.Timeout, time, cancellationToken)
                     .ConfigureAwait(false);
-                foreach (var keyspace in keyspaces)
+                foreach (var keyspace in sharded)
                 {
                     current = keyspace;
                     await copies[keyspace.Name].ReachAsync(moment.Revisions[keyspace.Name], cancellationToken).ConfigureAwait(false);
+                }
+
+                // Each register is read at a moment of its own, after that of the shards.
+                foreach (var keyspace in keyspaces.Where(static keyspace => keyspace.HasRegisters))
+                {
+                    current = keyspace;
+                    registers[keyspace.Name] = await RegisterCopy.RunAsync(work, keyspace, cancellationToken).ConfigureAwait(false);
+                    moment = moment with { To = time.GetUtcNow(), IsExact = false };
                 }
 
                 // A keyspace that still exists now is the one that was read, because a new one of the same name has another group.

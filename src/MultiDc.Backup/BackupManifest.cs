@@ -47,6 +47,9 @@ internal sealed record BackupManifest(
     // The same lines, with a time to live of more than a day. Release 0.2.0 must refuse these: it would cut the time to 22 hours.
     private const int FormatWithLongTimes = 2;
 
+    // The same lines, with a keyspace of registers. Release 0.2.0 must refuse these: it has only Raft shards.
+    private const int FormatWithRegisters = 3;
+
     private static readonly TimeSpan LongestTimeOfFirstFormat = TimeSpan.FromHours(25);
 
     /// <summary>How the files of backups are written. What is missing or null in them is an error.</summary>
@@ -73,9 +76,13 @@ internal sealed record BackupManifest(
         new(Id, ClusterId, [.. Keyspaces.Select(static one => one.Settings.Name)], Keys, Bytes, From, To, IsExact);
 
     /// <summary>The settings of a keyspace as they are stored: as in the ring.</summary>
-    public static JsonElement ToJson(KeyspaceDescriptor keyspace) =>
-        JsonDocument.Parse(RingSnapshotJson.Serialize(new(default, [], [keyspace.Changed with { Incarnation = 0, FirstIndex = 0 }])))
-            .RootElement;
+    public static JsonElement ToJson(KeyspaceDescriptor keyspace)
+    {
+        // In a ring, acceptors have a generation, and that is one of its versions.
+        var version = keyspace.HasRegisters ? 1UL : 0;
+        var settings = keyspace.Changed with { Incarnation = 0, FirstIndex = 0, AcceptorGeneration = version, NextAcceptors = null };
+        return JsonDocument.Parse(RingSnapshotJson.Serialize(new(new(version), [], [settings]))).RootElement;
+    }
 
     public static KeyspaceDescriptor FromJson(JsonElement json) =>
         RingSnapshotJson.Deserialize(Encoding.UTF8.GetBytes(json.GetRawText())).Keyspaces is [var keyspace] ? keyspace
@@ -85,7 +92,8 @@ internal sealed record BackupManifest(
     {
         using var content = new MemoryStream();
         var limit = (To > StartedAt ? To : StartedAt) + LongestTimeOfFirstFormat;
-        var format = Keyspaces.Any(keyspace => keyspace.Leases.Values.Any(end => end > limit)) ? FormatWithLongTimes : Format;
+        var format = Keyspaces.Any(static keyspace => keyspace.Settings.HasRegisters) ? FormatWithRegisters
+            : Keyspaces.Any(keyspace => keyspace.Leases.Values.Any(end => end > limit)) ? FormatWithLongTimes : Format;
         Line(new BackupLine("backup", format, Id, ClusterId, StartedAt, From, To, IsExact, Access));
         foreach (var keyspace in Keyspaces)
         {
@@ -121,10 +129,10 @@ internal sealed record BackupManifest(
             var lines = Encoding.UTF8.GetString(content).Split('\n');
             line = 1;
             var head = Parse<BackupLine>(lines[0], "backup");
-            if (head.Format is not (Format or FormatWithLongTimes))
+            if (head.Format is < Format or > FormatWithRegisters)
             {
                 throw new BackupDamagedException(
-                    $"{file} has format {head.Format}, and this version of multidc reads formats {Format} and {FormatWithLongTimes}");
+                    $"{file} has format {head.Format}, and this version of multidc reads formats {Format} to {FormatWithRegisters}");
             }
 
             if (lines is not [.., var last, ""] || !last.StartsWith("""{"type":"end",""", StringComparison.Ordinal))

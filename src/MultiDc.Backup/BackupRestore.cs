@@ -34,16 +34,22 @@ internal sealed class BackupRestore(BackupWork work)
             return null;
         }
 
-        return new(existing, await HasKeysAsync(name, overwrite, cancellationToken).ConfigureAwait(false));
+        return new(existing, await HasKeysAsync(existing, overwrite, cancellationToken).ConfigureAwait(false));
     }
 
     /// <summary>Returns whether a keyspace has keys.</summary>
-    /// <inheritdoc cref="FindAsync"/>
-    public async Task<bool> HasKeysAsync(string name, bool overwrite, CancellationToken cancellationToken)
+    /// <inheritdoc cref="FindAsync" path="/exception"/>
+    public async Task<bool> HasKeysAsync(KeyspaceDescriptor keyspace, bool overwrite, CancellationToken cancellationToken)
     {
-        var page = await client.ScanPageAsync(name, default, 1, null, timeout, cancellationToken).ConfigureAwait(false);
-        return page.Rejection is { } rejection ? throw BackupProblem.Of(name, rejection.Reason, rejection.Detail)
-            : page.Entries.Count == 0 || overwrite ? page.Entries.Count > 0
+        var name = keyspace.Name;
+        var hasKeys = keyspace.HasRegisters
+            ? await Existing(keyspace, null, null, cancellationToken).AnyAsync(cancellationToken).ConfigureAwait(false)
+            : await client.ScanPageAsync(name, default, 1, null, timeout, cancellationToken).ConfigureAwait(false) switch
+            {
+                { Rejection: { } rejection } => throw BackupProblem.Of(name, rejection.Reason, rejection.Detail),
+                var page => page.Entries.Count > 0,
+            };
+        return !hasKeys || overwrite ? hasKeys
             : throw new BackupException(
                 BackupError.Rejected,
                 $"keyspace {Shown.Quoted(name)} has keys, so nothing was written to it. Restore under another name with "
@@ -65,10 +71,10 @@ internal sealed class BackupRestore(BackupWork work)
         var wanted = await FitAsync(unlimited, cancellationToken).ConfigureAwait(false);
         var created = await client.CreateKeyspaceAsync(wanted, cancellationToken).ConfigureAwait(false);
 
-        // Only the ring knows where its revisions begin. A datacenter that lags does not list it yet.
+        // Only the ring knows where its revisions begin, and the group of its registers. A datacenter that lags does not list it yet.
         return created is Applied
             ? await FindAsync(name, overwrite, cancellationToken).ConfigureAwait(false)
-                ?? new(wanted, await HasKeysAsync(name, overwrite, cancellationToken).ConfigureAwait(false))
+                ?? new(wanted, !wanted.HasRegisters && await HasKeysAsync(wanted, overwrite, cancellationToken).ConfigureAwait(false))
             : throw new BackupException(
                 BackupProblem.ErrorOf(created),
                 $"keyspace {Shown.Quoted(name)} cannot be created with its settings from the backup: {Outcomes.Describe(created)}. You can "
@@ -210,7 +216,8 @@ internal sealed class BackupRestore(BackupWork work)
 
     private IAsyncEnumerable<KeyValueEntry> Existing(
         KeyspaceDescriptor keyspace, byte[]? after, byte[]? upTo, CancellationToken cancellationToken) =>
-        PatientScan.RunAsync(client, keyspace.Name, after, upTo, timeout, cancellationToken)
+        keyspace.HasRegisters ? new RegisterScan(work, keyspace).RunAsync(after, upTo, cancellationToken)
+        : PatientScan.RunAsync(client, keyspace.Name, after, upTo, timeout, cancellationToken)
             .Where(static entry => entry.Lease.IsNone || !HeldLocks.IsPlace(entry.Key.Span));
 
     // Another system can have other datacenters. Then the keyspace uses all of them, as a new one does.

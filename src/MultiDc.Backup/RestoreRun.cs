@@ -43,7 +43,12 @@ internal sealed class RestoreRun(BackupWork work, BackupManifest manifest, Resto
         if (!restore.MayLowerRevisions
             && await new RestoredRevisions(work).RaiseAsync(backup, into.Keyspace, cancellationToken).ConfigureAwait(false))
         {
-            into = into with { HasKeys = await restore.HasKeysAsync(name, options.Overwrite, cancellationToken).ConfigureAwait(false) };
+            // Registers are listed by their group, and this client may not know the new one yet.
+            into = into with
+            {
+                HasKeys = !into.Keyspace.HasRegisters
+                    && await restore.HasKeysAsync(into.Keyspace, options.Overwrite, cancellationToken).ConfigureAwait(false),
+            };
         }
 
         try

@@ -31,9 +31,11 @@ internal sealed class RestoredRevisions(BackupWork work)
     /// <exception cref="BackupException">It cannot be reset, or does not answer.</exception>
     public async Task<bool> RaiseAsync(KeyspaceBackup backup, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
-        if (keyspace.FirstIndex > backup.LastRevision.Value || AreEnough(
-            backup, keyspace,
-            await CommonMoment.ReadRevisionsAsync(work.Client, keyspace, work.Timeout, cancellationToken).ConfigureAwait(false)))
+        if (keyspace.FirstIndex > backup.LastRevision.Value || (keyspace.HasRegisters
+            ? await AreRegistersAheadAsync(backup, keyspace, cancellationToken).ConfigureAwait(false)
+            : AreEnough(
+                backup, keyspace,
+                await CommonMoment.ReadRevisionsAsync(work.Client, keyspace, work.Timeout, cancellationToken).ConfigureAwait(false))))
         {
             return false;
         }
@@ -63,6 +65,26 @@ internal sealed class RestoredRevisions(BackupWork work)
 
         work.Progress.Notice(
             $"{keyspace.Name}: its revisions were smaller than the backup's. So it was dropped, and created again with its settings");
+        return true;
+    }
+
+    // Each register has revisions of its own, which a deletion keeps.
+    private async Task<bool> AreRegistersAheadAsync(KeyspaceBackup backup, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
+        var scan = new RegisterScan(work, keyspace);
+        byte[]? after = null;
+        foreach (var part in backup.Parts)
+        {
+            var entries = work.Folder.Read(part, after).Where(entry => entry.Revision > keyspace.FirstIndex).ToArray();
+            if (await scan.ReadAsync(entries.Select(static entry => entry.Key), cancellationToken)
+                .Where((present, i) => present.Revision.Value < entries[i].Revision).AnyAsync(cancellationToken).ConfigureAwait(false))
+            {
+                return false;
+            }
+
+            after = part.Last;
+        }
+
         return true;
     }
 }

@@ -29,8 +29,8 @@ internal sealed class ShardBatches(
     /// <exception cref="BackupException">An earlier operation failed.</exception>
     public async ValueTask AddAsync(WriteOperation operation)
     {
-        // A time to live needs more than one operation.
-        if (operation is ExpiringPutOperation)
+        // A time to live needs more than one operation. Registers have no batches.
+        if (operation is ExpiringPutOperation || keyspace.HasRegisters)
         {
             await BeginAsync(operation).ConfigureAwait(false);
             return;

@@ -1,7 +1,7 @@
 namespace MultiDc.Grains;
 
 /// <summary>
-/// Proposes for keyspaces of registers. Any silo answers, whatever the key is. The ticket is in the request context, as for
+/// Proposes for keyspaces of registers. The key is a datacenter, and any of its silos answers. The ticket is in the request context, as for
 /// <see cref="IAccessGrain"/>. Silos of release 0.2.0 do not have this grain.
 /// </summary>
 [Alias("MultiDc.IRegisterGrain")]
@@ -20,4 +20,13 @@ public interface IRegisterGrain : IGrainWithStringKey
     /// <param name="timeout">The time limit.</param>
     [Alias("Write")]
     Task<WriteResult> WriteAsync(string group, WriteOperation operation, TimeSpan timeout);
+
+    /// <summary>
+    /// Lists the next keys in their order, without values. It has every key that was written before the call. It also has keys that are
+    /// deleted or were never written, so read each. It needs the right to read the whole keyspace.
+    /// </summary>
+    /// <param name="group">The <see cref="Ring.KeyspaceDescriptor.Group"/> of the keyspace.</param>
+    /// <param name="after">The last key of the page before. Null: from the first.</param>
+    [Alias("ListKeys")]
+    Task<ScanReply> ListKeysAsync(string group, ReadOnlyMemory<byte>? after);
 }

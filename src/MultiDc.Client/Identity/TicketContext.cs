@@ -41,7 +41,7 @@ internal static class TicketContext
     // Every user may see how a replica is.
     private static bool WantsLogin(object? result) =>
         result is ReplicaStatus { State: ReplicaStatus.Denied } or CallerReport { User.Length: 0 }
-            or ReadRejected { Reason: RejectionReason.LoginRequired }
+            or ReadRejected { Reason: RejectionReason.LoginRequired } or ScanReply { Rejection.Reason: RejectionReason.LoginRequired }
         || FailureOf(result) is Rejected { Reason: RejectionReason.LoginRequired };
 
     private static WriteResult? FailureOf(object? result) => result switch
@@ -51,6 +51,7 @@ internal static class TicketContext
         ForgetSiloReply reply => reply.Failure,
         BalanceReport report => report.Failure,
         ReplicaChangeReport report => report.Failure,
+        RebuildReport report => report.Failure,
         RoleReport report => report.Failure,
         TokenReport report => report.Failure,
         _ => null,
@@ -68,6 +69,8 @@ internal static class TicketContext
             ForgetSiloReply reply => reply with { Failure = refusal },
             BalanceReport report => report with { Failure = refusal },
             ReplicaChangeReport report => report with { Failure = refusal },
+            RebuildReport report => report with { Failure = refusal },
+            ScanReply page => page with { Rejection = new(refusal.Reason, problem) },
             RoleReport report => report with { Failure = refusal },
             TokenReport report => report with { Failure = refusal },
             ReplicaStatus status => status with { Detail = problem },

@@ -97,6 +97,7 @@ internal sealed class TicketedLink(IDatacenterLink inner, ITicketSource tickets)
             _ when typeof(TGrain) == typeof(IKeyspaceResetGrain) => new TicketedReset((IKeyspaceResetGrain)grain, tickets) as TGrain,
             _ when typeof(TGrain) == typeof(ITokenGrain) => new TicketedTokens((ITokenGrain)grain, tickets) as TGrain,
             _ when typeof(TGrain) == typeof(IRegisterGrain) => new TicketedRegisters((IRegisterGrain)grain, tickets) as TGrain,
+            _ when typeof(TGrain) == typeof(IRebuildGrain) => new TicketedRebuild((IRebuildGrain)grain, tickets) as TGrain,
             _ => grain,
         };
         return grain is not null;

@@ -10,4 +10,7 @@ internal sealed class TicketedRegisters(IRegisterGrain inner, ITicketSource tick
 
     public Task<WriteResult> WriteAsync(string group, WriteOperation operation, TimeSpan timeout) =>
         TicketContext.ShowAsync(tickets, () => inner.WriteAsync(group, operation, timeout));
+
+    public Task<ScanReply> ListKeysAsync(string group, ReadOnlyMemory<byte>? after) =>
+        TicketContext.ShowAsync(tickets, () => inner.ListKeysAsync(group, after));
 }

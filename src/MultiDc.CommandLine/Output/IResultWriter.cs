@@ -72,6 +72,9 @@ internal interface IResultWriter
     /// <summary>The shards of a keyspace get other replicas, or not. Null: those of all keyspaces.</summary>
     void ReplicasAltered(string? keyspace, OperatorReply reply);
 
+    /// <summary>A keyspace of registers has new acceptors, or not.</summary>
+    void KeyspaceRebuilt(string keyspace, OperatorReply reply);
+
     /// <summary>How far the shards of a keyspace are with their new replicas.</summary>
     void ReplicasChange(KeyspaceDescriptor keyspace, ReplicaChangeReport report);
 

@@ -14,14 +14,15 @@ internal sealed class BackupAssembly(
     public BackupManifest Run(SalvagePlan plan, string clusterId, TimeProvider time)
     {
         var startedAt = time.GetUtcNow();
-        var written = plan.Keyspaces.Select(keyspace => (Plan: keyspace, Parts: WriteParts(keyspace))).ToArray();
+        var written = plan.Keyspaces.Select(Write).ToArray();
         var now = time.GetUtcNow();
         var stamp = now.ToString("yyyy-MM-dd'T'HH-mm-ss'Z'", CultureInfo.InvariantCulture);
         var id = Enumerable.Range(1, int.MaxValue).Select(number => number == 1 ? stamp : $"{stamp}-{number}")
             .First(candidate => !File.Exists(folder.ManifestOf(candidate)));
 
         // Logs have no times. So there is no moment of which it is known that the backup has all writes before it.
-        KeyspaceBackup[] keyspaces = [.. written.Select(one => Describe(one.Plan, one.Parts, now))];
+        KeyspaceBackup[] keyspaces = [.. written.Select(one => one.LastOfRegisters is { } last
+            ? RegisterCopy.Describe(one.Plan.Keyspace, last, one.Parts) : Describe(one.Plan, one.Parts, now))];
         return new(id, clusterId, startedAt, DateTimeOffset.UnixEpoch, now, IsExact: false, keyspaces) { Access = plan.Access };
     }
 
@@ -35,10 +36,24 @@ internal sealed class BackupAssembly(
             lease => now + TimeSpan.FromMilliseconds(plan.Shards[lease.Shard].Copy!.Replica.Leases.GetValueOrDefault(lease.Lease))),
         parts);
 
-    private List<BackupPart> WriteParts(KeyspacePlan plan)
+    private (KeyspacePlan Plan, List<BackupPart> Parts, Revision? LastOfRegisters) Write(KeyspacePlan plan)
     {
         var (parts, keys) = (new List<BackupPart>(), 0L);
         var writer = new PartWriter(folder, plan.Keyspace, parts.Add);
+        var registers = plan.Keyspace.HasRegisters ? new SalvagedRegisters(plan.Keyspace.FirstIndex) : null;
+        foreach (var entry in registers?.Read(Merge(plan)) ?? Merge(plan))
+        {
+            writer.Add(entry);
+            keys++;
+            progress.Show(() => $"{plan.Keyspace.Name}: {keys} keys");
+        }
+
+        writer.Finish();
+        return (plan, parts, registers?.LastRevision);
+    }
+
+    private IEnumerable<BackupEntry> Merge(KeyspacePlan plan)
+    {
         var heads = new PriorityQueue<IEnumerator<BackupEntry>, ReadOnlyMemory<byte>>(OverlaidState.KeyOrder);
         foreach (var copy in plan.Shards.Select(static shard => shard.Copy).OfType<Survivor>())
         {
@@ -48,14 +63,9 @@ internal sealed class BackupAssembly(
         while (heads.TryDequeue(out var shard, out _))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            writer.Add(shard.Current);
-            keys++;
-            progress.Show(() => $"{plan.Keyspace.Name}: {keys} keys");
+            yield return shard.Current;
             Advance(shard);
         }
-
-        writer.Finish();
-        return parts;
 
         void Advance(IEnumerator<BackupEntry> shard)
         {

@@ -12,7 +12,7 @@ internal sealed record Survivor(string File, ReplicaAddress Address, SalvagedRep
 /// <param name="Copy">The copy that is taken. Null if none has survived.</param>
 internal sealed record ShardPlan(ShardId Shard, Survivor? Copy);
 
-/// <summary>A keyspace of which at least one shard has survived.</summary>
+/// <summary>A keyspace of which at least one shard has survived. With registers, the shards are those of its acceptors.</summary>
 internal sealed record KeyspacePlan(KeyspaceDescriptor Keyspace, IReadOnlyList<ShardPlan> Shards);
 
 /// <summary>Decides what a backup takes from salvaged stores, and what it lacks.</summary>
@@ -48,7 +48,7 @@ internal sealed class SalvagePlan
 
         foreach (var keyspace in ring.Keyspaces)
         {
-            Add(keyspace);
+            (keyspace.HasRegisters ? AddRegisters : (Action<KeyspaceDescriptor>)Add)(keyspace);
         }
 
         var groups = survivors.Where(static shard => shard.Key != ShardId.Ring).SelectMany(static shard => shard)
@@ -101,9 +101,38 @@ internal sealed class SalvagePlan
         }
     }
 
+    // Nothing refills an acceptor that has missed a write. So only a majority has all that was acknowledged, however long ago.
+    private void AddRegisters(KeyspaceDescriptor keyspace)
+    {
+        ShardPlan[] acceptors = [.. keyspace.Acceptors.Select(static acceptor => acceptor.ShardAt(0)).Select(
+            shard => new ShardPlan(shard, BestOf(shard, SalvagedKind.Copy)))];
+        if (acceptors.All(static acceptor => acceptor.Copy is null))
+        {
+            gaps.Add($"keyspace {keyspace.Name} is LOST: none of the {acceptors.Length} acceptors of its registers has survived");
+            return;
+        }
+
+        keyspaces.Add(new(keyspace, acceptors));
+        var sound = acceptors.Count(static acceptor => acceptor.Copy?.Replica is { Damage: null, Doubt: null });
+        var isEnough = sound > acceptors.Length / 2;
+        (isEnough ? notes : gaps).Add(
+            $"keyspace {keyspace.Name} has registers, and {sound} of its {acceptors.Length} acceptors survived whole: "
+            + (isEnough ? "each key has the latest value that they know" : "it may lack any write that the others have acknowledged"));
+    }
+
     // The replicas know their ranges, so the keys need no ring.
     private void AddUnlisted(RingSnapshot ring, IGrouping<string, Survivor> group)
     {
+        if (Names.IsAcceptor(group.Key))
+        {
+            if (!ring.HasDropped(group.Key))
+            {
+                gaps.Add($"the registers of acceptor {group.Key} are left out: the ring does not tell their keyspace");
+            }
+
+            return;
+        }
+
         if (ring.HasDropped(group.Key))
         {
             notes.Add($"keyspace {group.Key} was dropped, and is left out");

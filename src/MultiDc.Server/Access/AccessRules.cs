@@ -41,6 +41,8 @@ internal static class AccessRules
         [Method<IRingGrain>(nameof(IRingGrain.AlterKeyspaceAsync))] = OnKeyspace("alter keyspace"),
         [Method<IRingGrain>(nameof(IRingGrain.DropKeyspaceAsync))] = OnKeyspace("drop keyspace"),
         [Method<IKeyspaceResetGrain>(nameof(IKeyspaceResetGrain.ResetKeyspaceAsync))] = OnKeyspace("reset keyspace"),
+        [Method<IRebuildGrain>(nameof(IRebuildGrain.BeginRebuildAsync))] = OnKeyspace("rebuild keyspace"),
+        [Method<IRebuildGrain>(nameof(IRebuildGrain.GetRebuildAsync))] = AccessRule.Login,
 
         [Method<IUsageGrain>(nameof(IUsageGrain.GetUsageAsync))] = AccessRule.Login,
         [Method<IOperatorGrain>(nameof(IOperatorGrain.GetBalanceAsync))] = AccessRule.Login,
@@ -73,6 +75,7 @@ internal static class AccessRules
         [Method<ITokenGrain>(nameof(ITokenGrain.GetTokensAsync))] = AccessRule.Open,
         [Method<IRegisterGrain>(nameof(IRegisterGrain.ReadAsync))] = AccessRule.Open,
         [Method<IRegisterGrain>(nameof(IRegisterGrain.WriteAsync))] = AccessRule.Open,
+        [Method<IRegisterGrain>(nameof(IRegisterGrain.ListKeysAsync))] = AccessRule.Open,
     }.ToFrozenDictionary();
 
     /// <summary>The rule for a method. Null if there is none, so that nobody but silos may call it.</summary>

@@ -16,6 +16,7 @@ internal static class Refusals
         var result when result == typeof(ForgetSiloReply) => new ForgetSiloReply(refusal, false, 0),
         var result when result == typeof(BalanceReport) => new BalanceReport(refusal, false, 0, [], [], 0, []),
         var result when result == typeof(ReplicaChangeReport) => new ReplicaChangeReport(refusal, null, []),
+        var result when result == typeof(RebuildReport) => new RebuildReport(refusal),
         var result when result == typeof(RoleReport) => new RoleReport(refusal, default, [], []),
         _ => throw new UnauthorizedAccessException(refusal.Detail),
     };
@@ -25,6 +26,7 @@ internal static class Refusals
     {
         OperatorReply reply => reply.Failure is { } failure ? Describe(failure) : reply.HasChanged ? "done" : "nothing to change",
         ForgetSiloReply reply => reply.Failure is { } failure ? Describe(failure) : "done",
+        RebuildReport report => report.Failure is { } failure ? Describe(failure) : "begun",
         Applied => "done",
         Rejected rejected => $"rejected as {rejected.Reason}",
         Unknown => "unknown",

@@ -21,8 +21,8 @@ namespace MultiDc.Server.Control;
 internal sealed class RingGrain(
     RingShard shard, RingRefresher refresher, ReplicaUpkeep upkeep, RingRecall recall, KeyspaceOrders keyspaces,
     ReplicaOrders replicaOrders, DatacenterOrders datacenterOrders, HomeOrders homes, DatacenterSiloChooser chooser,
-    IOptions<MultiDcOptions> options)
-    : Grain, IRingGrain, IKeyspaceResetGrain, IHomeRegisterGrain
+    KeyspaceRebuilds rebuilds, IOptions<MultiDcOptions> options)
+    : Grain, IRingGrain, IKeyspaceResetGrain, IRebuildGrain, IHomeRegisterGrain
 {
     private readonly string local = options.Value.Datacenter;
 
@@ -83,6 +83,11 @@ internal sealed class RingGrain(
 
     public Task<WriteResult> ResetKeyspaceAsync(string keyspace, Revision above) =>
         keyspaces.ResetAsync(keyspace, above, shard.ChangeAsync);
+
+    public Task<RebuildReport> BeginRebuildAsync(string keyspace, ImmutableArray<DatacenterId> datacenters) =>
+        rebuilds.BeginAsync(keyspace, datacenters);
+
+    public Task<RebuildReport> GetRebuildAsync(string keyspace, ulong generation) => rebuilds.GetAsync(keyspace, generation);
 
     public Task<WriteResult> DropKeyspaceAsync(string keyspace, ulong? incarnation) =>
         keyspaces.DropForGoodAsync(keyspace, incarnation, shard.ChangeAsync);

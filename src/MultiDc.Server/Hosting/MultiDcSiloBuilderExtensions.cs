@@ -47,6 +47,7 @@ public static class MultiDcSiloBuilderExtensions
             [SiloTopology.TlsKey] = options.Tls.IsOn ? $"{options.Tls.Mode}" : SiloTopology.Off,
         });
         builder.AddPlacementDirector<DatacenterPlacement, DatacenterPlacementDirector>();
+        builder.AddPlacementDirector<NearbyPlacement, NearbyPlacementDirector>();
         builder.AddGrainDirectory(SiloLocalGrainDirectory.Name, static (_, _) => new SiloLocalGrainDirectory());
         builder.AddGrainService<ReplicaHomeService>();
         builder.AddGrainService<UsageService>();

@@ -159,6 +159,7 @@ internal static class SiloServices
             .AddScoped<HomeOrders>()
             .AddSingleton<RingRecall>()
             .AddSingleton<KeyspaceOrders>()
+            .AddScoped<KeyspaceRebuilds>()
             .AddSingleton<ReplicaOrders>()
             .AddSingleton<DatacenterOrders>()
             .AddSingleton<INewcomerCheck>(static provider => provider.Create<NewcomerCheck>(OwnLinks(provider)))

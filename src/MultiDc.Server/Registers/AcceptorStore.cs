@@ -20,6 +20,9 @@ internal sealed class AcceptorUnavailableException(string message) : Exception(m
 /// </summary>
 internal sealed class AcceptorStore(ShardRouter router, ReplicaAddress seat)
 {
+    /// <summary>Why a sealed acceptor does not answer.</summary>
+    public const string Sealed = "a rebuild has sealed it. If that has failed, repeat 'multidc keyspace rebuild'";
+
     private const int RowsOfPage = 256;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -29,6 +32,12 @@ internal sealed class AcceptorStore(ShardRouter router, ReplicaAddress seat)
 
     private readonly ReplicaPlace[] places = [seat.Place];
 
+    /// <summary>
+    /// Ends the writes that begin from now on. The router must not repeat one in a later opening: it would raise the count of a store that
+    /// has forgotten others.
+    /// </summary>
+    public CancellationToken Ended { get; set; }
+
     /// <summary>The key under which a register's row is stored.</summary>
     public static byte[] RowKeyOf(ReadOnlySpan<byte> key) => [.. RowPrefix, .. key];
 
@@ -36,7 +45,7 @@ internal sealed class AcceptorStore(ShardRouter router, ReplicaAddress seat)
     public async Task<(Acceptor Row, Revision Revision)> ReadAsync(ReadOnlyMemory<byte> key)
     {
         var read = await Task.WhenAll(GetAsync(RowKeyOf(key.Span)), GetAsync(SealedKey));
-        return read[1] is not null ? throw new AcceptorUnavailableException("it is sealed, because its keyspace is rebuilt")
+        return read[1] is not null ? throw new AcceptorUnavailableException(Sealed)
             : read[0] is { } row ? (PaxosCodec.Decode<Acceptor>(row.Value), row.ModifyRevision) : (Acceptor.Initial, default);
     }
 
@@ -55,11 +64,27 @@ internal sealed class AcceptorStore(ShardRouter router, ReplicaAddress seat)
     /// <inheritdoc cref="IAcceptorGrain.NoteAsync"/>
     public async Task<ImmutableArray<long>> NoteAsync(ImmutableArray<long> writeCounts)
     {
-        var steps = writeCounts.Select(static (count, i) => new MaxOperation(Encoding.ASCII.GetBytes($"seen/{i}"), count));
+        var steps = writeCounts.Select(static (count, i) => new MaxOperation(SeenKeyOf(i), count));
         return [.. (await CommitAsync([], steps)).Results.Select(static result => result.Number!.Value)];
     }
 
-    public Task SealAsync() => CommitAsync([], [new PutOperation(SealedKey, default)]);
+    /// <returns>The number of writes. A seal counts, so that a store which forgets it is found.</returns>
+    public async Task<long> SealAsync() =>
+        (await CommitAsync([], [new PutOperation(SealedKey, default), new AddOperation(CountKey, 1)])).Results[^1].Number!.Value;
+
+    /// <summary>
+    /// Gives rows to an acceptor that answers nobody yet. All acceptors of its set get the same ones. They count as writes that all have
+    /// seen, so that a store is refused if it is rolled back to a time when it lacked some.
+    /// </summary>
+    /// <remarks>Never repeat it after a failure. The first write could come late, and replace a row that has changed since.</remarks>
+    public Task FillAsync(IReadOnlyCollection<(ReadOnlyMemory<byte> Key, Acceptor Row)> rows, int acceptors, TimeSpan patience) =>
+        CommitAsync(
+            [],
+            [
+                .. rows.Select(static one => new PutOperation(RowKeyOf(one.Key.Span), PaxosCodec.Encode(one.Row))),
+                .. Enumerable.Range(0, acceptors).Select(SeenKeyOf).Append(CountKey).Select(key => new AddOperation(key, rows.Count)),
+            ],
+            patience);
 
     public async Task<AcceptorRows> ReadRowsAsync(ReadOnlyMemory<byte>? after)
     {
@@ -77,13 +102,16 @@ internal sealed class AcceptorStore(ShardRouter router, ReplicaAddress seat)
         var other => throw new AcceptorUnavailableException(((ReadRejected)other).Detail),
     };
 
-    private async Task<AppliedBatch> CommitAsync(IEnumerable<Compare> conditions, IEnumerable<WriteOperation> steps) =>
-        await router.WriteAsync(seat.Shard, places, BatchOperation.Of(conditions, steps), Patience) switch
+    private async Task<AppliedBatch> CommitAsync(
+        IEnumerable<Compare> conditions, IEnumerable<WriteOperation> steps, TimeSpan? patience = null) =>
+        await router.WriteAsync(seat.Shard, places, BatchOperation.Of(conditions, steps), patience ?? Patience, Ended) switch
         {
             AppliedBatch applied => applied,
             Rejected rejected => throw new AcceptorUnavailableException(rejected.Detail),
             var other => throw new AcceptorUnavailableException(((Unknown)other).Detail),
         };
+
+    private static byte[] SeenKeyOf(int acceptor) => Encoding.ASCII.GetBytes($"seen/{acceptor}");
 
     private static long NumberOf(KeyValueEntry? entry) => entry is null ? 0 : long.Parse(entry.Value.Span, CultureInfo.InvariantCulture);
 }

@@ -13,8 +13,9 @@ namespace MultiDc.Server.Serving;
 
 /// <inheritdoc/>
 /// <remarks>Every silo has an activation of its own. So a request depends on no other silo than the client's gateway.</remarks>
-[PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
-internal sealed class RegisterGrain(Proposer proposer, AccessGate gate, IDatacenterLinks links) : Grain, IRegisterGrain
+[NearbyPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
+internal sealed class RegisterGrain(Proposer proposer, AcceptorLinks acceptors, AccessGate gate, IDatacenterLinks links)
+    : Grain, IRegisterGrain
 {
     // Orleans gives up a call after 30 s.
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromSeconds(25);
@@ -35,6 +36,15 @@ internal sealed class RegisterGrain(Proposer proposer, AccessGate gate, IDatacen
         return keyspace is null ? refusal! : await proposer.WriteAsync(keyspace, operation, Limit(timeout));
     }
 
+    public async Task<ScanReply> ListKeysAsync(string group, ReadOnlyMemory<byte>? after)
+    {
+        var (keyspace, refusal) = Admit(
+            group, static rights => OperationRights.Find(rights, AccessRight.Read, ReadOnlyMemory<byte>.Empty),
+            _ => after is { } last ? RegisterLimits.DescribeKeyProblem(last.Span) : null);
+        return keyspace is null
+            ? new([], false, new(refusal!.Reason, refusal.Detail)) : await AcceptorPages.ListKeysAsync(acceptors, keyspace, after);
+    }
+
     private (KeyspaceDescriptor? Keyspace, Rejected? Refusal) Admit(
         string group, Func<KeyspaceRights, MissingRight?> findMissing, Func<KeyspaceDescriptor, string?> describeProblem)
     {
@@ -51,8 +61,13 @@ internal sealed class RegisterGrain(Proposer proposer, AccessGate gate, IDatacen
 
         return proposer.Find(group) is not { } keyspace ? (null, proposer.DescribeAbsence(group))
             : describeProblem(keyspace) is { } problem ? (null, new(RejectionReason.InvalidArgument, problem))
+            : keyspace.Datacenters.Count(IsUp) <= keyspace.Datacenters.Length / 2
+                ? (null, new(RejectionReason.Unavailable, $"datacenter {links.Local} reaches no majority of the acceptors"))
             : (keyspace, null);
     }
+
+    // Without a majority the answer comes at once, so that the client can ask another datacenter.
+    private bool IsUp(DatacenterId datacenter) => links.TryGetLink(datacenter, out var link) && link.IsUp;
 
     private static TimeSpan Limit(TimeSpan timeout) => TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, 0, LongestTimeout.Ticks));
 }

@@ -140,10 +140,10 @@ public sealed class BackupFileTests : IDisposable
             Assert.True(cut.ExitCode == 7 && cut.Error.Contains(file, StringComparison.Ordinal), $"{at}: {cut}");
         }
 
-        var later = Encoding.UTF8.GetString(whole).Replace("\"format\":1,\"id\"", "\"format\":3,\"id\"", StringComparison.Ordinal);
+        var later = Encoding.UTF8.GetString(whole).Replace("\"format\":1,\"id\"", "\"format\":4,\"id\"", StringComparison.Ordinal);
         await File.WriteAllTextAsync(file, later);
         Assert.Equal(
-            $"multidc: {file} has format 3, and this version of multidc reads formats 1 and 2\n", (await run.RunAsync("list")).Error);
+            $"multidc: {file} has format 4, and this version of multidc reads formats 1 to 3\n", (await run.RunAsync("list")).Error);
     }
 
     [Fact]

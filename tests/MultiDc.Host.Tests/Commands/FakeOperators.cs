@@ -34,7 +34,7 @@ internal sealed class FakeOperators : IDatacenterLinks
     }
 
     private sealed class Link(FakeOperators all, DatacenterId datacenter)
-        : IDatacenterLink, IOperatorGrain, IAccessGrain, ITokenGrain, IUsageGrain
+        : IDatacenterLink, IOperatorGrain, IAccessGrain, ITokenGrain, IUsageGrain, IRebuildGrain
     {
         public DatacenterId Datacenter => datacenter;
 
@@ -75,6 +75,12 @@ internal sealed class FakeOperators : IDatacenterLinks
             string keyspace, ImmutableArray<DatacenterId> datacenters, ImmutableArray<int> replicas) =>
             AnswerAsync<OperatorReply>(
                 $"{keyspace}: {string.Join(",", datacenters.Zip(replicas, (at, count) => $"{at}={count}"))}");
+
+        public Task<RebuildReport> BeginRebuildAsync(string keyspace, ImmutableArray<DatacenterId> datacenters) =>
+            AnswerAsync<RebuildReport>($"rebuild {keyspace} in {string.Join(',', datacenters)}");
+
+        public Task<RebuildReport> GetRebuildAsync(string keyspace, ulong generation) =>
+            AnswerAsync<RebuildReport>($"how far is {keyspace} {generation}");
 
         public Task<ReplicaChangeReport> GetReplicaChangeAsync(string keyspace) => AnswerAsync<ReplicaChangeReport>($"show {keyspace}");
 

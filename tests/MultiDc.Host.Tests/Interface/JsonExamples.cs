@@ -86,12 +86,15 @@ internal static class JsonExamples
                 MaxShardBytes = 1_000,
                 Survives = SurvivalGoal.Silo,
             },
+            KeyspaceDescriptor.OfRegisters("r", [new("dc1")]) with { AcceptorGeneration = 2, NextAcceptors = new(3, [new("dc2")]) },
         ];
         await AddAsync("keyspace", "list");
         await AddAsync("keyspace", "show", "k");
+        await AddAsync("keyspace", "show", "r");
         run.Client.Ring = new(new(4), [new("dc1/silo-1", new("dc1"), 2)], [.. run.Client.Keyspaces]);
         run.Client.Replicas.Add(new("k/0@dc1", "dc1/silo-1", "running", "", "Leader", 5, new("dc1"), 10, 9, 11, 3) { LeaderOrdinal = 2 });
         run.Client.Replicas.Add(new("k/0@dc2", "", "unreachable", "why", "", 0, null, 0, 0, 0, 0));
+        run.Client.Replicas.Add(new("multidc.acceptor.1~2/0@dc1", "dc1/silo-1", "running", "", "Leader", 1, new("dc1"), 4, 4, 4, 1));
         await AddAsync("status");
         members.AddRange(JsonShape.Describe("multidc status --json", Printed(static output =>
             new JsonResultWriter(output).Status(
@@ -129,6 +132,8 @@ internal static class JsonExamples
             await AddAsync("keyspace", "restore", "k");
             await AddAsync("keyspace", "erase", "k", "--yes");
             await AddAsync("keyspace", "alter", "--all", "--replicas", "dc1=3");
+            operators.Answers[new("dc1")] = () => new RebuildReport(null) { Outcome = reply with { Warning = "one does not answer yet" } };
+            await AddAsync("keyspace", "rebuild", "k");
         }
 
         operators.Answers[new("dc1")] = static () => new OperatorReply(null, true) { Warning = "he still has access" };

@@ -17,7 +17,7 @@ public sealed class SiloAuthenticatorTests
     private static readonly Type[] SiloOnly =
     [
         typeof(IReplicaPeerGrain), typeof(IHomeRegisterGrain), typeof(IRaftReceiverGrain), typeof(IDatacenterReportGrain),
-        typeof(ISystemHeraldGrain),
+        typeof(ISystemHeraldGrain), typeof(IAcceptorGrain),
     ];
 
     [Fact]
