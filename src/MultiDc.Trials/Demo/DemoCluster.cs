@@ -16,6 +16,9 @@ internal sealed class DemoCluster : IDisposable
     public const string ClusterId = "multidc-demo";
     public const string Keyspace = "demo";
 
+    /// <summary>The keyspace of registers.</summary>
+    public const string Registers = "flags";
+
     /// <summary>The user of all clients, if silos check rights.</summary>
     public const string User = "demo";
 

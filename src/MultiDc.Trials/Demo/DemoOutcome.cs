@@ -12,6 +12,12 @@ namespace MultiDc.Trials.Demo;
 /// <param name="WritePauses">The longest pause after each kill.</param>
 internal sealed record DemoOutcome(IReadOnlyList<Operation> History, long ReadFrom, int Increments, IReadOnlyList<TimeSpan> WritePauses)
 {
+    /// <summary>All operations on registers, with the same final reads. They are checked by themselves.</summary>
+    public IReadOnlyList<Operation> RegisterHistory { get; init; } = [];
+
+    /// <summary>The longest pause of writes to registers after each kill, in the datacenters that lived.</summary>
+    public IReadOnlyList<TimeSpan> RegisterPauses { get; init; } = [];
+
     /// <summary>Checks the run and prints the verdict.</summary>
     /// <returns>True if there was no violation.</returns>
     public bool Judge(Action<string> say)
@@ -32,13 +38,28 @@ internal sealed record DemoOutcome(IReadOnlyList<Operation> History, long ReadFr
             say($"write pause  p50 {p50:0.00} s, p99 {p99:0.00} s over {Counted.Of(WritePauses.Count, "kill")} of the leaders' datacenter");
         }
 
-        foreach (var explanation in judgement.Explanations)
+        var registers = JudgeRegisters(say);
+        foreach (var explanation in judgement.Explanations.Concat(registers.Explanations))
         {
             say(explanation);
         }
 
-        var isKept = judgement.IsKept && counter == Increments;
-        say($"VERDICT      {judgement.InAWord(isKept)}");
+        var isKept = judgement.IsKept && counter == Increments && registers.IsKept;
+        say($"VERDICT      {(judgement.IsKept && counter == Increments ? registers : judgement).InAWord(isKept)}");
         return isKept;
+    }
+
+    private Judgement JudgeRegisters(Action<string> say)
+    {
+        var judgement = Judgement.Of(RegisterHistory, ReadFrom);
+        say($"registers    {RegisterHistory.Count:n0} operations on {judgement.Final.Count:n0} keys: {Judgement.Count(RegisterHistory)}; "
+            + $"{(judgement.Verdict is Linearizable ? "" : "NOT ")}linearizable, {(judgement.Durability.IsDurable ? "" : "NOT ")}durable");
+        if (RegisterPauses.Count > 0)
+        {
+            var (p50, p99) = (Pauses.Percentile(RegisterPauses, 50).TotalSeconds, Pauses.Percentile(RegisterPauses, 99).TotalSeconds);
+            say($"their pause  p50 {p50:0.00} s, p99 {p99:0.00} s between two writes of a datacenter that lived");
+        }
+
+        return judgement;
     }
 }

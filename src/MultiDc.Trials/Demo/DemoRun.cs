@@ -14,7 +14,9 @@ internal sealed class DemoRun(DemoOptions options, IReadOnlyList<KeyValuePair<st
     private readonly List<DemoClient> clients = [];
     private List<DemoClient> readers = [];
     private readonly List<TimeSpan> writePauses = [];
+    private readonly List<TimeSpan> registerPauses = [];
     private readonly HistoryRecorder recorder = new(time, DemoCluster.Keyspace, time.GetTimestamp());
+    private ulong acceptorGeneration;
 
     /// <summary>Runs the demo up to the final reads.</summary>
     /// <exception cref="DemoFailedException">The demo could not continue. This says nothing about the data.</exception>
@@ -22,6 +24,8 @@ internal sealed class DemoRun(DemoOptions options, IReadOnlyList<KeyValuePair<st
     {
         await StartAsync(stop);
         var workload = new Workload(recorder, clients, readers, rows, options);
+        var ofRegisters = recorder.ForKeyspace(DemoCluster.Registers);
+        var flags = new RegisterWorkload(ofRegisters, clients, time, options.Seed);
         using var workEnds = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var watching = WatchAsync(workEnds.Token);
 
@@ -29,10 +33,13 @@ internal sealed class DemoRun(DemoOptions options, IReadOnlyList<KeyValuePair<st
         await workload.LoadAsync(stop);
         display.Say($"loaded {rows.Count:n0} rows in {time.GetElapsedTime(startedAt).TotalSeconds:0.0} s; every one is acknowledged by a majority of datacenters");
 
+        await UntilAsync(() => IsWholeAsync(stop), "the acceptors of the registers did not start", stop);
+        display.Say("beside the shards, every datacenter reads and writes registers, which have no leader");
+
         startedAt = time.GetTimestamp();
         display.Say($"{options.Workers} readers and {options.Workers} writers in every datacenter, and {options.Increments:n0} increments of one counter from all of them");
         var counting = workload.CountAsync(stop);
-        var working = workload.ReadAndWriteAsync(workEnds.Token);
+        var working = Task.WhenAll(workload.ReadAndWriteAsync(workEnds.Token), flags.ReadAndWriteAsync(workEnds.Token));
         for (var kill = 1; kill <= options.Kills; kill++)
         {
             if (kill == 1)
@@ -40,7 +47,7 @@ internal sealed class DemoRun(DemoOptions options, IReadOnlyList<KeyValuePair<st
                 await UntilAsync(() => workload.Incremented >= options.Increments / 2 || counting.IsCompleted, "the counter did not get half-way", stop);
             }
 
-            await KillAndReviveAsync(kill, workload, stop);
+            await KillAndReviveAsync(kill, workload, ofRegisters, stop);
         }
 
         await UntilAsync(() => counting.IsCompleted && time.GetElapsedTime(startedAt) >= options.Duration, "the counter did not get to its end", stop);
@@ -50,8 +57,11 @@ internal sealed class DemoRun(DemoOptions options, IReadOnlyList<KeyValuePair<st
 
         display.Say("all quiet; reading every key once more");
         var readFrom = recorder.Now;
-        await workload.ReadAllAsync(stop);
-        return new([.. recorder.Operations], readFrom, options.Increments, writePauses);
+        await Task.WhenAll(workload.ReadAllAsync(stop), flags.ReadAllAsync(stop));
+        return new([.. recorder.Operations], readFrom, options.Increments, writePauses)
+        {
+            RegisterHistory = [.. ofRegisters.Operations], RegisterPauses = registerPauses,
+        };
     }
 
     public async ValueTask DisposeAsync()
@@ -90,6 +100,10 @@ internal sealed class DemoRun(DemoOptions options, IReadOnlyList<KeyValuePair<st
 
         await UntilAsync(async () => (await ViewAsync(stop)).IsWhole(cluster.Datacenters.Count), "the shards did not find leaders", stop);
         display.Say($"{options.Shards} shards with a replica in every datacenter, all with a leader");
+        if (!options.Secure)
+        {
+            await CreateRegistersAsync(clients[0], stop);
+        }
 
         Task<DemoClient[]> ConnectAsync() => Task.WhenAll(cluster.Datacenters.Select(d => DemoClient.ConnectAsync(d.Name, cluster, DemoCluster.User, connecting.Token)));
     }
@@ -102,12 +116,24 @@ internal sealed class DemoRun(DemoOptions options, IReadOnlyList<KeyValuePair<st
             await UntilAsync(
                 () => administrator.GrantAsync(new(DemoCluster.User, DemoCluster.Keyspace, "", AccessRight.Write)),
                 "the clients got no rights", stop);
+            await CreateRegistersAsync(administrator, stop);
+            await UntilAsync(
+                () => administrator.GrantAsync(new(DemoCluster.User, DemoCluster.Registers, "", AccessRight.Write)),
+                "the clients got no rights", stop);
         }
 
         display.Say($"all connections are encrypted; the clients are user '{DemoCluster.User}', who may only read and write these keys");
     }
 
-    private async Task KillAndReviveAsync(int kill, Workload workload, CancellationToken stop)
+    // Their acceptors start while the rows are loaded.
+    private async Task CreateRegistersAsync(DemoClient creator, CancellationToken stop)
+    {
+        var (generation, problem) = await RegisterKeyspace.CreateAsync(creator.Client, DemoCluster.Registers, time, stop);
+        acceptorGeneration =
+            problem is null ? generation : throw new DemoFailedException($"{problem}; the logs are below {options.Folder}");
+    }
+
+    private async Task KillAndReviveAsync(int kill, Workload workload, HistoryRecorder ofRegisters, CancellationToken stop)
     {
         var view = await ViewAsync(stop);
         var victim = cluster.Datacenters.MaxBy(datacenter => view.LedBy(datacenter.Name).Length)!;
@@ -118,6 +144,8 @@ internal sealed class DemoRun(DemoOptions options, IReadOnlyList<KeyValuePair<st
             + $"the counter stood at {workload.Incremented}");
 
         await Task.Delay(options.Downtime, time, stop);
+        var (others, until) = (cluster.Gateways.Keys.Where(name => name != victim.Name), recorder.Now);
+        registerPauses.Add(RegisterWorkload.LongestPause([.. ofRegisters.Operations], others, killedAt, until));
         var pause = TimeSpan.Zero;
         await UntilAsync(
             () =>
@@ -130,11 +158,11 @@ internal sealed class DemoRun(DemoOptions options, IReadOnlyList<KeyValuePair<st
             stop);
         writePauses.Add(pause);
         display.Say($"writes to its shards paused for {pause.TotalSeconds:0.00} s at the longest, and went on without {victim.Name}");
+        display.Say($"writes to registers paused for {registerPauses[^1].TotalSeconds:0.00} s at the longest in the other datacenters");
 
         var revivedAt = time.GetTimestamp();
         victim.Start();
-        await UntilAsync(
-            async () => (await ViewAsync(stop)).IsWhole(cluster.Datacenters.Count), $"{victim.Name} did not come back", stop);
+        await UntilAsync(() => IsWholeAsync(stop), $"{victim.Name} did not come back", stop);
         display.Say($"{victim.Name} is back and has caught up, {time.GetElapsedTime(revivedAt).TotalSeconds:0.0} s after its start");
         await Task.Delay(Settle, time, stop);
     }
@@ -158,6 +186,9 @@ internal sealed class DemoRun(DemoOptions options, IReadOnlyList<KeyValuePair<st
             }
         }
     }
+
+    private async Task<bool> IsWholeAsync(CancellationToken stop) => await ViewAsync(stop) is var view
+        && view.IsWhole(cluster.Datacenters.Count) && view.AcceptorsOf(acceptorGeneration).Count == cluster.Datacenters.Count;
 
     // Uses a client whose datacenter is running.
     private async Task<ReplicaView> ViewAsync(CancellationToken stop)

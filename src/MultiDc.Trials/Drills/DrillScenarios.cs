@@ -80,7 +80,8 @@ internal static class DrillScenarios
                 await stage.FaultAsync($"nothing gets out of {victim}", victim, led, () => stage.DoAsync("cut-oneway", victim), length, () => stage.DoAsync("heal"));
                 break;
             case DrillKind.Pause:
-                var (silo, ofSilo) = view.LeadingSilo(victim);
+                var (silo, ofSilo) =
+                    stage.AcceptorGeneration is { } generation ? (view.AcceptorsOf(generation)[victim], []) : view.LeadingSilo(victim);
                 await stage.FaultAsync($"{silo} stands still", victim, ofSilo, () => stage.DoAsync("pause", silo), length, () => stage.ResumeAsync(silo));
                 break;
             case DrillKind.WipedStore:

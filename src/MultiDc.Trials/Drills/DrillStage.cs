@@ -9,7 +9,11 @@ namespace MultiDc.Trials.Drills;
 /// <param name="Shards">The shards whose leaders were affected.</param>
 /// <param name="BeganAt">The time before the fault was caused.</param>
 /// <param name="HealedAt">The time after the fault was healed.</param>
-internal sealed record MadeFault(string What, string Datacenter, IReadOnlyList<int> Shards, long BeganAt, long HealedAt);
+internal sealed record MadeFault(string What, string Datacenter, IReadOnlyList<int> Shards, long BeganAt, long HealedAt)
+{
+    /// <summary>The time before the healing began, such as the start of a killed datacenter.</summary>
+    public long HealingFrom { get; init; } = HealedAt;
+}
 
 /// <summary>How a silo that had lost its data was refilled.</summary>
 /// <param name="Silo">The silo.</param>
@@ -59,6 +63,9 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     /// would be a load of its own.
     /// </summary>
     public IReadOnlyDictionary<string, DrillProcess> Observers { get; set; } = new Dictionary<string, DrillProcess>();
+
+    /// <summary>If the load is on registers: the generation of their acceptors. These must run too before a fault begins.</summary>
+    public ulong? AcceptorGeneration { get; set; }
 
     public CancellationToken Stop => stop;
 
@@ -205,12 +212,15 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     public async Task FaultAsync(
         string what, string datacenter, IReadOnlyList<int> shards, Func<Task> make, TimeSpan length, Func<Task> undo)
     {
-        Tell($"{what}; watching shards {string.Join(' ', shards)}");
+        Tell(AcceptorGeneration is null ? $"{what}; watching shards {string.Join(' ', shards)}" : what);
         var beganAt = Now;
         await make();
         await WaitAsync(length);
+        var healingFrom = Now;
         await undo();
-        faults.Add(new(what, datacenter, shards, beganAt, Now));
+
+        // All registers count as one shard.
+        faults.Add(new(what, datacenter, AcceptorGeneration is null ? shards : [0], beganAt, Now) { HealingFrom = healingFrom });
     }
 
     /// <summary>
@@ -226,7 +236,8 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
             try
             {
                 var view = await ViewAsync(from);
-                if (view.IsWhole(system.Silos.Count))
+                if (view.IsWhole(system.Silos.Count)
+                    && (AcceptorGeneration is not { } generation || view.AcceptorsOf(generation).Count == system.Silos.Count))
                 {
                     return view;
                 }

@@ -17,6 +17,9 @@ internal sealed class DrillWorkload(
 {
     public const string Keyspace = "default";
 
+    /// <summary>The keyspace that a drill on registers creates, and drops at its end.</summary>
+    public const string Registers = "drill-registers";
+
     /// <summary>The time limit of an operation.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 

@@ -37,6 +37,11 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
         Description = "Only for redis-loss: Redis loses its data, and then a silo of its datacenter is restarted three times.",
     };
 
+    private readonly Option<bool> registers = new("--registers")
+    {
+        Description = "Only for dc-loss, partition, pause and slow-link: the clients use a keyspace of registers instead of Raft shards.",
+    };
+
     private readonly Option<int> workers = Number(
         "--workers", "The number of readers in each datacenter, and also of writers.", 2, 1, 1_000);
     private readonly Option<ulong> seed = Number("--seed", "The seed of all random choices.", 1UL);
@@ -46,7 +51,7 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
         Description = "Write the history to this file, as NDJSON with one operation per line.",
     };
 
-    protected override IEnumerable<Option> Options => [rounds, seconds, forget, workers, seed, history];
+    protected override IEnumerable<Option> Options => [rounds, seconds, forget, registers, workers, seed, history];
 
     public override Command Create(Surroundings surroundings, Option<FileInfo> script)
     {
@@ -58,6 +63,12 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
             if (result.GetValue(forget) && result.GetValue(kind) is { } chosen && Kinds.GetValueOrDefault(chosen) != DrillKind.RedisLoss)
             {
                 result.AddError("--forget goes with redis-loss only.");
+            }
+
+            if (result.GetValue(registers) && result.GetValue(kind) is { } name && Kinds.GetValueOrDefault(name)
+                is not (DrillKind.DcLoss or DrillKind.Partition or DrillKind.Pause or DrillKind.SlowLink))
+            {
+                result.AddError("--registers goes with dc-loss, partition, pause and slow-link only.");
             }
         });
         return command;
@@ -71,6 +82,7 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
             parsed.GetValue(rounds),
             parsed.GetValue(seconds) is { } length ? TimeSpan.FromSeconds(length) : DrillScenarios.UsualLength(which),
             parsed.GetValue(forget),
+            parsed.GetValue(registers),
             parsed.GetValue(workers),
             parsed.GetValue(seed),
             parsed.GetValue(history)?.FullName);
@@ -79,14 +91,21 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
     protected override async Task<DrillReport> PlayAsync(FaultOptions options, DrillStage stage)
     {
         var system = stage.System;
-        if (DescribeObstacle(options.Kind, system) is { } obstacle)
+        if (DescribeObstacle(options, system) is { } obstacle)
         {
             throw new DrillFailedException(obstacle);
         }
 
-        var shards = (await stage.UntilWholeAsync()).Shards;
+        var whole = await stage.UntilWholeAsync();
+        var (keyspace, shards) = options.Registers ? (DrillWorkload.Registers, 1) : (DrillWorkload.Keyspace, whole.Shards);
         string[] histories = [.. system.FullDatacenters.Select(datacenter => stage.FileOf($"{datacenter}.ndjson"))];
-        var loads = stage.StartParts(LoadPart.Name, i => LoadPart.Arguments(i, options.Workers, options.Seed, histories[i], shards));
+        var loads = stage.StartParts(
+            LoadPart.Name, i => LoadPart.Arguments(i, options.Workers, options.Seed, histories[i], shards, keyspace));
+        if (options.Registers)
+        {
+            await CreateRegistersAsync(stage, loads[0]);
+        }
+
         await stage.OrderAllAsync(loads, static _ => "work");
         var without = system.Witnesses.Any() ? $" but {string.Join(", ", system.Witnesses)}, a witness" : "";
         stage.Tell($"{options.Workers} readers and {options.Workers} writers in every datacenter{without}");
@@ -102,19 +121,25 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
         var readFrom = stage.Now;
         await loads[0].OrderAsync("read", stage.Stop);
         var overrunsMs = await stage.OrderAllAsync(loads, static _ => "write");
+        if (options.Registers && await loads[0].OrderAsync("drop", stage.Stop) is { Length: > 0 } problem)
+        {
+            stage.Tell($"keyspace '{keyspace}' may still be there: {problem}");
+        }
+
         var report = new FaultReport
         {
             Kind = options.Kind,
+            HasRegisters = options.Registers,
             Datacenters = system.FullDatacenters,
             History = [.. histories.SelectMany(HistoryFile.Read)],
-            StaleReads = system.FullDatacenters.Zip(histories, LoadPart.ReadStaleReads).ToDictionary(),
+            StaleReads = options.Registers ? [] : system.FullDatacenters.Zip(histories, LoadPart.ReadStaleReads).ToDictionary(),
             ReadFrom = readFrom,
             Faults = stage.Faults,
             Restarted = stage.Restarted,
             Refills = stage.Refills,
             Shards = shards,
-            Elections = after.Terms - before.Terms,
-            LeaderOf = after.LeaderOf,
+            Elections = options.Registers ? 0 : after.Terms - before.Terms,
+            LeaderOf = options.Registers ? new Dictionary<int, string>() : after.LeaderOf,
             LongestOverrun = TimeSpan.FromMilliseconds(overrunsMs.Max(static ms => double.Parse(ms, CultureInfo.InvariantCulture))),
             NearestRoundTripMs = system.NearestRoundTripMs,
         };
@@ -126,9 +151,19 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
         return report;
     }
 
-    /// <summary>Describes why the drill is not possible with the running datacenters. Null if it is.</summary>
-    private static string? DescribeObstacle(DrillKind kind, LocalSystem system) => kind switch
+    private static async Task CreateRegistersAsync(DrillStage stage, DrillProcess load)
     {
+        var answer = await load.OrderAsync("create", stage.Stop);
+        stage.AcceptorGeneration =
+            ulong.TryParse(answer, CultureInfo.InvariantCulture, out var generation) ? generation : throw new DrillFailedException(answer);
+        await stage.UntilWholeAsync();
+        stage.Tell($"keyspace '{DrillWorkload.Registers}' has registers, with an acceptor in every datacenter");
+    }
+
+    /// <summary>Describes why the drill is not possible with the running datacenters. Null if it is.</summary>
+    private static string? DescribeObstacle(FaultOptions options, LocalSystem system) => options.Kind switch
+    {
+        _ when options.Registers && system.Witnesses.Any() => "registers have no witnesses: use \"up\" without --witness",
         DrillKind.PostgresLoss when system.Store != "postgres" => "this drill needs PostgreSQL: use \"up --store postgres\"",
         DrillKind.WitnessLoss when !system.Witnesses.Any() => "this drill needs a witness: use \"up --witness\"",
         DrillKind.WipedStore or DrillKind.Grow when system.Store == "postgres" =>

@@ -5,11 +5,12 @@ namespace MultiDc.Trials.Drills;
 /// <param name="Rounds">How often the fault happens.</param>
 /// <param name="FaultLength">The length of each fault, or of the whole drill if it has no rounds.</param>
 /// <param name="Forget">For a lost Redis: true if it loses its data, and a silo of its datacenter is then restarted three times.</param>
+/// <param name="Registers">True if the load is on a keyspace of registers.</param>
 /// <param name="Workers">The number of readers in each datacenter that holds data, and also of writers.</param>
 /// <param name="Seed">The seed of all random choices.</param>
 /// <param name="HistoryFile">The file for the history. Null: do not write it.</param>
 internal sealed record FaultOptions(
-    DrillKind Kind, int Rounds, TimeSpan FaultLength, bool Forget, int Workers, ulong Seed, string? HistoryFile);
+    DrillKind Kind, int Rounds, TimeSpan FaultLength, bool Forget, bool Registers, int Workers, ulong Seed, string? HistoryFile);
 
 /// <summary>The drills. Their names on the command line are the same in kebab-case.</summary>
 internal enum DrillKind

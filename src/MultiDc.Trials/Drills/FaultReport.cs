@@ -10,6 +10,9 @@ internal sealed class FaultReport : DrillReport
     /// <summary>Pauses within this time after healing count as its consequences.</summary>
     private const long HealingNanoseconds = 10_000_000_000;
 
+    /// <summary>Operations within this time before the first fault show what is usual.</summary>
+    private const long UsualNanoseconds = 10_000_000_000;
+
     private readonly Lazy<Judgement> judgement;
     private readonly Lazy<FaultFigures[]> figures;
 
@@ -20,6 +23,9 @@ internal sealed class FaultReport : DrillReport
     }
 
     public required DrillKind Kind { get; init; }
+
+    /// <summary>True if the load was on registers. They count as one shard, which has no leader, no elections and no stale reads.</summary>
+    public bool HasRegisters { get; init; }
 
     public required IReadOnlyList<string> Datacenters { get; init; }
 
@@ -61,8 +67,7 @@ internal sealed class FaultReport : DrillReport
         .. figures.Value.Select(static fault =>
             $"fault        {fault.What}: writes paused {Seconds(fault.WritePause)}, reads {Seconds(fault.ReadPause)}; "
             + $"after healing writes {Seconds(fault.HealingWritePause)}, reads {Seconds(fault.HealingReadPause)}"),
-        .. figures.Value.Length == 0 ? [] : DescribeObjectives(figures.Value),
-        $"elections    {Elections} over {Shards} shards",
+        .. HasRegisters ? DescribeRegisters() : DescribeShards(),
         .. DescribeRestarted(Restarted),
         .. Refills.Select(static refill =>
             $"refill       {refill.Silo}: {refill.Shards.Count} replicas, {refill.Refused} of them seen without a vote first, "
@@ -90,7 +95,10 @@ internal sealed class FaultReport : DrillReport
             StaleReadsByOwnReplicas = fault.StaleReadsServedAtHome,
             HealingWritePauseSeconds = Rounded(fault.HealingWritePause),
             HealingReadPauseSeconds = Rounded(fault.HealingReadPause),
+            Elsewhere = fault.Elsewhere?.ToJson(),
+            ElsewhereWhileHealing = fault.ElsewhereWhileHealing?.ToJson(),
         }),
+        BeforeFaults = BeforeFaults()?.ToJson(),
         Elections,
         Restarted,
         Refills = Refills.Select(static refill => new
@@ -108,6 +116,22 @@ internal sealed class FaultReport : DrillReport
             .Where(static puts => puts.Latencies.Length > 0)
             .ToDictionary(static puts => puts.Datacenter, static puts => Math.Round(puts.Latencies[puts.Latencies.Length / 2], 2)),
     };
+
+    private IEnumerable<string> DescribeShards() =>
+        [.. figures.Value.Length == 0 ? [] : DescribeObjectives(figures.Value), $"elections    {Elections} over {Shards} shards"];
+
+    private IEnumerable<string> DescribeRegisters() =>
+    [
+        $"registers    operations of all clients before the first fault: {BeforeFaults()?.Describe()}",
+        .. figures.Value.SelectMany(static fault => new[]
+        {
+            $"elsewhere    {fault.What}: {fault.Elsewhere?.Describe()}",
+            $"             while it heals: {fault.ElsewhereWhileHealing?.Describe()}",
+        }),
+    ];
+
+    private OperationTimes? BeforeFaults() => HasRegisters && Faults is [var first, ..]
+        ? OperationTimes.Of(History, without: -1, first.BeganAt - UsualNanoseconds, first.BeganAt) : null;
 
     /// <summary>Describes how long the shards were not available: the recovery time objective.</summary>
     private static IEnumerable<string> DescribeObjectives(FaultFigures[] all)
@@ -155,6 +179,7 @@ internal sealed class FaultReport : DrillReport
             // A witness has no clients.
             var stale = StaleReads.GetValueOrDefault(fault.Datacenter);
             var (served, servedAtHome) = stale?.CountBetween(fault.BeganAt, fault.HealedAt) ?? default;
+            var hit = Datacenters.ToList().IndexOf(fault.Datacenter);
             return new FaultFigures(
                 fault.What,
                 writes.OfEach(fault.Shards, fault.BeganAt, fault.HealedAt),
@@ -163,7 +188,9 @@ internal sealed class FaultReport : DrillReport
                 reads.Longest(all, fault.HealedAt, healed),
                 stale?.LongestPause(fault.BeganAt, fault.HealedAt) ?? TimeSpan.Zero,
                 served,
-                servedAtHome);
+                servedAtHome,
+                HasRegisters ? OperationTimes.Of(History, hit, fault.BeganAt, fault.HealingFrom) : null,
+                HasRegisters ? OperationTimes.Of(History, hit, fault.HealingFrom, healed) : null);
         })];
     }
 
@@ -190,7 +217,9 @@ internal sealed class FaultReport : DrillReport
         TimeSpan HealingReadPause,
         TimeSpan StaleReadPause,
         int StaleReadsServed,
-        int StaleReadsServedAtHome)
+        int StaleReadsServedAtHome,
+        OperationTimes? Elsewhere,
+        OperationTimes? ElsewhereWhileHealing)
     {
         public TimeSpan WritePause => WritePauses.DefaultIfEmpty(TimeSpan.Zero).Max();
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using MultiDc.Client;
 using MultiDc.Trials.Histories;
 
 namespace MultiDc.Trials.Drills;
@@ -11,6 +12,7 @@ internal sealed class LoadPart : IDrillPart
     /// <summary>The range of client numbers for each process.</summary>
     private const int ClientsPerProcess = 10_000_000;
 
+    private readonly IMultiDcClient client;
     private readonly HistoryRecorder recorder;
     private readonly DrillWorkload workload;
     private readonly string historyFile;
@@ -25,7 +27,8 @@ internal sealed class LoadPart : IDrillPart
         var seed = ulong.Parse(surroundings.Arguments[2], CultureInfo.InvariantCulture);
         historyFile = surroundings.Arguments[3];
         var keys = new DrillKeys(surroundings.Prefix, int.Parse(surroundings.Arguments[4], CultureInfo.InvariantCulture));
-        recorder = new(TimeProvider.System, DrillWorkload.Keyspace, surroundings.StartedAt, (number * ClientsPerProcess) + 1);
+        client = surroundings.Client;
+        recorder = new(TimeProvider.System, surroundings.Arguments[5], surroundings.StartedAt, (number * ClientsPerProcess) + 1);
         workload = new(recorder, surroundings.Client, surroundings.Datacenter, keys, workers, TimeProvider.System, seed);
     }
 
@@ -38,8 +41,10 @@ internal sealed class LoadPart : IDrillPart
     /// <param name="seed">The seed of all random choices.</param>
     /// <param name="historyFile">The file for its history.</param>
     /// <param name="shards">The number of shards of the keyspace.</param>
-    public static string[] Arguments(int number, int workers, ulong seed, string historyFile, int shards) =>
-        [$"{number}", $"{workers}", $"{seed + (ulong)number}", historyFile, $"{shards}"];
+    /// <param name="keyspace">The keyspace.</param>
+    public static string[] Arguments(
+        int number, int workers, ulong seed, string historyFile, int shards, string keyspace = DrillWorkload.Keyspace) =>
+        [$"{number}", $"{workers}", $"{seed + (ulong)number}", historyFile, $"{shards}", keyspace];
 
     public static KeyValuePair<string, StaleReads> ReadStaleReads(string datacenter, string historyFile) =>
         new(datacenter, StaleReads.Read(StaleReadsBeside(historyFile)));
@@ -48,6 +53,17 @@ internal sealed class LoadPart : IDrillPart
     {
         switch (order)
         {
+            case ["create"]:
+                var (generation, problem) = await RegisterKeyspace.CreateAsync(client, DrillWorkload.Registers, TimeProvider.System, stop);
+                return problem?.ReplaceLineEndings(" ") ?? $"{generation}";
+            case ["drop"]:
+                var dropped = await client.DropKeyspaceAsync(DrillWorkload.Registers, stop);
+                return dropped is Applied ? "" : $"{dropped}".ReplaceLineEndings(" ");
+
+            // Registers have no stale reads.
+            case ["work"] when recorder.Keyspace == DrillWorkload.Registers:
+                work = workload.RunAsync(working.Token);
+                return "";
             case ["work"]:
                 work = Task.WhenAll(workload.RunAsync(working.Token), Task.Run(() => workload.ReadStaleAsync(stale, working.Token), CancellationToken.None));
                 return "";

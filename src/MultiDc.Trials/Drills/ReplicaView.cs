@@ -13,6 +13,7 @@ internal sealed class ReplicaView(string keyspace, int shards, IReadOnlyList<Rep
     private const ulong CaughtUpLag = 64;
 
     private const string DrillKeyspace = "default";
+    private const string AcceptorPrefix = "multidc.acceptor.";
 
     private readonly Replica[] replicas = Select(told, shard => shard.Keyspace == keyspace);
     private readonly Replica[] ring = Select(told, static shard => shard == ShardId.Ring);
@@ -28,6 +29,12 @@ internal sealed class ReplicaView(string keyspace, int shards, IReadOnlyList<Rep
 
     /// <summary>True if all replicas run, follow a leader, and have caught up.</summary>
     public bool IsWhole(int datacenters) => shards > 0 && AreWhole(replicas, shards * datacenters) && AreWhole(ring, datacenters);
+
+    /// <summary>The silo of each acceptor that runs, by its datacenter. The generation names the keyspace of registers.</summary>
+    public IReadOnlyDictionary<string, string> AcceptorsOf(ulong generation) => Select(told, shard => IsAcceptor(shard, generation))
+        .Where(static r => r is { IsRunning: true, Status.Role: "Leader" })
+        .DistinctBy(static r => r.Datacenter)
+        .ToDictionary(static r => r.Datacenter, static r => r.Status.Silo);
 
     /// <summary>The shards that a datacenter leads.</summary>
     public int[] LedBy(string datacenter) => [.. Leaders().Where(r => r.Datacenter == datacenter).Select(static r => r.Shard).Order()];
@@ -92,6 +99,10 @@ internal sealed class ReplicaView(string keyspace, int shards, IReadOnlyList<Rep
 
         return new(DrillKeyspace, shards, told);
     }
+
+    // What could not be parsed has no keyspace.
+    private static bool IsAcceptor(ShardId shard, ulong generation) => shard.Keyspace is { } group
+        && group.StartsWith(AcceptorPrefix, StringComparison.Ordinal) && group.EndsWith($"~{generation}", StringComparison.Ordinal);
 
     private static bool AreWhole(Replica[] replicas, int count) => replicas.Length == count
         && Array.TrueForAll(replicas, static r => r is { IsRunning: true, Status.Leader: not null })

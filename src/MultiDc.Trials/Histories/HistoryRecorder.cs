@@ -38,6 +38,9 @@ internal sealed class HistoryRecorder(TimeProvider time, string keyspace, long s
 
     public string Keyspace => keyspace;
 
+    /// <summary>Creates a recorder for another keyspace, whose times count from the same timestamp.</summary>
+    public HistoryRecorder ForKeyspace(string other) => new(time, other, startedAt);
+
     /// <summary>Creates a client whose operations are recorded.</summary>
     /// <param name="client">The client of MultiDc.</param>
     /// <param name="timeout">The time limit of an operation.</param>
