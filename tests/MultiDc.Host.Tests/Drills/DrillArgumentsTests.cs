@@ -13,4 +13,12 @@ public sealed class DrillArgumentsTests
         Assert.Equal((int)ExitCode.WrongUsage, exitCode);
         Assert.Contains("--forget goes with redis-loss only", error, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Only_four_drills_run_on_registers()
+    {
+        var (exitCode, _, error) = await new CommandRun(new FakeClient()).RunAsync("drill", "wiped-store", "--registers");
+        Assert.Equal((int)ExitCode.WrongUsage, exitCode);
+        Assert.Contains("--registers goes with dc-loss, partition, pause and slow-link only", error, StringComparison.Ordinal);
+    }
 }

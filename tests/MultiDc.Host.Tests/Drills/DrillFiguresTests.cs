@@ -129,6 +129,39 @@ public sealed class DrillFiguresTests
         Assert.Equal("dc3", View([.. whole[..2], Replica("dc3", "Leader", 4, 500)]).LeaderOf[0]);
     }
 
+    [Fact]
+    public void Only_acceptors_of_the_drills_own_registers_count_and_only_while_they_run()
+    {
+        var view = View([
+            Replica("dc1", "Leader", 1, 500, shard: "multidc.acceptor.1~17/0"),
+            Replica("dc2", "Leader", 1, 500, "presenting", "multidc.acceptor.2~17/0"),
+            Replica("dc3", "Leader", 1, 500, shard: "multidc.acceptor.3~117/0"),
+            Replica("dc3", "Leader", 1, 500, shard: "orders~17/0"),
+        ]);
+        Assert.Equal([KeyValuePair.Create("dc1", "dc1-a")], view.AcceptorsOf(17));
+    }
+
+    [Fact]
+    public void The_longest_operation_is_one_of_the_clients_that_were_not_hit()
+    {
+        const int Hit = 10_000_001;
+        Operation[] history =
+        [
+            Put(5, "before") with { Start = 0 },
+            Put(12, "shared") with { Start = 9 * Second },
+            Put(19, "shared") with { Start = 11 * Second, Client = Hit },
+            Put(16, "alone") with { Start = 14 * Second },
+            Put(17, "alone") with { Start = 16 * Second, Client = 2, Result = OperationResult.Fail },
+        ];
+        Assert.Equal(
+            new(3, 1, TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(2)),
+            OperationTimes.Of(history, without: 1, 10 * Second, 20 * Second));
+
+        // An unknown outcome must not look quick.
+        Operation[] unknown = [Put(15) with { Result = OperationResult.Unknown, End = null }];
+        Assert.Equal(DrillWorkload.Timeout, OperationTimes.Of(unknown, without: 1, 10 * Second, 20 * Second).Longest);
+    }
+
     private static string[] RingReplicas => [.. new[] { "dc1", "dc2", "dc3" }.Select(static dc => Replica(dc, "Follower", 1, 500, shard: "multidc.ring/0"))];
 
     private static ReplicaView View(IEnumerable<string> replicas) => ReplicaView.Parse(string.Join('\n', [Ring, .. RingReplicas, .. replicas]));

@@ -21,6 +21,7 @@ internal static class SampleReports
     {
         ["wiped-store"] = Faults(isKept: true),
         ["wiped-store.violated"] = Faults(isKept: false),
+        ["partition.registers"] = Registers(),
         ["journey"] = Journey(isKept: true),
         ["journey.violated"] = Journey(isKept: false),
         ["overload"] = Overload(isKept: true),
@@ -99,6 +100,31 @@ internal static class SampleReports
             NearestRoundTripMs = isKept ? new Dictionary<string, double> { ["dc1"] = 10.04 } : new Dictionary<string, double>(),
         };
     }
+
+    private static FaultReport Registers() => new()
+    {
+        Kind = DrillKind.Partition,
+        HasRegisters = true,
+        Datacenters = ["dc1", "dc2"],
+        History =
+        [
+            .. Enumerable.Range(1, 40).Select(static at => Write(at)),
+            Write(25, "other") with { Start = 24_900_000_000 },
+            Write(25, "other") with { Client = 10_000_001, Start = 21 * Second, Result = OperationResult.Fail },
+            Read(90, "k", "v40"),
+            Read(91, "other", "v25"),
+        ],
+        StaleReads = new Dictionary<string, StaleReads>(),
+        ReadFrom = 89 * Second,
+        Faults = [new("dc2 is cut off", "dc2", [0], 20 * Second, 30 * Second) { HealingFrom = 29 * Second }],
+        Restarted = [],
+        Refills = [],
+        Shards = 1,
+        Elections = 0,
+        LeaderOf = new Dictionary<int, string>(),
+        LongestOverrun = TimeSpan.Zero,
+        NearestRoundTripMs = new Dictionary<string, double>(),
+    };
 
     private static OverloadReport Overload(bool isKept) => new()
     {

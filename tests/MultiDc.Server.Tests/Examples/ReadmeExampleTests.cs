@@ -18,6 +18,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         "tests/MultiDc.Consul.Tests/DotNet/PageExamples.cs",
         "tests/MultiDc.Host.Tests/Backups/BackupPageTests.cs",
         "tests/MultiDc.Host.Tests/Examples/ReadmeHostingExamples.cs",
+        "tests/MultiDc.Host.Tests/Examples/RegistersPageTests.cs",
         "tests/MultiDc.Storage.Postgres.Tests/ReadmeExampleTests.cs",
         "tests/MultiDc.OrleansProviders.Tests/Silos/Page.cs",
         "tests/MultiDc.TestingHost.Tests/PageExamples.cs",
