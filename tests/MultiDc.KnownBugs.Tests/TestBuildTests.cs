@@ -21,6 +21,17 @@ public sealed class TestBuildTests(ITestOutputHelper output)
         Assert.Empty(await new RecordCheck(new(build)).FindProblemsAsync(awake, jobs: 2));
     }
 
+    // A seed of registers takes milliseconds. So these are looked for anew, and a change of the product may move their first seeds.
+    [Fact]
+    public async Task Every_bug_of_registers_is_found()
+    {
+        var (build, bugs) = await MakeAsync();
+        Assert.Contains(bugs, static bug => bug.IsOfRegisters);
+        await Parallel.ForEachAsync(
+            bugs.Where(static bug => bug.IsOfRegisters), new ParallelOptions { MaxDegreeOfParallelism = 2 },
+            async (bug, _) => Assert.True((await new Hunter(build).HuntAsync(bug, seeds: 10_000)).IsFound, $"{bug.Name} is not found"));
+    }
+
     [Fact]
     public async Task A_seed_that_does_not_find_its_bug_any_more_is_told()
     {

@@ -10,7 +10,7 @@ public sealed class SweepTests(ITestOutputHelper output)
     private const int FreshSeeds = 200;
 
     // MULTIDC_FIRST_SEED repeats a run of the tests; otherwise each begins elsewhere.
-    private static readonly ulong First =
+    internal static readonly ulong First =
         ulong.TryParse(Environment.GetEnvironmentVariable("MULTIDC_FIRST_SEED"), CultureInfo.InvariantCulture, out var given)
             ? given
             : 1_000_000 + ((ulong)TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() * 1000);

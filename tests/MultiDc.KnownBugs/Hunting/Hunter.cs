@@ -20,9 +20,10 @@ internal sealed partial class Hunter(TestBuild build)
         }
 
         var failures = Path.Combine(build.Folder, "failures", bug.Id);
+        string[] options = bug.IsOfRegisters ? [] : ["--again-one-in", "0", "--out", failures];
         var (code, said) = await SimulateAsync(
-            bug, TimeSpan.FromSeconds(60 + (3 * seeds)),
-            "sweep", "--first", $"{bug.FirstSeed}", "--seeds", $"{seeds}", "--failures", "1", "--again-one-in", "0", "--out", failures);
+            bug, isAwake: true, TimeSpan.FromSeconds(60 + (3 * seeds)),
+            ["sweep", "--first", $"{bug.FirstSeed}", "--seeds", $"{seeds}", "--failures", "1", .. options]);
         return Read(bug, code, said, startedAt);
     }
 
@@ -30,7 +31,7 @@ internal sealed partial class Hunter(TestBuild build)
     public async Task<Finding> RunAsync(KnownBugFile bug, ulong seed, bool isAwake)
     {
         var startedAt = Stopwatch.GetTimestamp();
-        var (code, said) = await SimulateAsync(isAwake ? bug : null, RunLimit, "run", "--seed", $"{seed}");
+        var (code, said) = await SimulateAsync(bug, isAwake, RunLimit, "run", "--seed", $"{seed}");
         return Read(bug, code, said, startedAt);
     }
 
@@ -50,8 +51,11 @@ internal sealed partial class Hunter(TestBuild build)
         return new(bug, null, code == 0 ? null : failed.Success ? NameOf(failed.Groups[1].Value) : "the tests did not end", said, Stopwatch.GetElapsedTime(startedAt));
     }
 
-    private async Task<(int Code, string Said)> SimulateAsync(KnownBugFile? bug, TimeSpan limit, params string[] arguments) =>
-        await Child.RunAsync("dotnet", [build.Simulator, .. arguments], build.Folder, bug?.Id, limit);
+    private async Task<(int Code, string Said)> SimulateAsync(KnownBugFile bug, bool isAwake, TimeSpan limit, params string[] arguments)
+    {
+        string[] simulator = bug.IsOfRegisters ? [build.Simulator, "registers"] : [build.Simulator];
+        return await Child.RunAsync("dotnet", [.. simulator, .. arguments], build.Folder, isAwake ? bug.Id : null, limit);
+    }
 
     private static string NameOf(string test) => test.StartsWith("MultiDc.", StringComparison.Ordinal) ? test.Split('.')[^1] : test;
 

@@ -31,5 +31,6 @@ internal sealed class RecordCheck(Hunter hunter)
     private Task<Finding> SeeAsync(KnownBugFile bug, bool isAwake) =>
         bug.Seed is { } seed ? hunter.RunAsync(bug, seed, isAwake) : hunter.TestAsync(bug, isAwake);
 
-    private static string Where(KnownBugFile bug) => bug.Seed is { } seed ? $"seed {seed}" : $"{bug.TestProject} {bug.TestFilter}";
+    private static string Where(KnownBugFile bug) =>
+        bug.Seed is { } seed ? $"seed {seed}{(bug.IsOfRegisters ? " of registers" : "")}" : $"{bug.TestProject} {bug.TestFilter}";
 }

@@ -14,7 +14,7 @@ internal sealed record Edit(string Path, string Find, string Put);
 /// bug: 04
 /// pitfall: the leader commits an entry of an earlier term by counting
 /// mistake: what somebody would write
-/// shown by: simulation            (or: the path of a test project, and a filter for its tests)
+/// shown by: simulation            (or: registers, for their simulation; or: the path of a test project, and a filter for its tests)
 /// seeds from: 10001               (where the hunt begins, when it takes clients that earlier seeds do not have)
 /// seed: 3                         (the first seed that finds it; written by "sweep --record")
 /// check: CommitIsHeld             (what found it)
@@ -29,6 +29,7 @@ internal sealed record Edit(string Path, string Find, string Put);
 internal sealed class KnownBugFile
 {
     private const string Simulation = "simulation";
+    private const string Registers = "registers";
 
     private KnownBugFile(string file, string[] lines)
     {
@@ -53,13 +54,14 @@ internal sealed class KnownBugFile
         Mistake = Take(said, "mistake");
         var shownBy = Take(said, "shown by").Split(' ', 2);
         (TestProject, TestFilter) = shownBy is [var project, var filter] ? (project, filter) : (null, null);
+        IsOfRegisters = shownBy is [Registers];
         Seed = TakeSeed(said, "seed");
         FirstSeed = TakeSeed(said, "seeds from") ?? 1;
         Check = said.GetValueOrDefault("check");
         NotFound = said.GetValueOrDefault("not found");
         said.Remove("check");
         said.Remove("not found");
-        if (said.Count > 0 || (TestProject is null && shownBy[0] != Simulation) || !Name.StartsWith($"{Id}-", StringComparison.Ordinal))
+        if (said.Count > 0 || shownBy is [not (Simulation or Registers)] || !Name.StartsWith($"{Id}-", StringComparison.Ordinal))
         {
             throw new KnownBugException($"{Name}: its name begins with its number, and it says nothing unknown ({string.Join(", ", said.Keys)})");
         }
@@ -90,6 +92,9 @@ internal sealed class KnownBugFile
     public string? TestProject { get; }
 
     public string? TestFilter { get; }
+
+    /// <summary>True if the simulation of registers shows it, which has seeds of its own.</summary>
+    public bool IsOfRegisters { get; }
 
     /// <summary>The first seed that finds it; null: not known, or tests show it.</summary>
     public ulong? Seed { get; }

@@ -41,6 +41,7 @@ internal sealed class OrderSearch
         ["a reservation against a writer with a retry"] = [new(1, "ab", 2), new(2, "c", 2)],
         ["the same, and the reservation wins ties"] = [new(2, "ab", 2), new(1, "c", 2)],
         ["the same, and both have one number"] = [new(1, "ab", 2), new(1, "c", 2)],
+        ["a reservation with a retry, against a writer"] = [new(1, "ab", 3), new(2, "c", 1)],
         ["a reservation, a writer and a reader"] = [new(1, "ab", 2), new(2, "c", 1), new(0, "", 1)],
     };
 

@@ -97,15 +97,24 @@ internal sealed class RegisterWorld : IDisposable
     /// <summary>Lets time pass until the condition holds.</summary>
     public void RunUntil(Func<bool> condition)
     {
-        var limit = Events.Now + TimeSpan.FromHours(1);
-        while (!condition())
+        // A test's context would take the proposers' continuations to other threads.
+        var (limit, context) = (Events.Now + TimeSpan.FromHours(1), SynchronizationContext.Current);
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
         {
-            if (!Events.TryStep() || Events.Now > limit)
+            while (!condition())
             {
-                Violations.Report("Progress", "an operation is never answered");
-            }
+                if (!Events.TryStep() || Events.Now > limit)
+                {
+                    Violations.Report("Progress", "an operation is never answered");
+                }
 
-            Violations.ThrowIfAny();
+                Violations.ThrowIfAny();
+            }
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
         }
     }
 

@@ -127,7 +127,8 @@ internal sealed class SimulatedProposer : IAcceptorLinks, IDisposable
 
     private (ProcessScheduler, Proposer) Start(bool keepsNumber)
     {
-        number = keepsNumber ? number : world.Plan.HasTwins && world.HasFaults ? 1 : world.Random.Next(1, 1 << 20);
+        // Short numbers are easier to read. The datacenter in the last digit keeps them apart.
+        number = keepsNumber ? number : world.Plan.HasTwins && world.HasFaults ? 1 : (world.Random.Next(1, 1 << 20) << 4) + Datacenter;
         ProcessScheduler scheduler = new(world.Events, world.Random, Turns, world.Violations, DeliverNext);
         return (scheduler, new(() => Ring, this, Clock, null, scheduler, new SeededRandom(number, world.Random)));
     }
