@@ -79,4 +79,40 @@ public sealed class OperatingTests
         Task UntilAsync<T>(string what, Func<Task<T>> look, params string[] parts) =>
             cluster.WaitAsync(what, look, seen => parts.All($"{seen}".Contains), static seen => $"{seen}");
     }
+
+    [Fact]
+    public async Task A_witness_gets_no_acceptor_and_a_lost_silo_with_one_can_be_forgotten()
+    {
+        await using var cluster = await MultiDcTestCluster.StartAsync(new()
+        {
+            Datacenters = ["dc1", "dc2", "dc3", "dc4"], Witnesses = ["dc4"], ShardCount = 1, ExtraSiloIn = ["dc2"],
+        });
+        var client = cluster.Client;
+        var refused = await client.CreateKeyspaceAsync(KeyspaceDescriptor.OfRegisters("flags", [new("dc1"), new("dc2"), new("dc4")]));
+        Assert.Contains("none can be in a witness (dc4)", Assert.IsType<Rejected>(refused).Detail);
+        await cluster.WaitAsync(
+            "it is created", () => client.CreateKeyspaceAsync(KeyspaceDescriptor.OfRegisters("flags")),
+            static result => result is Applied, static result => $"{result}");
+        var created = (await client.ListKeyspacesAsync())!.Single(static keyspace => keyspace.HasRegisters);
+        Assert.Equal("dc1 dc2 dc3", string.Join(' ', created.Datacenters));
+
+        var acceptor = (await cluster.WaitUntilAllRunAsync()).Single(static one => one.Replica.StartsWith("multidc.acceptor.2~"));
+        await cluster.Silo(acceptor.Silo).StopAsync();
+        await cluster.WaitAsync("it is forgotten", ForgetAsync, static failure => failure is null, static failure => $"{failure}");
+        await cluster.WaitForReplicasAsync(
+            "its next store waits for a rebuild", all => all.Any(one => (one.Replica, one.State) == (acceptor.Replica, "joining")));
+
+        // The client may still send through the silo that has stopped.
+        async Task<WriteResult?> ForgetAsync()
+        {
+            try
+            {
+                return (await cluster.Grains.GetGrain<IOperatorGrain>("dc1").ForgetSiloAsync(new("dc2"), acceptor.Silo)).Failure;
+            }
+            catch (Exception exception) when (exception is TimeoutException or OrleansException)
+            {
+                return new Unknown(exception.Message);
+            }
+        }
+    }
 }

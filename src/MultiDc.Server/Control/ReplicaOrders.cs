@@ -10,12 +10,15 @@ namespace MultiDc.Server.Control;
 /// to change, or nothing is written. <see cref="ReplicaSetChanger"/> then carries it out.
 /// </summary>
 internal sealed class ReplicaOrders(
-    IDatacenterLinks links, ReplicaSetChanger replicaSets, DatacenterOrders datacenters, TimeProvider time)
+    IDatacenterLinks links, ReplicaSetChanger replicaSets, DatacenterOrders datacenters, KeyspaceRebuilds rebuilds, TimeProvider time)
 {
     // Callers wait for an answer for 10 seconds. An order must not be carried out after that.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(7);
     private static readonly TimeSpan NewcomerPatience = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan NewcomerPause = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Gives keyspaces of registers other acceptors.</summary>
+    public KeyspaceRebuilds Rebuilds => rebuilds;
 
     /// <summary>Begins to give keyspaces other replicas.</summary>
     /// <param name="keyspace">The keyspace. Null: all that have Raft shards, with the ring's own shard.</param>

@@ -21,7 +21,7 @@ namespace MultiDc.Server.Control;
 internal sealed class RingGrain(
     RingShard shard, RingRefresher refresher, ReplicaUpkeep upkeep, RingRecall recall, KeyspaceOrders keyspaces,
     ReplicaOrders replicaOrders, DatacenterOrders datacenterOrders, HomeOrders homes, DatacenterSiloChooser chooser,
-    KeyspaceRebuilds rebuilds, IOptions<MultiDcOptions> options)
+    IOptions<MultiDcOptions> options)
     : Grain, IRingGrain, IKeyspaceResetGrain, IRebuildGrain, IHomeRegisterGrain
 {
     private readonly string local = options.Value.Datacenter;
@@ -85,9 +85,9 @@ internal sealed class RingGrain(
         keyspaces.ResetAsync(keyspace, above, shard.ChangeAsync);
 
     public Task<RebuildReport> BeginRebuildAsync(string keyspace, ImmutableArray<DatacenterId> datacenters) =>
-        rebuilds.BeginAsync(keyspace, datacenters);
+        replicaOrders.Rebuilds.BeginAsync(keyspace, datacenters);
 
-    public Task<RebuildReport> GetRebuildAsync(string keyspace, ulong generation) => rebuilds.GetAsync(keyspace, generation);
+    public Task<RebuildReport> GetRebuildAsync(string keyspace, ulong generation) => replicaOrders.Rebuilds.GetAsync(keyspace, generation);
 
     public Task<WriteResult> DropKeyspaceAsync(string keyspace, ulong? incarnation) =>
         keyspaces.DropForGoodAsync(keyspace, incarnation, shard.ChangeAsync);

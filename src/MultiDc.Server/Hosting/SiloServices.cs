@@ -160,7 +160,7 @@ internal static class SiloServices
             .AddSingleton<RingRecall>()
             .AddSingleton<KeyspaceOrders>()
             .AddScoped<KeyspaceRebuilds>()
-            .AddSingleton<ReplicaOrders>()
+            .AddScoped<ReplicaOrders>()
             .AddSingleton<DatacenterOrders>()
             .AddSingleton<INewcomerCheck>(static provider => provider.Create<NewcomerCheck>(OwnLinks(provider)))
             .AddSingleton<DroppedReplicaEndings>()
