@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using MultiDc.Consul.Following;
 
 namespace MultiDc.Consul.Http;
@@ -11,18 +10,13 @@ namespace MultiDc.Consul.Http;
 internal sealed record Reading(ulong Revision, ulong Index, TimeSpan? Staleness, Func<Reply> Answer);
 
 /// <summary>Serves reads. One with <c>?index</c> waits until something has changed since then. While it waits, it makes no call.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, and queries use it while the gateway stops.")]
 internal sealed class BlockingQueries(Mirror mirror, Door door, TimeProvider time, CancellationToken stopping)
 {
     public const int MaxWaiting = 50_000;
 
-    private const int MaxReading = 128;
-
     private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
 
-    // Thousands of queries may come or wake at once. The client would reject most of their reads, and the writes of others too.
-    private readonly SemaphoreSlim turns = new(MaxReading);
     private int waiting;
 
     public int Waiting => Volatile.Read(ref waiting);
@@ -39,10 +33,8 @@ internal sealed class BlockingQueries(Mirror mirror, Door door, TimeProvider tim
         for (Change? change = null; ;)
         {
             using var waiter = asked == 0 ? null : mirror.Waiters.Add(topics);
-            var asksLeader = topics.Any(static topic => topic.IsPrefix) || (change is null && !request.Has("stale"));
-            var (reply, revision) = Decide(
-                await (asked > 0 && asksLeader ? ReadInTurnAsync(read, change, request.Context.RequestAborted) : read(change)),
-                asked, time.GetElapsedTime(begunAt) >= wait || stopping.IsCancellationRequested);
+            var (reply, revision) =
+                Decide(await read(change), asked, time.GetElapsedTime(begunAt) >= wait || stopping.IsCancellationRequested);
             if (reply is not null)
             {
                 return reply;
@@ -77,19 +69,6 @@ internal sealed class BlockingQueries(Mirror mirror, Door door, TimeProvider tim
         asked == 0 || asked > Math.Max(1, reading.Revision) || reading.Index > asked || isOver
             ? reading.Answer() with { Index = reading.Index, Staleness = reading.Staleness } : null,
         reading.Revision);
-
-    private async Task<Reading> ReadInTurnAsync(Func<Change?, Task<Reading>> read, Change? change, CancellationToken aborted)
-    {
-        await turns.WaitAsync(aborted);
-        try
-        {
-            return await read(change);
-        }
-        finally
-        {
-            turns.Release();
-        }
-    }
 
     private async Task<Change?> WaitAsync(Waiters.Waiter waiter, TimeSpan patience, CancellationToken aborted)
     {

@@ -5,6 +5,7 @@ using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Control;
 using MultiDc.Server.Control.Balancing;
+using MultiDc.Server.Replicas.Placement;
 using MultiDc.Server.Ring;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
@@ -60,6 +61,50 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
         }
 
         await writes.RequireAllAsync(cluster.Clients[Dc2]);
+    }
+
+    [Fact]
+    public async Task A_seat_that_has_come_to_a_joining_member_returns_when_its_silo_answers_again()
+    {
+        var (mayJoin, lateSilo) = (false, default(SiloAddress));
+        await using var cluster = await BriefCluster.StartAsync(new()
+        {
+            ExtraSiloIn = ["dc2"],
+            ShardCount = 1,
+            ConfigureSiloOptions = static options => options.ShowCallsToFilters = true,
+            ConfigureSilo = silo => silo.AddIncomingGrainCallFilter(call =>
+                (call.MethodName == nameof(IReplicaPeerGrain.JoinAsync) && !mayJoin)
+                || (call.MethodName == "GetHoldingAsync" && call.TargetContext.Address.SiloAddress!.Equals(lateSilo))
+                    ? throw new TimeoutException("the test holds this call back") : call.Invoke()),
+        });
+        var before = (await cluster.WaitUntilAllRunAsync()).Single(static s => s.Replica == "default/0@dc2");
+        var (from, to) = (cluster.Silo(before.Silo), cluster.Silos.Single(silo => silo.Datacenter == Dc2 && silo.Name != before.Silo));
+        Assert.True(ReplicaAddress.TryParse(before.Replica, out var seat));
+        var moving = MoveAsync(cluster, seat, to);
+        var records = to.Services.GetRequiredService<ReplicaRecords>();
+        await cluster.WaitAsync(
+            "the new member is there", () => records.FindOccupantAsync(seat).AsTask(), static one => one is not null, Text);
+
+        lateSilo = from.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        var grain = to.Services.GetRequiredService<IGrainFactory>().GetGrain<IReplicaGrain>(before.Replica);
+        var locator = to.Services.GetRequiredService(typeof(Silo).Assembly.GetType("Orleans.Runtime.GrainDirectory.GrainLocator")!);
+        await cluster.WaitAsync(
+            "the seat is on the new silo",
+            () =>
+            {
+                to.Services.GetRequiredService<DatacenterSiloChooser>().Forget(before.Replica);
+                locator.GetType().GetMethod("InvalidateCache", [typeof(GrainId)])!.Invoke(locator, [grain.GetGrainId()]);
+                return grain.GetStatusAsync();
+            },
+            status => status.Silo == to.Name,
+            Text);
+
+        lateSilo = null;
+        await cluster.WaitAsync("the seat is back", grain.GetStatusAsync, status => status.Silo == from.Name, Text);
+        mayJoin = true;
+        await moving;
+
+        static string Text<T>(T seen) => $"{seen}";
     }
 
     [Fact]
