@@ -295,7 +295,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
                     await IdentifyAsync(reached, ended.Token).ConfigureAwait(false);
                     (knownAfter, sentAt) = (sentAfter, time.GetTimestamp());
                 }
-                else if (isClient)
+                else if (isClient || untold >= MaxUntold)
                 {
                     _ = ListenAsync(reached, stopping.Token);
                 }
@@ -358,12 +358,13 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         }
     }
 
-    // The ping alone decides whether the gateway answers.
+    // The ping alone decides whether the gateway answers. But until it has told its system, what an earlier connection has told would stay.
     private async Task ListenAsync(GrainReferences reached, CancellationToken cancellationToken)
     {
         try
         {
             await probe.AskAsync(reached, Gateway, options.PingTimeout, time, cancellationToken).ConfigureAwait(false);
+            untold = 0;
         }
         catch (Exception exception)
         {

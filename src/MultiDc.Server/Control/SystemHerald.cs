@@ -26,8 +26,8 @@ internal sealed partial class SystemHerald(
         foreach (var datacenter in links.Datacenters)
         {
             if (links.TryGetLink(datacenter, out var link) && link is { IsUp: true, System: { } system }
-                && !system.Datacenters.Contains(links.Local) && !ReferenceEquals(settled.GetValueOrDefault(datacenter), system)
-                && await TellAsync(link, stoppingToken))
+                && datacenter != links.Local && !ReferenceEquals(settled.GetValueOrDefault(datacenter), system)
+                && await TellAsync(link, system, stoppingToken))
             {
                 settled[datacenter] = system;
             }
@@ -38,13 +38,21 @@ internal sealed partial class SystemHerald(
     public partial void LogFailure(Exception exception);
 
     // False if it must be told again.
-    private async Task<bool> TellAsync(IDatacenterLink link, CancellationToken stoppingToken)
+    private async Task<bool> TellAsync(IDatacenterLink link, SystemDescription system, CancellationToken stoppingToken)
     {
         try
         {
+            // The link keeps the reference. Later there may be none to get: a client of Orleans that has read the grains of a cluster
+            // while its only silo stopped knows none, and ignores those of the cluster that begins anew.
+            var isKnown = link.TryGetGrain<ISystemHeraldGrain>(new ReplicaAddress(ShardId.Ring, link.Datacenter).ToString(), out var there);
+            if (system.Datacenters.Contains(links.Local))
+            {
+                return isKnown;
+            }
+
             var ring = policies.Ring is { Version.Value: > 0 } known ? known : await policies.GetStoredAsync();
             if (ring?.RingShard is not { Datacenters: var all } || !all.Contains(links.Local) || !all.Contains(link.Datacenter)
-                || !link.TryGetGrain<ISystemHeraldGrain>(new ReplicaAddress(ShardId.Ring, link.Datacenter).ToString(), out var there))
+                || there is null)
             {
                 return false;
             }
