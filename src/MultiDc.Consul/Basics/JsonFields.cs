@@ -27,6 +27,18 @@ internal readonly struct JsonFields
     /// <summary>True if the member is there, and is not empty, zero or false.</summary>
     public bool Has(string name) => HasValue(Find(name));
 
+    /// <summary>Refuses a member with a value that is none of these. A misspelled check would leave its service healthy for ever.</summary>
+    public void RequireOnly(string[] names)
+    {
+        foreach (var member in element.ValueKind == JsonValueKind.Object ? element.EnumerateObject() : Enumerable.Empty<JsonProperty>())
+        {
+            if (HasValue(member.Value) && !names.Any(name => IsNamed(member, name)))
+            {
+                throw Wrong($"unknown field \"{member.Name}\"");
+            }
+        }
+    }
+
     public string Text(string name) => TextOf(Find(name), name);
 
     public string[] Texts(string name) => ArrayOf(Find(name), name, TextOf);
@@ -78,7 +90,10 @@ internal readonly struct JsonFields
     }
 
     private JsonElement Find(string name) => element.ValueKind != JsonValueKind.Object ? default : element.EnumerateObject()
-        .LastOrDefault(one => Whole(() => one.Name).Replace("_", "").Equals(name, StringComparison.OrdinalIgnoreCase)).Value;
+        .LastOrDefault(one => IsNamed(one, name)).Value;
+
+    private static bool IsNamed(JsonProperty member, string name) =>
+        Whole(() => member.Name).Replace("_", "").Equals(name, StringComparison.OrdinalIgnoreCase);
 
     private Dictionary<string, T> MapOf<T>(string name, Func<JsonElement, string, T> read)
     {

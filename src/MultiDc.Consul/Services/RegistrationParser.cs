@@ -11,6 +11,21 @@ internal static class RegistrationParser
     private static readonly string[] OtherKinds =
         ["Script", "Args", "ScriptArgs", "DockerContainerID", "GRPC", "H2PING", "UDP", "AliasNode", "AliasService", "OSService"];
 
+    // Some have no effect here, but clients send them.
+    private static readonly string[] MembersOfService =
+    [
+        "Name", "ID", "Address", "Port", "Tags", "Meta", "TaggedAddresses", "Weights", "EnableTagOverride", "Kind", "Check", "Checks",
+        "Token", "Namespace", "Partition", "Locality",
+    ];
+
+    private static readonly string[] MembersOfCheck =
+    [
+        "Name", "ID", "CheckID", "ServiceID", "Notes", "Status", "TTL", "HTTP", "TCP", "TCPUseTLS", "Interval", "Timeout", "Method",
+        "Header",
+        "Body", "TLSSkipVerify", "TLSServerName", "SuccessBeforePassing", "FailuresBeforeCritical", "DeregisterCriticalServiceAfter",
+        "FailuresBeforeWarning", "DisableRedirects", "OutputMaxSize", "Token", "Namespace", "Partition",
+    ];
+
     /// <summary>Reads an instance without its checks.</summary>
     /// <param name="body">The service.</param>
     /// <param name="nameMember">The agent calls it <c>Name</c>, the catalog <c>Service</c>.</param>
@@ -44,6 +59,7 @@ internal static class RegistrationParser
     /// <summary>The checks that come with a registration at the agent.</summary>
     public static NewCheck[] ChecksOf(JsonFields body, Registration service)
     {
+        body.RequireOnly(MembersOfService);
         var all = ChecksIn(body);
         return
         [
@@ -75,6 +91,7 @@ internal static class RegistrationParser
     {
         var other = OtherKinds.FirstOrDefault(body.Has);
         Require(other is null, $"Invalid check: {other} is not served, because no agent runs beside the service. Use TTL, HTTP or TCP");
+        body.RequireOnly(MembersOfCheck);
         var ttl = body.Duration("TTL") ?? TimeSpan.Zero;
         CheckKind[] kinds =
         [

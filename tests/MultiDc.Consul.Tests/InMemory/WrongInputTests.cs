@@ -39,6 +39,8 @@ public sealed class WrongInputTests : MemoryTests
     public Task Services() => ExpectAsync(
         ("PUT agent/service/register", null, "400 name"), ("PUT agent/service/register", "{'Name':'a','Port':'80'}", "400 Port"),
         ("PUT agent/service/register", "{'Name':'a','Port':70000}", "400 Port"),
+        ("PUT agent/service/register", "{'Name':'a','Chek':{'TTL':'5s'}}", "400 Chek"),
+        ("PUT agent/service/register", "{'Name':'a','Check':{'TTL':'5s','Stauts':'passing'}}", "400 Stauts"),
         ("PUT agent/service/register", "{'Name':'a','Tags':'x'}", "400 Tags"),
         ("PUT agent/service/register", "{'Name':'a','Tags':[1]}", "400 Tags"),
         ("PUT agent/service/register", "{'Name':'a','Meta':{'m':1}}", "400 Meta"),
