@@ -14,7 +14,7 @@ Starts three datacenters with one silo each, on 20 ports of 127.0.0.1. Patroni r
 through Traefik. Their settings are those of docs/consul.md.
 
 Each round kills the silo that leads the keyspace consul, with SIGKILL, and starts it again. PostgreSQL's primary must stay. At the end, the
-script kills dc1: its silo, its Patroni and its PostgreSQL. The other server must take over, with all rows. A round takes about 12 seconds.
+script kills dc1: its silo, its Patroni and its PostgreSQL. The other server must take over, with all rows. 20 rounds take some 10 minutes.
 
 It installs what is missing of Debian's patroni, python3-consul, postgresql, curl and jq, and of conda-forge's traefik (see tools.sh).
 
@@ -109,8 +109,8 @@ serves() { [ "$(curl -s -m 5 -o /dev/null -w '%{http_code}' "127.0.0.1:$(port ap
 
 # Waits until all replicas are up to date, and prints the number of the datacenter that leads.
 find_leader() {
-    "$multidc" status --config silos.json --wait safe --timeout $patience --json |
-        jq -er 'select(.type == "replica" and (.replica | startswith("consul/")) and (.role | ascii_downcase) == "leader") | .replica[-1:]'
+    "$multidc" status --config silos.json --wait safe --timeout $patience --json | tee status.log |
+        jq -ers 'map(select(.role == "Leader" and (.replica | startswith("consul/")))) | max_by(.term).replica[-1:]'
 }
 
 sql() { "$postgres_programs/psql" -XqAt -h 127.0.0.1 -U postgres -p "$(port postgres "$1")" -c "$2"; }
