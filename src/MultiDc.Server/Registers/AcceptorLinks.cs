@@ -27,8 +27,8 @@ internal sealed partial class AcceptorLinks(
     IDatacenterLinks links, SiloAuthenticator gate, TimeProvider time, ILogger<AcceptorLinks> logger)
     : IAcceptorLinks
 {
-    // Calls to a datacenter that is lost pile up until they time out. Nobody waits for them.
-    private const int MaxCallsToDatacenter = 4096;
+    // Calls to a datacenter that is lost pile up until they time out. Nobody waits for them. Each may hold a value.
+    private const int MaxCallsToDatacenter = 1024;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan NotePause = TimeSpan.FromMilliseconds(100);

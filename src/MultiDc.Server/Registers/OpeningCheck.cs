@@ -45,9 +45,16 @@ internal sealed partial class OpeningCheck(
                 var needed = time.GetElapsedTime(begunAt.Value) < WaitForAll
                     ? keyspace.Datacenters.Length : (keyspace.Datacenters.Length / 2) + 1;
                 var remembered = heard.Values.Append(links.WriteCountsOf(keyspace)[self]).Max();
-                if (heard.Count + 1 >= needed && await TryCountAsync() is { } own)
+                if (heard.Count + 1 >= needed && await TryCountAsync(keyspace, self) is var (own, noted))
                 {
-                    return own >= remembered ? null : Refuse(keyspace, own, remembered);
+                    if (own >= Math.Max(remembered, noted))
+                    {
+                        return null;
+                    }
+
+                    // All shall remember it, also this store. The one that has told it may be down at the next opening.
+                    links.Note(keyspace, self, remembered);
+                    return Refuse(keyspace, own, Math.Max(remembered, noted));
                 }
             }
 
@@ -58,11 +65,12 @@ internal sealed partial class OpeningCheck(
     }
 
     // It is read after the others have answered, because it may grow meanwhile if the replica has just moved.
-    private async Task<long?> TryCountAsync()
+    private async Task<(long Own, long Noted)?> TryCountAsync(KeyspaceDescriptor keyspace, int self)
     {
         try
         {
-            return await store.GetWriteCountAsync();
+            var noted = (await store.NoteAsync(links.WriteCountsOf(keyspace)))[self];
+            return (await store.GetWriteCountAsync(), noted);
         }
         catch (AcceptorUnavailableException exception)
         {
