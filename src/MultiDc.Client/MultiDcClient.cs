@@ -25,12 +25,13 @@ internal sealed partial class MultiDcClient(
     // All sessions of a client share it.
     private readonly ExpiringPuts expiringPuts = expiring ?? new(ring, time);
     private WatchDetours detours = new(options.Watch.ReturnPeriod, time);
+    private SilentDatacenters silent = new(time);
 
     public IValueSerializer ValueSerializer => options.ValueSerializer;
 
     public IDatacenterLinks Links => links;
 
-    private RegisterRouter Registers => new(links, time, router.Ended);
+    private RegisterRouter Registers => new(links, silent, time, router.Ended);
 
     /// <summary>Ends all waiting calls with <see cref="ObjectDisposedException"/>, including those of sessions.</summary>
     public void Dispose() => router.Dispose();
@@ -48,6 +49,7 @@ internal sealed partial class MultiDcClient(
         new MultiDcClient(links, ring, router, options, time, jitter, expiringPuts)
         {
             session = session ?? throw new ArgumentNullException(nameof(session)),
+            silent = silent,
             detours = detours,
         };
 

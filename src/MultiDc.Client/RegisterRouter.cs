@@ -8,7 +8,7 @@ namespace MultiDc.Client;
 /// Sends requests for registers to a silo of the nearest datacenter, which proposes. A write that may have reached one silo never goes to
 /// another: it ends as <see cref="Unknown"/>.
 /// </summary>
-internal sealed class RegisterRouter(IDatacenterLinks links, TimeProvider time, CancellationToken ended)
+internal sealed class RegisterRouter(IDatacenterLinks links, SilentDatacenters silent, TimeProvider time, CancellationToken ended)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
@@ -24,20 +24,21 @@ internal sealed class RegisterRouter(IDatacenterLinks links, TimeProvider time, 
     public Task<ReadResult> ReadAsync(
         KeyspaceDescriptor keyspace, ReadOnlyMemory<byte> key, Deadline deadline, CancellationToken cancellationToken) =>
         SendAsync(
-            (silo, timeout) => silo.ReadAsync(keyspace.Group, key, timeout), ReadAttempt, deadline,
+            keyspace, key, (silo, timeout) => silo.ReadAsync(keyspace.Group, key, timeout), ReadAttempt, deadline,
             static (_, detail) => new ReadRejected(RejectionReason.Unavailable, detail), static result => (result as ReadRejected)?.Reason,
             cancellationToken);
 
     public Task<WriteResult> WriteAsync(
         KeyspaceDescriptor keyspace, WriteOperation operation, Deadline deadline, CancellationToken cancellationToken) => SendAsync(
-        (silo, timeout) => silo.WriteAsync(keyspace.Group, operation, timeout), WriteAttempt, deadline,
+        keyspace, operation.Key, (silo, timeout) => silo.WriteAsync(keyspace.Group, operation, timeout), WriteAttempt, deadline,
         static (wasSent, detail) => wasSent ? new Unknown(detail) : new Rejected(RejectionReason.Unavailable, detail),
         static result => (result as Rejected)?.Reason, cancellationToken);
 
     private async Task<T> SendAsync<T>(
-        Func<IRegisterGrain, TimeSpan, Task<T>> send, TimeSpan longestAttempt, Deadline deadline, Func<bool, string, T> fail,
-        Func<T, RejectionReason?> reasonOf, CancellationToken cancellationToken)
+        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte> key, Func<IRegisterGrain, TimeSpan, Task<T>> send, TimeSpan longestAttempt,
+        Deadline deadline, Func<bool, string, T> fail, Func<T, RejectionReason?> reasonOf, CancellationToken cancellationToken)
     {
+        silent.Probe(links, keyspace.Group, key);
         var result = fail(false, "no datacenter is connected");
         for (var attempt = 0; ; attempt++)
         {
@@ -63,6 +64,9 @@ internal sealed class RegisterRouter(IDatacenterLinks links, TimeProvider time, 
 
                     var reason = exception is TimeoutException or OperationCanceledException ? "" : $": {exception.Message}";
                     result = fail(true, $"datacenter {link.Datacenter} did not answer{reason}");
+
+                    // The order has changed, so the next attempt takes the first again.
+                    attempt = silent.TryAdd(link.Datacenter) ? -1 : attempt;
                 }
             }
 
@@ -76,12 +80,12 @@ internal sealed class RegisterRouter(IDatacenterLinks links, TimeProvider time, 
         }
     }
 
-    // The nearest first.
+    // The nearest first, and the silent ones last.
     private IEnumerable<(IDatacenterLink Link, IRegisterGrain Silo)> FindSilos()
     {
         var up = links.Datacenters.Select(datacenter => links.TryGetLink(datacenter, out var link) ? link : null)
             .OfType<IDatacenterLink>().Where(static link => link is { IsUp: true, Trouble: null });
-        foreach (var link in up.OrderBy(
+        foreach (var link in up.OrderBy(link => silent.Contains(link.Datacenter)).ThenBy(
             link => link.Datacenter == links.Local ? TimeSpan.MinValue : link.RoundTripTime ?? TimeSpan.MaxValue))
         {
             if (link.TryGetGrain<IRegisterGrain>(link.Datacenter.Value, out var silo))

@@ -18,7 +18,9 @@ public sealed class DemoTests(ITestOutputHelper output)
         Assert.Contains("kill -9 of", run.Output, StringComparison.Ordinal);
         Assert.Contains("is back and has caught up", run.Output, StringComparison.Ordinal);
         Assert.Contains("writes to registers paused for", run.Output, StringComparison.Ordinal);
-        Assert.Matches("registers +[1-9][0-9,]* operations on 24 keys: .*; linearizable, durable", run.Output);
+
+        // The client in the killed datacenter loses the write that it had sent, but not all that follow.
+        Assert.Matches("registers +[1-9][0-9,]* operations on 24 keys: .*, [0-9] unknown; linearizable, durable", run.Output);
         Assert.Contains("300 of 300 increments, exactly", run.Output, StringComparison.Ordinal);
         Assert.Contains("VERDICT      no violation", run.Output, StringComparison.Ordinal);
         Assert.Equal(0, run.ExitCode);
