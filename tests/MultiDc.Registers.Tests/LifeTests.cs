@@ -70,7 +70,7 @@ public sealed class LifeTests(LifeCluster shared) : IClassFixture<LifeCluster>, 
         var flags = await Cluster.CreateRegistersAsync("few");
         await Cluster.RebuildWhileCountingAsync("few", "dc1", "dc3");
         var before = await Cluster.DescribeAsync("few");
-        Cluster.Cut("dc1", "dc3");
+        Cluster.Isolate("dc3");
         var report = await Cluster.WaitForEndAsync("few", await Cluster.BeginRebuildAsync("few", "dc1", "dc1"));
         Cluster.Heal();
 
