@@ -67,7 +67,7 @@ public sealed class ClientTests(FlagsCluster shared) : IClassFixture<FlagsCluste
         WriteResult[] all = [.. results.SelectMany(static own => own)];
         Assert.Equal(180, all.OfType<AppliedNumber>().Select(static applied => applied.Number).Distinct().Count());
         Assert.InRange(
-            (await FlagsIn("dc1").GetNumberAsync("counter")).GetValueOrDefault(), 180, 180 + all.Count(static one => one is Unknown));
+            await FlagsIn("dc1").GetNumberAsync("counter"), 180, 180 + all.Count(static one => one is Unknown));
     }
 
     [Fact]

@@ -36,7 +36,7 @@ public sealed class RegisterVerdictTests
         Assert.Equal(
             $"not safe: the acceptor of flags in north is {state}: replace it with 'multidc keyspace rebuild flags'", VerdictOf(facts));
         var findings = Examination.Of(facts).Findings;
-        Assert.Equal(2, findings.Count());
+        Assert.Equal(2, findings.Count);
         Assert.Contains("keyspace flags lacks an acceptor in north", findings[0].Text);
         Assert.Equal("multidc keyspace rebuild flags", findings[1].Remedy);
     }
