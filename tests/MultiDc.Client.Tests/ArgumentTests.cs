@@ -149,11 +149,12 @@ public sealed class ArgumentTests : IDisposable
 
     private static string NameOf(MethodInfo method) => $"{method.DeclaringType!.Name}: {method}";
 
+    // Grains run in silos, which take a negative time for none.
     private static IEnumerable<MethodInfo> Methods() =>
         from assembly in (Assembly[])[typeof(IMultiDcClient).Assembly, typeof(ShardRouter).Assembly, typeof(KeyLimits).Assembly]
         from type in assembly.GetExportedTypes()
         where !type.Name.StartsWith("Codec_", StringComparison.Ordinal) && !type.Name.StartsWith("Copier_", StringComparison.Ordinal)
-            && type.Namespace?.StartsWith("OrleansCodeGen", StringComparison.Ordinal) != true
+            && type.Namespace?.StartsWith("OrleansCodeGen", StringComparison.Ordinal) != true && !type.IsAssignableTo(typeof(IGrain))
         from method in type.GetMethods(BindingFlags.Public | BindingFlags.Static | BindingFlags.Instance | BindingFlags.DeclaredOnly)
         where !method.IsSpecialName
         select method is { IsGenericMethodDefinition: true, Name: var name }
