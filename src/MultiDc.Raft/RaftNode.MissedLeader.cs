@@ -7,12 +7,30 @@ public sealed partial class RaftNode
     private readonly MissedLeader missedLeader = new();
 
     /// <summary>
+    /// The number of ticks until this follower has not heard its leader for more than a third of the election timeout. At zero, a host that
+    /// misses the leader's machine too may call <see cref="ForgetLeader"/>. Null if it follows nobody, is quiesced, or gives leases.
+    /// </summary>
+    public int? TicksUntilLeaderIsLate =>
+        Role == RaftRole.Follower && !Leader.IsNone && !IsQuiesced && options.Lease is null
+            ? Math.Max(0, Math.Max(options.ElectionTimeoutTicks / 3, 2 * options.HeartbeatTicks) + 1 - ticksSinceReset)
+            : null;
+
+    /// <summary>
     /// The host has reason to believe that the leader's process is gone. For example, every connection to it was closed from its side. A
     /// follower then no longer waits for it: it grants pre-votes, and soon asks for some itself. So an election takes place at once if a
     /// majority believes the same. If the host is wrong, the leader and those that hear it refuse, and nothing happens. A follower that
     /// gives leases goes on waiting, because its promise holds whatever it believes (§6.4.1).
     /// </summary>
-    public void ForgetLeader()
+    public void ForgetLeader() => Forget(isSlow: false);
+
+    /// <summary>
+    /// The host has reason to believe that the way to the leader is slow. As with <see cref="ForgetLeader"/>, but this leader goes on
+    /// sending. So for one election timeout its messages are no sign of life, and its entries are dropped: while logs grow, each
+    /// candidate's is behind when its request arrives. If no majority believes the same by then, the leader stays.
+    /// </summary>
+    public void ForgetSlowLeader() => Forget(isSlow: true);
+
+    private void Forget(bool isSlow)
     {
         if (Role != RaftRole.Follower || Leader.IsNone)
         {
@@ -26,7 +44,7 @@ public sealed partial class RaftNode
             Hit(RaftProbe.LeaderForgotten);
             Leader = ReplicaId.None;
             ticksSinceLeaderHeard = options.ElectionTimeoutTicks;
-            missedLeader.ExpectLateWords(Term, options.HeartbeatTicks);
+            missedLeader.ExpectLateWords(Term, isSlow ? options.ElectionTimeoutTicks : options.HeartbeatTicks, isSlow);
             ResetElectionTimer(1, (options.ElectionTimeoutTicks / 4) + 1);
             GrantPreVoteHeldBack();
         }

@@ -42,15 +42,19 @@ public sealed partial class RaftNode
     /// </summary>
     /// <param name="order">Datacenters, most preferred first.</param>
     /// <returns>The next leader; <see cref="ReplicaId.None"/> if nothing changes.</returns>
-    public ReplicaId MoveToPreferredLeader(IReadOnlyList<DatacenterTag> order)
+    public ReplicaId MoveToPreferredLeader(IReadOnlyList<DatacenterTag> order) => MoveToPreferredLeader(order, static _ => false);
+
+    /// <summary>The same, but nothing happens while the host suspects the replica that would be chosen.</summary>
+    public ReplicaId MoveToPreferredLeader(IReadOnlyList<DatacenterTag> order, Predicate<ReplicaId> isSuspected)
     {
+        ArgumentNullException.ThrowIfNull(isSuspected);
         if (leadership is not { Transfer.MayMove: true } leading || !IsTermCommitted || !IsConfigurationCommitted)
         {
             return ReplicaId.None;
         }
 
         var target = PreferredLeader.Choose(order, Configuration, Id, leading.Followers.IsCaughtUp);
-        if (target.IsNone || !TransferLeadership(target))
+        if (target.IsNone || isSuspected(target) || !TransferLeadership(target))
         {
             return ReplicaId.None;
         }

@@ -134,6 +134,8 @@ public sealed partial class RaftNode
             case var _ when message.Term < Term:
                 AnswerStale(message);
                 return;
+            case var _ when missedLeader.IsSlowAppend(message):
+                return;
             case VoteRequest request when request.Term > Term && HoldsVoteBack(request.LeadershipTransfer):
                 // Its term is not taken either, or a replica that was cut off would depose a working leader (§4.2.3).
                 Hit(noVoteTicksLeft > 0 ? RaftProbe.VoteHeldBackAfterRestart : RaftProbe.VoteHeldBackForStickiness);

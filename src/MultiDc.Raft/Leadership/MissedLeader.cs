@@ -7,6 +7,7 @@ internal sealed class MissedLeader
 {
     private Term lastTerm;
     private int lateTicksLeft;
+    private bool isSlow;
 
     /// <summary>Who that is; <see cref="ReplicaId.None"/> if there is none.</summary>
     public ReplicaId Id { get; private set; }
@@ -17,7 +18,11 @@ internal sealed class MissedLeader
     /// <summary>Its process is said to be gone. Messages that it sent before may still arrive for some time.</summary>
     /// <param name="term">The last term in which it can have led.</param>
     /// <param name="ticks">How long.</param>
-    public void ExpectLateWords(Term term, int ticks) => (lastTerm, lateTicksLeft) = (term, ticks);
+    /// <param name="slow">True if it is said to be slow instead, so that it goes on sending and answering.</param>
+    public void ExpectLateWords(Term term, int ticks, bool slow) => (lastTerm, lateTicksLeft, isSlow) = (term, ticks, slow);
+
+    /// <summary>Whether the message has entries of a leader that is said to be slow.</summary>
+    public bool IsSlowAppend(RaftMessage message) => isSlow && message is AppendRequest && IsLateWord(message);
 
     /// <summary>One unit of time has passed.</summary>
     public void Tick() => lateTicksLeft = Math.Max(0, lateTicksLeft - 1);
@@ -41,5 +46,5 @@ internal sealed class MissedLeader
     /// </summary>
     public bool IsLateWord(RaftMessage message) =>
         lateTicksLeft > 0 && message.From == Id && message.Term <= lastTerm
-        && message is AppendRequest or HeartbeatRequest or SnapshotRequest or QuiesceRequest;
+        && (isSlow || message is AppendRequest or HeartbeatRequest or SnapshotRequest or QuiesceRequest);
 }

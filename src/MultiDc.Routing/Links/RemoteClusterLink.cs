@@ -50,6 +50,9 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
 
     public IReadOnlyList<string> Gateways { get; }
 
+    /// <summary>The client of each gateway.</summary>
+    public IReadOnlyList<GatewayClient> Clients => gateways;
+
     public string? Trouble => report.Trouble;
 
     public string? Refusal => report.Refusal;

@@ -7,6 +7,7 @@ namespace MultiDc.Routing.Shards;
 /// </summary>
 internal sealed class LeaderSearch
 {
+    private readonly DatacenterId local;
     private readonly Func<DatacenterId, bool> isUp;
     private IReadOnlyList<ReplicaPlace> replicas;
     private ReplicaPlace? unlisted;
@@ -18,6 +19,7 @@ internal sealed class LeaderSearch
     public LeaderSearch(IReadOnlyList<ReplicaPlace> replicas, DatacenterId local, ReplicaPlace? cachedLeader, Func<DatacenterId, bool> isUp)
     {
         this.replicas = replicas;
+        this.local = local;
         this.isUp = isUp;
         position = Math.Max(0, IndexOf(cachedLeader ?? local));
         if (!isUp(Current.Datacenter))
@@ -30,6 +32,15 @@ internal sealed class LeaderSearch
 
     /// <summary>The replica to try now.</summary>
     public ReplicaPlace Current => replicas[position];
+
+    /// <summary>Another replica that could say who leads, if possible in another datacenter. Null if none is up.</summary>
+    public ReplicaPlace? Other =>
+        (Next(static (search, replica) => replica.Datacenter == search.local && search.IsUpElsewhere(replica))
+            ?? Next(static (search, replica) => search.IsUpElsewhere(replica))
+            ?? Next(static (search, replica) => search.isUp(replica.Datacenter))) is { } other ? replicas[other] : null;
+
+    /// <summary>There is a new leader, so replicas that have refused the request may serve it now.</summary>
+    public void ForgetRefusals() => asked?.Clear();
 
     /// <summary>
     /// Moves to the next replica after the current one did not serve. True if <see cref="Current"/> can be tried immediately. False if all
@@ -76,6 +87,8 @@ internal sealed class LeaderSearch
 
         return added.Length > 0;
     }
+
+    private bool IsUpElsewhere(ReplicaPlace replica) => replica.Datacenter != Current.Datacenter && isUp(replica.Datacenter);
 
     // The first replica after the current one, without it, for which the condition is true.
     private int? Next(Func<LeaderSearch, ReplicaPlace, bool> holds)

@@ -25,12 +25,17 @@ internal sealed partial class ShardRequest(
 
     private readonly long startedAt = time.GetTimestamp();
     private bool hasReopened;
+    private bool hasFollowedSuccessor;
+    private ReplicaPlace? successor;
     private TimeSpan backoff = options.MinBackoff;
 
     public ShardId Shard => shard;
 
     /// <summary>Limits the requests of this process to the shard. Null: no limit.</summary>
     public ShardAdmission? Admission { get; init; }
+
+    /// <summary>Finds out whether a late leader has a successor. Null for a request that needs no leader.</summary>
+    public LeaderInquiries? Inquiries { get; init; }
 
     /// <summary>Whether the request is a write. Writes have a limit of their own.</summary>
     public bool IsWrite { get; init; }
@@ -89,8 +94,21 @@ internal sealed partial class ShardRequest(
         var sentAt = time.GetTimestamp();
         try
         {
-            var reply = await send(new(grain, batcher, patience, lost)).WaitAsync(patience + ReplyAllowance, time, cancellationToken)
-                .ConfigureAwait(false);
+            var call = send(new(grain, batcher, patience, lost));
+            var (left, late) = (patience + ReplyAllowance, attemptTimeout - (0.75 * options.AttemptTimeout));
+            if (Inquiries is not null && late < patience)
+            {
+                await ((Task)call).WaitAsync(late, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!call.IsCompleted && await FindSuccessorAsync(Inquiries, call, sentAt, patience).ConfigureAwait(false) is { } next)
+                {
+                    successor = next;
+                    return new(null, $"the replica in {replica} did not answer before {next} led", MayHaveArrived: true);
+                }
+
+                left = WaitTime.Left(left, time.GetElapsedTime(sentAt));
+            }
+
+            var reply = await call.WaitAsync(left, time, cancellationToken).ConfigureAwait(false);
             Admission?.Answered(time.GetElapsedTime(sentAt), prompt: attemptTimeout / 4);
             return new(reply, "", MayHaveArrived: true);
         }
@@ -112,6 +130,36 @@ internal sealed partial class ShardRequest(
         }
     }
 
+    // The call goes on meanwhile, because a leader that is only slow still answers it. Null if it has ended, or its time has passed.
+    private async Task<ReplicaPlace?> FindSuccessorAsync(LeaderInquiries inquiries, Task call, long sentAt, TimeSpan patience)
+    {
+        while (!call.IsCompleted && patience - time.GetElapsedTime(sentAt) is { Ticks: > 0 } left && search.Other is { } other)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var asked = ReplicaAddress.Of(shard, other);
+            if (!links.TryGetLink(other.Datacenter, out var link) || !link.TryGetGrain<IReplicaGrain>(asked.ToString(), out var grain))
+            {
+                break;
+            }
+
+            var inquiry = inquiries.FindSuccessorAsync(search.Current, asked, Through?.Invoke(grain) ?? grain, options.AttemptTimeout);
+            await ((Task)Task.WhenAny(call, inquiry)).WaitAsync(left, time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (call.IsCompleted || !inquiry.IsCompleted)
+            {
+                break;
+            }
+
+            if (await inquiry.ConfigureAwait(false) is { } named)
+            {
+                // The replica that was asked may be the one that is behind. So a request believes it only if that can help.
+                return !hasFollowedSuccessor && links.TryGetLink(named.Datacenter, out var way) && way.IsUp ? named : null;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Replaces a rejection by the reason in <see cref="Missing"/>, if there is one.</summary>
     public WriteResult Explain(WriteResult outcome) =>
         Missing is { } missing && outcome is Rejected ? new Rejected(UnservedReason, missing) : outcome;
@@ -130,6 +178,12 @@ internal sealed partial class ShardRequest(
     /// <param name="retryAfter">How long the replica wants no further attempts.</param>
     public async Task<bool> PrepareNextAsync(AttemptAction action, ReplicaPlace? hint, TimeSpan? retryAfter = null)
     {
+        if (successor is not null)
+        {
+            (hint, successor, hasFollowedSuccessor) = (successor, null, true);
+            search.ForgetRefusals();
+        }
+
         if (action == AttemptAction.TryNext && hint is { } leader && !links.TryGetLink(leader.Datacenter, out _))
         {
             Missing = $"shard {shard} is led in datacenter {leader.Datacenter}. This client has no gateway there, "

@@ -23,6 +23,7 @@ public sealed partial class ShardRouter(
     private readonly FirstReplicas leaders = new();
     private readonly ConcurrentDictionary<ShardId, ShardAdmission> admissions = new();
     private readonly ConcurrentDictionary<ReplicaAddress, ReplicaBatchers> batchers = new();
+    private readonly LeaderInquiries inquiries = new(time, logger);
     private readonly CancellationTokenSource ended = new();
     private Func<DatacenterId, bool>? isUp;
 
@@ -52,6 +53,7 @@ public sealed partial class ShardRouter(
             jitter, logger, WaitTime.Require(timeout), cancellationToken)
         {
             Admission = admissions.GetOrAdd(shard, static (_, with) => new ShardAdmission(with.options, with.time), (options, time)),
+            Inquiries = inquiries,
             IsWrite = isWrite,
             Ended = Ended,
             Through = Through,

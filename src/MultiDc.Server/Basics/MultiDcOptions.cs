@@ -49,8 +49,9 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
 
     /// <summary>
     /// The election timeout in ticks. A follower starts an election after one to two of these without a leader. Without leader leases, it
-    /// starts one much sooner if all connections to the leader's datacenter are closed. If the timeout is shorter, writes resume sooner
-    /// after a loss. But it must be longer than a scheduling pause, and than several round trips between datacenters. Default: 12 (600 ms).
+    /// starts one sooner if the leader's datacenter has closed its connections, or is later with its answers than usual by at least a third
+    /// of this time. The timeout must be longer than a scheduling pause, and than several round trips between datacenters. Default: 12
+    /// (600 ms).
     /// </summary>
     public int ElectionTimeoutTicks { get; set; } = 12;
 

@@ -27,6 +27,8 @@ internal sealed class ReplicaMetrics : IDisposable
             "Calls of clients that wait while their replica gives up or takes over the leadership.");
         FoundingsWaiting = meter.CreateUpDownCounter<long>("multidc.replica.foundings.waiting", "{replica}", "Replicas of this silo that wait for their turn to be founded.");
         LeadershipsWon = meter.CreateCounter<long>("multidc.raft.leaderships.won", "{leadership}", "Elections won by replicas of this silo.");
+        Suspicions = meter.CreateCounter<long>(
+            "multidc.link.suspicions", "{suspicion}", "Times that another datacenter began to be late with its answers, by datacenter.");
         LeadersMisplaced = meter.CreateUpDownCounter<long>("multidc.raft.leaders.misplaced", "{shard}", "Shards led by replicas of this silo that should be led from another datacenter.");
         EntriesApplied = meter.CreateCounter<long>("multidc.raft.entries.applied", "{entry}", "Log entries applied to the state machine.");
         LeasesExpired = meter.CreateCounter<long>("multidc.leases.expired", "{lease}", "Leases on keys whose end was proposed, because they were not renewed in time.");
@@ -52,6 +54,8 @@ internal sealed class ReplicaMetrics : IDisposable
     }
 
     public Counter<long> MessagesDropped { get; }
+
+    public Counter<long> Suspicions { get; }
 
     public Counter<long> ParcelsSent { get; }
 

@@ -22,6 +22,7 @@ using MultiDc.Server.Replicas.Founding;
 using MultiDc.Server.Replicas.Openings;
 using MultiDc.Server.Replicas.Placement;
 using MultiDc.Server.Replicas.Replacements;
+using MultiDc.Server.Replicas.Suspicion;
 using MultiDc.Server.Replicas.Transport;
 using MultiDc.Server.Ring;
 using MultiDc.Server.Ring.Membership;
@@ -98,6 +99,9 @@ internal static class SiloServices
             .AddSingleton<GroupContacts>()
             .AddSingleton<FormerSeats>()
             .AddSingleton<ReplicaSetChanger>()
+            .AddSingleton<SiloProber>()
+            .AddSingleton<ISuspicions>(static provider => provider.Get<SiloProber>())
+            .AddHostedService(static provider => provider.Get<SiloProber>())
             .AddSingleton<PumpResources>()
             .AddSingleton<ReplicaPumpFactory>()
             .AddHostedService<LostDatacenters>();

@@ -5,6 +5,10 @@ namespace MultiDc.Server.Pump;
 /// </summary>
 internal sealed class LeaderPlacement(ReplicaPumpSetup setup, RaftNode node)
 {
+    // A limping datacenter has caught up, but would lose the leadership again at once.
+    private readonly Predicate<ReplicaId> isSuspected =
+        id => setup.Members.DatacenterOf(id) is { } datacenter && setup.Suspicions?.IsSuspected(datacenter) == true;
+
     private bool isMisplaced;
 
     /// <summary>Call this at every tick.</summary>
@@ -17,7 +21,7 @@ internal sealed class LeaderPlacement(ReplicaPumpSetup setup, RaftNode node)
         }
 
         var order = setup.PreferredLeaders?.Invoke() ?? setup.Options.PreferredLeaders;
-        if (order.Count > 0 && node.MoveToPreferredLeader(order) is { IsNone: false } target)
+        if (order.Count > 0 && node.MoveToPreferredLeader(order, isSuspected) is { IsNone: false } target)
         {
             PumpLog.Moving(setup.Logger, setup.Sender.Address, setup.Members.PlaceOf(target));
         }

@@ -31,6 +31,7 @@ internal sealed class PumpLoop
     private readonly LogCompaction compaction;
     private readonly ReplicaWriter writer;
     private readonly LeaderPlacement placement;
+    private readonly LeaderSuspicion suspicion;
     private readonly Func<ReplicaPlace?> findLeader;
     private readonly Func<MonotonicTime> readClock;
     private readonly int epochCheckTicks;
@@ -60,6 +61,7 @@ internal sealed class PumpLoop
         traces = new(setup.Members);
         writer = new(setup, Node, Arrivals, compaction, traces, inbox.WakeAgain);
         placement = new(setup, Node);
+        suspicion = new(setup, Node);
         KeyLeases = new(setup, Node, stateMachine, inbox, turns, background, stopping.Token);
         Clock = new(setup.Time, Node, stateMachine, inbox, turns);
         Lease = new(Node, storage, readClock, usesLeases && storage.CanBeReadAnywhere);
@@ -230,6 +232,7 @@ internal sealed class PumpLoop
         Arrivals.RefuseThoseOfFormerLeader();
         if (ticks > 0)
         {
+            suspicion.Tick();
             placement.Tick();
         }
 
@@ -485,7 +488,7 @@ internal sealed class PumpLoop
     }
 
     // A leader checks at every tick whether a lease on keys has expired.
-    private void ExpectTicks() => Ticks.Expect(allCount: Node.Role == RaftRole.Leader && !KeyLeases.IsEmpty);
+    private void ExpectTicks() => Ticks.Expect(most: Node.Role == RaftRole.Leader && !KeyLeases.IsEmpty ? 0 : suspicion.UneventfulTicks);
 
     // A violated invariant, an unknown format, or a bug: this replica must not go on. But if a newer activation has fenced this one, its
     // outdated view is the cause, and there is no reason for an alarm.

@@ -58,10 +58,10 @@ internal sealed class PumpTicks(WakeSignal wake, RaftNode node, int maxUneventfu
     }
 
     /// <summary>Ends a round: finds out how many of the next ticks will change nothing, and whether the node needs ticks at all.</summary>
-    /// <param name="allCount">True if the pump has something to check at every tick.</param>
-    public void Expect(bool allCount)
+    /// <param name="most">The number of ticks until the pump has something to check itself.</param>
+    public void Expect(int most)
     {
-        var count = allCount ? 0 : Math.Min(node.UneventfulTicks, maxUneventful);
+        var count = Math.Min(node.UneventfulTicks, Math.Min(most, maxUneventful));
         Interlocked.Exchange(ref uneventful, count);
         if (Volatile.Read(ref waiting) > count)
         {

@@ -50,6 +50,9 @@ internal sealed record ReplicaPumpSetup
     /// </summary>
     public Func<IReadOnlyList<DatacenterTag>>? PreferredLeaders { get; init; }
 
+    /// <summary>What the silo suspects of other datacenters. Null: only the election timeout finds a lost leader.</summary>
+    public ISuspicions? Suspicions { get; init; }
+
     /// <summary>
     /// Asks another replica for the remaining time of all leases by its clock. It may throw any exception if there is no answer, and ends
     /// when the token is cancelled. Null: no replica is asked.

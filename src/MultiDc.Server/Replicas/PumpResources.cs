@@ -4,7 +4,7 @@ using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Replicas;
 
-/// <summary>What all pumps of a silo share: threads, ticks, the network, and the bounds of their memory and their refills.</summary>
+/// <summary>What all pumps of a silo share: threads, ticks, the network, suspicions, and the bounds of memory and refills.</summary>
 internal sealed record PumpResources(
     PumpScheduler Scheduler, ITickSource Ticks, IRaftTransport Transport, LogBudget Log, HistoryBudget History, RefillBudget Refills,
-    RefillRate RefillRate);
+    RefillRate RefillRate, ISuspicions Suspicions);

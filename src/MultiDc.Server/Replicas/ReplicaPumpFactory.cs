@@ -66,6 +66,7 @@ internal sealed class ReplicaPumpFactory(
             LogBudget = shared.Log,
             RefillBudget = shared.Refills,
             RefillRate = shared.RefillRate,
+            Suspicions = shared.Suspicions,
             PreferredLeaders = () => policies.LeadersOf(address.Shard.Keyspace),
             History = new(
                 new()

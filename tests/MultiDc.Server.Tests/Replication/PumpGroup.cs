@@ -112,6 +112,7 @@ internal sealed class PumpGroup : IDisposable
             Metrics = metrics,
             Logger = NullLogger<ReplicaPump>.Instance,
             PreferredLeaders = preferredLeaders,
+            Suspicions = replica.Suspicions,
             LogBudget = logBudgets?.Invoke(replica) ?? new(long.MaxValue),
             RefillBudget = new(maxRefillLogBytes, metrics),
             RefillRate = new(refillBytesPerSecond, replica.Time, metrics),
@@ -285,6 +286,8 @@ internal sealed class Replica(ReplicaAddress address, MemoryDisk disk)
     public TurnScheduler Scheduler { get; } = new();
 
     public FakeTimeProvider Time { get; } = new();
+
+    public Suspicion.SetSuspicions Suspicions { get; } = new();
 
     public MemoryReplicaStore Store { get; set; } = null!;
 
