@@ -22,6 +22,7 @@ internal sealed class PumpGroup : IDisposable
     private readonly ITickSource? ticks;
     private readonly bool canBeReadAnywhere;
     private readonly bool canGoOnWhileWriting;
+    private readonly bool hasSuspicions;
     private readonly ChangeHistoryOptions? history;
     private readonly long maxRefillLogBytes;
     private readonly long refillBytesPerSecond;
@@ -47,8 +48,9 @@ internal sealed class PumpGroup : IDisposable
         int size = 3, ulong seed = 1, ReplicaPumpOptions? options = null, RaftNodeOptions? nodeOptions = null, int? founders = null, ITickSource? ticks = null,
         int witnesses = 0, bool canBeReadAnywhere = true, ChangeHistoryOptions? history = null, Func<IReadOnlyList<DatacenterTag>>? preferredLeaders = null, ReplicaMetrics? metrics = null,
         IReadOnlyList<ReplicaPlace>? places = null, bool canGoOnWhileWriting = false, long maxRefillLogBytes = 1 << 30,
-        long refillBytesPerSecond = long.MaxValue, Func<Replica, LogBudget>? logBudgets = null)
+        long refillBytesPerSecond = long.MaxValue, Func<Replica, LogBudget>? logBudgets = null, bool hasSuspicions = false)
     {
+        this.hasSuspicions = hasSuspicions;
         this.logBudgets = logBudgets;
         this.history = history;
         this.maxRefillLogBytes = maxRefillLogBytes;
@@ -112,7 +114,7 @@ internal sealed class PumpGroup : IDisposable
             Metrics = metrics,
             Logger = NullLogger<ReplicaPump>.Instance,
             PreferredLeaders = preferredLeaders,
-            Suspicions = replica.Suspicions,
+            Suspicions = hasSuspicions ? replica.Suspicions : null,
             LogBudget = logBudgets?.Invoke(replica) ?? new(long.MaxValue),
             RefillBudget = new(maxRefillLogBytes, metrics),
             RefillRate = new(refillBytesPerSecond, replica.Time, metrics),

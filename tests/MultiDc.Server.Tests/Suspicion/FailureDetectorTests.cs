@@ -6,8 +6,9 @@ public sealed class FailureDetectorTests
 {
     private static readonly DatacenterId B = new("b");
     private static readonly DatacenterId C = new("c");
-    private readonly FailureDetector detector = new();
+    private readonly FailureDetector detector = new(Ms(200));
     private readonly List<(int SentMs, int AnsweredMs)> underWay = [];
+    private TimeSpan ownStall;
     private int nowMs;
 
     [Theory]
@@ -32,12 +33,24 @@ public sealed class FailureDetectorTests
     }
 
     [Fact]
+    public void A_stall_of_this_process_widens_the_margin()
+    {
+        Run(5_000, 20);
+        ownStall = Ms(300);
+        Assert.Equal(650, Run(2_000, roundTripMs: 60_000));
+    }
+
+    [Fact]
     public void A_limp_stays_late_and_its_end_does_not_hide_the_next_one()
     {
         Run(5_000, 20);
         for (var round = 0; round < 2; round++)
         {
-            Assert.Equal(250, Run(20_000, 420));
+            Assert.Equal(250, Run(500, 420));
+
+            // TCP needs some time until it fills the longer way.
+            Run(300, 1_000);
+            Run(10_000, 420);
             Assert.True(Late >= Suspicions.LateForOwnLimp);
             Run(2_000, 20);
             Assert.Equal(0, Late);
@@ -82,7 +95,7 @@ public sealed class FailureDetectorTests
         Assert.Equal([1, 1, 0, 2], numbers);
     }
 
-    private int Late => detector.CountLate(Ms(nowMs), Ms(200));
+    private int Late => detector.CountLate(Ms(nowMs), ownStall);
 
     private static TimeSpan Ms(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 

@@ -15,7 +15,7 @@ public sealed class LeaderSuspicionTests
     [InlineData(false)]
     public void A_silent_leader_is_replaced_before_the_election_timeout_only_if_its_datacenter_is_suspected(bool isSuspected)
     {
-        using var group = new PumpGroup(nodeOptions: Node);
+        using var group = NewGroup(Node);
         var leader = group.ElectLeader();
         var followers = group.Followers;
         group.Network.CutOff.Add(leader.Address.Datacenter);
@@ -27,7 +27,7 @@ public sealed class LeaderSuspicionTests
     [Fact]
     public void A_leader_that_is_heard_stays_although_another_silo_of_its_datacenter_is_suspected()
     {
-        using var group = new PumpGroup(nodeOptions: Node);
+        using var group = NewGroup(Node);
         var leader = group.ElectLeader();
         Suspect(group.Followers, leader, limp: 0);
         group.Tick(10 * Timeout);
@@ -38,7 +38,7 @@ public sealed class LeaderSuspicionTests
     [Fact]
     public void A_leader_that_limps_for_both_followers_is_replaced_although_it_is_heard()
     {
-        using var group = new PumpGroup(nodeOptions: Node);
+        using var group = NewGroup(Node);
         var leader = group.ElectLeader();
         Suspect(group.Followers, leader, limp: 1);
         group.Tick(Timeout - 3);
@@ -48,7 +48,7 @@ public sealed class LeaderSuspicionTests
     [Fact]
     public void Followers_that_find_their_leader_slow_take_no_entries_so_that_their_logs_stand_still()
     {
-        using var group = new PumpGroup(nodeOptions: Node);
+        using var group = NewGroup(Node);
         var leader = group.ElectLeader();
         var (session, followers) = (group.OpenSession(leader), group.Followers);
         group.Network.Rule = static parcel => parcel.Message is PreVoteResponse { Granted: true } ? Fate.Hold : Fate.Deliver;
@@ -63,7 +63,7 @@ public sealed class LeaderSuspicionTests
     [Fact]
     public void A_follower_that_alone_finds_its_leader_slow_causes_no_election_and_follows_again()
     {
-        using var group = new PumpGroup(nodeOptions: Node);
+        using var group = NewGroup(Node);
         var leader = group.ElectLeader();
         var (term, doubter) = (leader.Pump!.Status.Term, group.Followers[0]);
         Suspect([doubter], leader, limp: 1);
@@ -76,7 +76,7 @@ public sealed class LeaderSuspicionTests
     [Fact]
     public void Followers_that_give_leases_keep_their_promise()
     {
-        using var group = new PumpGroup(nodeOptions: Node with { Lease = new() { TickNanoseconds = 50_000_000 } });
+        using var group = NewGroup(Node with { Lease = new() { TickNanoseconds = 50_000_000 } });
         var leader = group.ElectLeader();
         Suspect(group.Followers, leader, limp: 1);
         group.Network.CutOff.Add(leader.Address.Datacenter);
@@ -87,7 +87,7 @@ public sealed class LeaderSuspicionTests
     [Fact]
     public void A_limping_leader_hands_over_once_even_if_all_links_are_slow()
     {
-        using var group = new PumpGroup(nodeOptions: Node);
+        using var group = NewGroup(Node);
         var leader = group.ElectLeader();
         var term = leader.Pump!.Status.Term;
         foreach (var replica in group.Replicas)
@@ -103,7 +103,7 @@ public sealed class LeaderSuspicionTests
     [Fact]
     public void The_leadership_returns_to_a_preferred_datacenter_only_when_it_limps_no_more()
     {
-        using var group = new PumpGroup(nodeOptions: Node, options: new() { PreferredLeaders = [GroupMembers.TagOf(new("b"))] });
+        using var group = NewGroup(Node, options: new() { PreferredLeaders = [GroupMembers.TagOf(new("b"))] });
         group.ElectLeader();
         group.Tick(8 * Timeout);
         var (preferred, others) = (group.Leader, group.Followers);
@@ -114,6 +114,9 @@ public sealed class LeaderSuspicionTests
         group.Tick(Timeout);
         Assert.Equal("b", group.Leader.Address.Datacenter.Value);
     }
+
+    private static PumpGroup NewGroup(RaftNodeOptions node, ReplicaPumpOptions? options = null) =>
+        new(nodeOptions: node, options: options, hasSuspicions: true);
 
     private static void Suspect(Replica[] by, Replica suspected, long limp) =>
         Array.ForEach(by, replica => replica.Suspicions.Limps[suspected.Address.Datacenter] = limp);

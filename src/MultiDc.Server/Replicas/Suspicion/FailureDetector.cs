@@ -3,9 +3,10 @@ namespace MultiDc.Server.Replicas.Suspicion;
 /// <summary>
 /// Judges one other silo by the answers to a steady series of pings. Pure: the caller tells the time. An answer is late when it takes
 /// longer than the usual round trip plus a margin. The margin grows with the delays from which this pair has recovered by itself lately.
-/// A delay that lasts teaches nothing, or a limp would soon look normal.
+/// A delay that lasts teaches nothing, or a limp would soon look normal. Nor do the ups and downs within it.
 /// </summary>
-internal sealed class FailureDetector
+/// <param name="leastMargin">The margin if no delay was seen.</param>
+internal sealed class FailureDetector(TimeSpan leastMargin)
 {
     /// <summary>How long a passing delay widens the margin.</summary>
     public static readonly TimeSpan DelayMemory = TimeSpan.FromSeconds(30);
@@ -33,9 +34,13 @@ internal sealed class FailureDetector
         var roundTrip = now - sentAt;
         unanswered.RemoveAll(other => other <= sentAt);
         negatedUsual.Add(-roundTrip, now);
+        var quickEnough = leastMargin - negatedUsual.At(now);
         foreach (var earlier in answers)
         {
-            passingDelay.Add(earlier.RoundTrip - Max(earlier.QuickestBefore, roundTrip), now);
+            if (Max(earlier.QuickestBefore, roundTrip) is var around && around <= quickEnough)
+            {
+                passingDelay.Add(earlier.RoundTrip - around, now);
+            }
         }
 
         answers.Add((roundTrip, answers.Count == 0 ? roundTrip : answers.Min(static answer => answer.RoundTrip)));
@@ -49,15 +54,15 @@ internal sealed class FailureDetector
     /// The number of pings in a row that are late, up to the newest that is answered or late. Zero before the first answer.
     /// </summary>
     /// <param name="now">The time.</param>
-    /// <param name="leastMargin">The margin if no delay was seen.</param>
-    public int CountLate(TimeSpan now, TimeSpan leastMargin)
+    /// <param name="ownStall">The longest time for which this process has stood still lately.</param>
+    public int CountLate(TimeSpan now, TimeSpan ownStall)
     {
         if (-negatedUsual.At(now) is not { } usual)
         {
             return 0;
         }
 
-        var timeout = usual + Max(leastMargin, 2 * passingDelay.At(now).GetValueOrDefault());
+        var timeout = usual + Max(leastMargin, 2 * Max(ownStall, passingDelay.At(now).GetValueOrDefault()));
         var answeredLate = answers.Count - 1 - answers.FindLastIndex(answer => answer.RoundTrip <= timeout);
         return answeredLate + unanswered.Count(sentAt => now - sentAt > timeout);
     }

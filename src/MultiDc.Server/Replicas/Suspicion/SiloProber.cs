@@ -37,7 +37,6 @@ internal sealed partial class SiloProber(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var (tick, ticksPerPing) = (options.Value.TickInterval, options.Value.HeartbeatTicks);
-        var leastMargin = tick * options.Value.ElectionTimeoutTicks / 3;
         for (var ticks = 0L; !stoppingToken.IsCancellationRequested; ticks++)
         {
             // The timer runs on the thread pool, like the answers. So it is as late as they are, if the cause is in this process.
@@ -45,12 +44,11 @@ internal sealed partial class SiloProber(
             await Task.Delay(tick, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var now = Now;
             ownStall.Add(now - dueAt, now);
-            var stallMargin = 2 * ownStall.At(now).GetValueOrDefault();
-            Probe(now, stallMargin > leastMargin ? stallMargin : leastMargin, isPingDue: ticks % ticksPerPing == 0);
+            Probe(now, ownStall.At(now).GetValueOrDefault(), isPingDue: ticks % ticksPerPing == 0);
         }
     }
 
-    private void Probe(TimeSpan now, TimeSpan leastMargin, bool isPingDue)
+    private void Probe(TimeSpan now, TimeSpan stall, bool isPingDue)
     {
         var late = new Dictionary<DatacenterId, int[]>();
         foreach (var datacenter in links.Datacenters)
@@ -67,12 +65,12 @@ internal sealed partial class SiloProber(
         foreach (var datacenter in late.Keys.Where(one => IsSuspected(one) && !before.IsSuspected(one) && late[one].Length > 0))
         {
             metrics.Suspicions.Add(1, new KeyValuePair<string, object?>("datacenter", datacenter.Value));
-            LogSuspected(logger, datacenter);
+            LogSuspected(logger, datacenter, (int)stall.TotalMilliseconds);
         }
 
         int CountLate(GatewayClient gateway)
         {
-            var detector = detectors.GetOrCreateValue(gateway);
+            var detector = detectors.GetValue(gateway, _ => new(options.Value.TickInterval * options.Value.ElectionTimeoutTicks / 3));
             if (isPingDue && gateway.Grains is { } grains)
             {
                 _ = PingAsync(gateway, grains, detector);
@@ -80,7 +78,7 @@ internal sealed partial class SiloProber(
 
             lock (access)
             {
-                return detector.CountLate(now, leastMargin);
+                return detector.CountLate(now, stall);
             }
         }
     }
@@ -111,8 +109,8 @@ internal sealed partial class SiloProber(
         }
     }
 
-    [LoggerMessage(1024, LogLevel.Debug, "A silo of datacenter {Datacenter} is late with its answers")]
-    private static partial void LogSuspected(ILogger logger, DatacenterId datacenter);
+    [LoggerMessage(1024, LogLevel.Debug, "Datacenter {Datacenter} is late with its answers. Longest stall here: {StallMs} ms")]
+    private static partial void LogSuspected(ILogger logger, DatacenterId datacenter, int stallMs);
 
     [LoggerMessage(1025, LogLevel.Trace, "Gateway {Gateway} did not answer a ping: {Reason}")]
     private static partial void LogUnanswered(ILogger logger, string gateway, string reason);
