@@ -29,6 +29,9 @@ internal sealed record GatewaySurroundings(
     /// <summary>True if this process is a client. With every ping, a client asks which datacenters the gateway can reach.</summary>
     public bool IsClient { get; init; }
 
+    /// <summary>True for a further connection to a gateway. The gauges show only the first one.</summary>
+    public bool IsLane { get; init; }
+
     /// <summary>Encrypts the connections. Null: nobody does.</summary>
     public ConnectionSecurity? Security { get; init; }
 }
@@ -104,7 +107,11 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         var secure = surroundings.Security?.OpenTo(datacenter) ?? (static next => next);
         buildHost = () => GatewayHost.Build(datacenter, surroundings.ServiceId, address, clientLoggers, Track, secure, RetryAsync);
         host = buildHost();
-        metrics.Add(this);
+        if (!surroundings.IsLane)
+        {
+            metrics.Add(this);
+        }
+
         running = Background.Begin(RunAsync);
     }
 

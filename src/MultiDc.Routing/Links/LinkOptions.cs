@@ -1,6 +1,6 @@
 namespace MultiDc.Routing.Links;
 
-/// <summary>How the connections to other datacenters are checked.</summary>
+/// <summary>How the connections to other datacenters are made and checked.</summary>
 public sealed class LinkOptions
 {
     /// <summary>How often each gateway of another datacenter is pinged. Default: 500 ms.</summary>
@@ -12,8 +12,20 @@ public sealed class LinkOptions
     /// <summary>If nothing comes back on a connection for this time, it is replaced by a new one. Default: 3 s.</summary>
     public TimeSpan RenewAfter { get; set; } = TimeSpan.FromSeconds(3);
 
+    /// <summary>
+    /// The number of connections on which a silo sends Raft messages to each gateway of the other datacenters. Clients ignore it. Default:
+    /// one for every 4 processors and 512 MiB of heap, from 1 to 8.
+    /// </summary>
+    public int Lanes { get; set; } =
+        (int)Math.Clamp(Math.Min(Environment.ProcessorCount / 4, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (512 << 20)), 1, 8);
+
     internal IEnumerable<string> Problems()
     {
+        if (Lanes is < 1 or > 32)
+        {
+            yield return $"Links:Lanes {Lanes} must be between 1 and 32";
+        }
+
         foreach (var (name, value) in new[] { (nameof(PingInterval), PingInterval), (nameof(PingTimeout), PingTimeout), (nameof(RenewAfter), RenewAfter) })
         {
             if (value < TimeSpan.FromMilliseconds(10) || value > TimeSpan.FromMinutes(1))

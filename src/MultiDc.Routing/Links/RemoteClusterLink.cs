@@ -14,6 +14,11 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
     private readonly Func<int, bool> wasReached;
     private readonly LinkReport report;
     private readonly ILogger logger;
+    private readonly DatacenterOptions options;
+    private readonly GatewaySurroundings surroundings;
+    private readonly Lock opening = new();
+    private readonly List<GatewayClient> lanes = [];
+    private bool isDisposed;
 
     public RemoteClusterLink(DatacenterOptions datacenter, GatewaySurroundings surroundings)
     {
@@ -22,6 +27,7 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
             throw new ArgumentException($"datacenter '{datacenter.Name}' has no gateways", nameof(datacenter));
         }
 
+        (options, this.surroundings) = (datacenter, surroundings);
         Datacenter = new(datacenter.Name);
         Gateways = [.. datacenter.Gateways];
         logger = surroundings.Loggers.CreateLogger<RemoteClusterLink>();
@@ -53,6 +59,9 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
     /// <summary>The client of each gateway.</summary>
     public IReadOnlyList<GatewayClient> Clients => gateways;
 
+    /// <summary>See <see cref="LinkOptions.Lanes"/>.</summary>
+    public int LanesPerGateway => surroundings.Options.Lanes;
+
     public string? Trouble => report.Trouble;
 
     public string? Refusal => report.Refusal;
@@ -64,8 +73,33 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
         return grain is not null;
     }
 
-    public async ValueTask DisposeAsync() =>
-        await Task.WhenAll(gateways.Select(static gateway => gateway.DisposeAsync().AsTask())).ConfigureAwait(false);
+    /// <summary>
+    /// Opens a further connection to one of <see cref="Clients"/>, which ends with this link. It has a client of its own, because Orleans
+    /// lets nobody choose among the connections of one client.
+    /// </summary>
+    /// <exception cref="ObjectDisposedException">The link has ended.</exception>
+    public GatewayClient OpenLane(int gateway)
+    {
+        lock (opening)
+        {
+            ObjectDisposedException.ThrowIf(isDisposed, this);
+            var lane = new GatewayClient(
+                options, Gateways[gateway], surroundings with { IsLane = true },
+                trouble => LogLane(logger, Gateways[gateway], trouble?.Text ?? "it answers"), static () => { });
+            lanes.Add(lane);
+            return lane;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        lock (opening)
+        {
+            isDisposed = true;
+        }
+
+        await Task.WhenAll(gateways.Concat(lanes).Select(static gateway => gateway.DisposeAsync().AsTask())).ConfigureAwait(false);
+    }
 
     private void Disconnected()
     {
@@ -88,4 +122,7 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
     [LoggerMessage(
         3005, LogLevel.Warning, "A gateway of datacenter {Datacenter} answers pings but no calls. Calls now go through {Gateway}")]
     private static partial void LogMovedOn(ILogger logger, DatacenterId datacenter, string gateway);
+
+    [LoggerMessage(3035, LogLevel.Debug, "A further connection to gateway {Gateway}: {State}")]
+    private static partial void LogLane(ILogger logger, string gateway, string state);
 }

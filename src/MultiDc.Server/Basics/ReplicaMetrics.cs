@@ -17,6 +17,9 @@ internal sealed class ReplicaMetrics : IDisposable
         ParcelsSent = meter.CreateCounter<long>("multidc.transport.parcels", "{parcel}", "Parcels of Raft messages sent, by datacenter.");
         FramesSent = meter.CreateCounter<long>("multidc.transport.frames", "{frame}", "Frames sent in parcels, each of one replica to one other, by datacenter.");
         FramesDropped = meter.CreateCounter<long>("multidc.transport.frames.dropped", "{frame}", "Frames dropped because too much waits for the datacenter, or it was never reached, by datacenter.");
+        FramesReceived = meter.CreateCounter<long>("multidc.transport.frames.received", "{frame}", "Frames received in parcels, by lane.");
+        FramesForwarded = meter.CreateCounter<long>(
+            "multidc.transport.frames.forwarded", "{frame}", "Frames passed on one by one, because this silo does not run their replica.");
         CallsRefused = meter.CreateCounter<long>("multidc.silo.calls.refused", "{call}", "Calls that only silos may make and that came without the right credential; any is an alert.");
         ConnectionsRefused = meter.CreateCounter<long>(
             "multidc.silo.connections.refused", "{connection}",
@@ -62,6 +65,10 @@ internal sealed class ReplicaMetrics : IDisposable
     public Counter<long> FramesSent { get; }
 
     public Counter<long> FramesDropped { get; }
+
+    public Counter<long> FramesReceived { get; }
+
+    public Counter<long> FramesForwarded { get; }
 
     public Counter<long> CallsRefused { get; }
 

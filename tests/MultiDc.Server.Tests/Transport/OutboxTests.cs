@@ -14,14 +14,16 @@ namespace MultiDc.Server.Tests.Transport;
 /// <summary>What travels together, what waits, and what is dropped on the way to a datacenter.</summary>
 public sealed class OutboxTests : IDisposable
 {
+    private const int Kilo = 1000;
+
     private readonly FakeTimeProvider time = new();
     private readonly FarReceiver far = new();
     private readonly ReplicaMetrics metrics = new(null);
-    private DatacenterOutbox? outbox;
+    private readonly List<DatacenterOutbox> opened = [];
 
     public void Dispose()
     {
-        outbox?.Dispose();
+        opened.ForEach(static outbox => outbox.Dispose());
         metrics.Dispose();
     }
 
@@ -129,25 +131,65 @@ public sealed class OutboxTests : IDisposable
     }
 
     [Fact]
-    public async Task Waiting_frames_are_bounded_in_bytes()
+    public void Waiting_and_unconfirmed_frames_are_bounded_in_bytes()
     {
-        var box = Open(new() { MaxParcelsInFlight = 1, MaxWaitingBytes = 100 });
-        box.Add(Frame(0));
-        var first = await far.NextAsync();
+        var turns = new TurnScheduler();
+        var box = Open(new() { MaxParcelsInFlight = 1, MaxBytes = 3 * Kilo }, turns);
+        box.Add(KiloFrame(0));
+        turns.RunUntilIdle();
         for (var shard = 1; shard <= 10; shard++)
         {
-            box.Add(Frame(shard, bytes: 40));
+            box.Add(KiloFrame(shard));
         }
 
-        first.Answer();
-        var second = await far.NextAsync();
+        far.TryNext()!.Answer();
+        turns.RunUntil(() => far.Calls == 2);
+        var second = far.TryNext()!;
         Assert.Equal([1, 2], second.Shards);
 
-        // What has left makes room again.
-        box.Add(Frame(11, bytes: 90));
+        // What is confirmed makes room again.
+        box.Add(KiloFrame(11));
+        box.Add(KiloFrame(12));
         second.Answer();
-        var third = await far.NextAsync();
-        Assert.Equal([11], third.Shards);
+        turns.RunUntil(() => far.Calls == 3);
+        Assert.Equal([11], far.TryNext()!.Shards);
+    }
+
+    [Fact]
+    public void Lanes_share_one_bound_and_stuck_ones_leave_room_for_the_others()
+    {
+        var turns = new TurnScheduler();
+        var budget = new OutboxBudget(64 * Kilo, outboxes: 4);
+        var taken = new List<int>();
+        for (var lane = 0; lane < 4; lane++)
+        {
+            var box = Open(new(), turns, budget);
+            for (var shard = 0; shard < 100; shard++)
+            {
+                box.Add(KiloFrame(shard));
+            }
+
+            turns.RunUntilIdle();
+            taken.Add(far.TryNext()!.Shards.Length);
+        }
+
+        Assert.Equal([32, 16, 8, 4], taken);
+    }
+
+    [Fact]
+    public void A_lane_asks_for_a_confirmation_before_it_holds_much_of_the_memory()
+    {
+        var turns = new TurnScheduler();
+        var box = Open(new(), turns, new(32 * Kilo, outboxes: 4));
+        var confirmed = new List<bool>();
+        for (var shard = 0; shard < 4; shard++)
+        {
+            box.Add(KiloFrame(shard));
+            turns.RunUntilIdle();
+            confirmed.Add(far.TryNext()!.IsConfirmed);
+        }
+
+        Assert.Equal([false, true, false, true], confirmed);
     }
 
     [Fact]
@@ -197,8 +239,15 @@ public sealed class OutboxTests : IDisposable
         await box.Completion;
     }
 
-    private DatacenterOutbox Open(OutboxOptions options, TaskScheduler? scheduler = null) =>
-        outbox = new(far, TestGate.Open.Own, options, scheduler ?? TaskScheduler.Default, time, metrics, NullLogger.Instance);
+    private DatacenterOutbox Open(OutboxOptions options, TaskScheduler? scheduler = null, OutboxBudget? budget = null)
+    {
+        opened.Add(new(
+            far, "b", budget ?? new(options.MaxBytes, outboxes: 1),
+            new(TestGate.Open.Own, options, scheduler ?? TaskScheduler.Default, time, metrics, NullLogger.Instance)));
+        return opened[^1];
+    }
+
+    private static ReplicaFrame KiloFrame(int shard) => Frame(shard, Kilo - OutboxOptions.FrameOverheadBytes);
 
     private static ReplicaFrame Frame(int shard, int bytes = 1) => new(new("kv", shard), new("a"), Guid.Empty, 1, Guid.Empty, new byte[bytes]);
 
@@ -243,6 +292,8 @@ public sealed class OutboxTests : IDisposable
             Arrive(parcel, credential, isConfirmed: false);
             return Task.CompletedTask;
         }
+
+        public Task<SiloReplicas?> ListReplicasAsync(long knownVersion, SiloCredential credential) => throw new NotSupportedException();
 
         private Arrival Arrive(RaftParcel parcel, SiloCredential credential, bool isConfirmed)
         {

@@ -33,6 +33,11 @@ public sealed class ParcelGoldenTests : IDisposable
         }
     }
 
+    [Fact]
+    public void A_list_of_replicas_is_written_as_ever() => Assert.Equal(
+        "20E8001521200005410D6B762F30406140116B762F3140612339E0E0E0",
+        Convert.ToHexString(services.GetRequiredService<Serializer<SiloReplicas>>().SerializeToArray(new(5, ["kv/0@a", "kv/1@a#9"]))));
+
     private Serializer<RaftParcel> Serializer => services.GetRequiredService<Serializer<RaftParcel>>();
 
     // Names that several frames share are written once, and referred to by how many came before; the bytes of two frames are their own though they are equal.

@@ -5,14 +5,26 @@ using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Replicas.Transport;
 
+/// <summary>The settings and services that all outboxes of a silo share.</summary>
+/// <param name="Credential">The credential of this silo.</param>
+/// <param name="Options">The bounds.</param>
+/// <param name="Scheduler">Runs the sending, beside the pumps and apart from the grains.</param>
+/// <param name="Time">Timeouts.</param>
+/// <param name="Metrics">Counts what is sent and dropped.</param>
+/// <param name="Logger">Logs parcels that were not confirmed.</param>
+internal sealed record OutboxSurroundings(
+    SiloCredential Credential, OutboxOptions Options, TaskScheduler Scheduler, TimeProvider Time, ReplicaMetrics Metrics, ILogger Logger);
+
 /// <summary>
-/// Sends the messages of this silo's replicas to one datacenter. Frames that arrive while others are being sent, or while the pumps'
-/// threads are busy, travel together. Both the waiting frames and the unconfirmed ones are limited. If the datacenter is down or too slow,
-/// both limits are reached, and frames are dropped. Raft sends them again.
+/// Sends the messages of this silo's replicas over one connection to a datacenter. Frames that arrive while others are being sent, or while
+/// the pumps' threads are busy, travel together. Both the waiting frames and the unconfirmed ones are limited. If the datacenter is down or
+/// too slow, both limits are reached, and frames are dropped. Raft sends them again.
 /// </summary>
 internal sealed partial class DatacenterOutbox : IDisposable
 {
     private readonly IDatacenterLink link;
+    private readonly string receiverKey;
+    private readonly OutboxBudget budget;
     private readonly SiloCredential credential;
     private readonly OutboxOptions options;
     private readonly TimeProvider time;
@@ -23,24 +35,18 @@ internal sealed partial class DatacenterOutbox : IDisposable
     private readonly int confirmEvery;
     private readonly SemaphoreSlim window;
     private readonly CancellationTokenSource stopping = new();
-    private long waitingBytes;
+    private long takenBytes;
 
-    /// <param name="link">The connection to the datacenter.</param>
-    /// <param name="credential">The credential of this silo.</param>
-    /// <param name="options">The bounds.</param>
-    /// <param name="scheduler">Runs the sending, beside the pumps and apart from the grains.</param>
-    /// <param name="time">Timeouts.</param>
-    /// <param name="metrics">Counts what is sent and dropped.</param>
-    /// <param name="logger">Logs parcels that were not confirmed.</param>
-    public DatacenterOutbox(
-        IDatacenterLink link, SiloCredential credential, OutboxOptions options, TaskScheduler scheduler, TimeProvider time, ReplicaMetrics metrics, ILogger logger)
+    /// <param name="link">The connection.</param>
+    /// <param name="receiverKey">The key of the <see cref="IRaftReceiverGrain"/>.</param>
+    /// <param name="budget">The memory of the datacenter's outboxes.</param>
+    /// <param name="surroundings">The silo.</param>
+    public DatacenterOutbox(IDatacenterLink link, string receiverKey, OutboxBudget budget, OutboxSurroundings surroundings)
     {
         this.link = link;
-        this.credential = credential;
-        this.options = options;
-        this.time = time;
-        this.metrics = metrics;
-        this.logger = logger;
+        this.receiverKey = receiverKey;
+        this.budget = budget;
+        (credential, options, var scheduler, time, metrics, logger) = surroundings;
         tag = new("datacenter", link.Datacenter.Value);
         confirmEvery = Math.Min(options.ConfirmEvery, options.MaxParcelsInFlight);
         window = new(options.MaxParcelsInFlight / confirmEvery);
@@ -48,7 +54,7 @@ internal sealed partial class DatacenterOutbox : IDisposable
         Completion = Task.Factory.StartNew(RunAsync, CancellationToken.None, TaskCreationOptions.DenyChildAttach, scheduler).Unwrap();
     }
 
-    /// <summary>The connection to the datacenter.</summary>
+    /// <summary>The connection.</summary>
     public IDatacenterLink Link => link;
 
     /// <summary>Ends after <see cref="Dispose"/>.</summary>
@@ -57,11 +63,19 @@ internal sealed partial class DatacenterOutbox : IDisposable
     /// <summary>Sends the frame with the next parcel, or drops it.</summary>
     public void Add(ReplicaFrame frame)
     {
-        if (Interlocked.Add(ref waitingBytes, frame.Messages.Length) > options.MaxWaitingBytes || !waiting.Writer.TryWrite(frame))
+        var bytes = BytesOf(frame);
+        if (budget.TryTake(bytes, Volatile.Read(ref takenBytes)))
         {
-            Interlocked.Add(ref waitingBytes, -frame.Messages.Length);
-            metrics.FramesDropped.Add(1, tag);
+            Interlocked.Add(ref takenBytes, bytes);
+            if (waiting.Writer.TryWrite(frame))
+            {
+                return;
+            }
+
+            Return(bytes);
         }
+
+        metrics.FramesDropped.Add(1, tag);
     }
 
     /// <summary>Sends no more.</summary>
@@ -71,19 +85,31 @@ internal sealed partial class DatacenterOutbox : IDisposable
         stopping.Cancel();
     }
 
+    private static int BytesOf(ReplicaFrame frame) => OutboxOptions.FrameOverheadBytes + frame.Messages.Length;
+
+    private void Return(long bytes)
+    {
+        Interlocked.Add(ref takenBytes, -bytes);
+        budget.Return(bytes);
+    }
+
     private async Task RunAsync()
     {
         try
         {
-            for (var parcels = 0L; await waiting.Reader.WaitToReadAsync(stopping.Token); parcels++)
+            // A group of parcels takes a place when its first one is sent. It frees that and its memory when its last one is confirmed.
+            var (parcels, bytes) = (0, 0L);
+            while (await waiting.Reader.WaitToReadAsync(stopping.Token))
             {
-                // A group of parcels takes a place when its first one is sent, and frees it when its last one is confirmed.
-                if (parcels % confirmEvery == 0)
+                if (parcels == 0)
                 {
                     await window.WaitAsync(stopping.Token);
                 }
 
-                _ = SendAsync(TakeParcel(), isConfirmed: parcels % confirmEvery == confirmEvery - 1);
+                var parcel = TakeParcel(ref bytes);
+                var isLast = ++parcels == confirmEvery || bytes >= budget.ConfirmAfterBytes;
+                _ = SendAsync(parcel, isLast, bytes);
+                (parcels, bytes) = isLast ? (0, 0) : (parcels, bytes);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -92,24 +118,24 @@ internal sealed partial class DatacenterOutbox : IDisposable
         }
     }
 
-    private RaftParcel TakeParcel()
+    private RaftParcel TakeParcel(ref long groupBytes)
     {
         var frames = ImmutableArray.CreateBuilder<ReplicaFrame>();
         for (var bytes = 0; bytes < options.MaxParcelBytes && waiting.Reader.TryRead(out var frame);)
         {
             bytes += frame.Messages.Length;
-            Interlocked.Add(ref waitingBytes, -frame.Messages.Length);
+            groupBytes += BytesOf(frame);
             frames.Add(frame);
         }
 
         return new(frames.DrainToImmutable());
     }
 
-    private async Task SendAsync(RaftParcel parcel, bool isConfirmed)
+    private async Task SendAsync(RaftParcel parcel, bool isConfirmed, long groupBytes)
     {
         try
         {
-            if (!link.TryGetGrain<IRaftReceiverGrain>(link.Datacenter.Value, out var receiver))
+            if (!link.TryGetGrain<IRaftReceiverGrain>(receiverKey, out var receiver))
             {
                 metrics.FramesDropped.Add(parcel.Frames.Length, tag);
             }
@@ -143,6 +169,7 @@ internal sealed partial class DatacenterOutbox : IDisposable
         {
             if (isConfirmed)
             {
+                Return(groupBytes);
                 window.Release();
             }
         }

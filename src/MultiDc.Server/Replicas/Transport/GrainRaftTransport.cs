@@ -6,7 +6,7 @@ using MultiDc.Server.Basics;
 namespace MultiDc.Server.Replicas.Transport;
 
 /// <summary>
-/// Sends the messages of replicas, as grain calls. Raft messages travel in parcels, with one outbox for each datacenter, and snapshot
+/// Sends the messages of replicas, as grain calls. Raft messages travel in parcels, with outboxes for each datacenter, and snapshot
 /// chunks one by one. The outboxes follow the datacenters, which operators can add and remove.
 /// </summary>
 internal sealed class GrainRaftTransport : IRaftTransport, IDisposable
@@ -14,15 +14,15 @@ internal sealed class GrainRaftTransport : IRaftTransport, IDisposable
     private readonly IDatacenterLinks links;
     private readonly SiloAuthenticator gate;
     private readonly TimeProvider time;
-    private readonly Func<IDatacenterLink, DatacenterOutbox> open;
+    private readonly Func<IDatacenterLink, DatacenterLanes> open;
     private readonly Lock following = new();
     private volatile Ways ways = new(
-        FrozenDictionary<ReplicaId, DatacenterId>.Empty, FrozenDictionary<DatacenterId, DatacenterOutbox>.Empty);
+        FrozenDictionary<ReplicaId, DatacenterId>.Empty, FrozenDictionary<DatacenterId, DatacenterLanes>.Empty);
     private bool isDisposed;
 
     // Never changed, only replaced, because pumps read it for every message.
     private sealed record Ways(
-        FrozenDictionary<ReplicaId, DatacenterId> Datacenters, FrozenDictionary<DatacenterId, DatacenterOutbox> Outboxes);
+        FrozenDictionary<ReplicaId, DatacenterId> Datacenters, FrozenDictionary<DatacenterId, DatacenterLanes> Outboxes);
 
     public GrainRaftTransport(
         IDatacenterLinks links, SiloAuthenticator gate, OutboxOptions options, TaskScheduler scheduler, TimeProvider time,
@@ -31,7 +31,7 @@ internal sealed class GrainRaftTransport : IRaftTransport, IDisposable
         this.links = links;
         this.gate = gate;
         this.time = time;
-        open = link => new(link, gate.Own, options, scheduler, time, metrics, logger);
+        open = link => new(link, new(gate.Own, options, scheduler, time, metrics, logger));
         links.DatacentersChanged += Follow;
         Follow();
     }
@@ -54,6 +54,9 @@ internal sealed class GrainRaftTransport : IRaftTransport, IDisposable
             }
         }
     }
+
+    /// <summary>The connection to the replica's silo, or else to its datacenter. Null if the datacenter is not known.</summary>
+    public IDatacenterLink? LinkTo(ReplicaAddress replica) => ways.Outboxes.GetValueOrDefault(replica.Datacenter)?.LinkTo(replica);
 
     public async Task<SnapshotChunkReply> SendChunkAsync(ReplicaSender sender, ReplicaId to, SnapshotChunk chunk, TimeSpan timeout)
     {
@@ -94,7 +97,7 @@ internal sealed class GrainRaftTransport : IRaftTransport, IDisposable
             }
 
             // Include the local datacenter: its other silos may have further replicas of the same shards.
-            var (before, outboxes) = (ways.Outboxes, new Dictionary<DatacenterId, DatacenterOutbox>());
+            var (before, outboxes) = (ways.Outboxes, new Dictionary<DatacenterId, DatacenterLanes>());
             var datacenters = links.Datacenters;
             foreach (var datacenter in datacenters)
             {

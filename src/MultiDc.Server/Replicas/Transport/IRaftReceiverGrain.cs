@@ -21,4 +21,10 @@ internal interface IRaftReceiverGrain : IGrainWithStringKey
     /// <exception cref="UnauthorizedAccessException">The caller is not a silo of this system.</exception>
     [AlwaysInterleave, Alias("Receive")]
     Task ReceiveAsync(RaftParcel parcel, SiloCredential credential);
+
+    /// <summary>
+    /// Lists the replicas that run on this silo. Null if the caller knows this version. Silos of release 0.2.0 do not have this method.
+    /// </summary>
+    [AlwaysInterleave, Alias("ListReplicas")]
+    Task<SiloReplicas?> ListReplicasAsync(long knownVersion, SiloCredential credential);
 }

@@ -3,13 +3,17 @@ namespace MultiDc.Server.Replicas.Transport;
 /// <summary>The limits for messages to another datacenter.</summary>
 internal sealed record OutboxOptions
 {
-    /// <summary>The greatest number of waiting frames. Further ones are dropped. Default: 16,384.</summary>
+    /// <summary>About the memory of a frame without its messages.</summary>
+    public const int FrameOverheadBytes = 160;
+
+    /// <summary>The greatest number of waiting frames in one outbox. Further ones are dropped. Default: 16,384.</summary>
     public int MaxWaitingFrames { get; init; } = 16_384;
 
     /// <summary>
-    /// The greatest size of waiting frames in bytes. Further ones are dropped. Default: a 24th of the heap, from 16 to 64 MiB.
+    /// The greatest size of the waiting and unconfirmed frames of all lanes together. Further ones are dropped. Default: a 24th of the
+    /// heap, from 16 to 64 MiB.
     /// </summary>
-    public long MaxWaitingBytes { get; init; } = Math.Max(16 * 1024 * 1024, Storage.ProcessLimits.PartOfHeap(24, mostMiB: 64));
+    public long MaxBytes { get; init; } = Math.Max(16 * 1024 * 1024, Storage.ProcessLimits.PartOfHeap(24, mostMiB: 64));
 
     /// <summary>A parcel of this size takes no further frame. Default: 1 MiB.</summary>
     public int MaxParcelBytes { get; init; } = 1024 * 1024;
@@ -24,4 +28,7 @@ internal sealed record OutboxOptions
 
     /// <summary>A parcel counts as lost if it is not confirmed within this time. Default: 2 s.</summary>
     public TimeSpan ParcelTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>How often each gateway is asked which replicas its silo runs. Default: 1 s.</summary>
+    public TimeSpan RouteRefreshPeriod { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -11,25 +11,44 @@ namespace MultiDc.Server.Replicas.Transport;
 /// Passes frames for a replica on this silo directly to its pump. So they do not wait in the queue of its grain behind callers' requests.
 /// Other frames go to the replica's grain, wherever it is. Every silo has an activation of its own: the silo that a call reaches first
 /// finds none in its own directory, and creates one. (This is not a stateless worker, because in Orleans 10.4.2 a silo that crashes while
-/// it has one is never disposed of completely.)
+/// it has one is never disposed of completely.) Each lane has a grain of its own, so that the lanes' frames are decoded in parallel.
 /// </summary>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
-internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grains) : Grain, IRaftReceiverGrain
+internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grains, ReplicaMetrics metrics) : Grain, IRaftReceiverGrain
 {
     private readonly GrainReferences references = new(grains);
+    private DatacenterId datacenter;
+    private KeyValuePair<string, object?> lane;
 
-    public override async Task OnActivateAsync(CancellationToken cancellationToken) => await UnlockedActivation.Begin();
+    /// <summary>The key of a lane's grain. The first lane has the one that earlier releases use.</summary>
+    public static string KeyOf(DatacenterId datacenter, int lane) => lane == 0 ? datacenter.Value : $"{datacenter.Value}/{lane}";
+
+    public override async Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        var parts = this.GetPrimaryKeyString().Split('/');
+        (datacenter, lane) = (new(parts[0]), new("lane", parts.ElementAtOrDefault(1) ?? "0"));
+        await UnlockedActivation.Begin();
+    }
+
+    public Task<SiloReplicas?> ListReplicasAsync(long knownVersion, SiloCredential credential)
+    {
+        // Read the version first. If the list changes meanwhile, the caller then gets it again.
+        var version = locals.Version;
+        return Task.FromResult<SiloReplicas?>(
+            version == knownVersion ? null : new(version, [.. locals.All.Select(static replica => replica.ToString())]));
+    }
 
     public Task ReceiveOneWayAsync(RaftParcel parcel, SiloCredential credential) => ReceiveAsync(parcel, credential);
 
     public Task ReceiveAsync(RaftParcel parcel, SiloCredential credential)
     {
-        var datacenter = new DatacenterId(this.GetPrimaryKeyString());
+        metrics.FramesReceived.Add(parcel.Frames.Length, lane);
         foreach (var frame in parcel.Frames)
         {
             var address = frame.ReceiverIn(datacenter);
             if (!locals.TryTake(address, frame))
             {
+                metrics.FramesForwarded.Add(locals.Contains(address) ? 0 : 1);
                 references.Get<IReplicaPeerGrain>(address.ToString()).DeliverAsync(frame, credential).Ignore();
             }
         }

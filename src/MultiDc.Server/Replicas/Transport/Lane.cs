@@ -1,0 +1,38 @@
+using System.Diagnostics.CodeAnalysis;
+using MultiDc.Routing.Links;
+
+namespace MultiDc.Server.Replicas.Transport;
+
+/// <summary>One connection to one silo of another datacenter.</summary>
+internal sealed class Lane(DatacenterId datacenter, TimeProvider time) : IDatacenterLink
+{
+    /// <summary>A silo may answer pings, but no parcels. Then its frames go through the datacenter's gateway for this time.</summary>
+    public static readonly TimeSpan Rest = TimeSpan.FromSeconds(5);
+
+    private volatile GatewayClient? client;
+    private long restsUntil;
+
+    /// <summary>Null until the lane is opened.</summary>
+    public GatewayClient? Client
+    {
+        get => client;
+        set => client = value;
+    }
+
+    public DatacenterId Datacenter => datacenter;
+
+    /// <summary>False also for a silo of release 0.2.0 or earlier, which knows no lanes.</summary>
+    public bool IsUp => client is { IsUp: true, System.Protocol: > 0 } && time.GetTimestamp() >= Volatile.Read(ref restsUntil);
+
+    public CancellationToken Lost => client?.Lost ?? CancellationToken.None;
+
+    public void NoteUnanswered() =>
+        Volatile.Write(ref restsUntil, time.GetTimestamp() + (long)(Rest.TotalSeconds * time.TimestampFrequency));
+
+    public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
+        where TGrain : class, IGrainWithStringKey
+    {
+        grain = client?.Grains?.Get<TGrain>(key);
+        return grain is not null;
+    }
+}

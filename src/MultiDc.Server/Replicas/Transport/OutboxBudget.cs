@@ -1,0 +1,31 @@
+namespace MultiDc.Server.Replicas.Transport;
+
+/// <summary>
+/// The memory for frames to one datacenter that wait or are not confirmed. All outboxes of the datacenter share it. If there are several,
+/// each takes no more than it leaves free. So the outboxes of a stuck silo leave room for those of other silos.
+/// </summary>
+/// <param name="maxBytes">The size.</param>
+/// <param name="outboxes">The number of outboxes.</param>
+internal sealed class OutboxBudget(long maxBytes, int outboxes)
+{
+    private long takenBytes;
+
+    /// <summary>An outbox asks for a confirmation at the latest after so many bytes. Otherwise idle ones could keep all memory.</summary>
+    public long ConfirmAfterBytes => maxBytes / (4 * outboxes);
+
+    /// <summary>Takes memory for a frame. False if the frame must be dropped.</summary>
+    /// <param name="bytes">The size of the frame.</param>
+    /// <param name="ownBytes">What the outbox has taken before, and not returned.</param>
+    public bool TryTake(long bytes, long ownBytes)
+    {
+        if (Interlocked.Add(ref takenBytes, bytes) + (outboxes > 1 ? ownBytes : 0) <= maxBytes)
+        {
+            return true;
+        }
+
+        Return(bytes);
+        return false;
+    }
+
+    public void Return(long bytes) => Interlocked.Add(ref takenBytes, -bytes);
+}

@@ -1,0 +1,222 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using System.Net;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using MultiDc.Client;
+using MultiDc.Grains;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Hosting;
+using MultiDc.Server.Replicas.Transport;
+using MultiDc.Server.Tests.Cluster;
+using MultiDc.Storage;
+using MultiDc.Testing.Cluster;
+using Orleans.Configuration;
+using Orleans.TestingHost;
+
+namespace MultiDc.Server.Tests.Transport;
+
+/// <summary>
+/// Raft messages between two Orleans clusters: east with one silo, and west with two. A write needs both datacenters, so it shows that the
+/// frames of its shard arrive.
+/// </summary>
+[Trait("Tier", "cluster")]
+public sealed class LaneTests : IAsyncLifetime
+{
+    private const int Lanes = 2;
+    private const string SystemName = "lanes";
+
+    private readonly TestClusterPortAllocator ports = new();
+    private readonly TestLog log = new();
+    private readonly AcknowledgedWrites writes = new();
+    private readonly List<CountedSilo> silos = [];
+
+    private CountedSilo East => silos[2];
+
+    private CountedSilo[] West => [silos[0], silos[1]];
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(silos.Select(static silo => silo.DisposeAsync().AsTask()));
+        ports.Dispose();
+    }
+
+    [Fact]
+    public async Task Frames_go_to_the_silo_of_their_replica_on_all_lanes_also_after_a_move()
+    {
+        await StartAsync(listedInWest: 2);
+        await UntilAsync("no frame is forwarded, and all lanes are used", IsDirectAsync);
+        Assert.All(West, static silo => Assert.Equal(Lanes, silo.Connections));
+
+        var (from, to) = (West[0], West[1]);
+        var moved = from.Replicas.First(static replica => replica.Shard.Keyspace == "default");
+        var operators = from.Get<IGrainFactory>().GetGrain<IOperatorGrain>("west");
+        await UntilAsync($"{moved} has moved", async () =>
+        {
+            if (!to.Replicas.Any(replica => replica.Shard == moved.Shard))
+            {
+                await operators.MoveReplicaAsync(moved.ToString(), to.Name);
+            }
+
+            return !from.Replicas.Contains(moved);
+        });
+        await UntilAsync("no frame is forwarded after the move", IsDirectAsync);
+        await writes.RequireAllAsync(East.Get<IMultiDcClient>());
+    }
+
+    [Fact]
+    public async Task Frames_for_a_silo_that_is_no_listed_gateway_are_forwarded()
+    {
+        await StartAsync(listedInWest: 1);
+        await UntilAsync("the listed silo receives on all lanes, and forwards", async () =>
+        {
+            await WriteAsync();
+            return West[0].Forwarded > 0 && West[0].LanesUsed == Lanes;
+        });
+        Assert.Equal((0, 0), (West[1].LanesUsed, West[1].Connections));
+    }
+
+    [Fact]
+    public void A_replica_that_no_silo_or_two_silos_list_has_no_route()
+    {
+        var routes = SiloReplicas.RoutesOf([new(1, ["kv/0@west", "kv/1@west"]), null, new(7, ["kv/1@west", "kv/2@west#9", "nonsense"])]);
+        Assert.Equal(["kv/0@west 0", "kv/2@west#9 2"], routes.Select(static route => $"{route.Key} {route.Value}").Order());
+    }
+
+    private async Task<bool> IsDirectAsync()
+    {
+        await WriteAsync();
+        return silos.All(static silo => silo is { Forwarded: 0, LanesUsed: Lanes });
+    }
+
+    // Enough keys to reach every shard.
+    private Task WriteAsync()
+    {
+        silos.ForEach(static silo => silo.ResetCounts());
+        return writes.WriteAsync(East.Get<IMultiDcClient>(), 200);
+    }
+
+    private async Task UntilAsync(string what, Func<Task<bool>> holds)
+    {
+        try
+        {
+            await Poll.UntilAsync(what, holds, static held => held, _ => string.Join("; ", silos), MultiDcTestCluster.Patience);
+        }
+        catch (TimeoutException exception)
+        {
+            throw new TimeoutException($"{exception.Message}\n{log.DescribeEnd()}");
+        }
+    }
+
+    // East comes last, so that the replicas are founded when west has both silos.
+    private async Task StartAsync(int listedInWest)
+    {
+        var (siloPort, gatewayPort) = ports.AllocateConsecutivePortPairs(3);
+        foreach (var (number, datacenter) in new[] { (0, "west"), (1, "west"), (2, "east") })
+        {
+            var silo = new CountedSilo($"{datacenter}-{number}");
+            var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = silo.Name });
+            log.AddTo(builder.Logging, silo.Name);
+            builder.UseOrleans(orleans =>
+            {
+                orleans.Configure<GrainDirectoryOptions>(static directory => directory.CacheSize = 8_000);
+                orleans.UseDevelopmentClustering(new IPEndPoint(IPAddress.Loopback, siloPort + (datacenter == "west" ? 0 : number)));
+                orleans.Configure<ClusterOptions>(options => (options.ClusterId, options.ServiceId) = (datacenter, SystemName));
+                orleans.Configure<SiloOptions>(options => options.SiloName = silo.Name);
+                orleans.ConfigureEndpoints(IPAddress.Loopback, siloPort + number, gatewayPort + number, listenOnAnyHostAddress: false);
+                orleans.Configure<SiloConnectionOptions>(
+                    options => options.ConfigureGatewayInboundConnection(pipe => pipe.Use(silo.Count)));
+                orleans.Services.AddSingleton<IReplicaStore>(_ => new MemoryReplicaStore(new(new(SystemName, Guid.NewGuid()))));
+                orleans.Services.AddSingleton(Periods.Short);
+                orleans.UseMultiDc(options =>
+                {
+                    (options.ClusterId, options.Datacenter, options.SiloKey) = (SystemName, datacenter, new('k', 32));
+                    (options.RingRefreshPeriod, options.FoundingDelay) = (TimeSpan.FromMilliseconds(200), TimeSpan.Zero);
+                    options.Links.Lanes = Lanes;
+                    options.Keyspaces.Add(new() { Name = "default", ShardCount = 16 });
+                    options.Datacenters.Add(new() { Name = "east", Gateways = [$"127.0.0.1:{gatewayPort + 2}"] });
+                    options.Datacenters.Add(new()
+                    {
+                        Name = "west",
+                        Gateways = [.. Enumerable.Range(gatewayPort, listedInWest).Select(static port => $"127.0.0.1:{port}")],
+                    });
+                });
+            });
+            silos.Add(silo);
+            await silo.StartAsync(builder.Build());
+        }
+    }
+
+    private sealed class CountedSilo(string name) : IAsyncDisposable
+    {
+        private readonly MeterListener listener = new();
+        private readonly ConcurrentDictionary<object, bool> lanes = [];
+        private IHost host = null!;
+        private long forwarded;
+        private int connections;
+
+        public string Name => name;
+
+        public long Forwarded => Interlocked.Read(ref forwarded);
+
+        public int LanesUsed => lanes.Count;
+
+        public int Connections => Volatile.Read(ref connections);
+
+        public IReadOnlyCollection<ReplicaAddress> Replicas => Get<LocalReplicas>().All;
+
+        public T Get<T>()
+            where T : notnull => host.Services.GetRequiredService<T>();
+
+        public Task StartAsync(IHost built)
+        {
+            host = built;
+            var metrics = Get<ReplicaMetrics>();
+            listener.SetMeasurementEventCallback<long>((instrument, frames, tags, _) =>
+            {
+                if (instrument == metrics.FramesForwarded)
+                {
+                    Interlocked.Add(ref forwarded, frames);
+                }
+                else
+                {
+                    lanes[tags[0].Value!] = true;
+                }
+            });
+            listener.EnableMeasurementEvents(metrics.FramesForwarded);
+            listener.EnableMeasurementEvents(metrics.FramesReceived);
+            return host.StartAsync();
+        }
+
+        public ConnectionDelegate Count(ConnectionDelegate next) => async connection =>
+        {
+            Interlocked.Increment(ref connections);
+            try
+            {
+                await next(connection);
+            }
+            finally
+            {
+                Interlocked.Decrement(ref connections);
+            }
+        };
+
+        public void ResetCounts()
+        {
+            lanes.Clear();
+            Interlocked.Exchange(ref forwarded, 0);
+        }
+
+        public override string ToString() => $"{name}: {Replicas.Count} replicas, {LanesUsed} lanes, {Forwarded} forwarded";
+
+        public async ValueTask DisposeAsync()
+        {
+            listener.Dispose();
+            await host.StopAsync();
+            await ((IAsyncDisposable)host).DisposeAsync();
+        }
+    }
+}
