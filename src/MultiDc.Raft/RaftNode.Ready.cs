@@ -15,14 +15,19 @@ public sealed partial class RaftNode
     /// <summary>
     /// What the host must do next; false when there is nothing. Must be followed by <see cref="Advance"/> before it is called again.
     /// </summary>
-    public bool TryGetReady(out Ready ready)
+    public bool TryGetReady(out Ready ready) => TryGetReady(applies: true, out ready);
+
+    /// <inheritdoc cref="TryGetReady(out Ready)"/>
+    /// <param name="applies">False if committed entries shall wait for a later Ready.</param>
+    /// <param name="ready">What to do.</param>
+    public bool TryGetReady(bool applies, out Ready ready)
     {
         Invariant.Require(advanceAppliedTo is null, "a Ready is carried out and advanced before the next is asked for");
         SendAsLeader();
 
         // Only what is durable here is applied, or a state machine could be ahead of its log after a crash. That leaves nothing while a
         // snapshot waits to be installed, since no entry after it can be durable yet.
-        var apply = log.Slice(appliedHandedOut.Next(), Min(Commit, log.Durable), options.MaxApplyBytes);
+        var apply = log.Slice(appliedHandedOut.Next(), applies ? Min(Commit, log.Durable) : LogIndex.Zero, options.MaxApplyBytes);
         var isTermDurable = snapshotToInstall is null && (Term, votedFor) == (hardStateHandedOut.Term, hardStateHandedOut.VotedFor);
         var writes = writing is null && (!isTermDurable || log.HandedOut < log.Last.Index);
         var messages = writes || writing is not null ? TakeMessagesThatNeedNotWait(isTermDurable) : TakeAll(outbox);
@@ -79,7 +84,8 @@ public sealed partial class RaftNode
     private ReadyWrite BeginWrite(bool isTermDurable)
     {
         // The commit index is a hint, not worth a write of its own.
-        var hardState = new HardState(Term, votedFor, Commit);
+        var hint = hardStateHandedOut.Commit;
+        var hardState = new HardState(Term, votedFor, !isTermDurable || IsOutdated(hint) ? Commit : hint);
         writing = new ReadyWrite
         {
             HardState = hardState == hardStateHandedOut ? null : hardState,
@@ -91,6 +97,13 @@ public sealed partial class RaftNode
         (hardStateHandedOut, snapshotToInstall) = (hardState, null);
         return writing;
     }
+
+    // A restarted replica should know that its configuration is committed. And it holds the entries after the hint in memory, unapplied,
+    // until it hears a leader.
+    private bool IsOutdated(LogIndex hint) =>
+        Commit.Value - hint.Value >= (ulong)options.CommitHintEntries
+        || log.ConfigurationIndex > hint
+        || log.BytesBetween(Max(hint, log.CompactedTo.Index), Commit) >= options.MaxAppendBytes;
 
     /// <summary>The others stay in the outbox: for the write that begins now, or until the one that has begun has ended.</summary>
     private IReadOnlyList<RaftMessage> TakeMessagesThatNeedNotWait(bool isTermDurable)

@@ -55,6 +55,18 @@ public sealed partial class RaftNode
         }
     }
 
+    /// <summary>
+    /// With <see cref="RaftNodeOptions.AppendToQuickestFirst"/>: the followers that vote, in the order in which they have accepted the last
+    /// entries that went to all. Each such race is told once, when all have answered. Otherwise the result is empty.
+    /// </summary>
+    public ImmutableArray<ReplicaId> TakeFollowersByQuickness() => leadership?.HeldBack.TakeRace() ?? [];
+
+    /// <summary>
+    /// Treats the followers as if they had answered in this order, so that the groups of a host can choose the same ones. It has no effect
+    /// while one of them has not answered. So a follower that fails in this group is replaced as quickly as without it.
+    /// </summary>
+    public void PreferFollowers(ReadOnlySpan<ReplicaId> order) => leadership?.HeldBack.Prefer(order);
+
     private void AppendAsLeader(Leadership leading, LogEntry entry)
     {
         log.Append(entry);

@@ -36,6 +36,19 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
+    /// True if nothing follows from the end of the current write, so that the host may call <see cref="ReportDurable"/> with its next
+    /// input. That is so for a leader that has nothing else to write or send, and cannot commit before a follower answers.
+    /// </summary>
+    public bool IsWriteUneventful =>
+        leadership is { } leading
+        && writing is { MessagesWhenDurable.Count: 0 }
+        && outbox.Count == 0
+        && log.HandedOut == log.Last.Index
+        && !IsOnlyVoter
+        && Configuration is { IsJoint: false, Witnesses.IsEmpty: true }
+        && leading.Followers.HoldNothingAfter(Commit);
+
+    /// <summary>
     /// The answers that change nothing now. The host may keep them back until the next tick that may have an effect. When a leader's whole
     /// log is committed, nothing waits for further followers that accept the last entry. When all followers hold it, nothing waits for
     /// answers to heartbeats. There are no such answers if reads, leases, witnesses or a transfer wait for them, or with

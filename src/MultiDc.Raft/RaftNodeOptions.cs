@@ -76,6 +76,13 @@ public sealed record RaftNodeOptions
     /// </summary>
     public bool AppendAheadAfterElection { get; init; } = true;
 
+    /// <summary>
+    /// A write takes the commit index along when that has grown by this many entries, or by <see cref="MaxAppendBytes"/>. So does one with
+    /// a term, a vote or a snapshot, or after a change of members. Other writes have no hard state. The stored index is a hint: a
+    /// restarted replica learns the rest from its leader. Default: 1.
+    /// </summary>
+    public int CommitHintEntries { get; init; } = 1;
+
     /// <summary>The most ReadIndex requests that may wait for their quorum round; further ones are refused.</summary>
     public int MaxPendingReads { get; init; } = 4096;
 
@@ -113,7 +120,7 @@ public sealed record RaftNodeOptions
         Ensure(HeartbeatTicks >= 1 && ElectionTimeoutTicks >= 5 * HeartbeatTicks, "the election timeout is at least five heartbeats");
         Ensure(MaxAppendBytes > 0 && MaxInflightAppends > 0 && MaxInflightBytes > 0 && MaxUncommittedBytes > 0, "limits are positive");
         Ensure(CatchUpEntries >= 0 && QuiesceAfterTicks >= 0, "limits are not negative");
-        Ensure(MaxPendingReads > 0 && MaxApplyBytes > 0, "limits are positive");
+        Ensure(MaxPendingReads > 0 && MaxApplyBytes > 0 && CommitHintEntries > 0, "limits are positive");
         if (Lease is { } lease)
         {
             Validate(lease);

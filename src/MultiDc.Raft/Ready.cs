@@ -68,7 +68,7 @@ public sealed record Ready
 /// <summary>What one <see cref="Ready"/> wants durable, in one atomic write.</summary>
 public sealed record ReadyWrite
 {
-    /// <summary>Term, vote and commit index. Null if they are the same as in the last write.</summary>
+    /// <summary>Term, vote and commit index. Null if the stored ones stay (<see cref="RaftNodeOptions.CommitHintEntries"/>).</summary>
     public HardState? HardState { get; init; }
 
     /// <summary>

@@ -134,6 +134,20 @@ internal sealed class Followers
         return true;
     }
 
+    /// <summary>Whether none is known to hold an entry after this index.</summary>
+    public bool HoldNothingAfter(LogIndex index)
+    {
+        foreach (var (_, follower) in this)
+        {
+            if (follower.Match > index)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     /// <summary>Whether all have been told that the log is committed up to this index.</summary>
     public bool KnowCommit(LogIndex commit)
     {

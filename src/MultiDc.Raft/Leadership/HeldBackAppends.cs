@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace MultiDc.Raft;
 
 /// <summary>
@@ -19,6 +21,9 @@ internal sealed class HeldBackAppends
     private readonly Predicate<ReplicaId> holdsAll;
     private LogIndex sentToAll;
     private long bytes;
+
+    // True from the start of a race in which no follower had the entries already, until its result is taken.
+    private bool isRaceOpen = true;
 
     /// <summary>Nothing is held back yet: the last entry of the log goes to all.</summary>
     public HeldBackAppends(Followers followers, RaftLog log, RaftNodeOptions options)
@@ -60,6 +65,7 @@ internal sealed class HeldBackAppends
             // All followers get the entries now, as a race: the first to answer are the quickest from then on. The next race begins only
             // when this one is decided. Otherwise distant followers could never win.
             quickest.AskAll(log.Last.Index.Value, holdsAll);
+            isRaceOpen = quickest.Answers == 0;
         }
 
         (sentToAll, bytes) = (log.Last.Index, 0);
@@ -73,6 +79,32 @@ internal sealed class HeldBackAppends
     public bool Includes(ReplicaId to, Progress follower) =>
         follower.State == ProgressState.Replicate && follower.Next > sentToAll && log.Configuration.IsVoter(to)
         && !quickest.First(Needed, followers.IsNoVoter).Contains(to);
+
+    /// <inheritdoc cref="RaftNode.TakeFollowersByQuickness"/>
+    public ImmutableArray<ReplicaId> TakeRace()
+    {
+        if (!isRaceOpen || !HaveAllAnswered())
+        {
+            return [];
+        }
+
+        isRaceOpen = false;
+        return [.. quickest.First(int.MaxValue, followers.IsNoVoter)];
+    }
+
+    /// <inheritdoc cref="RaftNode.PreferFollowers"/>
+    public void Prefer(ReadOnlySpan<ReplicaId> order)
+    {
+        if (HaveAllAnswered())
+        {
+            quickest.Reorder(order);
+        }
+    }
+
+    // "First" removes the answers of those that do not vote.
+    private bool HaveAllAnswered() =>
+        MayHoldBack && quickest.First(int.MaxValue, followers.IsNoVoter).Length is var count
+        && count == log.Configuration.Voters.Length - 1 && quickest.Answers == count;
 
     // With witnesses, or if commits count datacenters, a majority is not enough.
     private bool MayHoldBack =>

@@ -50,6 +50,20 @@ internal sealed class QuickestFollowers
         }
     }
 
+    /// <summary>Puts these followers first, in this order. Those that have not answered keep their places.</summary>
+    public void Reorder(ReadOnlySpan<ReplicaId> first)
+    {
+        var next = 0;
+        foreach (var id in first)
+        {
+            if (order.IndexOf(id) is var place && place >= next && place < Answers)
+            {
+                (order[next], order[place]) = (id, order[next]);
+                next++;
+            }
+        }
+    }
+
     /// <summary>The quickest followers. These are fewer than asked for while too few have answered.</summary>
     /// <param name="count">How many.</param>
     /// <param name="isLeftOut">True if a replica does not count. It is then removed from the order.</param>

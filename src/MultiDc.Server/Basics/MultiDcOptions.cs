@@ -86,11 +86,11 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public TimeSpan LeaseMargin { get; set; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>
-    /// The number of threads that run the silo's replicas. One does all the work as long as it keeps up; the others help if it does not. If
-    /// there is more than one, they also commit what the replicas write. A single one leaves that to a thread of the store. Default: one
-    /// per processor, at most 4.
+    /// The number of threads that run the silo's replicas. One does all the work as long as it keeps up. Otherwise each runs its part of
+    /// the replicas. If there is more than one, they also commit what the replicas write. A single one leaves that to a thread of the
+    /// store. Default: one per processor, at most 64.
     /// </summary>
-    public int PumpThreads { get; set; } = Math.Min(Environment.ProcessorCount, 4);
+    public int PumpThreads { get; set; } = Math.Min(Environment.ProcessorCount, 64);
 
     /// <summary>How often a datacenter reads the ring again. Default: 1 s.</summary>
     public TimeSpan RingRefreshPeriod { get; set; } = TimeSpan.FromSeconds(1);

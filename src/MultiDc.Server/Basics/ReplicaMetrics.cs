@@ -34,6 +34,10 @@ internal sealed class ReplicaMetrics : IDisposable
             "multidc.link.suspicions", "{suspicion}", "Times that another datacenter began to be late with its answers, by datacenter.");
         LeadersMisplaced = meter.CreateUpDownCounter<long>("multidc.raft.leaders.misplaced", "{shard}", "Shards led by replicas of this silo that should be led from another datacenter.");
         EntriesApplied = meter.CreateCounter<long>("multidc.raft.entries.applied", "{entry}", "Log entries applied to the state machine.");
+        Rounds = meter.CreateCounter<long>(
+            "multidc.replica.rounds", "{round}", "Times that a replica was woken, and took its messages, requests and ticks.");
+        HardStatesWritten = meter.CreateCounter<long>(
+            "multidc.replica.hard_states", "{write}", "Writes of a replica's term, vote and commit index.");
         LeasesExpired = meter.CreateCounter<long>("multidc.leases.expired", "{lease}", "Leases on keys whose end was proposed, because they were not renewed in time.");
         SnapshotChunksResent = meter.CreateCounter<long>("multidc.replica.snapshot.chunks.resent", "{chunk}", "Snapshot chunks sent again, because no answer came.");
         SnapshotBytesSent = meter.CreateCounter<long>(
@@ -85,6 +89,10 @@ internal sealed class ReplicaMetrics : IDisposable
     public UpDownCounter<long> LeadersMisplaced { get; }
 
     public Counter<long> EntriesApplied { get; }
+
+    public Counter<long> Rounds { get; }
+
+    public Counter<long> HardStatesWritten { get; }
 
     public Counter<long> LeasesExpired { get; }
 

@@ -61,6 +61,12 @@ internal sealed record ReplicaPumpOptions
     /// </summary>
     public bool FinishSnapshots { get; init; } = true;
 
+    /// <summary>A follower holds fewer committed entries than this back, to apply them together. Zero: none. Default: 64.</summary>
+    public int ApplyTogetherEntries { get; init; } = 64;
+
+    /// <summary>True if the end of each write wakes the pump, even if nothing follows from it. Default: false.</summary>
+    public bool WakeForEveryWrite { get; init; }
+
     /// <summary>Where leaders should be, best first; datacenters that are not named come last. Default: anywhere.</summary>
     public IReadOnlyList<DatacenterTag> PreferredLeaders { get; init; } = [];
 

@@ -7,6 +7,8 @@ internal sealed class AppliedWaits(IReplicaState state, int max, TimeProvider ti
 {
     private readonly List<AppliedWait> waits = [];
 
+    public int Count => waits.Count;
+
     public void Add(AppliedWait wait)
     {
         if (waits.Count >= max)

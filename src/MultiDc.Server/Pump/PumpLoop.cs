@@ -53,6 +53,7 @@ internal sealed class PumpLoop
         stateMachine = new(storage.State, setup.Range);
         reads = new(options.MaxHeldReads, options.RetryAfter, setup.Metrics);
         appliedWaits = new(storage.State, options.MaxHeldReads, setup.Time);
+        HeldBack = new(setup, Node, appliedWaits, Memory, inbox.WakeAgain);
 
         var refills = new Refills(setup.Time, options.SnapshotChunkAttempts * options.SnapshotChunkTimeout, options.FinishSnapshots);
         refillStreams = new(setup, Node, refills, turns, background, stopping.Token);
@@ -81,6 +82,8 @@ internal sealed class PumpLoop
     public PublishedStatus Status { get; }
 
     public PumpTicks Ticks { get; }
+
+    public HeldBackApply HeldBack { get; }
 
     public PublishedLease Lease { get; }
 
@@ -182,8 +185,16 @@ internal sealed class PumpLoop
             }
 
             inbox.ResetWake();
+            setup.Metrics.Rounds.Add(1);
+            if (HeldBack.IsHolding && inbox.RequestCount > 0)
+            {
+                HeldBack.Release();
+                await CarryOutAllAsync();
+            }
+
             await TakeInputsAsync();
             setup.Members.Follow(Node.Configuration);
+            setup.Followers?.Follow(Node);
             do
             {
                 await CarryOutAllAsync();
@@ -205,6 +216,7 @@ internal sealed class PumpLoop
             ExpectTicks();
             refillStreams.Begin();
             compaction.BeginIfLarge();
+            writer.ExpectEnd();
         }
     }
 
@@ -237,9 +249,10 @@ internal sealed class PumpLoop
         }
 
         writer.CountTicks(ticks);
+        HeldBack.CountTicks(ticks);
         await ConfirmEpochPeriodicallyAsync(ticks);
 
-        for (var i = 0; i < options.MaxRequestsPerRound && inbox.TryTakeRequest(out var request); i++)
+        for (var i = 0; i < options.MaxRequestsPerRound && !HeldBack.IsHolding && inbox.TryTakeRequest(out var request); i++)
         {
             await TakeRequestAsync(request);
             takenBytes += (request as ProposeRequest)?.WaitingBytes ?? 0;
@@ -272,6 +285,7 @@ internal sealed class PumpLoop
 
         Node.Step(message);
         traces.Hear(message);
+        HeldBack.Hear(message);
         setup.Heard?.Invoke(message, message switch
         {
             AppendAccepted accepted when Node.Role == RaftRole.Leader && Node.Term == accepted.Term => Node.TermAt(accepted.Match),
@@ -378,11 +392,14 @@ internal sealed class PumpLoop
     {
         ObserveTime();
         await writer.EndUnlessInBackgroundAsync();
-        while (Node.TryGetReady(out var ready))
+        var applies = HeldBack.Decide();
+        while (Node.TryGetReady(applies, out var ready))
         {
             await CarryOutAsync(ready);
             await writer.EndUnlessInBackgroundAsync();
         }
+
+        HeldBack.Publish(applies);
     }
 
     private async ValueTask CarryOutAsync(Ready ready)

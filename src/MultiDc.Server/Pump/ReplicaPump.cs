@@ -244,6 +244,15 @@ internal sealed class ReplicaPump : IAsyncDisposable
     public string? DescribeWhyNoWatch() =>
         History.IsClosed ? "the replica has stopped, or is about to" : DescribeWhyNoState(Status.Configuration);
 
+    /// <summary>Call this when a watcher has begun to wait. From then on, a follower holds no committed entries back.</summary>
+    public void NoteWatcher()
+    {
+        if (loop.HeldBack.IsHolding)
+        {
+            inbox.WakeAgain();
+        }
+    }
+
     /// <summary>Reads a lease on keys, linearizably. Always on the pump's turn, because the clock of the leases belongs to it.</summary>
     public Task<LeaseReply> ReadLeaseAsync(LeaseId lease) => ReadOnTurnAsync(
         async state => new LeaseReply(

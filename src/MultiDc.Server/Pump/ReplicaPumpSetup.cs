@@ -50,6 +50,9 @@ internal sealed record ReplicaPumpSetup
     /// </summary>
     public Func<IReadOnlyList<DatacenterTag>>? PreferredLeaders { get; init; }
 
+    /// <summary>Chooses the quickest followers together with the silo's other leaders. Null: the replica chooses alone.</summary>
+    public FollowerChoice? Followers { get; init; }
+
     /// <summary>What the silo suspects of other datacenters. Null: only the election timeout finds a lost leader.</summary>
     public ISuspicions? Suspicions { get; init; }
 

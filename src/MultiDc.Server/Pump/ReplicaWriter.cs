@@ -18,6 +18,11 @@ internal sealed class ReplicaWriter(
     private IReadOnlyList<RaftMessage> messagesWhenDurable = [];
     private long startedAt;
     private int backgroundTicksLeft;
+    private Action? noteWritten;
+    private volatile bool wakesWhenWritten = true;
+
+    // When a write has ended that did not wake the pump.
+    private long writtenAt;
 
     /// <summary>The write that has not ended. Null if there is none.</summary>
     public Task? CurrentWrite { get; private set; }
@@ -47,6 +52,12 @@ internal sealed class ReplicaWriter(
             }
 
             startedAt = setup.Time.GetTimestamp();
+            Volatile.Write(ref writtenAt, long.MaxValue);
+            if (write.HardState is not null)
+            {
+                setup.Metrics.HardStatesWritten.Add(1);
+            }
+
             traces.BeginFlush(write.Entries);
             CurrentWrite = storage.WriteAsync(new()
             {
@@ -58,13 +69,37 @@ internal sealed class ReplicaWriter(
             backgroundTicksLeft = write.MayRunInBackground && storage.CanGoOnWhileWriting ? setup.Node.ElectionTimeoutTicks / 2 : 0;
             if (backgroundTicksLeft > 0 && !CurrentWrite.IsCompleted)
             {
-                CurrentWrite.GetAwaiter().UnsafeOnCompleted(wakeWhenWritten);
+                CurrentWrite.GetAwaiter().UnsafeOnCompleted(noteWritten ??= NoteWritten);
             }
         }
 
         if (!waitsForWrite)
         {
             Send(ready.Messages);
+        }
+    }
+
+    /// <summary>
+    /// Ends a round: decides whether the end of the write must wake the pump. A leader that waits for a follower anyway finds it with the
+    /// answer, or at its next heartbeat.
+    /// </summary>
+    public void ExpectEnd()
+    {
+        if (setup.Options.WakeForEveryWrite)
+        {
+            return;
+        }
+
+        // A trace tells when its flush has ended.
+        wakesWhenWritten = CurrentWrite is not null && (!node.IsWriteUneventful || messagesWhenDurable.Count > 0 || traces.OpenCount > 0);
+        if (wakesWhenWritten)
+        {
+            // Either NoteWritten sees the decision, or this sees that the write has ended.
+            Interlocked.MemoryBarrier();
+            if (CurrentWrite!.IsCompleted)
+            {
+                wakeWhenWritten();
+            }
         }
     }
 
@@ -85,9 +120,24 @@ internal sealed class ReplicaWriter(
         await CurrentWrite;
         CurrentWrite = null;
         traces.EndFlush();
-        setup.Metrics.PersistDuration.Record(setup.Time.GetElapsedTime(startedAt).TotalSeconds);
+        var endedAt = Math.Max(startedAt, Math.Min(Volatile.Read(ref writtenAt), setup.Time.GetTimestamp()));
+        setup.Metrics.PersistDuration.Record(setup.Time.GetElapsedTime(startedAt, endedAt).TotalSeconds);
         Send(messagesWhenDurable);
         node.ReportDurable();
+    }
+
+    // Not on the pump's turn. The pump may have ended this write already, and begun another.
+    private void NoteWritten()
+    {
+        var write = CurrentWrite;
+        if (wakesWhenWritten || write is { IsFaulted: true } or { IsCanceled: true })
+        {
+            wakeWhenWritten();
+        }
+        else if (write is { IsCompleted: true })
+        {
+            Volatile.Write(ref writtenAt, setup.Time.GetTimestamp());
+        }
     }
 
     private void Send(IReadOnlyList<RaftMessage> messages)

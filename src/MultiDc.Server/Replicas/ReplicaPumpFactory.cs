@@ -47,6 +47,9 @@ internal sealed class ReplicaPumpFactory(
                 ElectionTimeoutTicks = options.Value.ElectionTimeoutTicks,
                 HeartbeatTicks = options.Value.HeartbeatTicks,
                 QuiesceAfterTicks = options.Value.QuiesceAfterTicks,
+
+                // After a restart, the ring's shard guards itself by its own state, even before it has a leader.
+                CommitHintEntries = address.Shard == ShardId.Ring ? 1 : 1024,
                 Lease = options.Value.LeaderLeases ? LeaseOptions(options.Value) : null,
             },
             Options = new()
@@ -66,6 +69,9 @@ internal sealed class ReplicaPumpFactory(
             LogBudget = shared.Log,
             RefillBudget = shared.Refills,
             RefillRate = shared.RefillRate,
+            Followers = new(
+                shared.Quickest,
+                id => members.PlaceOf(id) is { } place ? judge.StoreOf(new(ReplicaAddress.Of(address.Shard, place), id)) : Guid.Empty),
             Suspicions = shared.Suspicions,
             PreferredLeaders = () => policies.LeadersOf(address.Shard.Keyspace),
             History = new(
@@ -85,7 +91,7 @@ internal sealed class ReplicaPumpFactory(
                 }
             },
         });
-        pump.Start(shared.Scheduler, shared.Ticks);
+        pump.Start(shared.Scheduler.NextQueue(), shared.Ticks);
 
         // An idle group has no ticks, so its leader would not move by itself.
         var watching = policies.WhenLeadersChange(address.Shard.Keyspace, pump.Wake);

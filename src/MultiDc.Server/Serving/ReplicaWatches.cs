@@ -74,6 +74,7 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
                 return Refusal(request, RejectionReason.Overloaded, $"{history.Waiting} watchers already wait");
             }
 
+            pump.NoteWatcher();
             page = await WaitAsync(request, page.UpTo, waiter).ConfigureAwait(false);
         }
 

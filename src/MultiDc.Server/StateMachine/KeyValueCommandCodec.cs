@@ -59,6 +59,9 @@ internal static partial class KeyValueCommandCodec
         ExpireKeys = 19,
     }
 
+    /// <summary>True if the command writes one key, and has neither a lease nor a time to live.</summary>
+    public static bool IsOfOneKey(ReadOnlySpan<byte> payload) => payload is [_, >= (byte)Kind.Put and <= (byte)Kind.Max, ..];
+
     /// <summary>True if the command has a <see cref="KeyValueCommand.ClockMilliseconds"/>.</summary>
     public static bool HasClock(ReadOnlySpan<byte> payload) =>
         payload is [LatestVersion, (byte)Kind.WriteWithClock or (byte)Kind.ExpireKeys, ..];

@@ -109,6 +109,7 @@ internal sealed record RunPlan
                 AskQuickestForReads = seed > LastRecordedSeed && random.Branch(6).OneIn(2),
                 AppendToQuickestFirst = seed > LastRecordedSeed && random.Branch(7).OneIn(2),
                 AppendAheadAfterElection = seed > LastRecordedSeed && random.Branch(9).OneIn(2),
+                CommitHintEntries = seed > LastSeedOfMoves ? random.Branch(40).PickOf(1, 16, 1_024, 1_024) : 1,
                 Lease = random.OneIn(3) ? DrawLease(random, tick, drift) : null,
             },
             Pump = new()
@@ -125,6 +126,8 @@ internal sealed record RunPlan
                 SnapshotChunkAttempts = random.PickOf(1, 2, 12),
                 PreferredLeaders = [.. shape.PreferredLeaders.Select(GroupShape.TagOf)],
                 FinishSnapshots = seed > LastSeedOfMoves && random.Branch(12).OneIn(2),
+                ApplyTogetherEntries = seed > LastSeedOfMoves ? random.Branch(41).PickOf(0, 4, 64, 64) : 0,
+                WakeForEveryWrite = seed <= LastSeedOfMoves || random.Branch(42).OneIn(4),
             },
             StoresCanBeReadAnywhere = seed > LastRecordedSeed && random.Branch(5).OneIn(2),
             StoresGoOnWhileWriting = seed > LastRecordedSeed && random.Branch(8).OneIn(2),
@@ -198,6 +201,8 @@ internal sealed record RunPlan
             + $"compaction after {Pump.CompactAfterBytes} B keeping {Pump.KeepEntries}, chunks {Pump.SnapshotChunkBytes} B "
             + $"within {Pump.SnapshotChunkTimeout.TotalMilliseconds:0} ms"
             + (Pump.FinishSnapshots ? ", snapshots go on under another leader" : ""),
+        $"rounds: commit hint every {Node.CommitHintEntries} entries, followers apply {Pump.ApplyTogetherEntries} together, "
+            + $"{(Pump.WakeForEveryWrite ? "every write wakes" : "a leader's own write need not wake")}",
         $"turns: delay up to {Turns.MaxDelay.TotalMilliseconds:0.##} ms, hiccup one in {Turns.HiccupOneIn} up to {Turns.Hiccup.TotalMilliseconds:0} ms{(Turns.ShufflesTasks ? ", tasks in any order" : "")}",
         $"disk: flush {Disk.MinFlush.TotalMilliseconds:0.##}..{Disk.MaxFlush.TotalMilliseconds:0.##} ms, {Disk.SpikeChance:0.###} up to {Disk.MaxSpike.TotalMilliseconds:0} ms",
         $"links between datacenters: {Between}, one in {LateParcelOneIn} minutes late; within: {Within}",

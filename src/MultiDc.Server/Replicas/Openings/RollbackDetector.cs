@@ -64,6 +64,9 @@ internal sealed partial class RollbackDetector(
         return ListensTo(other, storeId, epoch, openingId);
     }
 
+    /// <summary>The store of the other replica's last accepted opening.</summary>
+    public Guid StoreOf(GroupMember other) => Of(other).Memory.StoreId;
+
     /// <summary>Adds what the other replica has just promised.</summary>
     public void Hear(GroupMember other, Promises heard) => Of(other).Hear(heard);
 

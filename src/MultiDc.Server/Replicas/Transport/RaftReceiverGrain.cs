@@ -1,5 +1,6 @@
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
 using MultiDc.Server.Replicas.Placement;
 using Orleans.Concurrency;
 using Orleans.GrainDirectory;
@@ -43,6 +44,7 @@ internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grai
     public Task ReceiveAsync(RaftParcel parcel, SiloCredential credential)
     {
         metrics.FramesReceived.Add(parcel.Frames.Length, lane);
+        using var together = PumpWakes.Together();
         foreach (var frame in parcel.Frames)
         {
             var address = frame.ReceiverIn(datacenter);

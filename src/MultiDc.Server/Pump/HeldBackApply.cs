@@ -1,0 +1,91 @@
+using MultiDc.Server.Basics;
+using MultiDc.Server.StateMachine;
+
+namespace MultiDc.Server.Pump;
+
+/// <summary>
+/// Lets a follower apply the entries of several appends together, while nobody can tell. It is as if the commit index came later. So the
+/// follower applies at once in these cases:
+/// <list type="bullet">
+/// <item>A request comes, such as a read of its own state. The pump takes none while entries are held back.</item>
+/// <item>A watcher waits, or a caller waits for an index.</item>
+/// <item>An entry is more than a write of one key. The clocks of leases and of the shard start when an entry is applied.</item>
+/// <item>A heartbeat comes, or the time of one has passed. Or the entries are many, or large.</item>
+/// </list>
+/// Only the pump's own turns use this class, except <see cref="IsHolding"/>.
+/// </summary>
+internal sealed class HeldBackApply(ReplicaPumpSetup setup, RaftNode node, AppliedWaits waits, LogBudget.Share memory, Action wake)
+{
+    private LogIndex dueUpTo = node.LastEntry.Index;
+    private int ticks;
+    private volatile bool isHolding;
+
+    /// <summary>True if committed entries are held back. A watcher that has begun to wait must then wake the pump.</summary>
+    public bool IsHolding => isHolding;
+
+    /// <summary>The node has taken a message.</summary>
+    public void Hear(RaftMessage message)
+    {
+        if (message is not AppendRequest append)
+        {
+            Release();
+            return;
+        }
+
+        foreach (var entry in append.Entries)
+        {
+            if (entry.Index > dueUpTo && !(entry.Kind == EntryKind.Command && KeyValueCommandCodec.IsOfOneKey(entry.Payload.Span)))
+            {
+                dueUpTo = entry.Index;
+            }
+        }
+    }
+
+    public void CountTicks(int passed)
+    {
+        ticks += passed;
+        if (ticks >= setup.Node.HeartbeatTicks)
+        {
+            ticks = 0;
+            Release();
+        }
+    }
+
+    /// <summary>What is committed now is not held back.</summary>
+    public void Release() => dueUpTo = node.Commit > dueUpTo ? node.Commit : dueUpTo;
+
+    /// <summary>True if the pump shall apply what is committed.</summary>
+    public bool Decide()
+    {
+        if (node.Role != RaftRole.Follower)
+        {
+            // Writes and reads may wait for these entries, also when the leadership is lost.
+            dueUpTo = node.LastEntry.Index;
+            return true;
+        }
+
+        return node.Applied < dueUpTo
+            || node.Commit.Value - node.Applied.Value >= (ulong)setup.Options.ApplyTogetherEntries
+            || node.BytesAfter(node.Applied) > Math.Min(memory.KeptBytes, setup.Node.MaxAppendBytes)
+            || waits.Count > 0
+            || setup.History.Waiting > 0;
+    }
+
+    /// <summary>The pump has done what <see cref="Decide"/> said.</summary>
+    public void Publish(bool hasApplied)
+    {
+        var holds = !hasApplied && node.Applied < node.Commit;
+        if (holds == isHolding)
+        {
+            return;
+        }
+
+        // Either a watcher that comes now sees this, or this sees the watcher.
+        isHolding = holds;
+        Interlocked.MemoryBarrier();
+        if (holds && setup.History.Waiting > 0)
+        {
+            wake();
+        }
+    }
+}
