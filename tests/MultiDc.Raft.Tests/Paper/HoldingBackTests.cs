@@ -23,6 +23,36 @@ public sealed class HoldingBackTests
     }
 
     [Fact]
+    public void A_race_is_told_once_when_all_have_answered_and_only_then_may_the_host_prefer_others()
+    {
+        var leader = new Subject(options: static same => same with
+        {
+            AppendToQuickestFirst = true, HeartbeatTicks = 2, TellCommitAtOnce = false,
+        }).Lead();
+        leader.Step(leader.Accepted(3, 1));
+        Assert.Empty(leader.Node.TakeFollowersByQuickness());
+        leader.Step(leader.Accepted(2, 1));
+        Assert.Equal([Id(3), Id(2)], leader.Node.TakeFollowersByQuickness().ToArray());
+        Assert.Empty(leader.Node.TakeFollowersByQuickness());
+        leader.Messages();
+        leader.Node.PreferFollowers([Id(2), Id(3)]);
+        Assert.Equal(["2: 2"], AppendedAfterProposal(leader));
+
+        // The preferred one fails in this group.
+        Assert.Equal(["3: 2"], AppendedAfter(leader, () => leader.Tick(2)));
+        leader.Step(leader.Accepted(3, 2));
+        leader.Node.PreferFollowers([Id(2), Id(3)]);
+        Assert.Empty(leader.Node.TakeFollowersByQuickness());
+        Assert.Equal(["3: 3"], AppendedAfterProposal(leader));
+
+        // It is no race if one has the entries before it begins.
+        leader.Step(leader.Accepted(3, 3));
+        Assert.Equal(["2: 3"], AppendedAfter(leader, () => leader.Tick(2)));
+        leader.Step(leader.Accepted(2, 3));
+        Assert.Empty(leader.Node.TakeFollowersByQuickness());
+    }
+
+    [Fact]
     public void Entries_that_fill_an_append_are_held_back_no_longer()
     {
         var leader = NewThrifty(static options => options with { MaxAppendBytes = 3 * Entries("1/1")[0].SizeBytes });

@@ -6,6 +6,8 @@ namespace MultiDc.Server.Tests.Replication;
 
 public sealed class PumpSchedulerTests
 {
+    private static readonly TimeSpan Guard = TimeSpan.FromMinutes(1);
+
     [Fact]
     public async Task A_thread_commits_what_all_pumps_wrote_when_none_of_them_has_anything_left_to_do()
     {
@@ -22,6 +24,108 @@ public sealed class PumpSchedulerTests
             Assert.True(store.CommitsHere());
             store.Queue(done);
         };
+    }
+
+    [Fact]
+    public async Task One_thread_serves_all_queues_while_it_keeps_up_and_the_outbox_and_the_commit_come_after_all_of_them()
+    {
+        var store = new CountingStore();
+        using var scheduler = new PumpScheduler(4, store, new FakeTimeProvider());
+        SpinWait.SpinUntil(() => scheduler.Sleeping == 4);
+        var (pumps, outbox) = (0, Task.FromResult(0));
+        Task<string?>[] threads;
+        var written = new TaskCompletionSource();
+        var answered = written.Task.ContinueWith(_ => scheduler.Sleeping, scheduler.NextQueue());
+        using (PumpWakes.Together())
+        {
+            threads = [.. Enumerable.Range(0, 200).Select(_ => OnPump(scheduler.NextQueue(), Round))];
+            Assert.Equal((0, 4), (scheduler.Waiting, scheduler.Sleeping));
+        }
+
+        Assert.Single((await Task.WhenAll(threads)).Distinct());
+        Assert.Equal(200, await outbox);
+
+        // The end of the flush wakes no other thread either.
+        Assert.Equal(3, await answered);
+        Assert.Equal(1, store.Commits);
+
+        string? Round()
+        {
+            outbox = ++pumps == 1 ? OnPump(scheduler, () => pumps) : outbox;
+            store.Queue(pumps == 1 ? written : new());
+            return Thread.CurrentThread.Name;
+        }
+    }
+
+    [Fact]
+    public async Task The_work_of_many_shards_spreads_over_all_threads_when_one_does_not_keep_up_and_each_keeps_to_its_own_shards()
+    {
+        const int Threads = 4;
+        var time = new FakeTimeProvider();
+        using var scheduler = new PumpScheduler(Threads, time: time);
+        PumpQueue[] shards = [.. Enumerable.Range(0, 64).Select(_ => scheduler.NextQueue())];
+        SpinWait.SpinUntil(() => scheduler.Sleeping == Threads);
+
+        // The first task takes long. Each further one holds its thread until the test goes on.
+        using var inStep = new Barrier(Threads + 1);
+        using (PumpWakes.Together())
+        {
+            _ = OnPump(shards[0], () => time.Advance(TimeSpan.FromMilliseconds(6)));
+            Array.ForEach(shards[..Threads], shard => _ = OnPump(shard, () => inStep.SignalAndWait(Guard)));
+        }
+
+        Assert.True(SpinWait.SpinUntil(() => inStep.ParticipantsRemaining == 1, Guard), "not all threads have begun to work");
+        Task<string?>[] threads = [.. shards.Select(shard => OnPump(shard, NameInStep))];
+        inStep.RemoveParticipant();
+        Assert.Equal(shards.Select(static (_, i) => $"multidc-pump-{i % Threads}"), await Task.WhenAll(threads));
+
+        string? NameInStep() => inStep.SignalAndWait(Guard) ? Thread.CurrentThread.Name : null;
+    }
+
+    [Fact]
+    public async Task The_shards_of_a_thread_that_is_stuck_are_served_though_the_other_thread_always_has_work_of_its_own()
+    {
+        var time = new FakeTimeProvider();
+        var ticks = new ManualTicks();
+        using var scheduler = new PumpScheduler(2, time: time, ticks: ticks);
+        var (first, second) = (scheduler.NextQueue(), scheduler.NextQueue());
+        SpinWait.SpinUntil(() => scheduler.Sleeping == 2);
+        using var open = new ManualResetEventSlim();
+        var stuck = OnPump(first, () => open.Wait(Guard));
+        SpinWait.SpinUntil(() => scheduler.Waiting == 0);
+        var heartbeat = OnPump(first, () => time.GetUtcNow() - time.Start);
+        var busy = OnPump(second, () => GoOnUntilAsync(() =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(1));
+            return heartbeat.IsCompleted;
+        }));
+        ticks.Tick!();
+        await await busy;
+        Assert.Equal(TimeSpan.FromMilliseconds(10), await heartbeat);
+        Assert.False(stuck.IsCompleted);
+        open.Set();
+        await stuck;
+    }
+
+    [Fact]
+    public async Task No_task_is_left_behind_when_threads_fall_asleep_while_others_queue()
+    {
+        var store = new CountingStore();
+        using var scheduler = new PumpScheduler(3, store, new FakeTimeProvider());
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(async () =>
+        {
+            var queue = scheduler.NextQueue();
+            for (var i = 0; i < 2000; i++)
+            {
+                await await OnPump(queue, async () =>
+                {
+                    var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                    store.Queue(written);
+                    await written.Task;
+                    Assert.StartsWith("multidc-pump-", Thread.CurrentThread.Name, StringComparison.Ordinal);
+                });
+            }
+        }))).WaitAsync(Guard);
     }
 
     [Fact]
@@ -189,9 +293,9 @@ public sealed class PumpSchedulerTests
         });
     }
 
-    private static Task OnPump(PumpScheduler scheduler, Action action) => Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.None, scheduler);
+    private static Task OnPump(TaskScheduler scheduler, Action action) => Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.None, scheduler);
 
-    private static Task<T> OnPump<T>(PumpScheduler scheduler, Func<T> function) => Task.Factory.StartNew(function, CancellationToken.None, TaskCreationOptions.None, scheduler);
+    private static Task<T> OnPump<T>(TaskScheduler scheduler, Func<T> function) => Task.Factory.StartNew(function, CancellationToken.None, TaskCreationOptions.None, scheduler);
 
     // Each turn queues the next before it ends, as a pump does whose inbox is never empty.
     private static async Task GoOnUntilAsync(Func<bool> done)

@@ -86,7 +86,7 @@ public sealed class RandomPumpTests(ITestOutputHelper output)
         {
             random = new(seed);
             group = new(seed: seed, options: new() { CompactAfterBytes = 2_500, KeepEntries = 5, SnapshotChunkBytes = 300 },
-                nodeOptions: PumpGroup.PlainNode with { SendWhilePersisting = seed % 2 == 0 },
+                nodeOptions: PumpGroup.PlainNode with { SendWhilePersisting = seed % 2 == 0, CommitHintEntries = 1024 },
                 logBudgets: _ => new(seed % 3 == 0 ? 6_000 : long.MaxValue));
             group.Network.Shuffle = random;
             group.Network.Rule = _ => isCalm ? Fate.Deliver : random.Next(0, 100) switch
