@@ -9,14 +9,14 @@ public sealed class CommitHintTests
     public void The_commit_index_is_written_when_it_has_grown_by_so_many_entries()
     {
         var leader = new Subject(options: static same => same with { CommitHintEntries = 4 }).LeadCommitted();
-        Assert.Equal([null, null, null, 4, null, null, null, 8], Hints(leader, 8));
+        Assert.Equal([null, null, null, 4UL, null, null, null, 8UL], Hints(leader, 8));
     }
 
     [Fact]
     public void The_commit_index_is_written_when_it_has_grown_by_the_bytes_of_an_append()
     {
         var leader = new Subject(options: static same => same with { CommitHintEntries = 1024, MaxAppendBytes = 1000 }).LeadCommitted();
-        Assert.Equal([null, null, 3, null, 5], Hints(leader, 5, bytes: 600));
+        Assert.Equal([null, null, 3UL, null, 5UL], Hints(leader, 5, bytes: 600));
     }
 
     [Fact]
@@ -26,7 +26,7 @@ public sealed class CommitHintTests
         Assert.True(leader.Node.ProposeConfiguration([new(ConfigurationChangeKind.AddLearner, Id(4))], default).Accepted);
         leader.Messages();
         leader.Step(leader.Accepted(2, 2));
-        Assert.Equal([2, null, null], Hints(leader, 3));
+        Assert.Equal([2UL, null, null], Hints(leader, 3));
         leader.Restart();
         Assert.True(leader.Node.IsConfigurationCommitted);
     }
