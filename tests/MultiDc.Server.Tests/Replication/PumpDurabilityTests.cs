@@ -65,7 +65,8 @@ public sealed class PumpDurabilityTests
     [Fact]
     public void A_followers_answer_leaves_before_it_applies_what_came_with_the_append()
     {
-        using var group = new PumpGroup(nodeOptions: PumpGroup.PlainNode with { TellCommitAtOnce = false });
+        using var group = new PumpGroup(
+            options: new() { ApplyTogetherEntries = 0 }, nodeOptions: PumpGroup.PlainNode with { TellCommitAtOnce = false });
         var leader = group.ElectLeader();
         var session = group.OpenSession(leader);
         group.Put(leader, session, 1, "k", "1");

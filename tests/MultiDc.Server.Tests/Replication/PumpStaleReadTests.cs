@@ -46,7 +46,7 @@ public sealed class PumpStaleReadTests
         // It goes on by a thread of the pool.
         Assert.Equal(last, await told);
         group.Run();
-        Assert.Equal(last, heldBack.Pump!.Status.Applied);
+        Assert.Equal(last, heldBack.Pump!.Status.Commit);
         Assert.Equal("new", group.Settled(ReadStale(heldBack)));
     }
 
