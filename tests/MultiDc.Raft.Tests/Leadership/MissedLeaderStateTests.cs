@@ -18,7 +18,7 @@ public sealed class MissedLeaderStateTests
     public void What_it_sent_before_its_process_was_gone_is_no_sign_of_life()
     {
         missed.Miss(new(2));
-        missed.ExpectLateWords(new(5), ticks: 1);
+        missed.ExpectLateWords(new(5), ticks: 1, slow: false);
         missed.Hear(Heartbeat(from: 2, term: 5));
         Assert.Equal(new(2), missed.Id);
         Assert.False(missed.IsLateWord(Heartbeat(from: 2, term: 6)));
