@@ -22,8 +22,6 @@ public sealed class ProposerTests : IAcceptorLinks
 
     private Func<int, AcceptorRequest, bool> isLost = static (_, _) => false;
 
-    public TimeSpan LongestRoundTrip => TimeSpan.FromMilliseconds(40);
-
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

@@ -42,13 +42,34 @@ public sealed class RegisterTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(60_000)]
-    public void No_datacenter_starves_while_all_raise_one_counter(int skewMs)
+    [InlineData(10, 25, 40, 0)]
+    [InlineData(10, 25, 40, 60_000)]
+    [InlineData(2, 80, 80, 0)]
+    [InlineData(2, 80, 80, 300)]
+    [InlineData(2, 80, 80, 60_000)]
+    [InlineData(2, 200, 200, 0)]
+    public void No_datacenter_starves_while_all_raise_one_counter(int nearMs, int farMs, int farthestMs, int skewMs)
     {
-        var shares = Contention.Go(1, [10, 25, 40], TimeSpan.FromMilliseconds(skewMs), TimeSpan.FromSeconds(30));
+        var shares = Contention.Go(1, [nearMs, farMs, farthestMs], TimeSpan.FromMilliseconds(skewMs), TimeSpan.FromSeconds(30));
         output.WriteLine(string.Join('\n', shares.AsEnumerable()));
-        Assert.All(shares, static share => Assert.True(share is { Applied: >= 50, Failed: 0 }, share.ToString()));
+        Assert.All(shares, share => Assert.True(
+            share is { Applied: >= 20, Failed: 0 } && share.LongestWait.TotalMilliseconds < 20 * farthestMs, share.ToString()));
+    }
+
+    [Fact]
+    public void Rivals_do_not_wait_for_a_datacenter_that_limps()
+    {
+        var shares = Contention.Go(1, [410, 425, 40], default, TimeSpan.FromMinutes(5), meanThinkTime: TimeSpan.FromSeconds(1));
+        output.WriteLine(string.Join('\n', shares.AsEnumerable()));
+        Assert.All(shares[1..], static share => Assert.True(share is { Failed: 0, LongestWait.TotalMilliseconds: < 400 }, $"{share}"));
+    }
+
+    [Fact]
+    public void Datacenters_that_all_limp_do_not_block_each_other()
+    {
+        var shares = Contention.Go(1, [300, 300, 300], default, TimeSpan.FromMinutes(5));
+        output.WriteLine(string.Join('\n', shares.AsEnumerable()));
+        Assert.All(shares, static share => Assert.True(share.Applied >= 20, share.ToString()));
     }
 
     private RegisterSweep Sweep(ulong first, int seeds)

@@ -1,31 +1,43 @@
 namespace MultiDc.Raft.Paxos;
 
 /// <summary>
-/// Chooses a proposer's ballots, and its pauses after lost ones. Rounds follow a clock, so the first prepare for a key usually beats the
-/// ballots of earlier writers. Only speed depends on that, never safety.
+/// Chooses a proposer's ballots, and its pauses after lost ones. An attempt <i>claims</i> the key for the time that it needs: its round is
+/// the time at which the claim ends. So acceptors refuse quicker rivals meanwhile, and the refusal tells these how long to pause. Only
+/// speed and fairness depend on clocks, never safety.
 /// </summary>
+/// <remarks>
+/// A round has the end of the claim in ms (44 bits), its length in ms (10 bits), and room for <see cref="Ballot.Next"/> (10 bits). The
+/// length tells a claim from a clock that is ahead. Acceptors only compare rounds.
+/// </remarks>
 /// <param name="proposer">The proposer's random number.</param>
 public sealed class Ballots(ulong proposer)
 {
-    private ulong lastRound;
+    private const int LengthShift = 10;
+    private const int EndShift = 20;
+    private const int MaxClaimMs = (1 << (EndShift - LengthShift)) - 1;
 
     // How far the clock of a rival is ahead.
-    private ulong lead;
+    private long leadMs;
 
-    /// <summary>
-    /// How long to pause after a lost attempt, in phases: the time that a request and its reply take. The rival needs two to finish.
-    /// </summary>
-    /// <param name="losses">How many attempts of the proposal were lost.</param>
-    /// <param name="random">A random number in [0, 1).</param>
-    public static double PauseInPhases(int losses, double random) => 2 + (random * 2 * Math.Min(losses, 4));
-
-    /// <summary>A ballot that is greater than all that this proposer has prepared or was refused for.</summary>
-    /// <param name="clock">The time in microseconds. It may go back, and differ between proposers.</param>
-    public Ballot Next(ulong clock) => new(lastRound = Math.Max(lastRound + 1, clock + lead), proposer);
+    /// <summary>The ballot of an attempt.</summary>
+    /// <param name="clockMs">The time. It is not negative. It may go back, and differ between proposers.</param>
+    /// <param name="claimMs">How long rivals shall leave the key alone. About one second at most counts.</param>
+    /// <param name="after">The greatest ballot that the proposal has used or was refused for. The result is greater.</param>
+    public Ballot Next(long clockMs, int claimMs, Ballot after)
+    {
+        var lengthMs = Math.Clamp(claimMs, 0, MaxClaimMs);
+        var round = ((ulong)(clockMs + leadMs + lengthMs) << EndShift) | ((ulong)lengthMs << LengthShift);
+        return new(Math.Max(round, after.Round + 1), proposer);
+    }
 
     /// <summary>Notes the ballot for which an acceptor has refused.</summary>
     /// <param name="rival">The ballot.</param>
-    /// <param name="clock">The time, as for <see cref="Next"/>.</param>
-    public void Beat(Ballot rival, ulong clock) =>
-        (lastRound, lead) = (Math.Max(lastRound, rival.Round), rival.Round > clock + lead ? rival.Round - clock : lead);
+    /// <param name="clockMs">The time, as for <see cref="Next"/>.</param>
+    /// <returns>How many ms of its claim are left. Never more than its length, whatever the clocks tell.</returns>
+    public int YieldTo(Ballot rival, long clockMs)
+    {
+        var (endMs, lengthMs) = ((long)(rival.Round >> EndShift), (long)(rival.Round >> LengthShift) & MaxClaimMs);
+        leadMs = Math.Max(leadMs, endMs - lengthMs - clockMs);
+        return (int)Math.Max(0, endMs - clockMs - leadMs);
+    }
 }

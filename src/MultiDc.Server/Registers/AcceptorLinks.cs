@@ -10,9 +10,6 @@ namespace MultiDc.Server.Registers;
 /// <summary>What a proposer needs of the network.</summary>
 internal interface IAcceptorLinks
 {
-    /// <summary>The longest round trip to a datacenter that answers.</summary>
-    TimeSpan LongestRoundTrip { get; }
-
     /// <summary>Asks one acceptor of a keyspace. It never throws.</summary>
     /// <returns>The reply, or why there is none.</returns>
     Task<(AcceptorReply? Reply, string? Problem)> AskAsync(
@@ -44,9 +41,6 @@ internal sealed partial class AcceptorLinks(
 
         public bool IsToBeTold { get; set; }
     }
-
-    public TimeSpan LongestRoundTrip => links.Datacenters
-        .Max(datacenter => links.TryGetLink(datacenter, out var link) && link.IsUp ? link.RoundTripTime : null).GetValueOrDefault();
 
     /// <summary>The replica of an acceptor.</summary>
     public static ReplicaAddress SeatOf(KeyspaceDescriptor acceptor) => new(acceptor.ShardAt(0), acceptor.Datacenters[0]);

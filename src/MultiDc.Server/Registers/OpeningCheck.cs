@@ -6,7 +6,8 @@ namespace MultiDc.Server.Registers;
 /// <summary>
 /// Finds a store that was rolled back. An acceptor's Raft group has no other member who would notice. So after each opening, it compares
 /// its count of writes with what the other acceptors remember of it, and answers nothing before. It waits for the word of all others, or
-/// after three seconds for those that make a majority with it.
+/// after three seconds for those that make a majority with it. The first word is not enough: it may be of one that was cut off from the
+/// forgotten writes, and a link that is still connecting looks like a lost datacenter.
 /// </summary>
 internal sealed partial class OpeningCheck(
     ReplicaAddress seat, AcceptorStore store, RingView ring, AcceptorLinks links, TimeProvider time, ILogger logger)

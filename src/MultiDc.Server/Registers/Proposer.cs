@@ -21,6 +21,7 @@ internal sealed class Proposer : IDisposable
     private readonly Func<RingSnapshot> ring;
     private readonly TimeProvider time;
     private readonly TaskScheduler scheduler;
+    private readonly KeyClaims claims;
     private readonly ProposerLoop loop;
     private readonly Meter meter;
     private readonly Counter<long> attempts;
@@ -28,7 +29,7 @@ internal sealed class Proposer : IDisposable
     private readonly Dictionary<(string Group, string Key), List<Change>> queues = [];
 
     // What the last proposal for a key has decided, by the generation of the acceptors that have promised its next ballot.
-    private readonly Dictionary<(ulong Generation, string Key), (Decided Last, long At)> reserved = [];
+    private readonly Dictionary<(ulong Generation, string Key), Decided> reserved = [];
     private long reservedBytes;
     private long pendingBytes;
 
@@ -38,7 +39,8 @@ internal sealed class Proposer : IDisposable
         Random? random = null)
     {
         (this.ring, this.time, this.scheduler) = (ring, time, scheduler ?? TaskScheduler.Default);
-        loop = new(links, time, random ?? Random.Shared);
+        claims = new(time, random ?? Random.Shared);
+        loop = new(links, claims, time);
         var options = new MeterOptions("MultiDc");
         meter = meters?.Create(options) ?? new Meter(options);
         attempts = meter.CreateCounter<long>("multidc.registers.attempts", "{attempt}", "Attempts of Paxos for registers, by outcome.");
@@ -161,13 +163,13 @@ internal sealed class Proposer : IDisposable
     {
         var keyspace = Find(name.Group);
         var proposal = new Proposal<(Change Change, WriteResult Result)[]>(value => Apply(value, keyspace!.FirstIndex, changes));
+        var (losses, greatest) = (0, default(Ballot));
 
         // After a rebuild, the next attempt goes to the new acceptors.
-        for (var losses = 1; keyspace is not null && !changes.All(static change => change.Result.Task.IsCompleted); losses++)
+        for (var isFirst = true; keyspace is not null && !changes.All(static change => change.Result.Task.IsCompleted); isFirst = false)
         {
-            var (count, held) =
-                (keyspace.Datacenters.Length, losses == 1 ? TakeReservation((keyspace.AcceptorGeneration, name.Key)) : null);
-            var first = held is var (last, _) ? proposal.Begin(count, last) : proposal.Begin(count, loop.NextBallot());
+            var (count, held) = (keyspace.Datacenters.Length, isFirst ? TakeReservation((keyspace.AcceptorGeneration, name.Key)) : null);
+            var first = held is null ? proposal.Begin(count, greatest = claims.NextBallot(losses, greatest)) : proposal.Begin(count, held);
             var step =
                 await loop.RunAsync(keyspace, key, first, proposal.Receive, (datacenter, problem) => Note(changes, datacenter, problem));
             attempts.Add(
@@ -180,9 +182,10 @@ internal sealed class Proposer : IDisposable
                     return null;
                 case Undecidable:
                     return new(RejectionReason.Unavailable, $"more than {RegisterState.MaxRecent} other silos have written the key since");
-                // Whoever has taken an old reservation away has finished long ago.
-                case Lost lost when held is not var (_, at) || time.GetElapsedTime(at) < 4 * loop.Phase:
-                    await loop.PauseAsync(lost, losses);
+                case Lost lost:
+                    losses += held is null && lost.Rival != default ? 1 : 0;
+                    greatest = lost.Rival > greatest ? lost.Rival : greatest;
+                    await Task.Delay(claims.PauseAfter(lost, losses), time);
                     break;
             }
 
@@ -226,13 +229,13 @@ internal sealed class Proposer : IDisposable
         }
     }
 
-    private (Decided Last, long At)? TakeReservation((ulong Generation, string Key) name)
+    private Decided? TakeReservation((ulong Generation, string Key) name)
     {
         lock (gate)
         {
             var isHeld = reserved.Remove(name, out var held);
-            reservedBytes -= isHeld ? BytesOfRequest + held.Last.State.Value.Length : 0;
-            return isHeld ? held : null;
+            reservedBytes -= isHeld ? BytesOfRequest + held!.State.Value.Length : 0;
+            return held;
         }
     }
 
@@ -247,7 +250,7 @@ internal sealed class Proposer : IDisposable
                 reservedBytes = 0;
             }
 
-            reserved[name] = (decided, time.GetTimestamp());
+            reserved[name] = decided;
             reservedBytes += BytesOfRequest + decided.State.Value.Length;
         }
     }

@@ -3,38 +3,9 @@ using MultiDc.Ring;
 
 namespace MultiDc.Server.Registers;
 
-/// <summary>Carries out the steps of proposals and reads: sends, waits for a majority, and pauses after a lost ballot.</summary>
-internal sealed class ProposerLoop(IAcceptorLinks links, TimeProvider time, Random random)
+/// <summary>Carries out the steps of proposals and reads: sends, and waits for a majority.</summary>
+internal sealed class ProposerLoop(IAcceptorLinks links, KeyClaims claims, TimeProvider time)
 {
-    private static readonly TimeSpan ShortestPhase = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan LongestPhase = TimeSpan.FromMilliseconds(200);
-
-    // Without a majority, an attempt can fail at once.
-    private static readonly TimeSpan PauseWithoutMajority = TimeSpan.FromMilliseconds(50);
-
-    private readonly Ballots ballots = new((ulong)random.NextInt64());
-    private long usualPhaseTicks;
-
-    /// <summary>About how long a rival's request to a majority takes. A datacenter that limps does not count in full.</summary>
-    public TimeSpan Phase
-    {
-        get
-        {
-            var own = Math.Max(Volatile.Read(ref usualPhaseTicks), ShortestPhase.Ticks);
-            return TimeSpan.FromTicks(Math.Min(Math.Clamp(links.LongestRoundTrip.Ticks, own, 4 * own), LongestPhase.Ticks));
-        }
-    }
-
-    private ulong Clock => (ulong)Math.Max(0, (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
-
-    public Ballot NextBallot()
-    {
-        lock (ballots)
-        {
-            return ballots.Next(Clock);
-        }
-    }
-
     /// <summary>Runs one attempt.</summary>
     /// <param name="keyspace">The keyspace, with the acceptors of this attempt.</param>
     /// <param name="key">The key.</param>
@@ -70,24 +41,9 @@ internal sealed class ProposerLoop(IAcceptorLinks links, TimeProvider time, Rand
                 }
             }
 
-            if (step is Decided)
-            {
-                usualPhaseTicks += (Math.Min(time.GetElapsedTime(sentAt).Ticks, LongestPhase.Ticks) - usualPhaseTicks) / 8;
-            }
-        }
-
-        if (step is Lost lost)
-        {
-            lock (ballots)
-            {
-                ballots.Beat(lost.Rival, Clock);
-            }
+            claims.NotePhase(time.GetElapsedTime(sentAt), step);
         }
 
         return step;
     }
-
-    /// <summary>Lets the rival finish.</summary>
-    public Task PauseAsync(Lost lost, int losses) =>
-        Task.Delay(lost.Rival == default ? PauseWithoutMajority : Phase * Ballots.PauseInPhases(losses, random.NextDouble()), time);
 }

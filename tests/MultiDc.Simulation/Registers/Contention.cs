@@ -1,6 +1,6 @@
 namespace MultiDc.Simulation.Registers;
 
-/// <summary>What one datacenter has got of a counter that all three raise without a pause.</summary>
+/// <summary>What one datacenter has got of a counter that all three raise.</summary>
 /// <param name="Applied">Its additions that were applied.</param>
 /// <param name="Failed">Those that were rejected, or whose outcome is unknown.</param>
 /// <param name="MedianWait">The median time of an addition.</param>
@@ -14,7 +14,9 @@ internal static class Contention
     /// <param name="roundTripsMs">Between datacenters 0 and 1, 0 and 2, and 1 and 2.</param>
     /// <param name="maxClockSkew">How much the clocks may differ.</param>
     /// <param name="duration">The virtual time.</param>
-    public static ContentionShare[] Go(ulong seed, double[] roundTripsMs, TimeSpan maxClockSkew, TimeSpan duration)
+    /// <param name="meanThinkTime">How long a client waits before each addition.</param>
+    public static ContentionShare[] Go(
+        ulong seed, double[] roundTripsMs, TimeSpan maxClockSkew, TimeSpan duration, TimeSpan meanThinkTime = default)
     {
         using RegisterWorld world = new(
             new() { MaxClockSkew = maxClockSkew }, new(seed),
@@ -27,7 +29,10 @@ internal static class Contention
             all.Count(static one => one.IsApplied), all.Count(static one => !one.IsApplied), all.Order().ElementAt(all.Count / 2).Wait,
             all.Max().Wait));
 
-        void Next(RegisterClient client, List<(TimeSpan, bool)> own)
+        void Next(RegisterClient client, List<(TimeSpan, bool)> own) =>
+            world.Events.After(world.Random.Around(meanThinkTime), () => Raise(client, own));
+
+        void Raise(RegisterClient client, List<(TimeSpan, bool)> own)
         {
             var start = world.Events.Now;
             if (start >= duration)

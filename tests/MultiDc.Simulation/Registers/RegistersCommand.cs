@@ -68,11 +68,13 @@ internal static class RegistersCommand
             DefaultValueFactory = static _ => [10, 25, 40],
         };
         var skew = new Option<int>("--skew") { Description = "By how many ms the clocks may differ." };
-        var command = new Command("contend", "Three datacenters raise one counter for five simulated minutes.") { roundTrips, skew };
+        var think = new Option<int>("--think") { Description = "How many ms a client waits before each addition, on average." };
+        var command = new Command("contend", "Three datacenters raise one counter for five simulated minutes.") { roundTrips, skew, think };
         command.SetAction(parsed =>
         {
-            var shares =
-                Contention.Go(1, parsed.GetValue(roundTrips)!, TimeSpan.FromMilliseconds(parsed.GetValue(skew)), TimeSpan.FromMinutes(5));
+            var shares = Contention.Go(
+                1, parsed.GetValue(roundTrips)!, TimeSpan.FromMilliseconds(parsed.GetValue(skew)), TimeSpan.FromMinutes(5),
+                TimeSpan.FromMilliseconds(parsed.GetValue(think)));
             foreach (var (i, share) in shares.Index())
             {
                 Console.WriteLine(

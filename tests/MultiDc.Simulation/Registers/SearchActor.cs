@@ -24,6 +24,7 @@ internal sealed class SearchActor
     private Reading? reading;
     private string past = "";
     private int attempts;
+    private Ballot greatest;
 
     /// <param name="role">What it does.</param>
     /// <param name="heard">The replies that it has got, each to its request of that time.</param>
@@ -68,8 +69,8 @@ internal sealed class SearchActor
         return BeginAttempt(last);
     }
 
-    private Step? BeginAttempt(Decided? last) =>
-        ++attempts > role.Attempts ? null : last is null ? proposal!.Begin(Acceptors, ballots.Next(0)) : proposal!.Begin(Acceptors, last);
+    private Step? BeginAttempt(Decided? last) => ++attempts > role.Attempts ? null
+        : last is null ? proposal!.Begin(Acceptors, greatest = ballots.Next(0, 0, greatest)) : proposal!.Begin(Acceptors, last);
 
     private void Take(Step? step)
     {
@@ -95,7 +96,7 @@ internal sealed class SearchActor
                 break;
             case Lost lost when reading is null:
                 past += "lost;";
-                ballots.Beat(lost.Rival, 0);
+                greatest = lost.Rival > greatest ? lost.Rival : greatest;
                 Take(BeginAttempt(null));
                 break;
             default:

@@ -39,9 +39,6 @@ internal sealed class SimulatedProposer : IAcceptorLinks, IDisposable
     /// <summary>By datacenter: true if calls to it get no answer.</summary>
     public bool[] IsCutFrom { get; } = new bool[RegisterPlan.Datacenters];
 
-    public TimeSpan LongestRoundTrip =>
-        Enumerable.Range(0, Ring.Keyspaces[0].Datacenters.Length).Max(other => world.RoundTrip(Datacenter, other));
-
     /// <summary>Runs a client's call in this process.</summary>
     /// <param name="call">The call.</param>
     /// <param name="answered">Gets the result, or null if the process crashes first.</param>
