@@ -69,6 +69,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await ReplaceAsync("dc2", Release.Today);
         await ReplaceAsync("dc1", earlier);
         await ReplaceAsync("dc3", Release.Today);
+        await RegisterSteps.RequireRefusedCreationAsync(system);
         await ReplaceAsync("dc1", Release.Today);
         await Task.WhenAll(then.CloseInputAsync(), now.CloseInputAsync());
 
@@ -80,6 +81,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
 
         await TourAsync(system, earlier, "dc2");
         await TourAsync(system, Release.Today, "dc3");
+        await RegisterSteps.CreateAndUseAsync(system);
         system.Dispose();
         system.Delete();
 

@@ -75,6 +75,13 @@ internal sealed class TalkingProcess : IDisposable
         Assert.True(process.ExitCode == 0, $"it ended with {process.ExitCode}:\n{Said}");
     }
 
+    /// <summary>Waits for its end, whichever it is.</summary>
+    public async Task<(int ExitCode, string Said)> EndAsync()
+    {
+        await process.WaitForExitAsync();
+        return (process.ExitCode, Said);
+    }
+
     public void Dispose()
     {
         if (!process.HasExited)
