@@ -33,7 +33,7 @@ program=$(realpath "${1:-$work/multidc}")
 if [ $# -eq 0 ]; then
     echo "publishing for win-x64"
     dotnet publish "$(dirname "$0")/../src/MultiDc.Host" --runtime win-x64 --self-contained --output "$program" --verbosity quiet \
-        -p:RunAnalyzers=false
+        -p:RunAnalyzers=false -p:PublishReadyToRun=false
 fi
 
 multidc() { $wine "$program/multidc.exe" "$@"; }

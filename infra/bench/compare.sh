@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # MultiDc and other systems on this machine, by turns, under the same load: see infra/bench/README.md, or "compare.sh --help".
+# shellcheck source-path=SCRIPTDIR
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../.." && pwd)
@@ -30,10 +31,10 @@ is_one_of() {
 export DOTNET_TieredPGO=${DOTNET_TieredPGO:-1} DOTNET_TC_CallCountThreshold=${DOTNET_TC_CallCountThreshold:-1E}
 
 # Those of infra/local: packages are installed without their services being started.
-# shellcheck source-path=SCRIPTDIR
 source "$here/../local/runtime.sh"
 source "$here/../local/packages.sh"
 source "$here/servers.sh"
+source "$here/multidc.sh"
 source "$here/etcd.sh"
 source "$here/postgres.sh"
 source "$here/grain.sh"
@@ -41,6 +42,8 @@ source "$here/dotnext.sh"
 source "$here/turns.sh"
 
 rounds=5 seconds=10 warm_up=5 settle=1 load_seconds=20 keys=10000 value_bytes=256 shards=8 connections=3 silo_connections=32 postgres_connections=64 build=1
+leaders=spread large_keys=10000000 heap_mib=
+skipped=()
 networks=(loopback wan)
 workloads=(put get ycsb-b)
 client_counts=(1 64 256)
@@ -57,13 +60,19 @@ usage: compare.sh [OPTION...]      measures MultiDc, etcd and others by turns; p
   --clients "1 64 256"             logical clients, in one process
   --systems "multidc etcd"         also: grain (Orleans grains with their state in one PostgreSQL), postgres (with two synchronous standbys),
                                    dotnext (the Raft of DotNext.Net.Cluster), ping (the no-op Orleans call of MultiDc's silos, the ceiling),
-                                   grain-redis and grain-multidc (the grains of "grain" with their state in Redis, or in MultiDc)
+                                   grain-redis and grain-multidc (the grains of "grain" with their state in Redis, or in MultiDc),
+                                   multidc-0.2.0 (that release, under its own "multidc bench"), and variants of both releases,
+                                   each a keyspace of its own: multidc[-0.2.0][+SHARDS][+together][+large], such as multidc+64+together
+  --skip PATTERN                   leave out the turns whose WORKLOAD,CLIENTS,SYSTEM matches, such as '*,1,*+*'; repeatable
   --rounds N                       turns of each system; figures are medians; default: 5
   --seconds S  --warm-up S         of each turn; default: 10 and 5
   --load-seconds S                 of writes to each system before the first turn; default: 20
   --settle S                       pause after each turn, for what is written behind; default: 1
   --keys N  --value-bytes N        default: 10000 and 256
   --shards N                       of MultiDc's keyspace; default: 8
+  --leaders spread|together        spread: MultiDc's leaders are in all three datacenters; together: all in dc1; default: spread
+  --large-keys N                   of a variant +large; with one, today's silos get a cache of a tenth of its data; default: 10000000
+  --heap-mib N                     the limit of each MultiDc silo's heap; default: none
   --connections N                  of etcd's and DotNext's client, to the leader; MultiDc's has one to each datacenter; default: 3
   --postgres-connections N         of PostgreSQL's client, to the primary, at most; default: 64
   --silo-connections N             of each silo of "grain", to PostgreSQL, at most; default: 32
@@ -81,7 +90,7 @@ take_options() {
         case $1 in
             --help | -h) usage && exit 0 ;;
             --no-build) build=0 && shift && continue ;;
-            --networks | --workloads | --clients | --systems | --rounds | --seconds | --warm-up | --settle | --load-seconds | --keys | --value-bytes | --shards | --connections | --postgres-connections | --silo-connections | --set | --results)
+            --networks | --workloads | --clients | --systems | --rounds | --seconds | --warm-up | --settle | --load-seconds | --keys | --value-bytes | --shards | --leaders | --large-keys | --heap-mib | --skip | --connections | --postgres-connections | --silo-connections | --set | --results)
                 [ $# -ge 2 ] || die $wrong_usage "$1 needs a value"
                 ;;
             *) die $wrong_usage "'$1' is no option; \"compare.sh --help\" lists them" ;;
@@ -93,13 +102,14 @@ take_options() {
 
 take_option() {
     case $1 in
-        --rounds | --keys | --shards | --connections | --postgres-connections | --silo-connections) [[ $2 =~ ^[1-9][0-9]*$ ]] || die $wrong_usage "$1 '$2' is no positive whole number" ;;
+        --rounds | --keys | --large-keys | --heap-mib | --shards | --connections | --postgres-connections | --silo-connections) [[ $2 =~ ^[1-9][0-9]*$ ]] || die $wrong_usage "$1 '$2' is no positive whole number" ;;
         --value-bytes) [[ $2 =~ ^[0-9]+$ ]] || die $wrong_usage "$1 '$2' is no whole number" ;;
         --seconds | --warm-up | --settle | --load-seconds) [[ $2 =~ ^[0-9]+(\.[0-9]+)?$ ]] || die $wrong_usage "$1 '$2' is no number of seconds" ;;
         --set) [[ $2 == ?*=* ]] || die $wrong_usage "--set '$2' is not of the form Section:Key=Value" ;;
         --networks) require_words "$1" "$2" loopback wan ;;
-        --systems) require_words "$1" "$2" multidc etcd grain grain-redis grain-multidc postgres dotnext ping ;;
-        --workloads) require_words "$1" "$2" put get activate ycsb-a ycsb-b ycsb-c ycsb-f ;;
+        --leaders) is_one_of "$2" spread together || die $wrong_usage "$1 '$2' is neither spread nor together" ;;
+        --systems) require_words "$1" "$2" multidc multidc-0.2.0 etcd grain grain-redis grain-multidc postgres dotnext ping ;;
+        --workloads) require_words "$1" "$2" put get activate ycsb-a ycsb-b ycsb-c ycsb-e ycsb-f ;;
         --clients) [[ $2 =~ ^\ *[1-9][0-9]*(\ +[1-9][0-9]*)*\ *$ ]] || die $wrong_usage "--clients '$2' is no list of positive whole numbers" ;;
     esac
     case $1 in
@@ -111,6 +121,10 @@ take_option() {
         --keys) keys=$2 ;;
         --value-bytes) value_bytes=$2 ;;
         --shards) shards=$2 ;;
+        --leaders) leaders=$2 ;;
+        --large-keys) large_keys=$2 ;;
+        --heap-mib) heap_mib=$2 ;;
+        --skip) skipped+=("$2") ;;
         --connections) connections=$2 ;;
         --postgres-connections) postgres_connections=$2 ;;
         --silo-connections) silo_connections=$2 ;;
@@ -129,6 +143,7 @@ require_words() {
     shift 2
     [ -n "${value// /}" ] || die $wrong_usage "$option names nothing; there are $*"
     for word in $value; do
+        [ "$option" != --systems ] || ! is_variant "$word" || continue
         is_one_of "$word" "$@" || die $wrong_usage "$option: there is no '$word'; there are $*"
     done
 }
@@ -156,7 +171,7 @@ main() {
     [ -x "$comparison" ] || die $missing "$comparison is not built: leave out --no-build"
     local system
     for system in "${systems[@]}"; do
-        case $system in multidc | ping) ;; *) "require_${system/-/_}" ;; esac
+        case $system in "$released"*) require_released ;; multidc* | ping) ;; *) "require_${system/-/_}" ;; esac
     done
 
     mkdir -p "$results"
@@ -165,6 +180,7 @@ main() {
     for network in "${networks[@]}"; do
         bring_up
         take_turns
+        report_memory
         take_down
     done
 

@@ -51,17 +51,19 @@ stop_servers() {
 
 # Processor time of all systems but the one under load, in clock ticks.
 ticks_of_others() {
-    local pids=() file other each
-    if ! is_one_of "$system" multidc ping grain-multidc; then
-        for file in "$MULTIDC_LOCAL"/dc?-a.pid; do pids+=("$(cut -d' ' -f1 "$file")"); done
-    fi
-
+    local pids=() other each
+    is_one_of "${system%%+*}" multidc ping grain-multidc || mapfile -t pids < <(silo_pids)
     for other in "${!server_pids[@]}"; do
-        [ "$other" = "$system" ] || for each in ${server_pids[$other]}; do pids+=("$each"); done
+        [ "$other" = "${system%%+*}" ] || for each in ${server_pids[$other]}; do pids+=("$each"); done
     done
 
-    # Of processes and their children. The second field of a line may hold anything but ends at the last parenthesis.
-    { cat /proc/[0-9]*/stat 2>/dev/null || true; } | awk -v pids="${pids[*]}" '
+    ticks_of "${pids[@]}"
+}
+
+# ticks_of PID...: of these processes and their children.
+ticks_of() {
+    # The second field of a line may hold anything but ends at the last parenthesis.
+    { cat /proc/[0-9]*/stat 2>/dev/null || true; } | awk -v pids="$*" '
         BEGIN { split(pids, list, " "); for (i in list) wanted[list[i]] = 1 }
         { id = $1; sub(/^.*\) /, ""); split($0, field, " "); if (id in wanted || field[2] in wanted) ticks += field[12] + field[13] + field[14] + field[15] }
         END { print ticks + 0 }'

@@ -1,30 +1,24 @@
 # Bringing the systems up, and their turns. All are up all the time; one is under load. What the others use meanwhile is written down too.
 
 bring_up() {
-    # Clients are in dc1: leaders too, as with etcd.
-    local options=(--silos 1 --shards "$shards" --no-build --set MultiDc:PreferredLeaderDatacenters:0=dc1 "${settings[@]}")
-    if [ "$network" = wan ]; then
-        "$local_sh" check >/dev/null || die $not_permitted "a WAN is not permitted here: leave it out with --networks loopback"
-    else
-        options+=(--loopback)
-    fi
-
-    say "$network: starting three silos"
-    "$local_sh" -q up "${options[@]}" >&2 || die $broken "MultiDc did not come up"
+    start_silos
+    ! has_system "$released" || start_released
     local system
     for system in "${systems[@]}"; do
-        case $system in multidc | ping) ;; *) "start_${system/-/_}" ;; esac
+        case $system in multidc*+*) create_keyspace "$system" ;; multidc* | ping) ;; *) "start_${system/-/_}" ;; esac
     done
 
-    wait_for_leaders
-    for system in "${systems[@]}"; do load_keys "$system"; done
-}
+    local -A is_warm=()
+    for system in "${systems[@]}"; do
+        [ "$system" != ping ] || continue
+        # Variants share their silos, which need to warm up only once.
+        load_keys "$system" "${is_warm[${system%%+*}]:-$load_seconds}"
+        is_warm[${system%%+*}]=0.1
+    done
 
-wait_for_leaders() {
-    local deadline=$((SECONDS + 90))
-    until [ "$("$local_sh" multidc dc1 status --json --timeout 30 | grep '"replica":"default/' | grep -c '"leader":"dc1"')" -eq $((3 * shards)) ]; do
-        [ $SECONDS -lt $deadline ] || die $broken "the leaders have not moved to dc1"
-        sleep 1
+    ! has_system +large || wait_until_silos_rest
+    for system in "${systems[@]}"; do
+        if is_multidc "$system" || [ "$system" = grain-multidc ]; then place_leaders "$system"; fi
     done
 }
 
@@ -39,7 +33,7 @@ bench() {
     shift 2
     [ "$workload" != activate ] || { workload="get" && set -- --activate "$@"; }
     case $system in
-        multidc) "$local_sh" multidc dc1 bench "$workload" --json "$@" ;;
+        multidc*) ask_multidc "$system" bench "$workload" --json --keyspace "$(keyspace_of "$system")" "$@" ;;
         ping) "$local_sh" multidc dc1 bench ping --json "$@" ;;
         *) "bench_${system/-/_}" "$workload" --json "$@" ;;
     esac 2>>"$results/progress.log"
@@ -47,7 +41,10 @@ bench() {
 
 # For long enough that .NET has compiled what is busy for good: it does so while a program runs, for a quarter of a minute at this load.
 load_keys() {
-    [ "$1" = ping ] || bench "$1" put --keys "$keys" --value-bytes "$value_bytes" --clients 64 --warm-up 0 --seconds "$load_seconds" >/dev/null || die $broken "keys could not be loaded into $1; see $results/progress.log"
+    local began=$SECONDS options=(--keys "$(keys_of "$1")" --value-bytes "$value_bytes" --clients 64 --warm-up 0 --seconds "$2")
+    [[ $1 != multidc+*large ]] || options+=(--load-in-batches --timeout 60)
+    bench "$1" put "${options[@]}" >/dev/null || die $broken "keys could not be loaded into $1; see $results/progress.log"
+    say "$network $1: loaded $(keys_of "$1") keys and warmed up in $((SECONDS - began)) s"
 }
 
 take_turns() {
@@ -68,12 +65,18 @@ take_turn() {
     # A ping is a ping whatever the others do.
     [ "$system" != ping ] || [ "$workload" = "${workloads[0]}" ] || return 0
     [[ $workload != activate || $system = grain* ]] || return 0
-    local name=$workload file idle
+    [[ $workload != ycsb-e || ! $system =~ ^(grain|dotnext) ]] || return 0
+    local name=$workload file idle pattern
+    for pattern in "${skipped[@]}"; do
+        # shellcheck disable=SC2053 # it is a pattern
+        [[ $workload,$clients,$system != $pattern ]] || return 0
+    done
+
     [ "$system" != ping ] || name=ping
     mkdir -p "$results/$network"
     file=$results/$network/$name,$clients,$system,$(next_number "$results/$network/$name,$clients,$system").json
     idle=$(ticks_of_others)
-    bench "$system" "$workload" --no-load --keys "$keys" --value-bytes "$value_bytes" --clients "$clients" --warm-up "$warm_up" --seconds "$seconds" --seed "$round" >"$file.part" ||
+    bench "$system" "$workload" --no-load --keys "$(keys_of "$system")" --value-bytes "$value_bytes" --clients "$clients" --warm-up "$warm_up" --seconds "$seconds" --seed "$round" >"$file.part" ||
         die $broken "$system, $name, $clients clients: failed; see $file.part and $results/progress.log"
     mv "$file.part" "$file"
     echo "$network $name $clients $system $(($(ticks_of_others) - idle)) $(getconf CLK_TCK) $(awk "BEGIN { print $warm_up + $seconds }")" >>"$results/idle.txt"

@@ -11,17 +11,46 @@ internal static class BenchCommand
     {
         var arguments = new BenchArguments();
         var keyspace = ClientCommand.KeyspaceOption();
+        var inBatches = new Option<bool>("--load-in-batches")
+        {
+            Description = "Write the keys in batches, which is quicker for many keys. Not for registers.",
+        };
+        var leaders = new Option<string?>("--place-leaders")
+        {
+            Description = "First deal the leaders of the shards to these datacenters in turn. They stay there until the next election, "
+                + "unless the keyspace prefers others. Not for registers, or with users and rights.",
+            HelpName = "dc,dc...",
+        };
         var command = new Command(
             "bench",
             "Measure throughput, latency, and the resources that servers and client use. It writes keys that begin with "
             + $"'{BenchData.Prefix}', and does not delete them. Ends with 5 if no operation succeeds.");
         arguments.AddTo(command);
+        command.Add(inBatches);
+        command.Add(leaders);
         command.Add(keyspace);
         return command.Connected(surroundings, parsed => async (work, cancellationToken) =>
         {
             var target = new MultiDcTarget(work.Client, work.Links, parsed.GetRequiredValue(keyspace), work.Timeout);
             surroundings.HasStarted();
-            var report = await new BenchRun(arguments.Of(parsed, work.Timeout), target, surroundings.Time, surroundings.Error.WriteLine).RunAsync(cancellationToken).ConfigureAwait(false);
+            var options = arguments.Of(parsed, work.Timeout);
+            if (parsed.GetValue(leaders) is { } places)
+            {
+                await new LeaderPlacer(work.Client, work.Links, surroundings.Time, work.Timeout).PlaceAsync(
+                    parsed.GetRequiredValue(keyspace), [.. places.Split(',').Select(static name => new DatacenterId(name))],
+                    cancellationToken).ConfigureAwait(false);
+            }
+
+            if (options.Load && parsed.GetValue(inBatches))
+            {
+                surroundings.Error.WriteLine($"loading {options.Keys:n0} keys with values of {options.ValueBytes:n0} bytes in batches");
+                await new BatchLoader(work.Client, parsed.GetRequiredValue(keyspace), options).LoadAsync(cancellationToken)
+                    .ConfigureAwait(false);
+                options = options with { Load = false };
+            }
+
+            var report = await new BenchRun(options, target, surroundings.Time, surroundings.Error.WriteLine).RunAsync(cancellationToken)
+                .ConfigureAwait(false);
             if (parsed.GetValue<bool>("--json"))
             {
                 report.WriteJson(surroundings.Out);

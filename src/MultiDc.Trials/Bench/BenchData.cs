@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using MultiDc.Raft;
 
@@ -11,15 +12,25 @@ internal sealed class BenchData
 
     public static readonly ReadOnlyMemory<byte> PrefixBytes = Encoding.ASCII.GetBytes(Prefix);
 
+    public const int KeyBytes = 16;
+
     private const int SpareBytes = 64 * 1024;
 
-    private readonly byte[][] keys;
+    // All in one array: millions of small ones would take seconds to create, and slow the garbage collector.
+    private readonly byte[] keys;
     private readonly byte[] noise;
     private readonly int valueBytes;
 
     public BenchData(int keys, int valueBytes, ulong seed)
     {
-        this.keys = [.. Enumerable.Range(0, keys).Select(static number => Encoding.ASCII.GetBytes($"{Prefix}{number:0000000000}"))];
+        this.keys = new byte[keys * KeyBytes];
+        for (var number = 0; number < keys; number++)
+        {
+            var key = this.keys.AsSpan(number * KeyBytes, KeyBytes);
+            PrefixBytes.Span.CopyTo(key);
+            number.TryFormat(key[Prefix.Length..], out _, "D10", CultureInfo.InvariantCulture);
+        }
+
         this.valueBytes = valueBytes;
         noise = new byte[valueBytes + SpareBytes];
         var random = new SeededRandomSource(seed);
@@ -29,7 +40,7 @@ internal sealed class BenchData
         }
     }
 
-    public ReadOnlyMemory<byte> Key(int number) => keys[number];
+    public ReadOnlyMemory<byte> Key(int number) => keys.AsMemory(number * KeyBytes, KeyBytes);
 
     /// <summary>Creates a key that was not loaded: number <paramref name="count"/> of a client.</summary>
     public static ReadOnlyMemory<byte> NewKey(int client, long count) => Encoding.ASCII.GetBytes($"{Prefix}{client:000000}-{count:0000000000}");

@@ -3,11 +3,11 @@ namespace MultiDc.Comparison.Results;
 /// <summary>The turns of all systems in one cell.</summary>
 internal sealed record ComparedCell(Cell Cell, IReadOnlyDictionary<string, IReadOnlyList<TurnFigures>> Systems)
 {
-    private static readonly string[] Workloads = ["put", "get", "activate", "ycsb-a", "ycsb-b", "ycsb-c", "ycsb-f", "ping"];
+    private static readonly string[] Workloads = ["put", "get", "activate", "ycsb-a", "ycsb-b", "ycsb-c", "ycsb-e", "ycsb-f", "ping"];
     private static readonly string[] Order = ["etcd", "multidc"];
 
-    /// <summary>What others are compared with. Without etcd, that is Orleans' own grain storage.</summary>
-    public string Yardstick => Systems.ContainsKey("etcd") ? "etcd" : "grain";
+    /// <summary>What others are compared with. Without etcd, that is Orleans' own grain storage, or else MultiDc.</summary>
+    public string Yardstick => Systems.ContainsKey("etcd") ? "etcd" : Systems.ContainsKey("grain") ? "grain" : "multidc";
 
     /// <summary>In the order of a table.</summary>
     public static IReadOnlyList<ComparedCell> Of(IEnumerable<Turn> turns) =>

@@ -23,10 +23,12 @@ internal static class ComparisonPlot
         output.WriteLine($"""<svg xmlns="http://www.w3.org/2000/svg" width="{Width}" height="{height}" viewBox="0 0 {Width} {height}" font-family="sans-serif" font-size="12">""");
         output.WriteLine($"""<rect width="{Width}" height="{height}" fill="#ffffff"/>""");
         Text(output, 10, 20, $"Medians, {network}", "font-weight=\"bold\" font-size=\"14\"");
-        for (var i = 0; i < systems.Length; i++)
+        var x = LegendLeft;
+        foreach (var system in systems)
         {
-            output.WriteLine($"""<rect x="{LegendLeft + (i * 110)}" y="9" width="12" height="12" fill="{ColourOf(systems, systems[i])}"/>""");
-            Text(output, LegendLeft + (i * 110) + 17, 20, systems[i]);
+            output.WriteLine($"""<rect x="{x}" y="9" width="12" height="12" fill="{ColourOf(systems, system)}"/>""");
+            Text(output, x + 17, 20, system);
+            x += 30 + (system.Length * 7);
         }
 
         WritePanel(output, LabelWidth, "operations/s (longer is better)", systems, cells, static figures => figures.OperationsPerSecond);

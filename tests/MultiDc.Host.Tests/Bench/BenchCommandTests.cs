@@ -30,6 +30,42 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
+    public async Task Keys_are_loaded_in_batches_of_one_shard_each()
+    {
+        var keyspace = new Ring.KeyspaceDescriptor("default", 3, [], []);
+        var client = new FakeClient { Keyspaces = [keyspace] };
+        await RunAsync(client, 10, ["bench", "get", "--load-in-batches", .. Short]);
+        var batches = client.Asked.Where(static asked => asked.StartsWith("batch default", StringComparison.Ordinal))
+            .Select(static batch => batch.Split(' ').Where(static word => word.StartsWith("bench/", StringComparison.Ordinal)).ToArray())
+            .ToArray();
+        Assert.Equal(3, batches.Length);
+        Assert.All(batches, keys => Assert.Single(keys.DistinctBy(key => keyspace.ShardOf(System.Text.Encoding.ASCII.GetBytes(key)))));
+        Assert.Equal(Enumerable.Range(0, Keys).Select(static key => $"bench/{key:D10}"), batches.SelectMany(static keys => keys).Order());
+        Assert.DoesNotContain(client.Asked, static asked => asked.StartsWith("put ", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("default", ExitCode.Unavailable, "a batch could not be loaded in 5 attempts")]
+    [InlineData("other", ExitCode.Rejected, "there is no keyspace 'default'")]
+    public async Task Batches_that_cannot_be_loaded_are_told(string keyspace, object expected, string complaint)
+    {
+        var client = new FakeClient { Keyspaces = [new(keyspace, 1, [], [])], Write = static _ => new Unknown("lost") };
+        var (exitCode, _, error) = await new CommandRun(client).RunAsync(["bench", "put", "--load-in-batches", .. Short]);
+        Assert.Equal((int)(ExitCode)expected, exitCode);
+        Assert.Contains(complaint, error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Leaders_are_not_placed_where_the_keyspace_has_no_replicas()
+    {
+        var client = new FakeClient { Keyspaces = [new("default", 1, [new("east")], [])] };
+        var (exitCode, _, error) = await new CommandRun(client).RunAsync(["bench", "put", "--place-leaders", "east,west", .. Short]);
+        Assert.Equal((int)ExitCode.Rejected, exitCode);
+        Assert.Contains("has no replicas in datacenter 'west'", error, StringComparison.Ordinal);
+        Assert.Empty(client.Asked);
+    }
+
+    [Fact]
     public async Task Ycsb_e_scans_from_keys_that_are_there_and_inserts_others_each_once()
     {
         var client = new FakeClient();
