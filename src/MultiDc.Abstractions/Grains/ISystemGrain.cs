@@ -33,9 +33,17 @@ public sealed record SystemDescription(
     [Id(4)]
     public ImmutableArray<SiloSecurity> Silos { get; init; } = [];
 
+    /// <summary>The silo's <c>MultiDc:PreferredLeaderDatacenters</c>. Default if its version does not tell.</summary>
+    [Id(11)]
+    public ImmutableArray<DatacenterId> PreferredLeaders { get; init; } = [];
+
     /// <summary>The silo's <see cref="Ring.RingMember.Protocol"/>. Zero: release 0.2.0, which does not tell it.</summary>
     [Id(9)]
     internal int Protocol { get; init; }
+
+    /// <summary>True if clients may call <see cref="IBundleGrain"/> through any gateway of the silo's cluster.</summary>
+    [Id(10)]
+    internal bool TakesBundles { get; init; }
 }
 
 /// <summary>How a silo protects the system. Silos should not differ in it, except while an operator changes it.</summary>

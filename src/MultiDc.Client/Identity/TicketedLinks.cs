@@ -90,6 +90,7 @@ internal sealed class TicketedLink(IDatacenterLink inner, ITicketSource tickets)
         grain = grain switch
         {
             _ when typeof(TGrain) == typeof(IReplicaGrain) => new TicketedReplica((IReplicaGrain)grain, tickets) as TGrain,
+            _ when typeof(TGrain) == typeof(IBundleGrain) => new TicketedBundles((IBundleGrain)grain, tickets) as TGrain,
             _ when typeof(TGrain) == typeof(IRingGrain) => new TicketedRing((IRingGrain)grain, tickets) as TGrain,
             _ when typeof(TGrain) == typeof(IOperatorGrain) => new TicketedOperator((IOperatorGrain)grain, tickets) as TGrain,
             _ when typeof(TGrain) == typeof(IUsageGrain) => new TicketedUsage((IUsageGrain)grain, tickets) as TGrain,

@@ -11,6 +11,9 @@ internal static class LeaderChecks
     // With few shards, chance puts all leaders in one place.
     private const int FewestShards = 4;
 
+    // From here on, leaders in one datacenter save much processor time.
+    private const int ManyShards = 8;
+
     public static IEnumerable<Finding> Of(SystemFacts facts)
     {
         if (facts.Ring is not { } ring)
@@ -56,6 +59,18 @@ internal static class LeaderChecks
             .. ring.Keyspaces.Where(static one =>
                 one is { HasRegisters: false, PreferredLeaders.IsDefaultOrEmpty: true, FullDatacenters.Length: > 1 }),
         ];
+        var haveSilosPreference = facts.Datacenters.Any(static one => one.System is { PreferredLeaders.IsDefaultOrEmpty: false });
+        if (!haveSilosPreference && unbound.FirstOrDefault(one =>
+            one.ShardCount >= ManyShards && leaders[one.Group].DistinctBy(static leader => leader.Datacenter).Count() > 1) is { } spread)
+        {
+            yield return new(
+                Severity.Note, Check.Leaders,
+                $"The {spread.ShardCount} shards of keyspace {spread.Name} are led from several datacenters. Led from one, they need less "
+                + "processor time, but all of them pause if it is lost",
+                facts.Command($"keyspace alter {spread.Name} --leaders {string.Join(',', spread.FullDatacenters)}")
+                + "    # the one with most clients first. For all keyspaces, set MultiDc:PreferredLeaderDatacenters on every silo");
+        }
+
         (ShardId Shard, DatacenterId Datacenter, string Silo)[] free = [.. unbound.SelectMany(one => leaders[one.Group])];
         if (free.Length >= FewestShards && free.Select(static one => one.Silo).Distinct().Count() == 1
             && facts.Silos.Count(one => one.Datacenter == free[0].Datacenter) > 1)
@@ -67,7 +82,7 @@ internal static class LeaderChecks
                     ? $"{facts.Command($"balance {free[0].Datacenter}")}    # shows what moves, and what is stuck"
                     : facts.Command($"balance on {free[0].Datacenter}"));
         }
-        else if (free.Length >= FewestShards && free.Select(static one => one.Datacenter).Distinct().Count() == 1
+        else if (!haveSilosPreference && free.Length >= FewestShards && free.Select(static one => one.Datacenter).Distinct().Count() == 1
             && facts.Datacenters.Count(static one => one.IsUp) > 1)
         {
             var others = unbound[0].FullDatacenters.OrderBy(one => one == free[0].Datacenter ? 1 : 0);

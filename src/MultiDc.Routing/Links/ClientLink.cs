@@ -76,6 +76,7 @@ internal sealed class ClientLink(
             return true;
         }
 
-        return own is not null && own.TryGetGrain(key, out grain);
+        // Relays take no bundles.
+        return own is not null && (typeof(TGrain) != typeof(IBundleGrain) || IsOwnUp) && own.TryGetGrain(key, out grain);
     }
 }

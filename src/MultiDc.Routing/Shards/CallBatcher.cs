@@ -9,6 +9,7 @@ namespace MultiDc.Routing.Shards;
 /// next requests travel together again. The busier the system is, the larger the batches are, and the cheaper each request.
 /// <para>
 /// <see cref="ShardAdmission"/> limits how many requests wait here. Requests whose callers have given up are not sent.
+/// <see cref="BundleBatcher{TRequest, TReply}"/> uses this class for several replicas together.
 /// </para>
 /// </summary>
 /// <typeparam name="TRequest">A request.</typeparam>
@@ -16,7 +17,7 @@ namespace MultiDc.Routing.Shards;
 internal sealed class CallBatcher<TRequest, TReply> : IThreadPoolWorkItem
     where TReply : class
 {
-    private const int MaxRequests = 256;
+    private const int MaxRequests = Bundle.MaxParts;
     private const long MaxBytes = 512 * 1024;
     private const double Smoothing = 0.2;
 

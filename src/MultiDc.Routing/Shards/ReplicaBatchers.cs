@@ -1,34 +1,33 @@
 using MultiDc.Grains;
+using MultiDc.Routing.Links;
 
 namespace MultiDc.Routing.Shards;
 
 /// <summary>
 /// Sends this process's requests to one replica. Writes and reads of single keys travel together, because there may be many at the same
-/// time.
+/// time. If possible they travel in bundles, with those to other shards.
 /// </summary>
-/// <param name="replica">The replica.</param>
-/// <param name="time">The clock.</param>
-internal sealed class ReplicaBatchers(ReplicaAddress replica, TimeProvider time)
+internal sealed class ReplicaBatchers(ReplicaAddress replica, BundleWay way, WriteKind writes, ReadKind reads, TimeProvider time)
 {
+    private static readonly TimeSpan TimeApart = TimeSpan.FromSeconds(1);
+
+    private readonly Abstention apart = new(time);
+
     /// <summary>The key of the replica's grain.</summary>
     public string Key { get; } = replica.ToString();
 
-    /// <summary>Writes.</summary>
-    public CallBatcher<WriteRequest, WriteResult> Writes { get; } = new(
-        static (grain, request) => grain.WriteAsync(request),
-        static async (grain, requests) =>
-        {
-            var results = (await grain.WriteManyAsync(new(requests)).ConfigureAwait(false)).Results;
-            return results.Length == requests.Length ? results
-                : throw new InvalidDataException($"{results.Length} results of {requests.Length} writes");
-        },
-        static request => OperationLimits.BytesOf(request.Operation),
-        time);
+    /// <summary>Writes that go to this replica alone.</summary>
+    public CallBatcher<WriteRequest, WriteResult> Writes { get; } = new(writes.AskOneAsync, writes.AskManyAsync, writes.BytesOf, time);
 
-    /// <summary>Linearizable reads.</summary>
-    public CallBatcher<ReadRequest, ReadResult> Reads { get; } = new(
-        static (grain, request) => grain.ReadAsync(request),
-        static async (grain, requests) => (await grain.ReadManyAsync(new(requests)).ConfigureAwait(false)).Results,
-        static request => request.Key.Length,
-        time);
+    /// <summary>Linearizable reads that go to this replica alone.</summary>
+    public CallBatcher<ReadRequest, ReadResult> Reads { get; } = new(reads.AskOneAsync, reads.AskManyAsync, reads.BytesOf, time);
+
+    /// <summary>The way that the next request shares with other shards. Null if it must go to this replica alone.</summary>
+    public BundleWay? FindWay(IDatacenterLink link) => way.IsOpen(link) && !apart.IsOn ? way : null;
+
+    /// <summary>Keeps the replica's requests out of bundles for a while, because they would delay the others, or be sent twice.</summary>
+    public void StayApart() => apart.Begin(TimeApart);
+
+    /// <summary>Ends that early.</summary>
+    public void Rejoin() => apart.End();
 }

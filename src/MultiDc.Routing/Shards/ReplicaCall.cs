@@ -1,4 +1,5 @@
 using MultiDc.Grains;
+using MultiDc.Routing.Links;
 
 namespace MultiDc.Routing.Shards;
 
@@ -9,12 +10,18 @@ namespace MultiDc.Routing.Shards;
 /// <param name="Grain">The current reference to the replica.</param>
 /// <param name="Batchers">Send this process's requests to the replica in batches.</param>
 /// <param name="Timeout">How long the replica may take.</param>
+/// <param name="Link">The connection for bundles. Null if the request must go through <paramref name="Grain"/>.</param>
 /// <param name="Lost">Cancelled when the connection is lost. The replica may have received the request.</param>
-internal readonly record struct ReplicaCall(IReplicaGrain Grain, ReplicaBatchers Batchers, TimeSpan Timeout, CancellationToken Lost)
+internal readonly record struct ReplicaCall(
+    IReplicaGrain Grain, ReplicaBatchers Batchers, TimeSpan Timeout, IDatacenterLink? Link, CancellationToken Lost)
 {
+    private BundleWay? Way => Link is null ? null : Batchers.FindWay(Link);
+
     /// <summary>Writes, together with others.</summary>
-    public Task<WriteResult> WriteAsync(WriteRequest request) => Batchers.Writes.AskAsync(Grain, request, Timeout, Lost);
+    public Task<WriteResult> WriteAsync(WriteRequest request) =>
+        Way?.Writes.AskAsync(this, request) ?? Batchers.Writes.AskAsync(Grain, request, Timeout, Lost);
 
     /// <summary>Reads one key linearizably, together with others.</summary>
-    public Task<ReadResult> ReadAsync(ReadRequest request) => Batchers.Reads.AskAsync(Grain, request, Timeout, Lost);
+    public Task<ReadResult> ReadAsync(ReadRequest request) =>
+        Way?.Reads.AskAsync(this, request) ?? Batchers.Reads.AskAsync(Grain, request, Timeout, Lost);
 }

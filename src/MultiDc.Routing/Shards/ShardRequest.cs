@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using MultiDc.Grains;
 using MultiDc.Routing.Links;
@@ -11,7 +10,7 @@ internal sealed partial class ShardRequest(
     LeaderSearch search,
     IDatacenterLinks links,
     FirstReplicas firstReplicas,
-    ConcurrentDictionary<ReplicaAddress, ReplicaBatchers> batchers,
+    Batchers batchers,
     ShardRouterOptions options,
     TimeProvider time,
     Func<double> jitter,
@@ -81,7 +80,7 @@ internal sealed partial class ShardRequest(
         cancellationToken.ThrowIfCancellationRequested();
         ThrowIfEnded();
         var replica = search.Current;
-        var batcher = batchers.GetOrAdd(ReplicaAddress.Of(shard, replica), static (address, time) => new(address, time), time);
+        var batcher = batchers.Of(ReplicaAddress.Of(shard, replica));
         if (!links.TryGetLink(replica.Datacenter, out var link) || !link.TryGetGrain<IReplicaGrain>(batcher.Key, out var grain))
         {
             return new(null, $"datacenter {replica.Datacenter} is not connected", MayHaveArrived: false);
@@ -94,7 +93,7 @@ internal sealed partial class ShardRequest(
         var sentAt = time.GetTimestamp();
         try
         {
-            var call = send(new(grain, batcher, patience, lost));
+            var call = send(new(grain, batcher, patience, Through is null ? link : null, lost));
             var (left, late) = (patience + ReplyAllowance, attemptTimeout - (0.75 * options.AttemptTimeout));
             if (Inquiries is not null && late < patience)
             {

@@ -14,7 +14,7 @@ namespace MultiDc.Routing.Shards;
 /// <param name="time">The clock.</param>
 /// <param name="jitter">Returns random numbers in [0, 1), which spread the pauses between attempts.</param>
 /// <param name="logger">Logs failed attempts.</param>
-/// <param name="metrics">Counts requests that are rejected here.</param>
+/// <param name="metrics">Counts calls, and requests that are rejected here.</param>
 public sealed partial class ShardRouter(
     IDatacenterLinks links, ShardRouterOptions options, TimeProvider time, Func<double> jitter, ILogger<ShardRouter> logger,
     ShardRouterMetrics? metrics = null)
@@ -22,7 +22,7 @@ public sealed partial class ShardRouter(
 {
     private readonly FirstReplicas leaders = new();
     private readonly ConcurrentDictionary<ShardId, ShardAdmission> admissions = new();
-    private readonly ConcurrentDictionary<ReplicaAddress, ReplicaBatchers> batchers = new();
+    private readonly Batchers batchers = new(time, logger, metrics);
     private readonly LeaderInquiries inquiries = new(time, logger);
     private readonly CancellationTokenSource ended = new();
     private Func<DatacenterId, bool>? isUp;

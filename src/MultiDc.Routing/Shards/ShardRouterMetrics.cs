@@ -15,9 +15,14 @@ public sealed class ShardRouterMetrics : IDisposable
         Refused = meter.CreateCounter<long>(
             "multidc.client.requests.refused", "{request}",
             "Requests that were refused in this process, because too many were under way on their shard.");
+        Calls = meter.CreateCounter<long>(
+            "multidc.client.calls", "{call}",
+            "Calls in which this process has sent writes and linearizable reads of single keys. One call can carry many, to many shards.");
     }
 
     internal Counter<long> Refused { get; }
+
+    internal Counter<long> Calls { get; }
 
     /// <inheritdoc/>
     public void Dispose() => meter.Dispose();

@@ -66,6 +66,10 @@ internal static class AccessRules
         [Method<IAccessGrain>(nameof(IAccessGrain.DescribeCallerAsync))] = AccessRule.Open,
         [Method<ITokenGrain>(nameof(ITokenGrain.IdentifyAsync))] = AccessRule.Login,
 
+        // Each replica checks its part of a bundle. Only who has sent it knows the name of its rest.
+        [Method<IBundleGrain>(nameof(IBundleGrain.SendAsync))] = AccessRule.Open,
+        [Method<IBundleGrain>(nameof(IBundleGrain.CollectAsync))] = AccessRule.Open,
+
         // The grain itself checks these, whatever the mode is.
         [Method<IAccessGrain>(nameof(IAccessGrain.GetRolesAsync))] = AccessRule.Open,
         [Method<IAccessGrain>(nameof(IAccessGrain.GrantAsync))] = AccessRule.Open,

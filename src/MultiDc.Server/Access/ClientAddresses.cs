@@ -6,12 +6,35 @@ namespace MultiDc.Server.Access;
 /// <summary>Where the clients are that are connected to this silo's gateway. Orleans does not tell that to grains.</summary>
 internal sealed class ClientAddresses
 {
+    /// <summary>The type of the grain that takes bundles. Only it can say whose call it passes on.</summary>
+    public const string BundleGrainType = "multidc.bundle";
+
+    private const string ClientKey = "multidc.client";
+
+    private static readonly GrainType Bundles = GrainType.Create(BundleGrainType);
     private static readonly AsyncLocal<GrainId?> Calling = new();
 
     private readonly ConcurrentDictionary<string, Connection> connected = new(StringComparer.Ordinal);
 
     /// <summary>Who has sent the current call, if <see cref="ClientCallFilter"/> has seen it. No client can set it.</summary>
     public static GrainId? CurrentSource { get => Calling.Value; set => Calling.Value = value; }
+
+    /// <summary>Names the client whose bundle the next calls are parts of. It replaces what the client itself has claimed.</summary>
+    public static void PassOn(GrainId? client)
+    {
+        if (client is { } known)
+        {
+            RequestContext.Set(ClientKey, known);
+        }
+        else
+        {
+            RequestContext.Remove(ClientKey);
+        }
+    }
+
+    /// <summary>Who has sent a call, or the bundle of which it is a part.</summary>
+    public static GrainId? SourceOf(IIncomingGrainCallContext call) =>
+        call.SourceId?.Type == Bundles && RequestContext.Get(ClientKey) is GrainId client ? client : call.SourceId;
 
     /// <summary>The address of the other end of a connection.</summary>
     public static IPAddress? Of(IPAddress? address) => address is { IsIPv4MappedToIPv6: true } ? address.MapToIPv4() : address;

@@ -23,7 +23,7 @@ internal sealed class ReplicaAccess(
     public async Task InvokeAsync(IIncomingGrainCallContext call, Func<IIncomingGrainCallContext, Task> serve)
     {
         var request = call.Request.GetArgumentCount() > 0 ? call.Request.GetArgument(0) : null;
-        var caller = gate.Identify((request as ITicketedRequest)?.Ticket) with { Source = call.SourceId };
+        var caller = gate.Identify((request as ITicketedRequest)?.Ticket) with { Source = ClientAddresses.SourceOf(call) };
         if (caller.IsSilo)
         {
             await serve(call);

@@ -49,12 +49,16 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
 
     /// <summary>
     /// The protocol of this release. 1: silos send their credential with every request to a system shard. 2: they keep the data of dropped
-    /// keyspaces that can be restored. 3: they found replicas at the first index of their keyspace, and know owners of leases.
+    /// keyspaces that can be restored. 3: they found replicas at the first index of their keyspace, know owners of leases, and take
+    /// bundles.
     /// </summary>
     public const int Protocol = 3;
 
     /// <summary>Silos with a lower protocol begin every log at zero.</summary>
     public const int FirstProtocolWithFirstIndex = 3;
+
+    /// <summary>The gateway of a silo with a lower protocol cannot even pass a bundle on.</summary>
+    public const int FirstProtocolWithBundles = 3;
 
     /// <summary>Silos with a lower protocol would erase keyspaces that can be restored.</summary>
     public const int FirstProtocolThatKeepsDropped = 2;

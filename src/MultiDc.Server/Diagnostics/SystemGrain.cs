@@ -23,6 +23,9 @@ internal sealed class SystemGrain(IOptions<MultiDcOptions> options, IDatacenterL
         [.. links.Datacenters.Where(d => links.TryGetLink(d, out var link) && link.IsUp)])
     {
         Protocol = SiloTopology.Protocol,
+        TakesBundles = !options.Value.ShowCallsToFilters
+            && links.Datacenters.SelectMany(topology.SilosOf).All(static silo => silo.Protocol >= SiloTopology.FirstProtocolWithBundles),
+        PreferredLeaders = [.. options.Value.PreferredLeaderDatacenters.Select(static name => new DatacenterId(name))],
         Open = ports.Describe(),
         Silos = [.. topology.SilosOf(links.Local).Select(static silo => silo.Security).OfType<SiloSecurity>()],
     });

@@ -150,6 +150,8 @@ internal static class SiloServices
         .AddSingleton(static provider => new Proposer(
             () => provider.Get<RingView>().Ring, provider.Get<AcceptorLinks>(), provider.Get<TimeProvider>(),
             provider.GetService<IMeterFactory>()))
+        .AddSingleton<ActiveReplicas>()
+        .AddSingleton(static provider => new BundleReplies(provider.Get<TimeProvider>(), provider.GetService<IMeterFactory>()))
         .AddSingleton<SeatForwarder>()
         .AddSingleton<ISeatForwarder>(static provider => provider.Get<SeatForwarder>())
         .AddSingleton(static provider => new SiloMetrics(provider.GetService<IMeterFactory>(), provider.Get<ReplicaReports>()));

@@ -42,6 +42,13 @@ internal sealed class ReplicaGrain(
     private ReplicaAccess? clientAccess;
     private ReplicaAddress? occupant;
     private IGrainTimer? seatCheck;
+    private ActiveReplicas? active;
+    private volatile bool isLeaving;
+
+    /// <summary>True if a <see cref="DirectCall"/> gets the answer that a message would get. Any thread may ask.</summary>
+    public bool IsServing => !isLeaving && Answering?.Running is not null;
+
+    private ReplicaActivation? Answering => (occupant is { } member ? door.Find(member)?.lifecycle : lifecycle)?.Activation;
 
     private AcceptorRequests Acceptor => acceptor ?? throw new InvalidOperationException($"replica {address} is no acceptor");
 
@@ -56,7 +63,7 @@ internal sealed class ReplicaGrain(
                 + "the datacenter's second replica ends with #2");
         }
 
-        clientAccess = access.IsOn ? new(access, owners, address, ReadLeaseAsSiloAsync) : null;
+        clientAccess = access.IsOn ? NewClientAccess() : null;
         if (await FindOccupantAsync() is { } member)
         {
             systemGate = Names.IsSystemKeyspace(address.Shard.Keyspace) ? NewSystemGate(() => ReadRingAsync(member)) : null;
@@ -67,10 +74,11 @@ internal sealed class ReplicaGrain(
                 seatCheck = this.RegisterGrainTimer(CheckSeatAsync, member, new(SeatCheckPeriod, SeatCheckPeriod) { Interleave = true });
             }
 
+            TakeDirectCalls();
             return;
         }
 
-        lifecycle = ActivatorUtilities.CreateInstance<ReplicaLifecycle>(ServiceProvider, address, (Action)DeactivateOnIdle);
+        lifecycle = ActivatorUtilities.CreateInstance<ReplicaLifecycle>(ServiceProvider, address, (Action)Leave);
         requests = ActivatorUtilities.CreateInstance<ClientRequests>(ServiceProvider, address, lifecycle.Activation);
         ownReads = ActivatorUtilities.CreateInstance<OwnStateReads>(ServiceProvider, address, lifecycle.Activation, requests);
         peerRequests = ActivatorUtilities.CreateInstance<PeerRequests>(ServiceProvider, address, lifecycle);
@@ -84,6 +92,25 @@ internal sealed class ReplicaGrain(
         }
 
         await lifecycle.StartAsync();
+        TakeDirectCalls();
+    }
+
+    // The lease may be at the member that has taken this seat over. Get the reference now: direct calls do not run on the grain's
+    // scheduler, and cannot use its factory.
+    private ReplicaAccess NewClientAccess() =>
+        new(access, owners, address, gate.Sign(GrainFactory.GetGrain<IReplicaGrain>(address.ToString())).ReadLeaseAsync);
+
+    private void TakeDirectCalls()
+    {
+        active = ServiceProvider.GetRequiredService<ActiveReplicas>();
+        active.Add(address.ToString(), this);
+    }
+
+    private void Close()
+    {
+        isLeaving = true;
+        door.Close(address, this);
+        active?.Remove(address.ToString(), this);
     }
 
     // A silo that answers late counts as having nothing. So the seat can come here while its member still joins. Then nobody would reach
@@ -101,7 +128,7 @@ internal sealed class ReplicaGrain(
     {
         if (await chooser.IsElsewhereAsync(address.ToString(), GrainContext.Address.SiloAddress!))
         {
-            DeactivateOnIdle();
+            Leave();
             return false;
         }
 
@@ -124,8 +151,12 @@ internal sealed class ReplicaGrain(
         }
     }
 
-    /// <summary>Ends this grain, which only passed calls on. Can be called from any thread.</summary>
-    public void Leave() => DeactivateOnIdle();
+    /// <summary>Ends this grain. Can be called from any thread.</summary>
+    public void Leave()
+    {
+        isLeaving = true;
+        DeactivateOnIdle();
+    }
 
     private Task<RingSnapshot?> ReadRingAsync(ReplicaAddress member) =>
         door.Find(member)?.ownReads.ReadRingAsync() ?? Task.FromResult<RingSnapshot?>(null);
@@ -133,18 +164,21 @@ internal sealed class ReplicaGrain(
     // The lifecycle is null if the key was rejected, or if the grain passes calls on.
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        door.Close(address, this);
+        Close();
         await (lifecycle?.DisposeAsync() ?? ValueTask.CompletedTask);
     }
 
     /// <summary>Orleans does not deactivate an activation that it gave up while it started, nor those of a silo that crashes.</summary>
     public void Dispose()
     {
-        door.Close(address, this);
+        Close();
         lifecycle?.PreventStart();
     }
 
-    /// <summary>Runs before every call from another grain or a client, so it also protects methods that are added later.</summary>
+    /// <summary>
+    /// Runs before every call from another grain or a client, so it also protects methods that are added later. It also runs for the parts
+    /// of bundles, on any thread.
+    /// </summary>
     public async Task Invoke(IIncomingGrainCallContext context)
     {
         if (systemGate is { } system)
@@ -166,7 +200,7 @@ internal sealed class ReplicaGrain(
 
     private async Task ServeAsync(IIncomingGrainCallContext context)
     {
-        var answering = (occupant is { } at ? door.Find(at)?.lifecycle : lifecycle)?.Activation;
+        var answering = Answering;
         if (answering?.Successor is { } successor && SeatForwarder.NeedsLeader(context))
         {
             await door.PassOnAsync(context, successor);
@@ -185,10 +219,6 @@ internal sealed class ReplicaGrain(
             await context.Invoke();
         }
     }
-
-    // The lease may be at the member that has taken this seat over.
-    private Task<LeaseReply> ReadLeaseAsSiloAsync(LeaseReadRequest request) =>
-        gate.Sign(GrainFactory.GetGrain<IReplicaGrain>(address.ToString())).ReadLeaseAsync(request);
 
     public async Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request) =>
         access.Prove(await requests.OpenSessionAsync(request), request, address.Shard);

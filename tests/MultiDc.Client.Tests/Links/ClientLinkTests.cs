@@ -36,6 +36,7 @@ public sealed class ClientLinkTests
         time.Advance(TimeSpan.FromSeconds(4));
         Assert.True(link.IsUp);
         Assert.True(link.TryGetGrain<IReplicaGrain>("r", out _));
+        Assert.False(link.TryGetGrain<IBundleGrain>("dc2", out _));
         own.IsUp = true;
         Assert.True(link.TryGetGrain<IReplicaGrain>("r", out _));
         Assert.Equal(["own IReplicaGrain r", "own IReplicaGrain r"], own.Asked);

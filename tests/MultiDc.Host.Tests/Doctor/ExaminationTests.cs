@@ -73,6 +73,8 @@ public sealed partial class ExaminationTests
         ["all leaders on one silo, which balance has not changed"] = (
             Healthy.LedFrom(North, "north/silo-2").WithBalance(North, static one => one with { IsOn = true }),
             "Warning leaders", "Silo north/silo-2 leads all 6 shards", "multidc balance north    # shows what moves"),
+        ["many shards with leaders everywhere"] = (Of(new("orders", 8, [East, North, West])),
+            "Note leaders", "The 8 shards of keyspace orders are led from several datacenters", "MultiDc:PreferredLeaderDatacenters"),
         ["leader elsewhere"] = (Of(new("orders", 6, [East, North, West]) { PreferredLeaders = [West, East] }),
             "Warning leaders", "4 of 6 shards of keyspace orders are led from east and north, and should be led from west",
             "multidc status"),
@@ -180,6 +182,11 @@ public sealed partial class ExaminationTests
         Assert.Empty(Examination.Of(Of(new("orders", 6, [East, North, West]) { Replicas = [2, 2, 2] })).Findings);
         Assert.Empty(Examination.Of(Of(new("orders", 6, [East]) { Replicas = [3], Survives = SurvivalGoal.Silo })).Findings);
     }
+
+    [Fact]
+    public void Leaders_are_no_finding_when_the_silos_prefer_their_datacenter() => Assert.Empty(Examination.Of(
+        Of(new("orders", 8, [East, North, West])).LedFrom(North)
+            .WithDatacenter(East, static one => one with { System = one.System! with { PreferredLeaders = [North] } })).Findings);
 
     [Fact]
     public void What_silos_do_not_tell_is_no_finding()

@@ -58,6 +58,8 @@ public sealed class AccessMatrixTests(AccessCluster shared, ITestOutputHelper ou
             [new WatchRequest(new(key, true), null, 1024, Patience, TimeSpan.Zero, Patience) { Ticket = [] }]),
         ["IReplicaGrain.TransferLeadershipAsync"] = (Need.AdminOfKeyspace, static _ => [Dc1]),
 
+        ["IBundleGrain.SendAsync"] = (Need.WriteKey, static key => [new Bundle([new($"{Keyspace}/0@{Dc1}", [WriteOf(key)], null)])]),
+
         ["IRingGrain.GetSnapshotAsync"] = (Need.Nothing, static _ => [default(RingVersion)]),
         ["IRingGrain.CreateKeyspaceAsync"] = (Need.AdminOfKeyspace, static _ => [new KeyspaceDescriptor(Keyspace, 99, [Dc1])]),
         ["IRingGrain.DefineKeyspaceAsync"] = (Need.AdminOfKeyspace, static _ => [new KeyspaceDescriptor(Keyspace, 99, [Dc1])]),
@@ -155,15 +157,18 @@ public sealed class AccessMatrixTests(AccessCluster shared, ITestOutputHelper ou
         Assert.Empty(wrong);
     }
 
-    /// <summary>Every way in: all public grain interfaces. The relay is one to the same methods.</summary>
+    /// <summary>Every way in: all grain interfaces of clients. The relay is one to the same methods.</summary>
     private static IEnumerable<(Type Door, MethodInfo Method)> Doors() =>
         from door in typeof(IReplicaGrain).Assembly.GetTypes()
-        where door.IsInterface && door.IsPublic && typeof(IAddressable).IsAssignableFrom(door)
+        where door.IsInterface && typeof(IAddressable).IsAssignableFrom(door)
         from method in door.GetInterfaces().Where(static one => one == typeof(IReplicaGrain)).Append(door)
             .SelectMany(static one => one.GetMethods())
 
         // Its ticket is the certificate.
         where method.Name != nameof(IAccessGrain.LoginAsync)
+
+        // Its ticket is the secret in its argument.
+        where method.Name != nameof(IBundleGrain.CollectAsync)
         select (door, method);
 
     // Returns why the call was refused. Null if it was served.
@@ -205,6 +210,7 @@ public sealed class AccessMatrixTests(AccessCluster shared, ITestOutputHelper ou
         OpenSessionReply reply => RefusalOf(reply.Outcome),
         WriteManyReply reply => RefusalOf(reply.Results[^1]),
         ReadManyReply reply => RefusalOf(reply.Results[^1]),
+        BundleReply reply => RefusalOf(reply.Answers[0].Writes![0]),
         ScanReply reply => RefusalOf(reply.Rejection),
         LeaseReply reply => RefusalOf(reply.Rejection),
         WatchReply reply => RefusalOf(reply.Rejection),

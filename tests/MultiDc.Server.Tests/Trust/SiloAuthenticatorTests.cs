@@ -56,6 +56,7 @@ public sealed class SiloAuthenticatorTests
         var filter = new Server.Access.SiloCallFilter(gate);
         var requests = typeof(SiloAuthenticator).Assembly.GetTypes()
             .Where(static type => typeof(IInvokable).IsAssignableFrom(type) && !type.IsAbstract)
+            .Where(static type => type != typeof(Server.Serving.DirectCall))
             .Select(static type => (IInvokable)Activator.CreateInstance(type)!)
             .Where(static request => SiloOnly.Contains(request.GetInterfaceType())).ToLookup(static one => TakesCredential(one.GetMethod()));
         Assert.Equal(SiloOnly.Sum(static type => type.GetMethods().Length) - 1, requests[true].Count());

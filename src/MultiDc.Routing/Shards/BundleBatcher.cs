@@ -1,0 +1,143 @@
+using MultiDc.Grains;
+
+namespace MultiDc.Routing.Shards;
+
+/// <summary>
+/// Sends one kind of requests to all replicas of a keyspace in a datacenter. A <see cref="CallBatcher{TRequest, TReply}"/> decides which
+/// travel together. If these are for one replica, it gets the call. Otherwise they become a bundle, with a part for each replica.
+/// <para>
+/// A late part is not sent again. Its answer is collected by a further call, so its callers get what a call of their own would have got.
+/// </para>
+/// </summary>
+internal sealed class BundleBatcher<TRequest, TReply>
+    where TReply : class
+{
+    private readonly RequestKind<TRequest, TReply> kind;
+    private readonly BundleWay way;
+    private readonly TimeProvider time;
+
+    // Its replies are tasks, because a batch ends with its first reply, while some answers may still be to come.
+    private readonly CallBatcher<Asked, Task<TReply>> batcher;
+
+    public BundleBatcher(RequestKind<TRequest, TReply> kind, BundleWay way, TimeProvider time)
+    {
+        (this.kind, this.way, this.time) = (kind, way, time);
+        batcher = new(AskOneAsync, AskManyAsync, asked => kind.BytesOf(asked.Request), time);
+    }
+
+    /// <summary>Sends a request. If it fails, its outcome is unknown.</summary>
+    public Task<TReply> AskAsync(ReplicaCall call, TRequest request) =>
+        batcher.AskAsync(call.Grain, new(call, request), call.Timeout, call.Lost).Unwrap();
+
+    private async Task<Task<TReply>> AskOneAsync(IReplicaGrain grain, Asked asked) =>
+        Task.FromResult(await kind.AskOneAsync(grain, asked.Request).ConfigureAwait(false));
+
+    private async Task<Task<TReply>[]> AskManyAsync(IReplicaGrain grain, Asked[] all)
+    {
+        var (parts, places) = Split(all);
+        if (parts is [var only])
+        {
+            var results = await kind.AskManyAsync(grain, [.. only.Requests]).ConfigureAwait(false);
+            return Array.ConvertAll(results, static result => Task.FromResult(result));
+        }
+
+        // Use the connection of the newest request, which is open now.
+        var newest = all[^1].Call;
+        if (way.FindGrain(newest.Link!) is not { } bundles)
+        {
+            return Array.ConvertAll(all, AskApartAsync);
+        }
+
+        var bundle = new Bundle([.. parts.Select(part => kind.PartOf(part.Replica.Key, [.. part.Requests]))]);
+        var sentAt = time.GetTimestamp();
+        var reply = await way.SendAsync(bundles, bundle, all.Max(static asked => asked.Call.Timeout)).ConfigureAwait(false);
+        foreach (var answer in reply.Answers)
+        {
+            parts[answer.Part].Answer.SetResult(answer);
+        }
+
+        if (reply.Answers.Length < parts.Count)
+        {
+            _ = CollectAsync(bundles, reply.Rest, parts, time.GetElapsedTime(sentAt), newest.Lost);
+        }
+
+        return [.. places.Select((place, i) => TakeAsync(place.Part, place.Position, all[i]))];
+    }
+
+    private static (List<Part> Parts, (Part Part, int Position)[] Places) Split(Asked[] all)
+    {
+        var (parts, byReplica) = (new List<Part>(), new Dictionary<ReplicaBatchers, Part>());
+        var places = new (Part, int)[all.Length];
+        for (var i = 0; i < all.Length; i++)
+        {
+            var replica = all[i].Call.Batchers;
+            if (!byReplica.TryGetValue(replica, out var part))
+            {
+                parts.Add(byReplica[replica] = part = new(replica));
+            }
+
+            places[i] = (part, part.Requests.Count);
+            part.Requests.Add(all[i].Request);
+        }
+
+        return (parts, places);
+    }
+
+    // Late replicas stay out of the next bundles, which they would delay too. One that is less than "usual" behind returns at once.
+    private async Task CollectAsync(IBundleGrain bundles, Guid? rest, List<Part> parts, TimeSpan usual, CancellationToken lost)
+    {
+        var begunAt = time.GetTimestamp();
+        var late = parts.FindAll(static part => !part.Answer.Task.IsCompleted);
+        late.ForEach(static part => part.Replica.StayApart());
+        try
+        {
+            for (var missing = late.Count; missing > 0;)
+            {
+                var next = rest ?? throw new InvalidDataException($"{missing} parts of a bundle have no answer");
+                var reply = await way.CollectAsync(bundles, next).WaitAsync(lost).ConfigureAwait(false);
+                foreach (var answer in reply.Answers)
+                {
+                    var part = parts[answer.Part];
+                    if (time.GetElapsedTime(begunAt) < usual)
+                    {
+                        part.Replica.Rejoin();
+                    }
+
+                    part.Answer.SetResult(answer);
+                }
+
+                (rest, missing) = (reply.Rest, missing - reply.Answers.Length);
+            }
+        }
+        catch (Exception exception)
+        {
+            late.ForEach(part => part.Answer.TrySetException(exception));
+        }
+    }
+
+    private async Task<TReply> TakeAsync(Part part, int position, Asked asked)
+    {
+        var answer = await part.Answer.Task.ConfigureAwait(false);
+        if (answer.Failure is null && kind.ReplyOf(answer, position) is { } reply)
+        {
+            return reply;
+        }
+
+        part.Replica.StayApart();
+        return answer.Failure is { } failure ? throw new IOException(failure) : await AskApartAsync(asked).ConfigureAwait(false);
+    }
+
+    private Task<TReply> AskApartAsync(Asked asked) =>
+        kind.BatcherOf(asked.Call.Batchers).AskAsync(asked.Call.Grain, asked.Request, asked.Call.Timeout, asked.Call.Lost);
+
+    private readonly record struct Asked(ReplicaCall Call, TRequest Request);
+
+    private sealed class Part(ReplicaBatchers replica)
+    {
+        public ReplicaBatchers Replica => replica;
+
+        public List<TRequest> Requests { get; } = [];
+
+        public TaskCompletionSource<PartAnswer> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}
