@@ -13,6 +13,9 @@ internal sealed partial class MultiDcClient
     // The number of keys in one request without values. A shard returns no more.
     private const int KeyPageEntries = 1000;
 
+    // More entries than any keyspace has.
+    private const long AllEntries = 1L << 60;
+
     // For counting.
     private const int ShardsAtOnce = 16;
 
@@ -30,7 +33,7 @@ internal sealed partial class MultiDcClient
         var patience = WaitTime.Require(timeout ?? options.DefaultTimeout, nameof(timeout));
         var descriptor = await FindForScanAsync(keyspace, patience, cancellationToken).ConfigureAwait(false);
         var entries = OfKeyspaceOrSuccessorAsync(
-            descriptor, found => EntriesAsync(found, request, () => patience, cancellationToken), cancellationToken);
+            descriptor, found => EntriesAsync(found, request, AllEntries, () => patience, cancellationToken), cancellationToken);
         await foreach (var entry in entries.ConfigureAwait(false))
         {
             yield return entry;
@@ -70,7 +73,7 @@ internal sealed partial class MultiDcClient
             {
                 var ofShard = 0L;
                 var scan = ScanOf(descriptor, number, request, () => patience, stop);
-                while (await scan.MoveNextAsync(stop).ConfigureAwait(false))
+                while (await scan.MoveNextAsync(AllEntries, stop).ConfigureAwait(false))
                 {
                     ofShard++;
                 }
@@ -143,8 +146,8 @@ internal sealed partial class MultiDcClient
         var entries = new List<KeyValueEntry>();
         try
         {
-            var request = new ScanRequest(prefix, after, Math.Min(limit + 1, ScanPageEntries), default);
-            var found = EntriesAsync(descriptor, request, () => deadline.Remaining, cancellationToken);
+            var request = new ScanRequest(prefix, after, ScanPageEntries, default);
+            var found = EntriesAsync(descriptor, request, limit + 1, () => deadline.Remaining, cancellationToken);
             await foreach (var entry in found.ConfigureAwait(false))
             {
                 if (entries.Count == limit)
@@ -170,9 +173,9 @@ internal sealed partial class MultiDcClient
 
     private static ScanPage Refused(ReadRejected rejection) => new([], null, rejection);
 
-    // Returns all entries in the requested order.
+    // Returns all entries in the requested order. The caller takes at most as many as it wants, so the shards need not read more.
     private async IAsyncEnumerable<KeyValueEntry> EntriesAsync(
-        KeyspaceDescriptor descriptor, ScanRequest request, Func<TimeSpan> patience,
+        KeyspaceDescriptor descriptor, ScanRequest request, long wanted, Func<TimeSpan> patience,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         RequireRaftShards(descriptor, "scans, or deletions of ranges");
@@ -182,8 +185,9 @@ internal sealed partial class MultiDcClient
             foreach (var number in request.Backwards ? found.Reverse() : found)
             {
                 var scan = ScanOf(descriptor, number, request, patience, cancellationToken);
-                while (await scan.MoveNextAsync(cancellationToken).ConfigureAwait(false))
+                while (await scan.MoveNextAsync(wanted, cancellationToken).ConfigureAwait(false))
                 {
+                    wanted--;
                     yield return scan.Current;
                 }
             }
@@ -194,7 +198,8 @@ internal sealed partial class MultiDcClient
         // Keys are distributed by hash, so the shards must be merged to get key order.
         var shards = Enumerable.Range(0, descriptor.ShardCount).Where(number => MayHave(descriptor, number, request))
             .Select(number => ScanOf(descriptor, number, request, patience, cancellationToken)).ToArray();
-        await Task.WhenAll(shards.Select(shard => shard.MoveNextAsync(cancellationToken))).ConfigureAwait(false);
+        var share = ShardScan.ShareOf(wanted, shards.Length);
+        await Task.WhenAll(shards.Select(shard => shard.MoveNextAsync(share, cancellationToken))).ConfigureAwait(false);
         var next = new PriorityQueue<ShardScan, ReadOnlyMemory<byte>>(new KeyOrder(request.Backwards));
         foreach (var shard in shards.Where(static shard => shard.HasCurrent))
         {
@@ -204,7 +209,9 @@ internal sealed partial class MultiDcClient
         while (next.TryDequeue(out var shard, out _))
         {
             yield return shard.Current;
-            if (await shard.MoveNextAsync(cancellationToken).ConfigureAwait(false))
+
+            // A shard that has had more than its share may have all the rest, because keys with the same tag are together.
+            if (await shard.MoveNextAsync(--wanted, cancellationToken).ConfigureAwait(false))
             {
                 next.Enqueue(shard, shard.Current.Key);
             }

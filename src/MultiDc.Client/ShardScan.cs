@@ -14,7 +14,18 @@ internal sealed class ShardScan(ScanRequest first, Func<ScanRequest, Task<ScanRe
 
     public KeyValueEntry Current => page!.Entries[position];
 
-    public async Task<bool> MoveNextAsync(CancellationToken cancellationToken)
+    /// <summary>
+    /// How many entries to ask of each shard, if the first <paramref name="wanted"/> of all are needed. Hashing gives a shard its mean
+    /// share, and rarely three standard deviations more. The merge also needs the entry after that.
+    /// </summary>
+    public static long ShareOf(long wanted, int shards)
+    {
+        var mean = (double)wanted / Math.Max(1, shards);
+        return Math.Min(wanted, (long)Math.Ceiling(mean + (3 * Math.Sqrt(mean))) + 1);
+    }
+
+    /// <summary>Goes to the next entry. If that needs another page, it has at most <paramref name="wanted"/> entries.</summary>
+    public async Task<bool> MoveNextAsync(long wanted, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         position++;
@@ -22,6 +33,7 @@ internal sealed class ShardScan(ScanRequest first, Func<ScanRequest, Task<ScanRe
         {
             var next = page is null ? first : first.Backwards ? first with { Before = page.Entries[^1].Key }
                 : first with { After = page.Entries[^1].Key };
+            next = next with { MaxEntries = (int)Math.Clamp(wanted, 1, first.MaxEntries) };
             page = Within(await readPage(next).ConfigureAwait(false), first.Before);
             position = 0;
         }

@@ -42,17 +42,18 @@ internal sealed class PostgresStateView(
 
     public IAsyncEnumerable<StateRow> ScanAsync(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to,
         CancellationToken cancellationToken = default) =>
-        ScanAsync(from, to, isBackwards: false, cancellationToken);
+        ScanFirstAsync(from, to, isBackwards: false, int.MaxValue, cancellationToken);
 
     public IAsyncEnumerable<StateRow> ScanBackwardsAsync(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to,
         CancellationToken cancellationToken = default) =>
-        ScanAsync(from, to, isBackwards: true, cancellationToken);
+        ScanFirstAsync(from, to, isBackwards: true, int.MaxValue, cancellationToken);
 
-    private async IAsyncEnumerable<StateRow> ScanAsync(
-        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, bool isBackwards, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<StateRow> ScanFirstAsync(
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, bool isBackwards, int maxRows,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var unwritten = Unwritten(from, to, isBackwards);
-        var pageRows = FirstPageRows;
+        var pageRows = Math.Clamp(maxRows, 1, FirstPageRows);
         for (var more = to is null || from.Span.SequenceCompareTo(to.Value.Span) < 0; more;)
         {
             var page = await ReadPageAsync(from, to, isBackwards, pageRows, cancellationToken).ConfigureAwait(false);

@@ -192,6 +192,17 @@ public interface IReplicaState
     /// <summary>The value of a row. Null if it does not exist.</summary>
     ValueTask<ReadOnlyMemory<byte>?> GetAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default);
 
+    /// <summary>True if recent reads had to wait for the disk, so that <see cref="ReadAheadAsync"/> pays. Default: false.</summary>
+    bool ReadsFromDisk => false;
+
+    /// <summary>
+    /// Brings rows into memory, so that <see cref="GetAsync"/> will probably not wait for them. Can be called at any time, on any thread.
+    /// Never fails. Default: does nothing.
+    /// </summary>
+    /// <param name="keys">The rows that will be read soon, the most urgent one first. They are enumerated before this returns.</param>
+    /// <param name="maxBytes">The rest is left out when about so much was read.</param>
+    Task ReadAheadAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes) => Task.CompletedTask;
+
     /// <summary>A consistent view of all rows at one applied index, for scans and snapshots. The writer can continue meanwhile.</summary>
     IReplicaStateView OpenView();
 
@@ -223,6 +234,15 @@ public interface IReplicaStateView : IDisposable
     IAsyncEnumerable<StateRow> ScanBackwardsAsync(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, CancellationToken cancellationToken = default) =>
         ScanAsync(from, to, cancellationToken).Reverse();
+
+    /// <summary>
+    /// The rows of <see cref="ScanAsync"/> or <see cref="ScanBackwardsAsync"/>, for a caller that stops after <paramref name="maxRows"/> of
+    /// them. The store need not read more, but may return more.
+    /// </summary>
+    IAsyncEnumerable<StateRow> ScanFirstAsync(
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, bool isBackwards, int maxRows,
+        CancellationToken cancellationToken = default) =>
+        isBackwards ? ScanBackwardsAsync(from, to, cancellationToken) : ScanAsync(from, to, cancellationToken);
 }
 
 /// <summary>A snapshot that is being received.</summary>

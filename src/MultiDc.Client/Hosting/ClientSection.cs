@@ -18,7 +18,7 @@ internal static class ClientSection
     [
         "Access", "DataFolder", "ElectionTimeoutTicks", "FoundingDelay", "HeartbeatTicks", "Keyspaces", "LeaderLeases", "LeaseMargin",
         "LeaseMaxDriftPpm", "LogMemoryBytes", "MaxWaitingWatchers", "PreferredLeaderDatacenters", "PumpThreads", "QuiesceAfterTicks",
-        "RefillBytesPerSecond", "RefillLogBytes", "ReplaceLostStores", "ShowCallsToFilters", "SiloKey", "TickInterval",
+        "RefillBytesPerSecond", "RefillLogBytes", "ReplaceLostStores", "ShowCallsToFilters", "SiloKey", "StoreCacheBytes", "TickInterval",
         "UnsafeFollowerReadsWithoutReadIndex", "UnsafeReadsOfAnyAge", "UnsafeReadsWithoutReadIndex", "UnsafeSecondActivationPeriod",
         "UnsafeWatchesResumeFromNow", "WatchHistoryBytes", "WatchHistoryBytesPerReplica", "Weight",
     ];

@@ -84,7 +84,7 @@ internal static class SiloHost
         IReplicaStore store = silo.Store == SiloStore.Postgres
             ? await OpenPostgresAsync().ConfigureAwait(false)
             : await RocksDbReplicaStore.OpenAsync(
-                new() { Folder = multiDc.DataFolder, ClusterId = multiDc.ClusterId },
+                new() { Folder = multiDc.DataFolder, ClusterId = multiDc.ClusterId, CacheBytes = multiDc.StoreCacheBytes },
                 logger: embeddedLogger, cancellationToken: cancellationToken).ConfigureAwait(false);
         builder.Services.AddSingleton(_ => store);
         var host = builder.Build();

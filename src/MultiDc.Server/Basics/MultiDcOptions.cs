@@ -128,6 +128,12 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public long LogMemoryBytes { get; set; } = Math.Max(LogBudget.LeastBytes, ProcessLimits.HeapBytes / 4);
 
     /// <summary>
+    /// The memory for the embedded store's cache, in bytes; at least 8 MiB. It is outside the heap. Write buffers take half of it, at most
+    /// 64 MiB. Not used if a store is registered in code. Default: an eighth of the memory that the process may use, at most 1 GiB.
+    /// </summary>
+    public long StoreCacheBytes { get; set; } = Math.Max(8 << 20, ProcessLimits.PartOfHeap(8, mostMiB: 1024));
+
+    /// <summary>
     /// While replicas elsewhere are being refilled, the replicas of this silo keep log entries for them, in memory and on disk. This is the
     /// limit for all of them together, in bytes. It comes on top of <see cref="LogMemoryBytes"/>, and also serves other followers that lag.
     /// If clients write more during a refill, the refill is given up, and starts again after a pause. Default: an eighth of the memory that

@@ -123,6 +123,11 @@ internal sealed class MultiDcOptionsValidator : IValidateOptions<MultiDcOptions>
             yield return $"LogMemoryBytes {options.LogMemoryBytes} must be at least {LogBudget.LeastBytes} (16 MiB)";
         }
 
+        if (options.StoreCacheBytes is < 8 << 20 or > 1L << 40)
+        {
+            yield return $"StoreCacheBytes {options.StoreCacheBytes} must be between 8388608 (8 MiB) and 1 TiB";
+        }
+
         if (options.RefillLogBytes is < 0 or > 1L << 40)
         {
             yield return $"RefillLogBytes {options.RefillLogBytes} must be between 0 and 1 TiB";

@@ -236,7 +236,7 @@ internal static class SiloServices
         ? throw new OptionsValidationException(
             "MultiDc", typeof(MultiDcOptions), ["MultiDc options: DataFolder is empty: name the folder of the silo's store"])
         : RocksDbReplicaStore.OpenAsync(
-            new() { Folder = options.DataFolder, ClusterId = options.ClusterId },
+            new() { Folder = options.DataFolder, ClusterId = options.ClusterId, CacheBytes = options.StoreCacheBytes },
             provider.GetRequiredService<TimeProvider>(),
             provider.GetService<IMeterFactory>(),
             provider.GetRequiredService<ILogger<RocksDbReplicaStore>>()).GetAwaiter().GetResult();

@@ -22,6 +22,7 @@ internal sealed class PumpLoop
     private readonly ReplicaInbox inbox;
     private readonly CancellationTokenSource stopping;
     private readonly KeyValueStateMachine stateMachine;
+    private readonly ReadAhead readAhead;
     private readonly BackgroundWork background = new();
     private readonly PendingProposals proposals = new();
     private readonly WriteTraces traces;
@@ -51,6 +52,7 @@ internal sealed class PumpLoop
         storage.ForgetRecoveredEntries();
         Memory = setup.LogBudget.Join(inbox.WakeAgain);
         stateMachine = new(storage.State, setup.Range);
+        readAhead = new(storage.State);
         reads = new(options.MaxHeldReads, options.RetryAfter, setup.Metrics);
         appliedWaits = new(storage.State, options.MaxHeldReads, setup.Time);
         HeldBack = new(setup, Node, appliedWaits, Memory, inbox.WakeAgain);
@@ -409,6 +411,7 @@ internal sealed class PumpLoop
 
         // 1. Begin the write, and send the messages that need not wait for it.
         await writer.BeginAsync(ready);
+        readAhead.Begin(ready.Write?.Entries ?? []);
 
         // 2. When the write is durable, send the others. If it goes on in the background, a later call of this method does that.
         await writer.EndUnlessInBackgroundAsync();
@@ -431,6 +434,7 @@ internal sealed class PumpLoop
         {
             RequirePayloads(ready.EntriesToApply);
             traces.BeginApply(ready.EntriesToApply);
+            await readAhead.WaitAsync(ready.EntriesToApply);
             Answer(ready.EntriesToApply, await stateMachine.ApplyAsync(ready.EntriesToApply));
         }
 

@@ -177,6 +177,13 @@ internal sealed class ReplicaPump : IAsyncDisposable
         Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan? patience = null) =>
         loop.Lease.Find() is { } lease ? ReadUnderLeaseAsync(lease, read, refuse) : ReadOnTurnAsync(read, refuse, patience);
 
+    /// <inheritdoc cref="IReplicaState.ReadsFromDisk"/>
+    public bool ReadsFromDisk => setup.Storage.State.ReadsFromDisk;
+
+    /// <summary>Brings the rows of keys into memory before a read is handed in, so that the pump need not wait for the disk.</summary>
+    public Task ReadAheadAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes = long.MaxValue) =>
+        KeyValueReader.ReadAheadAsync(setup.Storage.State, keys, maxBytes);
+
     /// <summary>Reads the applied state, however old it is.</summary>
     /// <param name="read">Reads.</param>
     /// <param name="refuse">Makes a refusal.</param>

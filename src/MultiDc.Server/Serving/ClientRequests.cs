@@ -113,7 +113,7 @@ internal sealed class ClientRequests(
         state => KeyValueReader.ScanAsync(state, request), static rejected => new ScanReply([], false, rejected), request.Timeout);
 
     public Task<ReadResult> ReadAsync(Grains.ReadRequest request) => DescribeOtherShard(request.Key.Span) is { } other ? Task.FromResult<ReadResult>(other) : ReadAsync<ReadResult>(
-        state => ReadAsync(state, request), static rejected => rejected, request.Timeout);
+        state => ReadAsync(state, request), static rejected => rejected, request.Timeout, [request]);
 
     public async Task<ReadManyReply> ReadManyAsync(ReadManyRequest request)
     {
@@ -153,7 +153,7 @@ internal sealed class ClientRequests(
             },
             rejected => [.. Enumerable.Repeat(rejected, reads.Length)],
             reads.Max(static read => read.Timeout),
-            reads.Length);
+            reads);
     }
 
     private async ValueTask<ReadResult> ReadAsync(IReplicaState state, Grains.ReadRequest request) =>
@@ -200,7 +200,7 @@ internal sealed class ClientRequests(
     }
 
     private async Task<TReply> ReadAsync<TReply>(
-        Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan timeout, int count = 1)
+        Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan timeout, Grains.ReadRequest[]? gets = null)
     {
         var (startedAt, isRefused) = (time.GetTimestamp(), false);
         var left = await WaitForLeaderAsync(timeout, isWrite: false);
@@ -211,6 +211,18 @@ internal sealed class ClientRequests(
 
         try
         {
+            if (gets is not null && target is { ReadsFromDisk: true, Status.Role: RaftRole.Leader })
+            {
+                var reading = target.ReadAheadAsync(gets.Select(static get => get.Key), MaxReplyBytesOfPart);
+                await reading.WaitAsync(left, time)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                left = timeout - time.GetElapsedTime(startedAt);
+                if (!reading.IsCompleted || left <= TimeSpan.Zero)
+                {
+                    return refuse(new(RejectionReason.Unavailable, $"the disk was not read within {timeout.TotalMilliseconds:0} ms"));
+                }
+            }
+
             return await target.ReadAsync(read, Refuse, left).WaitAsync(left, time);
         }
         catch (TimeoutException)
@@ -221,7 +233,7 @@ internal sealed class ClientRequests(
         {
             if (!isRefused && CountsRequests)
             {
-                metrics.AnsweredReads(count, time.GetElapsedTime(startedAt));
+                metrics.AnsweredReads(gets?.Length ?? 1, time.GetElapsedTime(startedAt));
             }
         }
 

@@ -5,6 +5,7 @@ using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas;
 using MultiDc.Server.Ring;
 using MultiDc.Server.StateMachine;
+using MultiDc.Storage;
 
 namespace MultiDc.Server.Serving;
 
@@ -140,10 +141,12 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
 
     private Task<ReadResult?> ReadStaleAsync(RunningReplica replica, StaleReadRequest request, TimeSpan left) => replica.Freshness.ReadAsync(
         request.MaxStaleness,
-        () => replica.Pump.ReadOwnStateAsync<ReadResult?>(
+        () => ReadOnTurnAsync(
+            replica,
+            request.Key,
             async state => new ReadServed(
-                await KeyValueReader.GetAsync(state, request.Key), new(state.Applied.Value), null, address.Datacenter, request.MaxStaleness is null ? ReadLevelKind.Local : ReadLevelKind.BoundedStaleness),
-            static rejected => rejected).WaitAsync(left, time));
+                await KeyValueReader.GetAsync(state, request.Key), new(state.Applied.Value), null, address.Datacenter, request.MaxStaleness is null ? ReadLevelKind.Local : ReadLevelKind.BoundedStaleness))
+            .WaitAsync(left, time));
 
     /// <summary>Reads the ring, if this is a replica of its shard. Null if there is none, or it is not readable.</summary>
     public async Task<RingSnapshot?> ReadRingAsync()
@@ -166,9 +169,21 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
 
     // Null if the state is older.
     private Task<ReadResult?> ReadOwnAsync(RunningReplica replica, ReadOnlyMemory<byte> key, LogIndex atLeast, ReadLevelKind level, TimeSpan? staleness) =>
-        replica.Pump.ReadOwnStateAsync<ReadResult?>(
-            async state => state.Applied < atLeast ? null : new ReadServed(await KeyValueReader.GetAsync(state, key), new(state.Applied.Value), staleness, address.Datacenter, level),
-            static rejected => rejected);
+        ReadOnTurnAsync(
+            replica,
+            key,
+            async state => state.Applied < atLeast ? null : new ReadServed(await KeyValueReader.GetAsync(state, key), new(state.Applied.Value), staleness, address.Datacenter, level));
+
+    private static async Task<ReadResult?> ReadOnTurnAsync(
+        RunningReplica replica, ReadOnlyMemory<byte> key, Func<IReplicaState, ValueTask<ReadResult?>> read)
+    {
+        if (replica.Pump.ReadsFromDisk)
+        {
+            await replica.Pump.ReadAheadAsync([key]);
+        }
+
+        return await replica.Pump.ReadOwnStateAsync(read, static rejected => rejected);
+    }
 
     // A read that accepts any age waits only for the replica, not for the leader.
     private ReadRejected NotInTime(RunningReplica replica, StaleReadRequest request) => request.MaxStaleness is { } max

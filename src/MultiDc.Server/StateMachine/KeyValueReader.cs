@@ -15,14 +15,19 @@ internal static class KeyValueReader
     public static async ValueTask<KeyValueEntry?> GetAsync(IReplicaState state, ReadOnlyMemory<byte> key) =>
         await state.GetAsync(StateRows.EntryKey(key.Span)) is { } row ? StateRows.DecodeEntry(key, row) : null;
 
+    /// <summary>Has the store bring the rows of these keys into memory. See <see cref="IReplicaState.ReadAheadAsync"/>.</summary>
+    public static Task ReadAheadAsync(IReplicaState state, IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes) =>
+        state.ReadAheadAsync(keys.Select(static key => StateRows.EntryKey(key.Span)), maxBytes);
+
     public static async ValueTask<ScanReply> ScanAsync(IReplicaState state, ScanRequest request)
     {
         var maxEntries = Math.Clamp(request.MaxEntries, 1, MaxPageEntries);
         var entries = new List<KeyValueEntry>();
         var bytes = 0;
         using var view = state.OpenView();
-        var (first, end) = (FirstRow(request), EndOf(request));
-        await foreach (var row in request.Backwards ? view.ScanBackwardsAsync(first, end) : view.ScanAsync(first, end))
+
+        // One more row shows whether more follow.
+        await foreach (var row in view.ScanFirstAsync(FirstRow(request), EndOf(request), request.Backwards, maxEntries + 1))
         {
             if (entries.Count == maxEntries || bytes > MaxPageBytes)
             {

@@ -177,7 +177,7 @@ internal sealed partial class KeyValueStateMachine
     {
         var rows = new List<ReadOnlyMemory<byte>>();
         using var view = state.OpenView();
-        await foreach (var row in view.ScanAsync(first, after))
+        await foreach (var row in view.ScanFirstAsync(first, after, isBackwards: false, max))
         {
             if (!changed.ContainsKey(row.Key))
             {

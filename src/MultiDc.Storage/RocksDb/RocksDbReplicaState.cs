@@ -3,11 +3,19 @@ namespace MultiDc.Storage;
 /// <summary>The rows of one opening of a replica.</summary>
 internal sealed class RocksDbReplicaState(
     ReplicaOpening opening, StoreDatabase database, RocksDbStateWriter writer, AppliedRowsWriter rowsWriter, StateFlusher flusher,
-    RowReclaimer reclaimer, StoreFailure failure) : IReplicaState
+    RowReclaimer reclaimer, StoreFailure failure, DiskReaders readers, StoreMetrics metrics) : IReplicaState
 {
+    // Reading ahead ends when this many of its rows were in memory, one after the other.
+    private const int HitsUntilWarm = 1024;
+
+    // Only a hint, so threads may overwrite each other. The cache has no rows of a replica that was just opened.
+    private int hitsUntilWarm = opening.Applied > 0 ? HitsUntilWarm : 0;
+
     public LogIndex Applied => new(opening.Applied);
 
     public LogIndex DurableApplied => new(opening.DurableApplied);
+
+    public bool ReadsFromDisk => hitsUntilWarm > 0;
 
     /// <summary>For tests of what waits in memory.</summary>
     internal AppliedRows Rows => opening.Rows;
@@ -54,28 +62,78 @@ internal sealed class RocksDbReplicaState(
     public ValueTask<ReadOnlyMemory<byte>?> GetAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        return TryGet(key, isCachedOnly: true, out var value) ? new(value) : new(GetFromDiskAsync(key));
+    }
+
+    public Task ReadAheadAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes)
+    {
+        // Rows in memory need no other thread. After the first miss the readers get all the rest, so that no row is looked up in vain.
+        List<ReadOnlyMemory<byte>>? rest = null;
+        try
+        {
+            foreach (var key in keys)
+            {
+                if (rest is not null || !TryGet(key, isCachedOnly: true, out var value))
+                {
+                    (rest ??= []).Add(key);
+                    continue;
+                }
+
+                hitsUntilWarm = Math.Max(0, hitsUntilWarm - 1);
+                if ((maxBytes -= value?.Length ?? 0) <= 0)
+                {
+                    break;
+                }
+            }
+        }
+        catch (Exception exception) when (exception is FencedException or ObjectDisposedException)
+        {
+            // The opening has ended. Whoever needs the row gets the same exception.
+        }
+
+        return rest is null ? Task.CompletedTask : readers.ReadAheadAsync(rest, maxBytes, key => Get(key)?.Length ?? 0);
+    }
+
+    private Task<ReadOnlyMemory<byte>?> GetFromDiskAsync(ReadOnlyMemory<byte> key) => readers.ReadAsync(() => Get(key));
+
+    private ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> key)
+    {
+        TryGet(key, isCachedOnly: false, out var value);
+        return value;
+    }
+
+    /// <summary>False if only memory may be read, and the row needs the disk.</summary>
+    private bool TryGet(ReadOnlyMemory<byte> key, bool isCachedOnly, out ReadOnlyMemory<byte>? value)
+    {
         while (true)
         {
             var generation = opening.Generation;
-            ReadOnlyMemory<byte>? value;
-            if (opening.Rows.TryGet(key, out var row))
+            if (opening.Rows.TryGet(key, out value))
             {
                 using var lease = database.Enter();
-                value = row;
             }
             else
             {
                 var stored = StoreKeys.Row(opening.Slot.Number, generation, key.Span);
-                value = HardRecords.Get(database, database.State, stored, opening.Slot.Name) is { } bytes
-                    ? bytes
-                    : (ReadOnlyMemory<byte>?)null;
+                byte[]? bytes;
+                if (!isCachedOnly)
+                {
+                    bytes = HardRecords.Get(database, database.State, stored, opening.Slot.Name);
+                }
+                else if (!database.TryGetCached(database.State, stored, out bytes))
+                {
+                    hitsUntilWarm = HitsUntilWarm;
+                    return false;
+                }
+
+                value = bytes is null ? (ReadOnlyMemory<byte>?)null : bytes;
             }
 
             // Checked after the read, because a later opening or a snapshot may have dropped the generation meanwhile.
             opening.RequireLatest();
             if (opening.Generation == generation)
             {
-                return ValueTask.FromResult(value);
+                return true;
             }
         }
     }
@@ -91,7 +149,8 @@ internal sealed class RocksDbReplicaState(
             var waiting = WriteAppliedUnlessDiskIsFull() ? [] : opening.Rows.InOrder();
             var written = opening.Written;
             return new RocksDbStateView(
-                opening.Slot, opening.Generation, new LogIndex(opening.Applied), database, database.TakeSnapshot(), waiting)
+                opening.Slot, opening.Generation, new LogIndex(opening.Applied), database, database.TakeSnapshot(), waiting,
+                readers, metrics)
             {
                 Gaps = opening.Gaps,
                 FoundGap = gap => NoteGap(gap, written),

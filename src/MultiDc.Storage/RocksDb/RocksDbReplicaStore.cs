@@ -31,6 +31,7 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
     private readonly RowReclaimer rowReclaimer;
     private readonly RocksDbStateWriter stateWriter;
     private readonly AppliedRowsWriter rowsWriter;
+    private readonly DiskReaders readers;
     private readonly ReplicaRecoveryReader recoveryReader;
     private readonly ITimer spaceTimer;
     private readonly ILogger logger;
@@ -56,6 +57,7 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
         appliedRows = new AppliedRowsBudget(options.MaxAppliedBytes);
         stateWriter = new RocksDbStateWriter(database, failure, space, logger);
         rowsWriter = new AppliedRowsWriter(options, stateWriter, failure);
+        readers = new DiskReaders(metrics, options.BeforeDiskRead);
         flusher = new StateFlusher(options, database, stateWriter, failure, space, metrics, time);
         reclaimer = new LogReclaimer(options, database, flusher, failure, space, logger);
         rowReclaimer = new RowReclaimer(options, database, flusher, failure, space, time, logger);
@@ -68,6 +70,7 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
             () => appliedRows.HeldBytes,
             () => appliedRows.HandedOverBytes,
             () => space.Measured);
+        metrics.WatchReads(() => readers.Waiting);
         space.Measure();
         spaceTimer = time.CreateTimer(_ => space.LookAndMeasure(), null, options.FreeSpaceInterval, options.FreeSpaceInterval);
     }
@@ -91,6 +94,9 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
 
     /// <summary>For tests that read or damage what is on disk.</summary>
     internal StoreDatabase Database => database;
+
+    /// <summary>For tests of views and of the queues of reads.</summary>
+    internal DiskReaders Readers => readers;
 
     /// <summary>For tests of the rows in memory.</summary>
     internal AppliedRowsBudget AppliedRows => appliedRows;
@@ -169,7 +175,7 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
             await committer.SubmitAsync(new CompactCommand(opening, recovered.Snapshot), cancellationToken).ConfigureAwait(false);
         }
 
-        var state = new RocksDbReplicaState(opening, database, stateWriter, rowsWriter, flusher, rowReclaimer, failure);
+        var state = new RocksDbReplicaState(opening, database, stateWriter, rowsWriter, flusher, rowReclaimer, failure, readers, metrics);
         return new RocksDbReplicaStorage(opening, recovered, database, committer, flusher, failure, state);
     }
 
@@ -275,6 +281,7 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
         }
 
         await database.CloseAsync().ConfigureAwait(false);
+        readers.Stop();
         folderLock.Dispose();
         metrics.Dispose();
         StoreLog.Closed(logger, options.Folder);

@@ -7,6 +7,8 @@ public sealed record RocksDbReplicaStoreOptions
 {
     private const long MiB = 1024 * 1024;
 
+    private readonly long? writeBufferBytes;
+
     /// <summary>The data folder. Created if it does not exist. Only one process can use it at a time. Required.</summary>
     public required string Folder { get; init; }
 
@@ -32,18 +34,23 @@ public sealed record RocksDbReplicaStoreOptions
 
     /// <summary>
     /// Memory for blocks read from disk, including <see cref="WriteBufferBytes"/>, in bytes. Default: an eighth of the heap's limit,
-    /// at most 128 MiB.
+    /// at most 1 GiB.
     /// </summary>
     /// <remarks>
     /// The process can use up to twice as much, because the C library does not return all freed memory to the system. The page cache of the
     /// system holds most of the other blocks.
     /// </remarks>
-    public long CacheBytes { get; init; } = ProcessLimits.PartOfHeap(8, mostMiB: 128);
+    public long CacheBytes { get; init; } = ProcessLimits.PartOfHeap(8, mostMiB: 1024);
 
     /// <summary>
-    /// Memory for rows and entries that are not in table files yet, in bytes. Part of <see cref="CacheBytes"/>. Default: half of that.
+    /// Memory for rows and entries that are not in table files yet, in bytes. Part of <see cref="CacheBytes"/>. Default: half of that,
+    /// at most 64 MiB.
     /// </summary>
-    public long WriteBufferBytes { get; init; } = ProcessLimits.PartOfHeap(16, mostMiB: 64);
+    public long WriteBufferBytes
+    {
+        get => writeBufferBytes ?? Math.Clamp(CacheBytes / 2, MiB, 64 * MiB);
+        init => writeBufferBytes = value;
+    }
 
     /// <summary>
     /// Memory for applied rows that RocksDB does not have yet, of all replicas together, in bytes. When three quarters of it are used,
@@ -100,6 +107,9 @@ public sealed record RocksDbReplicaStoreOptions
 
     /// <summary>Called before <see cref="AppliedRowsWriter"/> hands rows to RocksDB. Tests block it.</summary>
     internal Action? BeforeRowsWrite { get; init; }
+
+    /// <summary>Called before each job of <see cref="DiskReaders"/>. Tests block it.</summary>
+    internal Action? BeforeDiskRead { get; init; }
 
     /// <summary>Called with RocksDB's own options before it opens. Tests turn on its statistics.</summary>
     internal Action<DbOptions>? Configure { get; init; }

@@ -14,9 +14,12 @@ internal sealed class RocksDbStateView(
     LogIndex applied,
     StoreDatabase database,
     Snapshot snapshot,
-    KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>?>[] waiting) : IReplicaStateView
+    KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>?>[] waiting,
+    DiskReaders readers,
+    StoreMetrics metrics) : IReplicaStateView
 {
-    private const int PageRows = 256;
+    // A client's page has 256 rows or 256 KiB, and its reader looks at one more row. So that row belongs to the same page here.
+    private const int PageRows = 257;
     private const int PageBytes = 256 * 1024;
 
     private readonly ReadOptions readOptions = new ReadOptions().SetSnapshot(snapshot);
@@ -51,8 +54,21 @@ internal sealed class RocksDbStateView(
         }
     }
 
-    public async IAsyncEnumerable<StateRow> ScanAsync(
-        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<StateRow> ScanAsync(
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, CancellationToken cancellationToken = default) =>
+        ForwardsAsync(from, to, wanted: 0, cancellationToken);
+
+    public IAsyncEnumerable<StateRow> ScanBackwardsAsync(
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, CancellationToken cancellationToken = default) =>
+        BackwardsAsync(from, to, wanted: 0, cancellationToken);
+
+    public IAsyncEnumerable<StateRow> ScanFirstAsync(
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, bool isBackwards, int maxRows,
+        CancellationToken cancellationToken = default) =>
+        isBackwards ? BackwardsAsync(from, to, maxRows, cancellationToken) : ForwardsAsync(from, to, maxRows, cancellationToken);
+
+    private async IAsyncEnumerable<StateRow> ForwardsAsync(
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, long wanted, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var next = StoreKeys.Row(slot.Number, generation, from.Span);
         var end = to is { } key ? StoreKeys.Row(slot.Number, generation, key.Span) : StoreKeys.AfterRows(slot.Number, generation);
@@ -60,7 +76,8 @@ internal sealed class RocksDbStateView(
         for (var more = true; more;)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var page = ReadPage(next, end, isBackwards: false, out more);
+            (var page, more) = await ReadPageAsync(next, end, isBackwards: false, wanted).ConfigureAwait(true);
+            wanted -= page.Count;
             foreach (var row in page)
             {
                 for (; at < waiting.Length && waiting[at].Key.Span.SequenceCompareTo(row.Key.Span) < 0; at++)
@@ -95,8 +112,8 @@ internal sealed class RocksDbStateView(
         }
     }
 
-    public async IAsyncEnumerable<StateRow> ScanBackwardsAsync(
-        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    private async IAsyncEnumerable<StateRow> BackwardsAsync(
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, long wanted, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var first = StoreKeys.Row(slot.Number, generation, from.Span);
         var end = to is { } key ? StoreKeys.Row(slot.Number, generation, key.Span) : StoreKeys.AfterRows(slot.Number, generation);
@@ -106,7 +123,8 @@ internal sealed class RocksDbStateView(
         for (var more = first.AsSpan().SequenceCompareTo(end) < 0; more;)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var page = ReadPage(first, end, isBackwards: true, out more);
+            (var page, more) = await ReadPageAsync(first, end, isBackwards: true, wanted).ConfigureAwait(true);
+            wanted -= page.Count;
             foreach (var row in page)
             {
                 for (; at > 0 && waiting[at - 1].Key.Span.SequenceCompareTo(row.Key.Span) > 0; at--)
@@ -164,14 +182,26 @@ internal sealed class RocksDbStateView(
         return first;
     }
 
-    private delegate void PageReader(StoreDatabase.Family family, byte[] from, byte[] to, Snapshot at, Func<byte[], byte[], bool> row);
-
-    private List<StateRow> ReadPage(byte[] from, byte[] to, bool isBackwards, out bool more)
+    /// <summary>
+    /// Reads what is in memory on this thread. If not even the first row is, another thread reads the page. Callers go on in their own
+    /// context: a pump must not depend on the thread pool.
+    /// </summary>
+    /// <param name="from">The first key.</param>
+    /// <param name="to">The key after the last.</param>
+    /// <param name="isBackwards">True: the last row first.</param>
+    /// <param name="wanted">How many more rows the caller will take. Zero or less: not known.</param>
+    private ValueTask<(List<StateRow> Rows, bool HasMore)> ReadPageAsync(byte[] from, byte[] to, bool isBackwards, long wanted)
     {
-        PageReader read = isBackwards ? database.ReadBackwards : database.Read;
+        var maxRows = wanted is > 0 and < PageRows ? (int)wanted : PageRows;
+        var page = ReadPage(from, to, isBackwards, maxRows, isCachedOnly: true);
+        return page is ([], true) ? new(readers.ReadAsync(() => ReadPage(from, to, isBackwards, maxRows, isCachedOnly: false))) : new(page);
+    }
+
+    private (List<StateRow> Rows, bool HasMore) ReadPage(byte[] from, byte[] to, bool isBackwards, int maxRows, bool isCachedOnly)
+    {
         var page = new List<StateRow>();
         var bytes = 0;
-        var full = false;
+        var hasMore = false;
         byte[]? previous = null;
         lock (readOptions)
         {
@@ -180,20 +210,19 @@ internal sealed class RocksDbStateView(
             try
             {
                 var parts = Gaps.Around(from, to);
-                for (var i = 0; i < parts.Count && !full; i++)
+                for (var i = 0; i < parts.Count && !hasMore; i++)
                 {
                     var (partFrom, partTo) = parts[isBackwards ? parts.Count - 1 - i : i];
-                    read(database.State, partFrom, partTo, snapshot, (key, value) =>
+                    var wasInReach = database.TryRead(database.State, partFrom, partTo, snapshot, isBackwards, isCachedOnly, (key, value) =>
                     {
                         NoteDeletedBefore(key, deleted.Take());
-
-                        // A client's page has the same limits, and its reader looks at one more row. So that row belongs to this page too.
-                        full = page.Count >= PageRows || bytes > PageBytes;
                         var row = new StateRow(key.AsMemory(StoreKeys.StatePrefixBytes), value);
                         page.Add(row);
+                        hasMore = page.Count == maxRows || bytes > PageBytes;
                         bytes += row.Key.Length + row.Value.Length;
-                        return !full;
+                        return !hasMore;
                     });
+                    hasMore |= !wasInReach;
                 }
             }
             catch (RocksDbException exception)
@@ -201,14 +230,14 @@ internal sealed class RocksDbStateView(
                 throw HardRecords.Corrupted(database.State, from, slot.Name, exception.Message, exception);
             }
 
-            if (!full)
+            if (!hasMore)
             {
                 NoteDeletedBefore(null, deleted.Take());
             }
         }
 
-        more = full;
-        return page;
+        metrics.Scanned(page.Count);
+        return (page, hasMore);
 
         // There is no row between the previous one and this one. Null is the end of the range.
         void NoteDeletedBefore(byte[]? key, long count)

@@ -9,7 +9,11 @@ namespace MultiDc.Storage;
 /// </summary>
 internal sealed class StoreDatabase
 {
+    // ReadTier, as rocksdb/options.h has it: a read fails if it needs a file.
+    private const int BlockCacheTier = 1;
+
     private readonly RocksDb database;
+    private readonly ReadOptions cachedOnly = CachedOnly(new());
     private readonly WriteOptions synced = new WriteOptions().SetSync(true);
     private readonly WriteOptions logged = new();
     private readonly WriteOptions unlogged = new WriteOptions().DisableWal(1);
@@ -149,6 +153,16 @@ internal sealed class StoreDatabase
         return value;
     }
 
+    /// <summary>Like <see cref="Get"/>, but reads no file. False if it would have to, or if anything fails: then ask that method.</summary>
+    public bool TryGetCached(Family family, ReadOnlySpan<byte> key, out byte[]? value)
+    {
+        using var lease = gate.Enter();
+        value = Native.Instance.rocksdb_get(database.Handle, cachedOnly.Handle, key, out var error, family.Handle);
+
+        // Earlier versions of RocksDB have reported a missing block as an empty value.
+        return IsNone(error) && value is not [];
+    }
+
     /// <summary>The first key at or after <paramref name="key"/>. Null if there is none.</summary>
     public byte[]? FirstKeyFrom(Family family, byte[] key)
     {
@@ -172,34 +186,32 @@ internal sealed class StoreDatabase
     /// order, until it returns false. Holds no native object afterwards, so a reader can stop anywhere.
     /// </summary>
     public void Read(Family family, byte[] from, byte[] to, Snapshot at, Func<byte[], byte[], bool> row) =>
-        Read(
-            family,
-            new ReadOptions().SetSnapshot(at).SetIterateUpperBound(to),
-            row,
-            iterator => iterator.Seek(from),
-            static iterator => iterator.Next());
+        TryRead(family, from, to, at, isBackwards: false, isCachedOnly: false, row);
 
-    /// <summary>Like <see cref="Read(Family, byte[], byte[], Snapshot, Func{byte[], byte[], bool})"/>, the last row first.</summary>
-    public void ReadBackwards(Family family, byte[] from, byte[] to, Snapshot at, Func<byte[], byte[], bool> row) => Read(
-        family,
-        new ReadOptions().SetSnapshot(at).SetIterateLowerBound(from).SetIterateUpperBound(to),
-        row,
-        static iterator => iterator.SeekToLast(),
-        static iterator => iterator.Prev());
-
-    private void Read(Family family, ReadOptions options, Func<byte[], byte[], bool> row, Action<Iterator> begin, Action<Iterator> goOn)
+    /// <summary>
+    /// Like <see cref="Read"/>, in either direction. With <paramref name="isCachedOnly"/> it returns false before the first row for which
+    /// it would have to read a file, or at which anything fails.
+    /// </summary>
+    public bool TryRead(
+        Family family, byte[] from, byte[] to, Snapshot at, bool isBackwards, bool isCachedOnly, Func<byte[], byte[], bool> row)
     {
         using var lease = gate.Enter();
+        var options = (isCachedOnly ? CachedOnly(new()) : new()).SetSnapshot(at).SetIterateUpperBound(to);
         try
         {
-            using var iterator = database.NewIterator(family.Handle, options);
-            for (begin(iterator); Checked(iterator); goOn(iterator))
+            using var iterator = database.NewIterator(family.Handle, isBackwards ? options.SetIterateLowerBound(from) : options);
+            for (_ = isBackwards ? iterator.SeekToLast() : iterator.Seek(from);
+                isCachedOnly ? iterator.Valid() : Checked(iterator);
+                _ = isBackwards ? iterator.Prev() : iterator.Next())
             {
                 if (!row(iterator.Key(), iterator.Value()))
                 {
-                    return;
+                    return true;
                 }
             }
+
+            Native.Instance.rocksdb_iter_get_error(iterator.Handle, out var error);
+            return IsNone(error);
         }
         finally
         {
@@ -285,6 +297,23 @@ internal sealed class StoreDatabase
 
         Native.Instance.rocksdb_iter_get_error(iterator.Handle);
         return false;
+    }
+
+    private static ReadOptions CachedOnly(ReadOptions options)
+    {
+        Native.Instance.rocksdb_readoptions_set_read_tier(options.Handle, BlockCacheTier);
+        return options;
+    }
+
+    // Frees the text of an error. An exception would cost more than the read from the file.
+    private static bool IsNone(IntPtr error)
+    {
+        if (error != IntPtr.Zero)
+        {
+            Native.Instance.rocksdb_free(error);
+        }
+
+        return error == IntPtr.Zero;
     }
 
     private sealed class KeptFiles(StoreDatabase owner) : IDisposable

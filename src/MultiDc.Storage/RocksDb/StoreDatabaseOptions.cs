@@ -18,7 +18,7 @@ internal static class StoreDatabaseOptions
         {
             { LogFamily, InsertedInOrder(Uncompressed(Family(cache, options.WriteBufferBytes / 2))) },
             { HardFamily, Family(cache, options.WriteBufferBytes / 16) },
-            { StateFamily, InsertedInOrder(Family(cache, options.WriteBufferBytes / 2)) },
+            { StateFamily, InsertedInOrder(Family(ForLookups(Tables(cache)), options.WriteBufferBytes / 2)) },
         };
 
         var database = new DbOptions()
@@ -125,15 +125,29 @@ internal static class StoreDatabaseOptions
     /// <summary>Entries are deleted soon, so their compression is not worth the processor time.</summary>
     private static ColumnFamilyOptions Uncompressed(ColumnFamilyOptions family) => family.SetCompression(Compression.No);
 
-    private static ColumnFamilyOptions Family(Cache cache, long writeBufferBytes) => new ColumnFamilyOptions()
+    /// <summary>
+    /// Rows are looked up one by one, and may not fit into the cache. So filters and indexes are split into blocks, and all blocks are
+    /// small. Otherwise a lookup that misses the cache loads the filter and the index of a whole file.
+    /// </summary>
+    private static BlockBasedTableOptions ForLookups(BlockBasedTableOptions tables)
+    {
+        Native.Instance.rocksdb_block_based_options_set_partition_filters(tables.Handle, 1);
+        return tables.SetIndexType(BlockBasedTableIndexType.TwoLevelIndex).SetBlockSize(4 * 1024);
+    }
+
+    private static BlockBasedTableOptions Tables(Cache cache) => new BlockBasedTableOptions()
+        .SetBlockCache(cache)
+        .SetCacheIndexAndFilterBlocks(true)
+        .SetPinL0FilterAndIndexBlocksInCache(true)
+        .SetFilterPolicy(BloomFilterPolicy.Create(10, use_block_based_builder: false))
+        .SetBlockSize(16 * 1024);
+
+    private static ColumnFamilyOptions Family(Cache cache, long writeBufferBytes) => Family(Tables(cache), writeBufferBytes);
+
+    private static ColumnFamilyOptions Family(BlockBasedTableOptions tables, long writeBufferBytes) => new ColumnFamilyOptions()
         .SetWriteBufferSize((ulong)writeBufferBytes)
         .SetMaxWriteBufferNumber(3)
         .SetCompression(Compression.Lz4)
         .SetLevelCompactionDynamicLevelBytes(true)
-        .SetBlockBasedTableFactory(new BlockBasedTableOptions()
-            .SetBlockCache(cache)
-            .SetCacheIndexAndFilterBlocks(true)
-            .SetPinL0FilterAndIndexBlocksInCache(true)
-            .SetFilterPolicy(BloomFilterPolicy.Create(10, use_block_based_builder: false))
-            .SetBlockSize(16 * 1024));
+        .SetBlockBasedTableFactory(tables);
 }

@@ -22,7 +22,10 @@ internal sealed class StoreMetrics : IDisposable
     private readonly Histogram<int> batchWrites;
     private readonly Counter<long> fenced;
     private readonly Counter<long> refusedFull;
+    private readonly Counter<long> scannedRows;
+    private readonly Counter<long> diskReads;
     private Func<int>? queueDepth;
+    private Func<int>? waitingReads;
     private Func<long>? appliedBytes;
     private Func<long>? handedOverBytes;
     private Func<StoreHealth>? health;
@@ -41,6 +44,13 @@ internal sealed class StoreMetrics : IDisposable
             "multidc.store.fenced", "{write}", "Writes refused because a later opening of the replica exists.");
         refusedFull = meter.CreateCounter<long>(
             "multidc.store.refused_full", "{write}", "Writes refused because the disk has too little free space.");
+        scannedRows = meter.CreateCounter<long>("multidc.store.rows.scanned", "{row}", "Rows that scans have read from RocksDB.");
+        diskReads = meter.CreateCounter<long>(
+            "multidc.store.disk.reads", "{read}",
+            "Reads that RocksDB's cache could not serve, by way: 'ahead', 'awaited', or with a full queue 'not_ahead', 'by_caller'.");
+        meter.CreateObservableUpDownCounter(
+            "multidc.store.disk.reads.waiting", () => Observe(waitingReads), "{job}",
+            "Jobs that wait for a thread that reads from the disk. Each has up to 8 rows, or a page of a scan.");
         meter.CreateObservableUpDownCounter(
             "multidc.store.queue.depth", () => Observe(queueDepth), "{write}", "Writes that wait for a commit.");
         meter.CreateObservableUpDownCounter(
@@ -68,6 +78,12 @@ internal sealed class StoreMetrics : IDisposable
         (this.queueDepth, this.health, this.appliedBytes, this.handedOverBytes, this.disk) =
         (queueDepth, health, appliedBytes, handedOverBytes, disk);
 
+    public void WatchReads(Func<int> waiting) => waitingReads = waiting;
+
+    public void Scanned(int rows) => scannedRows.Add(rows);
+
+    public void ReadFromDisk(int reads, string way) => diskReads.Add(reads, new KeyValuePair<string, object?>("way", way));
+
     public void Committed(int writes, TimeSpan took)
     {
         batchWrites.Record(writes);
@@ -83,7 +99,7 @@ internal sealed class StoreMetrics : IDisposable
     /// <summary>Ends the metrics. The meter of a factory stays until the factory ends, but shows nothing more.</summary>
     public void Dispose()
     {
-        (queueDepth, appliedBytes, handedOverBytes, health, disk) = (null, null, null, null, null);
+        (queueDepth, appliedBytes, handedOverBytes, health, disk, waitingReads) = (null, null, null, null, null, null);
         meter.Dispose();
     }
 

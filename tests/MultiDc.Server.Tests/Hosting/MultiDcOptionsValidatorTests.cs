@@ -32,6 +32,13 @@ public sealed class MultiDcOptionsValidatorTests
     }
 
     [Fact]
+    public void The_cache_of_the_store_has_room_for_its_write_buffers()
+    {
+        Assert.Empty(Problems(static options => options.StoreCacheBytes = 8 << 20));
+        Assert.Single(Problems(static options => options.StoreCacheBytes = 512));
+    }
+
+    [Fact]
     public void Refills_have_a_rate_that_can_complete_one()
     {
         Assert.Empty(Problems(static options => options.RefillBytesPerSecond = 64 * 1024));

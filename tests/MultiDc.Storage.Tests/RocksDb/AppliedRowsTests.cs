@@ -227,7 +227,9 @@ public sealed class AppliedRowsTests : IDisposable
 
         waiting.Add(batch);
         var slot = new ReplicaSlot(0, RocksDbTestStore.Shard, storage.Epoch.Value, 1);
-        using var view = new RocksDbStateView(slot, 1, new LogIndex(1), store.Database, store.Database.TakeSnapshot(), waiting.InOrder());
+        using var metrics = new StoreMetrics(null);
+        using var view = new RocksDbStateView(
+            slot, 1, new LogIndex(1), store.Database, store.Database.TakeSnapshot(), waiting.InOrder(), store.Readers, metrics);
         for (var i = 0; i < 200; i++)
         {
             var (from, to) = ($"{random.Next(-1, 1001):D4}", i == 0 ? null : $"{random.Next(1001):D4}");

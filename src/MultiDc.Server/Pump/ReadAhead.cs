@@ -1,0 +1,95 @@
+using MultiDc.Grains;
+using MultiDc.Server.StateMachine;
+using MultiDc.Storage;
+
+namespace MultiDc.Server.Pump;
+
+/// <summary>
+/// A write reads the row that it replaces. If that is on disk, the state machine would wait for one row after the other. So the store reads
+/// the rows of appended entries together, while these are replicated. That only fills its cache: the state machine still reads for itself.
+/// Nothing happens while the store finds all rows in memory. Only the pump's own turns use this class.
+/// </summary>
+internal sealed class ReadAhead(IReplicaState state)
+{
+    // More could push the first rows out of the cache before they are used.
+    private const long MaxBytesOfBatch = 4 * 1024 * 1024;
+
+    // In the order of the log. Each has entries that are not applied yet, so the limits of the log are also the limits of this queue.
+    private readonly Queue<(LogIndex First, LogIndex Last, Task Reading)> begun = new();
+    private LogIndex lastBegun;
+
+    /// <summary>Begins to read for entries that were appended to the log.</summary>
+    public void Begin(IReadOnlyList<LogEntry> entries)
+    {
+        if (entries.Count == 0 || !state.ReadsFromDisk)
+        {
+            return;
+        }
+
+        if (entries[0].Index <= lastBegun)
+        {
+            // Another leader replaces entries.
+            begun.Clear();
+        }
+
+        lastBegun = entries[^1].Index;
+        begun.Enqueue((entries[0].Index, lastBegun, ReadAsync(entries)));
+    }
+
+    /// <summary>Waits for the rows of the entries that are applied next.</summary>
+    public ValueTask WaitAsync(IReadOnlyList<LogEntry> entries) =>
+        begun.Count == 0 && !state.ReadsFromDisk ? ValueTask.CompletedTask : WaitForRowsAsync(entries);
+
+    private async ValueTask WaitForRowsAsync(IReadOnlyList<LogEntry> entries)
+    {
+        var (first, last) = (entries[0].Index, entries[^1].Index);
+        while (begun.TryPeek(out var passed) && passed.Last < first)
+        {
+            begun.Dequeue();
+        }
+
+        if (state.ReadsFromDisk && (begun.Count == 0 || begun.Peek().First > first))
+        {
+            // These entries were appended before a restart, or while all rows were in memory.
+            await ReadAsync(entries);
+        }
+
+        while (begun.TryPeek(out var next) && next.First <= last)
+        {
+            await next.Reading;
+            if (next.Last > last)
+            {
+                break;
+            }
+
+            begun.Dequeue();
+        }
+    }
+
+    private Task ReadAsync(IReadOnlyList<LogEntry> entries) =>
+        KeyValueReader.ReadAheadAsync(state, entries.SelectMany(KeysOf), MaxBytesOfBatch);
+
+    private static IEnumerable<ReadOnlyMemory<byte>> KeysOf(LogEntry entry)
+    {
+        try
+        {
+            return entry.Kind == EntryKind.Command && KeyValueCommandCodec.Decode(entry.Payload) is WriteCommand write
+                ? KeysOf(write.Operation)
+                : [];
+        }
+        catch (FormatException)
+        {
+            // The entry may never be committed. If it is, the state machine stops at it.
+            return [];
+        }
+    }
+
+    private static IEnumerable<ReadOnlyMemory<byte>> KeysOf(WriteOperation operation) => operation switch
+    {
+        BatchOperation batch => batch.Keys,
+
+        // Their keys only name the shard.
+        GrantLeaseOperation or KeepAliveOperation or RevokeLeaseOperation or ForgetGuardOperation => [],
+        _ => [operation.Key],
+    };
+}

@@ -1,0 +1,130 @@
+using MultiDc.Grains;
+using MultiDc.Raft;
+using MultiDc.Server.Pump;
+using MultiDc.Server.StateMachine;
+using MultiDc.Storage;
+using static MultiDc.Server.Tests.Replication.Writes;
+
+namespace MultiDc.Server.Tests.Replication;
+
+[Trait("Tier", "quick")]
+public sealed class PumpReadAheadTests
+{
+    [Fact]
+    public void Rows_are_read_while_the_entry_is_replicated_and_applying_waits_for_them()
+    {
+        using var group = new PumpGroup();
+        var disks = group.Replicas.ToDictionary(static replica => replica, replica =>
+        {
+            PumpGroup.Stop(replica);
+            var disk = new ColdStorage(PumpGroup.Take(replica.Store.OpenAsync(replica.Name, null))!);
+            group.StartPump(replica, disk);
+            return disk;
+        });
+        var leader = group.ElectLeader();
+        var session = group.OpenSession(leader);
+        Assert.IsType<Applied>(group.Put(leader, session, 1, "warm", "v"));
+        Assert.All(disks.Values, static disk => Assert.Empty(disk.Asked));
+
+        var read = new TaskCompletionSource();
+        disks[leader].Reading = read.Task;
+        foreach (var disk in disks.Values)
+        {
+            disk.ReadsFromDisk = true;
+        }
+
+        var put = PumpGroup.Propose(leader, Put(session, 2, "cold", "v"));
+        leader.Scheduler.RunUntilIdle();
+        Assert.Equal(["cold"], disks[leader].Asked);
+        group.Run();
+        Assert.False(put.IsCompleted);
+
+        read.SetResult();
+        Assert.IsType<Applied>(group.Settled(put).Result);
+        Assert.Equal(["cold"], disks[leader].Asked);
+        Assert.All(disks.Values, static disk => Assert.Contains("cold", disk.Asked));
+    }
+
+    [Fact]
+    public void Entries_from_before_a_restart_are_read_when_they_are_applied_and_replaced_ones_are_not_waited_for()
+    {
+        var disk = new ColdStorage(null!) { ReadsFromDisk = true, Reading = new TaskCompletionSource().Task };
+        var readAhead = new ReadAhead(disk);
+        readAhead.Begin([Entry(2, "replaced")]);
+        disk.Reading = Task.CompletedTask;
+        readAhead.Begin([Entry(2, "b"), Entry(3, "c")]);
+        foreach (var entry in new[] { Entry(1, "a"), Entry(2, "b"), Entry(3, "c") })
+        {
+            Assert.True(readAhead.WaitAsync([entry]).AsTask().IsCompletedSuccessfully);
+        }
+
+        Assert.Equal(["replaced", "b", "c", "a"], disk.Asked);
+    }
+
+    [Fact]
+    public void All_keys_of_a_batch_are_read_and_an_unknown_command_is_left_to_the_state_machine()
+    {
+        var disk = new ColdStorage(null!) { ReadsFromDisk = true };
+        var batch = new BatchOperation(Bytes("a"), [], [new PutOperation(Bytes("a"), default)], [new DeleteOperation(Bytes("b"))]);
+        new ReadAhead(disk).Begin([
+            new(new(new(1), new(1)), EntryKind.Command, new byte[] { 99 }),
+            new(new(new(1), new(2)), EntryKind.WithheldCommand, default),
+            new(new(new(1), new(3)), EntryKind.Command, KeyValueCommandCodec.Encode(new WriteCommand(new(1), new(1), batch))),
+        ]);
+        Assert.Equal(["a", "b"], disk.Asked.Distinct());
+    }
+
+    private static LogEntry Entry(ulong index, string key) =>
+        new(new(new(1), new(index)), EntryKind.Command, KeyValueCommandCodec.Encode(Put(new(1), index, key, "v")));
+
+    /// <summary>Notes the keys that are read ahead.</summary>
+    private sealed class ColdStorage(IReplicaStorage inner) : IReplicaStorage, IReplicaState
+    {
+        public List<string> Asked { get; } = [];
+
+        public Task Reading { get; set; } = Task.CompletedTask;
+
+        public bool ReadsFromDisk { get; set; }
+
+        public ReplicaName Replica => inner.Replica;
+
+        public Epoch Epoch => inner.Epoch;
+
+        public RaftRecovery Recovered => inner.Recovered;
+
+        public IReplicaState State => this;
+
+        public LogIndex Applied => inner.State.Applied;
+
+        public LogIndex DurableApplied => inner.State.DurableApplied;
+
+        public Task ReadAheadAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes)
+        {
+            Asked.AddRange(keys.Select(static key => Text(StateRows.KeyOfEntryRow(key))));
+            return Reading;
+        }
+
+        public ValueTask WriteAsync(ReplicaWrite write, CancellationToken cancellationToken = default) =>
+            inner.WriteAsync(write, cancellationToken);
+
+        public ValueTask ConfirmEpochAsync(CancellationToken cancellationToken = default) => inner.ConfirmEpochAsync(cancellationToken);
+
+        public ValueTask CompactToAsync(SnapshotMetadata to, CancellationToken cancellationToken = default) =>
+            inner.CompactToAsync(to, cancellationToken);
+
+        public ValueTask ApplyAsync(StateBatch batch, LogIndex applied, CancellationToken cancellationToken = default) =>
+            inner.State.ApplyAsync(batch, applied, cancellationToken);
+
+        public ValueTask FlushAsync(CancellationToken cancellationToken = default) => inner.State.FlushAsync(cancellationToken);
+
+        public ValueTask<ReadOnlyMemory<byte>?> GetAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) =>
+            inner.State.GetAsync(key, cancellationToken);
+
+        public IReplicaStateView OpenView() => inner.State.OpenView();
+
+        public ValueTask<IStagedSnapshot> StageAsync(SnapshotMetadata snapshot, CancellationToken cancellationToken = default) =>
+            inner.State.StageAsync(snapshot, cancellationToken);
+
+        public ValueTask DisposeAsync() => inner.DisposeAsync();
+    }
+}
