@@ -55,9 +55,6 @@ internal sealed partial class DatacenterLanes : IDisposable
         (lane is { Link.IsUp: true } ? lane : common).Add(frame);
     }
 
-    /// <summary>The connection to the replica's silo, or else to its datacenter.</summary>
-    public IDatacenterLink LinkTo(ReplicaAddress replica) => LanesOf(replica) is [{ Link.IsUp: true } first, ..] ? first.Link : Link;
-
     public void Dispose()
     {
         stopping.Cancel();

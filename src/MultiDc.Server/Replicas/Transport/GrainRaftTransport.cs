@@ -55,9 +55,6 @@ internal sealed class GrainRaftTransport : IRaftTransport, IDisposable
         }
     }
 
-    /// <summary>The connection to the replica's silo, or else to its datacenter. Null if the datacenter is not known.</summary>
-    public IDatacenterLink? LinkTo(ReplicaAddress replica) => ways.Outboxes.GetValueOrDefault(replica.Datacenter)?.LinkTo(replica);
-
     public async Task<SnapshotChunkReply> SendChunkAsync(ReplicaSender sender, ReplicaId to, SnapshotChunk chunk, TimeSpan timeout)
     {
         try
