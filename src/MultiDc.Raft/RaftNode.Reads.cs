@@ -75,19 +75,25 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// Asks as many followers as make a majority with this leader. Returns false if all must be asked. That is always so with leases, which
-    /// rest on rounds to all.
+    /// Finds as many followers as make a majority with this leader. Returns false if all must be asked. That is always so with leases,
+    /// which rest on rounds to all.
     /// </summary>
-    private bool TryAskQuickest(Leadership leading)
+    private bool TryFindQuickest(Leadership leading, out ReadOnlySpan<ReplicaId> quickest)
     {
+        quickest = [];
         if (!options.AskQuickestForReads || leading.Lease is not null || Configuration.IsJoint || !Configuration.IsVoter(Id))
         {
             return false;
         }
 
         var needed = Configuration.Voters.Length / 2;
-        var quickest = leading.QuickestToAnswer.First(needed, leading.Followers.IsNoVoter);
-        if (quickest.Length < needed)
+        quickest = leading.QuickestToAnswer.First(needed, leading.Followers.IsNoVoter);
+        return quickest.Length == needed;
+    }
+
+    private bool TryAskQuickest(Leadership leading)
+    {
+        if (!TryFindQuickest(leading, out var quickest))
         {
             return false;
         }

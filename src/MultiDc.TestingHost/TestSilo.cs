@@ -119,6 +119,8 @@ public sealed class TestSilo
         orleans.Services.AddSingleton<IReplicaStore>(_ => store!);
         orleans.Services.AddSingleton<IRaftTransport>(services => new FaultyRaftTransport(
             services.GetRequiredService<GrainRaftTransport>(), cluster.Raft, services.GetRequiredService<IDatacenterLinks>()));
+        orleans.Services.AddSingleton<IProbeCalls>(
+            services => new FaultyProbeCalls(services.GetRequiredService<GrainProbeCalls>(), cluster.Raft));
 
         // The check of connections stays on: it spares a silo that is only slow, and a crash resets its connections.
         orleans.Configure<ClusterMembershipOptions>(static membership =>

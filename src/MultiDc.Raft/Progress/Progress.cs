@@ -260,6 +260,9 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
         }
     }
 
+    /// <summary>A probe has confirmed the round. It did not travel with the appends, so it says nothing about them.</summary>
+    public void ProbeAnswered(ulong round) => ConfirmedRound = Math.Max(ConfirmedRound, round);
+
     public override string ToString() =>
         $"{State} match={Match} next={Next}"
         + (State == ProgressState.Replicate ? $" inflight={Inflight}" : "")

@@ -29,6 +29,9 @@ internal sealed record ReplicaSender(ReplicaAddress Address, Guid StoreId, Stora
     /// <summary>Where the members of its group stand; null: where they were founded.</summary>
     public GroupMembers? Members { get; init; }
 
+    /// <inheritdoc cref="ReplicaFrame.AnswersProbes"/>
+    public bool AnswersProbes { get; init; }
+
     /// <summary>A frame for a replica; which of its datacenter's, its Raft id tells.</summary>
     /// <param name="to">The replica.</param>
     /// <param name="messages">Of these, the ones for it are in the frame.</param>
@@ -36,6 +39,7 @@ internal sealed record ReplicaSender(ReplicaAddress Address, Guid StoreId, Stora
         new(shard, from, StoreId, Epoch.Value, OpeningId, FrameMessages.Encode(messages, to))
         {
             Member = Member,
+            AnswersProbes = AnswersProbes,
             ToOrdinal = GroupMembers.OrdinalOf(to) is > 1 and var ordinal ? ordinal : 0,
         };
 }

@@ -16,6 +16,10 @@ internal interface IReplicaPeerGrain : IGrainWithStringKey
     [OneWay, AlwaysInterleave, Alias("Deliver")]
     Task DeliverAsync(ReplicaFrame frame, SiloCredential credential);
 
+    /// <summary>Returns for each stamp whether a replica of this grain's silo has it now. Any shard's may be among them.</summary>
+    [AlwaysInterleave, Alias("Probe")]
+    Task<ImmutableArray<bool>> ProbeAsync(ImmutableArray<ReplicaStamp> stamps, SiloCredential credential);
+
     /// <summary>Delivers a part of a snapshot.</summary>
     [AlwaysInterleave, Alias("DeliverChunk")]
     Task<SnapshotChunkReply> DeliverChunkAsync(SnapshotChunk chunk, SiloCredential credential);

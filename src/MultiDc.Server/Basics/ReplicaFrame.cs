@@ -26,6 +26,10 @@ internal sealed record ReplicaFrame(
     [Id(7)]
     public int ToOrdinal { get; init; }
 
+    /// <summary>True if the sender's silo answers probes for this opening (<see cref="ReplicaStamp"/>). Since release 0.3.0.</summary>
+    [Id(8)]
+    public bool AnswersProbes { get; init; }
+
     /// <summary>The sender, according to the frame.</summary>
     public GroupMember Sender => GroupMember.Of(Shard, From, Member);
 

@@ -20,6 +20,10 @@ internal sealed class ReplicaMetrics : IDisposable
         FramesReceived = meter.CreateCounter<long>("multidc.transport.frames.received", "{frame}", "Frames received in parcels, by lane.");
         FramesForwarded = meter.CreateCounter<long>(
             "multidc.transport.frames.forwarded", "{frame}", "Frames passed on one by one, because this silo does not run their replica.");
+        ProbesSent = meter.CreateCounter<long>(
+            "multidc.transport.probes", "{probe}", "Probes sent to other silos, each for the reads of many shards, by datacenter.");
+        ProbeFallbacks = meter.CreateCounter<long>(
+            "multidc.replica.probes.fallbacks", "{round}", "Times that a probe did not confirm a leader, so that it sent heartbeats.");
         CallsRefused = meter.CreateCounter<long>("multidc.silo.calls.refused", "{call}", "Calls that only silos may make and that came without the right credential; any is an alert.");
         ConnectionsRefused = meter.CreateCounter<long>(
             "multidc.silo.connections.refused", "{connection}",
@@ -73,6 +77,10 @@ internal sealed class ReplicaMetrics : IDisposable
     public Counter<long> FramesReceived { get; }
 
     public Counter<long> FramesForwarded { get; }
+
+    public Counter<long> ProbesSent { get; }
+
+    public Counter<long> ProbeFallbacks { get; }
 
     public Counter<long> CallsRefused { get; }
 

@@ -85,7 +85,12 @@ internal static class SiloServices
     public static IServiceCollection AddReplicas(this IServiceCollection services, MultiDcOptions options)
     {
         services.TryAddSingleton<IRaftTransport>(static provider => provider.Get<GrainRaftTransport>());
+        services.TryAddSingleton<IProbeCalls>(static provider => provider.Get<GrainProbeCalls>());
         services
+            .AddSingleton<GrainProbeCalls>()
+            .AddSingleton<LocalStamps>()
+            .AddSingleton(static provider => provider.Create<SiloProbes>(
+                provider.Get<PumpScheduler>(), provider.Get<ILogger<SiloProbes>>()))
             .AddSingleton(static provider => provider.Create<GrainRaftTransport>(new OutboxOptions(), provider.Get<PumpScheduler>()))
             .AddSingleton<ReplicaHomeClient>()
             .AddSingleton<IReplicaLocator>(static provider => provider.Get<ReplicaHomeClient>())

@@ -33,6 +33,7 @@ internal sealed class PumpLoop
     private readonly ReplicaWriter writer;
     private readonly LeaderPlacement placement;
     private readonly LeaderSuspicion suspicion;
+    private readonly PublishedStamp stamp;
     private readonly Func<ReplicaPlace?> findLeader;
     private readonly Func<MonotonicTime> readClock;
     private readonly int epochCheckTicks;
@@ -68,6 +69,8 @@ internal sealed class PumpLoop
         KeyLeases = new(setup, Node, stateMachine, inbox, turns, background, stopping.Token);
         Clock = new(setup.Time, Node, stateMachine, inbox, turns);
         Lease = new(Node, storage, readClock, usesLeases && storage.CanBeReadAnywhere);
+        stamp = new(setup.Stamps, setup.Sender.OpeningId, storage);
+        Probes = new(setup, Node, turns);
         Size = new(storage.State, stateMachine, turns);
         Status = new(setup, Node);
 
@@ -88,6 +91,8 @@ internal sealed class PumpLoop
     public HeldBackApply HeldBack { get; }
 
     public PublishedLease Lease { get; }
+
+    public ProbedReads Probes { get; }
 
     public StateSize Size { get; }
 
@@ -394,6 +399,7 @@ internal sealed class PumpLoop
     {
         ObserveTime();
         await writer.EndUnlessInBackgroundAsync();
+        Probes.Begin();
         var applies = HeldBack.Decide();
         while (Node.TryGetReady(applies, out var ready))
         {
@@ -406,6 +412,9 @@ internal sealed class PumpLoop
 
     private async ValueTask CarryOutAsync(Ready ready)
     {
+        // Probes must not confirm an earlier term once anything of this one is written or sent.
+        stamp.Publish(Node.Term);
+
         // Revoke the published lease before a message leaves that may end it, or that announces a later commit.
         Lease.Publish();
 
@@ -543,6 +552,7 @@ internal sealed class PumpLoop
         setup.Metrics.Stops.Add(1, new KeyValuePair<string, object?>("reason", stop.Reason.ToString()));
         PumpLog.Stopped(setup.Logger, setup.Sender.Address, stop.Reason, stop.Detail);
         Lease.Revoke();
+        stamp.Revoke();
         inbox.Close();
         Ticks.Dispose();
         KeyLeases.Dispose();

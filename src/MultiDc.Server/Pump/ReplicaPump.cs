@@ -103,6 +103,9 @@ internal sealed class ReplicaPump : IAsyncDisposable
     /// <inheritdoc cref="PumpTicks.Tick"/>
     public void Tick() => loop.Ticks.Tick();
 
+    /// <inheritdoc cref="ProbedReads.Learn"/>
+    public void LearnOpening(ReplicaId member, ReplicaFrame frame) => loop.Probes.Learn(member, frame);
+
     /// <summary>
     /// Delivers a Raft message. False if it was dropped. Only a witness gets a snapshot here, as it stores no state. Others get chunks.
     /// </summary>

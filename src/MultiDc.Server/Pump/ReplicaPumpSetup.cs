@@ -53,6 +53,12 @@ internal sealed record ReplicaPumpSetup
     /// <summary>Chooses the quickest followers together with the silo's other leaders. Null: the replica chooses alone.</summary>
     public FollowerChoice? Followers { get; init; }
 
+    /// <summary>Where the replica publishes its stamp. Null: its silo answers no probes for it.</summary>
+    public LocalStamps? Stamps { get; init; }
+
+    /// <summary>The silo's probes of other silos. Null: heartbeats confirm all reads.</summary>
+    public SiloProbes? Probes { get; init; }
+
     /// <summary>What the silo suspects of other datacenters. Null: only the election timeout finds a lost leader.</summary>
     public ISuspicions? Suspicions { get; init; }
 

@@ -35,6 +35,7 @@ internal sealed class ReplicaPumpFactory(
         {
             Member = self.ToWire(),
             Members = members,
+            AnswersProbes = opened.Storage.CanBeReadAnywhere,
         };
         var pump = new ReplicaPump(new()
         {
@@ -73,6 +74,8 @@ internal sealed class ReplicaPumpFactory(
                 shared.Quickest,
                 id => members.PlaceOf(id) is { } place ? judge.StoreOf(new(ReplicaAddress.Of(address.Shard, place), id)) : Guid.Empty),
             Suspicions = shared.Suspicions,
+            Stamps = shared.Stamps,
+            Probes = shared.Probes,
             PreferredLeaders = () => policies.LeadersOf(address.Shard.Keyspace),
             History = new(
                 new()

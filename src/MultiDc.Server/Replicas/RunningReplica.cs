@@ -253,6 +253,7 @@ internal sealed partial class RunningReplica(
 
         var sender = frame.Sender.Id;
         members.Learn(sender, frame.From);
+        pump.LearnOpening(sender, frame);
         foreach (var message in messages)
         {
             // Ignore messages in the name of another replica.

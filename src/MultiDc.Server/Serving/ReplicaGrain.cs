@@ -253,6 +253,9 @@ internal sealed class ReplicaGrain(
 
     public Task DeliverAsync(ReplicaFrame frame, SiloCredential credential) => peerRequests.TakeAsync(frame);
 
+    public Task<ImmutableArray<bool>> ProbeAsync(ImmutableArray<ReplicaStamp> stamps, SiloCredential credential) =>
+        ServiceProvider.GetRequiredService<Pump.LocalStamps>().AnswerAsync(stamps);
+
     public Task<SnapshotChunkReply> DeliverChunkAsync(SnapshotChunk chunk, SiloCredential credential) =>
         lifecycle.Running is { } replica ? replica.TakeChunkAsync(chunk) : Task.FromResult(new SnapshotChunkReply(false));
 

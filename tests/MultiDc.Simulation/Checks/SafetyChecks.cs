@@ -1,3 +1,4 @@
+using MultiDc.Server.Basics;
 using MultiDc.Storage;
 
 namespace MultiDc.Simulation;
@@ -47,6 +48,7 @@ internal sealed class SafetyChecks : IDiskWitness
         configurations = new(violations, Committed, world.RareEvents, world.Plan.Moves is null ? null : Seats);
         Erased = new(violations, Committed);
         Reads = new(violations, Committed);
+        Stamps = new(violations);
         Memory = new(violations);
         Leases = new(violations, world.Plan.MaxDriftPpm);
     }
@@ -54,6 +56,8 @@ internal sealed class SafetyChecks : IDiskWitness
     public CommittedLog Committed { get; }
 
     public FreshReads Reads { get; }
+
+    public CurrentStamps Stamps { get; }
 
     public NothingSaidIsForgotten Memory { get; }
 
@@ -108,12 +112,13 @@ internal sealed class SafetyChecks : IDiskWitness
     public void HandedIn(ReplicaProcess process) => bounds.Observe(process, world.Plan);
 
     /// <summary>Looks at everything a replica is about to say.</summary>
-    public void Sending(ReplicaProcess process, IReadOnlyList<RaftMessage> messages)
+    public void Sending(ReplicaProcess process, ReplicaSender sender, IReadOnlyList<RaftMessage> messages)
     {
         foreach (var message in messages)
         {
             votes.Sending(process, message);
             durability.Sending(process, message);
+            Stamps.Sending(process, sender, message);
         }
     }
 

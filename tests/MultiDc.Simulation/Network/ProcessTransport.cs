@@ -9,7 +9,7 @@ internal sealed class ProcessTransport(SimulatedWorld world, ReplicaProcess proc
 
     public void Send(ReplicaSender sender, IReadOnlyList<RaftMessage> messages)
     {
-        world.Checks.Sending(process, messages);
+        world.Checks.Sending(process, sender, messages);
         for (var i = 0; i < messages.Count; i++)
         {
             var to = messages[i].To;
@@ -31,6 +31,7 @@ internal sealed class ProcessTransport(SimulatedWorld world, ReplicaProcess proc
                 process.Replica, receiver, new(sender.Address.Shard, sender.Address.Datacenter, sender.StoreId, sender.Epoch.Value, sender.OpeningId, FrameMessages.Encode(together))
                 {
                     Member = sender.Member,
+                    AnswersProbes = sender.AnswersProbes,
                 }));
         }
     }

@@ -143,6 +143,18 @@ internal enum RareEvent
 
     /// <summary>A replica was erased, because another one has its seat.</summary>
     MovedAway,
+
+    /// <summary>A probe confirmed a leader.</summary>
+    ProbeConfirmed,
+
+    /// <summary>A silo did not have the stamp that a probe asked for.</summary>
+    ProbeRefused,
+
+    /// <summary>A probe was not answered in time.</summary>
+    ProbeTimedOut,
+
+    /// <summary>An empty probe was answered, after a probe had failed.</summary>
+    ProbesResumed,
 }
 
 /// <summary>Counts them.</summary>

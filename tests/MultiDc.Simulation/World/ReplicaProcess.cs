@@ -47,6 +47,9 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
     /// <summary>What it does besides if replicas move; null: they do not.</summary>
     public SeatedReplica? Seated { get; }
 
+    /// <summary>Each process is a silo of its own here. So a probe may reach a zombie instead of its successor, or the reverse.</summary>
+    public LocalStamps Stamps { get; } = new();
+
     public bool IsPaused { get; private set; }
 
     public bool IsEnded { get; private set; }
@@ -163,6 +166,7 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
             return;
         }
 
+        pump.LearnOpening(frame.From.Id, frame.Frame);
         foreach (var message in frame.Messages)
         {
             if (message.From == frame.From.Id && message.To == Replica.Id && !pump.TryDeliver(message))
@@ -298,9 +302,14 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
                 return;
             }
 
+            // Some processes are of an earlier release, which knows no probes.
+            var hasProbes = world.Plan.HasProbes && !world.Random.Branch(3_000_000 + randomName).OneIn(8);
+            var sender = Seated?.Sender ?? new(Replica.Address, store.Identity.StoreId, opening.Epoch, Guid.NewGuid());
             Pump = new(new()
             {
-                Sender = Seated?.Sender ?? new(Replica.Address, store.Identity.StoreId, opening.Epoch),
+                Sender = sender with { AnswersProbes = hasProbes && opening.CanBeReadAnywhere },
+                Stamps = hasProbes ? Stamps : null,
+                Probes = hasProbes ? new(new ProcessProbeCalls(world, this), scheduler, Replica.Clock, world.Metrics, world.Logger) : null,
                 Members = Seated?.Members ?? world.Members,
                 Range = HashRange.Full,
                 Node = world.Plan.Node with { Id = Replica.Id, Probes = world.Probes },
@@ -425,6 +434,9 @@ internal sealed class ReplicaSighting
     public RaftRole Role { get; set; }
 
     public Term Term { get; set; }
+
+    /// <summary>The greatest term of its messages, if it answers probes.</summary>
+    public Term TermSaid { get; set; }
 
     public LogIndex Commit { get; set; }
 

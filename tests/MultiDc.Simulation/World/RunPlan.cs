@@ -35,6 +35,11 @@ internal sealed record RunPlan
     /// <summary>Whether replicas go on while their stores write, also where the stores must ask who is the newest.</summary>
     public required bool StoresGoOnWhileWriting { get; init; }
 
+    /// <summary>After this time a probe counts as lost. Zero: there are no probes, and heartbeats confirm all reads.</summary>
+    public TimeSpan ProbeTimeout { get; init; }
+
+    public bool HasProbes => ProbeTimeout > TimeSpan.Zero;
+
     public required int LateParcelOneIn { get; init; }
 
     /// <summary>The stated bound: no clock runs faster or slower by more.</summary>
@@ -153,6 +158,7 @@ internal sealed record RunPlan
         };
         plan = seed > LastRecordedSeed ? plan with { Coordination = CoordinationPlan.Draw(random.Branch(8), plan.Node) } : plan;
         plan = seed > LastRecordedSeed ? plan.WithoutJam() : plan;
+        plan = seed > LastSeedOfMoves && random.Branch(31).OneIn(2) ? plan.WithProbes(random.Branch(32)) : plan;
         var hasMoves = seed is > LastSeedWithoutMoves and <= LastSeedOfMoves || (seed > LastSeedOfTests && random.Branch(10).OneIn(3));
         return hasMoves ? plan.WithMoves(MovesPlan.Draw(random.Branch(9))) : plan;
     }
@@ -165,6 +171,14 @@ internal sealed record RunPlan
     private RunPlan WithoutJam() => Node is { MaxAppendBytes: 1 } and ({ MaxInflightAppends: 1 } or { MaxInflightBytes: 1 })
         ? this with { Node = Node with { MaxUncommittedBytes = 1_500 } }
         : this;
+
+    // Mostly with what probes need. In the other runs, leases or the stores must keep leaders from using them.
+    private RunPlan WithProbes(RunRandom random) => this with
+    {
+        ProbeTimeout = TimeSpan.FromMilliseconds(random.PickOf(100, 1_000, 1_000, 200_000)),
+        StoresCanBeReadAnywhere = !random.OneIn(10),
+        Node = Node with { AskQuickestForReads = true, Lease = random.OneIn(4) ? Node.Lease : null },
+    };
 
     private RunPlan WithMoves(MovesPlan moves) => this with
     {
@@ -203,6 +217,7 @@ internal sealed record RunPlan
             + (Pump.FinishSnapshots ? ", snapshots go on under another leader" : ""),
         $"rounds: commit hint every {Node.CommitHintEntries} entries, followers apply {Pump.ApplyTogetherEntries} together, "
             + $"{(Pump.WakeForEveryWrite ? "every write wakes" : "a leader's own write need not wake")}",
+        $"probes: {(HasProbes ? $"lost after {ProbeTimeout.TotalMilliseconds:0} ms" : "none")}",
         $"turns: delay up to {Turns.MaxDelay.TotalMilliseconds:0.##} ms, hiccup one in {Turns.HiccupOneIn} up to {Turns.Hiccup.TotalMilliseconds:0} ms{(Turns.ShufflesTasks ? ", tasks in any order" : "")}",
         $"disk: flush {Disk.MinFlush.TotalMilliseconds:0.##}..{Disk.MaxFlush.TotalMilliseconds:0.##} ms, {Disk.SpikeChance:0.###} up to {Disk.MaxSpike.TotalMilliseconds:0} ms",
         $"links between datacenters: {Between}, one in {LateParcelOneIn} minutes late; within: {Within}",
