@@ -15,9 +15,15 @@ public sealed class ParcelGoldenTests : IDisposable
 
     // Since release 0.3.0, a frame says whether its sender answers probes.
     private const string WithProbesHex =
-        "XX";
+        "20E82020000921E820E8400D6F72646572730101E021E84007646331E041210100000002000300000000000000000001074119010700000001080103"
+        + "090411412104000000050006000000000000000000010101010103E020E820E8C00F011DE021E8C015E0412101000000020003000000000000000000"
+        + "01074119010700000001080103090411412104000000050006000000000000000000019B01090101E020E820E8400B63617274730105E021E8C015E0"
+        + "41210100000002000300000000000000000001094101412104000000050006000000000000000000010101010101E020E820E8C0430105E021E8C015"
+        + "E041210100000002000300000000000000000001094119010700000001080103090411412104000000050006000000000000000000010101010101E0"
+        + "E0E0E0";
 
-    private const string StampsHex = "YY";
+    private const string StampsHex =
+        "2020000521E84021040000000500060000000000000000000113E020E840210700000008000900000000000000000001B204E0E0E0";
 
     private readonly ServiceProvider services = new ServiceCollection().AddSerializer().BuildServiceProvider();
 
@@ -28,7 +34,6 @@ public sealed class ParcelGoldenTests : IDisposable
     {
         var frames = Parcel().Frames;
         var parcel = new RaftParcel(frames.SetItem(0, frames[0] with { AnswersProbes = true }));
-        Console.Error.WriteLine("HEX " + Convert.ToHexString(Serializer.SerializeToArray(parcel))); File.WriteAllText("/tmp/scratch/stamps/p.hex", Convert.ToHexString(Serializer.SerializeToArray(parcel)));
         Assert.Equal(WithProbesHex, Convert.ToHexString(Serializer.SerializeToArray(parcel)));
     }
 
@@ -37,7 +42,6 @@ public sealed class ParcelGoldenTests : IDisposable
     {
         ImmutableArray<ReplicaStamp> stamps = [new(new(4, 5, 6, new byte[8]), 9), new(new(7, 8, 9, new byte[8]), 300)];
         var serializer = services.GetRequiredService<Serializer<ImmutableArray<ReplicaStamp>>>();
-        File.WriteAllText("/tmp/scratch/stamps/s.hex", Convert.ToHexString(serializer.SerializeToArray(stamps)));
         Assert.Equal(StampsHex, Convert.ToHexString(serializer.SerializeToArray(stamps)));
     }
 
