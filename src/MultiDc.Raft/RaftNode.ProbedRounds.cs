@@ -18,7 +18,7 @@ public sealed record ProbedRound(Term Term, ulong Number, IReadOnlyList<ReplicaI
 public sealed partial class RaftNode
 {
     /// <summary>
-    /// Begins a round for the reads that wait, if probes can replace all its heartbeats. Call it before <see cref="TryGetReady"/>, which
+    /// Begins a round for the reads that wait, if probes can replace all its heartbeats. Call it before <c>TryGetReady</c>, which
     /// sends heartbeats for the reads that still wait. The host must begin the probes after this call.
     /// </summary>
     /// <param name="answersProbes">True if the host can probe the follower now.</param>
