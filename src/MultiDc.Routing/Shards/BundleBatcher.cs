@@ -88,7 +88,12 @@ internal sealed class BundleBatcher<TRequest, TReply>
     {
         var begunAt = time.GetTimestamp();
         var late = parts.FindAll(static part => !part.Answer.Task.IsCompleted);
-        late.ForEach(static part => part.Replica.StayApart());
+        if (2 * late.Count <= parts.Count)
+        {
+            // If most are late, the others were only refused at once.
+            late.ForEach(static part => part.Replica.StayApart());
+        }
+
         try
         {
             for (var missing = late.Count; missing > 0;)

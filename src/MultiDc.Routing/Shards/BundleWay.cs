@@ -10,6 +10,9 @@ internal sealed partial class BundleWay
     // One silo takes all bundles. If it fails, the others can still serve their shards.
     private static readonly TimeSpan TimeClosed = TimeSpan.FromSeconds(10);
 
+    // A caller with less time shows no failure of the silo.
+    private static readonly TimeSpan LeastPatience = TimeSpan.FromMilliseconds(500);
+
     private readonly TimeProvider time;
     private readonly ILogger logger;
     private readonly ShardRouterMetrics? metrics;
@@ -53,7 +56,8 @@ internal sealed partial class BundleWay
     {
         metrics?.Calls.Add(1);
         using var late = time.CreateTimer(
-            static self => ((BundleWay)self!).Close("a bundle has had no reply in time"), this, timeout, Timeout.InfiniteTimeSpan);
+            static self => ((BundleWay)self!).Close("a bundle has had no reply in time"), this,
+            timeout > LeastPatience ? timeout : LeastPatience, Timeout.InfiniteTimeSpan);
         try
         {
             return await grain.SendAsync(bundle).ConfigureAwait(false);

@@ -53,7 +53,7 @@ internal sealed class PumpLoop
         storage.ForgetRecoveredEntries();
         Memory = setup.LogBudget.Join(inbox.WakeAgain);
         stateMachine = new(storage.State, setup.Range);
-        readAhead = new(storage.State);
+        readAhead = new(storage.State, setup.Time);
         reads = new(options.MaxHeldReads, options.RetryAfter, setup.Metrics);
         appliedWaits = new(storage.State, options.MaxHeldReads, setup.Time);
         HeldBack = new(setup, Node, appliedWaits, Memory, inbox.WakeAgain);

@@ -9,8 +9,11 @@ namespace MultiDc.Server.Pump;
 /// the rows of appended entries together, while these are replicated. That only fills its cache: the state machine still reads for itself.
 /// Nothing happens while the store finds all rows in memory. Only the pump's own turns use this class.
 /// </summary>
-internal sealed class ReadAhead(IReplicaState state)
+internal sealed class ReadAhead(IReplicaState state, TimeProvider time)
 {
+    // The pump sends no heartbeat while it waits, and the reads of all shards may be before its own. Those of the state machine pass them.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(50);
+
     // More could push the first rows out of the cache before they are used.
     private const long MaxBytesOfBatch = 4 * 1024 * 1024;
 
@@ -38,11 +41,36 @@ internal sealed class ReadAhead(IReplicaState state)
 
     /// <summary>Waits for the rows of the entries that are applied next.</summary>
     public ValueTask WaitAsync(IReadOnlyList<LogEntry> entries) =>
-        begun.Count == 0 && !state.ReadsFromDisk ? ValueTask.CompletedTask : WaitForRowsAsync(entries);
+        begun.Count == 0 && !state.ReadsFromDisk ? ValueTask.CompletedTask : WaitBrieflyAsync(entries);
 
-    private async ValueTask WaitForRowsAsync(IReadOnlyList<LogEntry> entries)
+    // Not Task.WaitAsync, which would need the thread pool to end even if the rows come in time.
+    private async ValueTask WaitBrieflyAsync(IReadOnlyList<LogEntry> entries)
     {
-        var (first, last) = (entries[0].Index, entries[^1].Index);
+        var readings = TakeReadings(entries);
+        if (readings.TrueForAll(static reading => reading.IsCompleted))
+        {
+            return;
+        }
+
+        var ended = new TaskCompletionSource();
+        using var timer = time.CreateTimer(_ => ended.TrySetResult(), null, LongestWait, Timeout.InfiniteTimeSpan);
+        _ = EndAfterAllAsync();
+        await ended.Task;
+
+        async Task EndAfterAllAsync()
+        {
+            foreach (var reading in readings)
+            {
+                await reading;
+            }
+
+            ended.TrySetResult();
+        }
+    }
+
+    private List<Task> TakeReadings(IReadOnlyList<LogEntry> entries)
+    {
+        var (first, last, readings) = (entries[0].Index, entries[^1].Index, new List<Task>());
         while (begun.TryPeek(out var passed) && passed.Last < first)
         {
             begun.Dequeue();
@@ -51,12 +79,12 @@ internal sealed class ReadAhead(IReplicaState state)
         if (state.ReadsFromDisk && (begun.Count == 0 || begun.Peek().First > first))
         {
             // These entries were appended before a restart, or while all rows were in memory.
-            await ReadAsync(entries);
+            readings.Add(ReadAsync(entries));
         }
 
         while (begun.TryPeek(out var next) && next.First <= last)
         {
-            await next.Reading;
+            readings.Add(next.Reading);
             if (next.Last > last)
             {
                 break;
@@ -64,6 +92,8 @@ internal sealed class ReadAhead(IReplicaState state)
 
             begun.Dequeue();
         }
+
+        return readings;
     }
 
     private Task ReadAsync(IReadOnlyList<LogEntry> entries) =>

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using MultiDc.Grains;
 using MultiDc.Raft;
 using MultiDc.Server.Pump;
@@ -49,7 +50,7 @@ public sealed class PumpReadAheadTests
     public void Entries_from_before_a_restart_are_read_when_they_are_applied_and_replaced_ones_are_not_waited_for()
     {
         var disk = new ColdStorage(null!) { ReadsFromDisk = true, Reading = new TaskCompletionSource().Task };
-        var readAhead = new ReadAhead(disk);
+        var readAhead = new ReadAhead(disk, new FakeTimeProvider());
         readAhead.Begin([Entry(2, "replaced")]);
         disk.Reading = Task.CompletedTask;
         readAhead.Begin([Entry(2, "b"), Entry(3, "c")]);
@@ -62,11 +63,22 @@ public sealed class PumpReadAheadTests
     }
 
     [Fact]
+    public async Task A_pump_does_not_wait_for_long_behind_the_reads_of_other_shards()
+    {
+        var time = new FakeTimeProvider();
+        var disk = new ColdStorage(null!) { ReadsFromDisk = true, Reading = new TaskCompletionSource().Task };
+        var waiting = new ReadAhead(disk, time).WaitAsync([Entry(1, "a")]).AsTask();
+        Assert.False(waiting.IsCompleted);
+        time.Advance(TimeSpan.FromMilliseconds(50));
+        await waiting.WaitAsync(TimeSpan.FromMinutes(1));
+    }
+
+    [Fact]
     public void All_keys_of_a_batch_are_read_and_an_unknown_command_is_left_to_the_state_machine()
     {
         var disk = new ColdStorage(null!) { ReadsFromDisk = true };
         var batch = new BatchOperation(Bytes("a"), [], [new PutOperation(Bytes("a"), default)], [new DeleteOperation(Bytes("b"))]);
-        new ReadAhead(disk).Begin([
+        new ReadAhead(disk, new FakeTimeProvider()).Begin([
             new(new(new(1), new(1)), EntryKind.Command, new byte[] { 99 }),
             new(new(new(1), new(2)), EntryKind.WithheldCommand, default),
             new(new(new(1), new(3)), EntryKind.Command, KeyValueCommandCodec.Encode(new WriteCommand(new(1), new(1), batch))),
