@@ -32,7 +32,7 @@ silo_settings() {
     # Clients are in dc1: leaders too, as with etcd.
     [ "$leaders" = spread ] || printf '%s\n' --set MultiDc:PreferredLeaderDatacenters:0=dc1
     # Otherwise the heartbeats of one keyspace would go on for a minute, in the turns of the others.
-    ! has_system + || printf '%s\n' --set MultiDc:QuiesceAfterTicks=40
+    ! has_system + || printf '%s\n' --set MultiDc:QuiesceAfterTicks=80
     [ ${#settings[@]} -eq 0 ] || printf '%s\n' "${settings[@]}"
 }
 

@@ -21,15 +21,20 @@ internal sealed class ProbedReads
         answersProbes = id => peers.TryGetValue(id, out var peer) && peer.Queue.TryOpen(peer.Address);
     }
 
-    private sealed record Peer(ReplicaAddress Address, Guid OpeningId, ProbeQueue Queue);
+    private sealed record Peer(ReplicaAddress Address, Guid OpeningId, ProbeQueue Queue, ReplicaFrame Header);
 
     /// <summary>Learns a member's opening from its frame. The frame must not be a stranger's. Can be called from any thread.</summary>
     public void Learn(ReplicaId member, ReplicaFrame frame)
     {
-        if (frame.AnswersProbes && setup.Probes is { } probes
-            && !(peers.TryGetValue(member, out var known) && known.OpeningId == frame.OpeningId))
+        var isKnown = peers.TryGetValue(member, out var known);
+        if (isKnown && !frame.AnswersProbes)
         {
-            peers[member] = new(frame.Sender.Replica, frame.OpeningId, probes.To(frame.StoreId));
+            // Its silo has gone back to an earlier release.
+            peers.TryRemove(member, out _);
+        }
+        else if (frame.AnswersProbes && setup.Probes is { } probes && known?.OpeningId != frame.OpeningId)
+        {
+            peers[member] = new(frame.Sender.Replica, frame.OpeningId, probes.To(frame.StoreId), frame with { Messages = default });
         }
     }
 
@@ -43,8 +48,12 @@ internal sealed class ProbedReads
 
         foreach (var follower in round.Followers)
         {
-            // Only the pump's turns remove peers.
-            var peer = peers[follower];
+            if (!peers.TryGetValue(follower, out var peer))
+            {
+                node.ReportProbe(round, follower, false);
+                continue;
+            }
+
             peer.Queue.Add(
                 new(setup.Sender.Address, peer.Address, new(peer.OpeningId, round.Term.Value)),
                 isConfirmed => turns.Continue(() => Take(round, follower, peer, isConfirmed)));
@@ -53,6 +62,8 @@ internal sealed class ProbedReads
 
     private void Take(ProbedRound round, ReplicaId follower, Peer peer, bool isConfirmed)
     {
+        // An opening whose frames no longer count confirms nothing.
+        isConfirmed &= setup.ListensTo?.Invoke(peer.Header) ?? true;
         if (!isConfirmed)
         {
             // Its next frame says which opening it has now. Until then, it gets heartbeats.

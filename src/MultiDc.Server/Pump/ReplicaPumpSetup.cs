@@ -59,6 +59,9 @@ internal sealed record ReplicaPumpSetup
     /// <summary>The silo's probes of other silos. Null: heartbeats confirm all reads.</summary>
     public SiloProbes? Probes { get; init; }
 
+    /// <summary>True if the opening that has sent a frame still counts. Null: all do.</summary>
+    public Predicate<ReplicaFrame>? ListensTo { get; init; }
+
     /// <summary>What the silo suspects of other datacenters. Null: only the election timeout finds a lost leader.</summary>
     public ISuspicions? Suspicions { get; init; }
 
