@@ -10,8 +10,10 @@ internal sealed class TicketedBundles(IBundleGrain inner, ITicketSource tickets)
 {
     public async Task<BundleReply> SendAsync(Bundle bundle)
     {
+#pragma warning disable ORLEANS0014 // This class only has a grain's interface. It runs in the client.
         var ticket = tickets.Current ?? await tickets.GetFirstAsync().ConfigureAwait(false);
         return await inner.SendAsync(bundle with { Ticket = ticket }).ConfigureAwait(false);
+#pragma warning restore ORLEANS0014
     }
 
     public Task<BundleReply> CollectAsync(Guid rest) => inner.CollectAsync(rest);

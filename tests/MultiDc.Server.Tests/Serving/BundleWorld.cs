@@ -167,7 +167,9 @@ internal sealed class BundleWorld : IDatacenterLinks, IDisposable
         static async Task<TReply> Map<T, TReply>(Task<T> task, Func<T, TReply> map) => map(await task.ConfigureAwait(false));
     }
 
+#pragma warning disable CA1852 // DispatchProxy derives from it.
     internal class Replica : DispatchProxy
+#pragma warning restore CA1852
     {
         public Func<object?, Task> Answer { get; set; } = null!;
 

@@ -51,7 +51,7 @@ public sealed class FailureDetectorTests
             // TCP needs some time until it fills the longer way.
             Run(300, 1_000);
             Run(10_000, 420);
-            Assert.True(Late >= Suspicions.LateForOwnLimp);
+            Assert.True(Late >= SuspicionState.LateForOwnLimp);
             Run(2_000, 20);
             Assert.Equal(0, Late);
         }
@@ -77,14 +77,14 @@ public sealed class FailureDetectorTests
     public void A_datacenter_limps_only_in_comparison_with_another(
         int[] lateOfB, int[] lateOfC, bool isSuspected, bool limps, bool ownLimps)
     {
-        var next = Suspicions.None.Next(new Dictionary<DatacenterId, int[]> { [B] = lateOfB, [C] = lateOfC });
+        var next = SuspicionState.None.Next(new Dictionary<DatacenterId, int[]> { [B] = lateOfB, [C] = lateOfC });
         Assert.Equal((isSuspected, limps, ownLimps), (next.IsSuspected(B), next.LimpOf(B) != 0, next.OwnLimp != 0));
     }
 
     [Fact]
     public void Each_limp_has_a_number_of_its_own()
     {
-        var suspicions = Suspicions.None;
+        var suspicions = SuspicionState.None;
         var numbers = new List<long>();
         foreach (var late in (int[])[2, 5, 0, 2])
         {

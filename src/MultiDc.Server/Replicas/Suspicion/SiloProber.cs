@@ -24,7 +24,7 @@ internal sealed partial class SiloProber(
     private readonly long startedAt = time.GetTimestamp();
     private readonly RecentMax ownStall = new(FailureDetector.DelayMemory);
     private readonly ConditionalWeakTable<GatewayClient, FailureDetector> detectors = [];
-    private volatile Suspicions current = Suspicions.None;
+    private volatile SuspicionState current = SuspicionState.None;
 
     public long OwnLimp => current.OwnLimp;
 

@@ -4,7 +4,7 @@ using MultiDc.Server.Pump;
 namespace MultiDc.Server.Replicas.Suspicion;
 
 /// <summary>What a silo suspects at one moment. Pure, and never changed.</summary>
-internal sealed class Suspicions : ISuspicions
+internal sealed class SuspicionState : ISuspicions
 {
     /// <summary>A datacenter limps when each of its silos is late with this many pings in a row.</summary>
     public const int LateForLimp = 2;
@@ -15,7 +15,7 @@ internal sealed class Suspicions : ISuspicions
     private ImmutableDictionary<DatacenterId, long> limpOfSuspected = ImmutableDictionary<DatacenterId, long>.Empty;
     private long lastNumber;
 
-    public static Suspicions None { get; } = new();
+    public static SuspicionState None { get; } = new();
 
     public long OwnLimp { get; private init; }
 
@@ -25,7 +25,7 @@ internal sealed class Suspicions : ISuspicions
 
     /// <summary>The suspicions that follow these.</summary>
     /// <param name="late">For each other datacenter and each of its silos that is connected, the number of late pings in a row.</param>
-    public Suspicions Next(IReadOnlyDictionary<DatacenterId, int[]> late)
+    public SuspicionState Next(IReadOnlyDictionary<DatacenterId, int[]> late)
     {
         var number = lastNumber;
         int[][] connected = [.. late.Values.Where(static silos => silos.Length > 0)];
