@@ -62,7 +62,9 @@ internal static class SurvivalChecks
                 (picture.Shards.All(static shard => shard.GoesOnWithout(null))
                     ? "Not every shard survives the loss of one more datacenter now: " : "Shards have stopped: ")
                 + string.Join("; ", verdict.Reasons),
-                remedy);
+                ring.Keyspaces.Any(static keyspace => keyspace.HasRegisters)
+                    ? $"{remedy}. An acceptor that stays joining or refused never catches up: rebuild its keyspace"
+                    : remedy);
         }
         else
         {
