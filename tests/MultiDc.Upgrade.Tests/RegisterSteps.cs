@@ -16,10 +16,10 @@ internal static class RegisterSteps
     public static async Task CreateAndUseAsync(ThreeDatacenters system)
     {
         // The ring may learn late that the last silo was replaced.
-        await Poll.UntilAsync(
-            "the registers are created", () => RunAsync(system, Release.Today, Create), static ended => ended.ExitCode == 0,
-            static ended => ended.Said, TimeSpan.FromMinutes(2));
-        Assert.Equal((0, "7\n"), await RunAsync(system, Release.Today, "add releases 7 --keyspace flags"));
+        await RepeatAsync(system, Create);
+
+        // A write that a silo answers late ends as unknown. A put can be repeated.
+        await RepeatAsync(system, "put releases 7 --keyspace flags");
 
         var last = await Release.EarlierAsync(Release.Last);
         var refused = await Task.WhenAll(
@@ -28,8 +28,13 @@ internal static class RegisterSteps
 
         // An acceptor that had lost its writes would be refused now.
         await system.ReplaceAsync("dc3", Release.Today);
-        Assert.Equal((0, "7\n"), await RunAsync(system, Release.Today, "get releases --keyspace flags"));
+        var (exitCode, said) = await RunAsync(system, Release.Today, "get releases --keyspace flags");
+        Assert.Equal((0, "7"), (exitCode, said.Trim()));
     }
+
+    private static async Task RepeatAsync(ThreeDatacenters system, string command) => await Poll.UntilAsync(
+        $"'{command}' succeeds", () => RunAsync(system, Release.Today, command), static ended => ended.ExitCode == 0,
+        static ended => ended.Said, TimeSpan.FromMinutes(2));
 
     private static void RequireRefusal(string reason, (int ExitCode, string Said) ended) =>
         Assert.True(ended.ExitCode != 0 && ended.Said.Contains(reason, StringComparison.Ordinal), $"it ended with {ended}");
