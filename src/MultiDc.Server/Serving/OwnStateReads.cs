@@ -145,7 +145,8 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
             replica,
             request.Key,
             async state => new ReadServed(
-                await KeyValueReader.GetAsync(state, request.Key), new(state.Applied.Value), null, address.Datacenter, request.MaxStaleness is null ? ReadLevelKind.Local : ReadLevelKind.BoundedStaleness))
+                await KeyValueReader.GetAsync(state, request.Key), new(state.Applied.Value), null, address.Datacenter,
+                request.MaxStaleness is null ? ReadLevelKind.Local : ReadLevelKind.BoundedStaleness))
             .WaitAsync(left, time));
 
     /// <summary>Reads the ring, if this is a replica of its shard. Null if there is none, or it is not readable.</summary>
@@ -172,7 +173,8 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
         ReadOnTurnAsync(
             replica,
             key,
-            async state => state.Applied < atLeast ? null : new ReadServed(await KeyValueReader.GetAsync(state, key), new(state.Applied.Value), staleness, address.Datacenter, level));
+            async state => state.Applied < atLeast ? null : new ReadServed(
+                await KeyValueReader.GetAsync(state, key), new(state.Applied.Value), staleness, address.Datacenter, level));
 
     private static async Task<ReadResult?> ReadOnTurnAsync(
         RunningReplica replica, ReadOnlyMemory<byte> key, Func<IReplicaState, ValueTask<ReadResult?>> read)

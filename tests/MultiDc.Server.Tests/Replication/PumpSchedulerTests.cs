@@ -293,9 +293,11 @@ public sealed class PumpSchedulerTests
         });
     }
 
-    private static Task OnPump(TaskScheduler scheduler, Action action) => Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.None, scheduler);
+    private static Task OnPump(TaskScheduler scheduler, Action action) =>
+        Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.None, scheduler);
 
-    private static Task<T> OnPump<T>(TaskScheduler scheduler, Func<T> function) => Task.Factory.StartNew(function, CancellationToken.None, TaskCreationOptions.None, scheduler);
+    private static Task<T> OnPump<T>(TaskScheduler scheduler, Func<T> function) =>
+        Task.Factory.StartNew(function, CancellationToken.None, TaskCreationOptions.None, scheduler);
 
     // Each turn queues the next before it ends, as a pump does whose inbox is never empty.
     private static async Task GoOnUntilAsync(Func<bool> done)
