@@ -33,12 +33,15 @@ public static class RegisterLimits
         { Guard: not null } or FenceOperation or ForgetGuardOperation => "guards or locks",
         PutOperation { Lease.IsNone: false } or GrantLeaseOperation or KeepAliveOperation or RevokeLeaseOperation =>
             "leases, locks or times to live",
-        PutOperation { Value.Length: > MaxValueBytes } or CompareAndSetOperation { Value.Length: > MaxValueBytes }
-            or CompareAndSetOperation { Expected.Length: > MaxValueBytes } => $"values of more than {MaxValueBytes} bytes",
+        PutOperation { Value.Length: > MaxValueBytes and var bytes } => LargeValues(bytes),
+        CompareAndSetOperation { Value.Length: > MaxValueBytes and var bytes } => LargeValues(bytes),
+        CompareAndSetOperation { Expected.Length: > MaxValueBytes and var bytes } => LargeValues(bytes),
         PutOperation or DeleteOperation or CompareAndSetOperation or AddOperation or GetOperation => null,
         BatchOperation batch => batch.Then.Concat(batch.Else).Select(LackOf).FirstOrDefault(static lack => lack is not null)
             ?? (batch.Then.Length > 1 || batch.Else.Length > 1 || batch.Keys.Any(key => !key.Span.SequenceEqual(batch.Key.Span))
                 ? "batches of several keys or operations" : null),
         _ => "append or max",
     };
+
+    private static string LargeValues(int bytes) => $"values of more than {MaxValueBytes} bytes (this one has {bytes})";
 }

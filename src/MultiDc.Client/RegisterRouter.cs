@@ -15,7 +15,7 @@ internal sealed class RegisterRouter(IDatacenterLinks links, SilentDatacenters s
     // How long one silo may try a read. It may be cut off while another one is not.
     private static readonly TimeSpan ReadAttempt = TimeSpan.FromSeconds(2);
 
-    // Orleans gives up a call after 30 s.
+    // Orleans gives up a write after 30 s, see IRegisterGrain.
     private static readonly TimeSpan WriteAttempt = TimeSpan.FromSeconds(25);
 
     // The silo ends a little sooner, so that its answer arrives: "rejected" tells more than "unknown".
@@ -88,10 +88,23 @@ internal sealed class RegisterRouter(IDatacenterLinks links, SilentDatacenters s
         foreach (var link in up.OrderBy(link => silent.Contains(link.Datacenter)).ThenBy(
             link => link.Datacenter == links.Local ? TimeSpan.MinValue : link.RoundTripTime ?? TimeSpan.MaxValue))
         {
-            if (link.TryGetGrain<IRegisterGrain>(link.Datacenter.Value, out var silo))
+            if (SiloOf(link) is { } silo)
             {
                 yield return (link, silo);
             }
+        }
+    }
+
+    // An application's own Orleans client can remember its cluster as it was before an upgrade. Other datacenters serve then.
+    private static IRegisterGrain? SiloOf(IDatacenterLink link)
+    {
+        try
+        {
+            return link.TryGetGrain<IRegisterGrain>(link.Datacenter.Value, out var silo) ? silo : null;
+        }
+        catch (ArgumentException)
+        {
+            return null;
         }
     }
 }

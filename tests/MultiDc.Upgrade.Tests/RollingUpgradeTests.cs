@@ -81,6 +81,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
 
         await TourAsync(system, earlier, "dc2");
         await TourAsync(system, Release.Today, "dc3");
+        await RegisterSteps.CreateAndUseAsync(system);
         system.Dispose();
         system.Delete();
 

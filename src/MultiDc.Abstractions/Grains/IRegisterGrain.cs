@@ -18,7 +18,7 @@ public interface IRegisterGrain : IGrainWithStringKey
     /// <param name="group">The <see cref="Ring.KeyspaceDescriptor.Group"/> of the keyspace.</param>
     /// <param name="operation">The operation, see <see cref="RegisterLimits"/>.</param>
     /// <param name="timeout">The time limit.</param>
-    [Alias("Write")]
+    [Alias("Write"), ResponseTimeout("00:00:30")]
     Task<WriteResult> WriteAsync(string group, WriteOperation operation, TimeSpan timeout);
 
     /// <summary>

@@ -210,16 +210,23 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         await Task.Yield();
         try
         {
-            GrainReferences? reached;
-            while ((reached = await StartAsync().ConfigureAwait(false)) is null)
+            while (!stopping.IsCancellationRequested)
             {
-                // Orleans would ask for the grains again only after a minute, and ignore the answer of a cluster that has begun anew.
-                Report(LinkTrouble.NoActiveSilo);
-                await EndAsync(Interlocked.Exchange(ref host, buildHost())).ConfigureAwait(false);
-                await Task.Delay(options.RenewAfter, time, stopping.Token).ConfigureAwait(false);
-            }
+                var reached = await StartAsync().ConfigureAwait(false);
+                if (reached is null)
+                {
+                    Report(LinkTrouble.NoActiveSilo);
+                }
+                else
+                {
+                    await PingAsync(reached).ConfigureAwait(false);
+                }
 
-            await PingAsync(reached).ConfigureAwait(false);
+                // Orleans would ask for the grains again only after a minute, and ignore the answer of a cluster that has begun anew.
+                references = null;
+                await EndAsync(Interlocked.Exchange(ref host, buildHost())).ConfigureAwait(false);
+                await Task.Delay(reached is null ? options.RenewAfter : TimeSpan.Zero, time, stopping.Token).ConfigureAwait(false);
+            }
         }
         catch (Exception exception) when (stopping.IsCancellationRequested)
         {
@@ -239,15 +246,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         await WatchStartAsync(starting).ConfigureAwait(false);
         await starting.ConfigureAwait(false);
         var reached = new GrainReferences(host.Services.GetRequiredService<IClusterClient>());
-        try
-        {
-            _ = reached.Get<IPingGrain>(Gateway);
-            return reached;
-        }
-        catch (ArgumentException)
-        {
-            return null;
-        }
+        return reached.Knows(typeof(IPingGrain)) ? reached : null;
     }
 
     /// <summary>
@@ -283,9 +282,10 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         Volatile.Write(ref connectingSince, time.GetTimestamp());
     }
 
+    // Returns when a gateway of an earlier release answers on a new connection: it may have been upgraded, and have more grains now.
     private async Task PingAsync(GrainReferences reached)
     {
-        var ping = reached.Get<IPingGrain>(Gateway);
+        var (ping, startedAfter) = (reached.Get<IPingGrain>(Gateway), Volatile.Read(ref closings));
         var knownAfter = -1L;
         using var timer = new PeriodicTimer(options.PingInterval, time);
         var lastHeard = time.GetTimestamp();
@@ -308,6 +308,11 @@ internal sealed partial class GatewayClient : IAsyncDisposable
                 }
 
                 await ping.PingAsync().WaitAsync(options.PingTimeout, time, ended.Token).ConfigureAwait(false);
+                if (!isUp && sentAfter != startedAfter && !reached.KnowsAll())
+                {
+                    return;
+                }
+
                 lastHeard = time.GetTimestamp();
                 Answered(time.GetElapsedTime(sentAt, lastHeard), sentAfter);
                 wasClosed = false;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using MultiDc.Grains;
 
 namespace MultiDc.Routing.Links;
 
@@ -15,4 +16,21 @@ internal sealed class GrainReferences(IGrainFactory grains)
         made.TryGetValue((typeof(TGrain), key), out var grain)
             ? (TGrain)grain
             : (TGrain)made.GetOrAdd((typeof(TGrain), key), OwnContextGrain.Of(grains.GetGrain<TGrain>(key)));
+
+    /// <summary>False if the cluster lacked one of MultiDc's grains when Orleans asked it, as silos of an earlier release do.</summary>
+    public bool KnowsAll() => typeof(IPingGrain).Assembly.GetTypes()
+        .Where(static type => type.IsInterface && type.IsAssignableTo(typeof(IGrainWithStringKey))).All(Knows);
+
+    public bool Knows(Type grainInterface)
+    {
+        try
+        {
+            _ = grains.GetGrain(grainInterface, nameof(Knows));
+            return true;
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
 }
