@@ -1,0 +1,114 @@
+using MultiDc.Server.StateMachine;
+
+namespace MultiDc.Server.Pump;
+
+/// <summary>The second half of a round: carries out what the node wants. It persists, sends, applies and answers.</summary>
+internal sealed partial class PumpLoop
+{
+    private async ValueTask CarryOutAllAsync()
+    {
+        ObserveTime();
+        await writer.EndUnlessInBackgroundAsync();
+        Probes.Begin();
+        var applies = HeldBack.Decide();
+        while (Node.TryGetReady(applies, out var ready))
+        {
+            await CarryOutAsync(ready);
+            await writer.EndUnlessInBackgroundAsync();
+        }
+
+        HeldBack.Publish(applies);
+    }
+
+    private async ValueTask CarryOutAsync(Ready ready)
+    {
+        // Probes must not confirm an earlier term once anything of this one is written or sent.
+        stamp.Publish(Node.Term);
+
+        // Revoke the published lease before a message leaves that may end it, or that announces a later commit.
+        Lease.Publish();
+
+        // 1. Begin the write, and send the messages that need not wait for it.
+        await writer.BeginAsync(ready);
+        readAhead.Begin(ready.Write?.Entries ?? []);
+
+        // 2. When the write is durable, send the others. If it goes on in the background, a later call of this method does that.
+        await writer.EndUnlessInBackgroundAsync();
+        if (!IsWriting && ready.EntriesToApply.Count > 0 && (ready.Write?.MessagesWhenDurable ?? ready.Messages).Count > 0)
+        {
+            // The messages leave on this thread, and the leader waits for them: they must not wait until everything is applied.
+            await Task.Yield();
+        }
+
+        // 3. Apply and answer.
+        if (ready.Write?.Snapshot is { } installed)
+        {
+            await stateMachine.LoadAsync();
+            proposals.ForgetUpTo(installed.LastIncluded.Index);
+            setup.History.BeginAt(storage.State.Applied);
+            PumpLog.SnapshotInstalled(setup.Logger, setup.Sender.Address, installed.LastIncluded);
+        }
+
+        if (ready.EntriesToApply.Count > 0)
+        {
+            RequirePayloads(ready.EntriesToApply);
+            traces.BeginApply(ready.EntriesToApply);
+            await readAhead.WaitAsync(ready.EntriesToApply);
+            Answer(ready.EntriesToApply, await stateMachine.ApplyAsync(ready.EntriesToApply));
+        }
+
+        reads.Take(ready, findLeader);
+        await ServeReadsAsync();
+
+        // 4. Advance.
+        Node.Advance();
+        if (ready.SnapshotsToSend.Count > 0)
+        {
+            refillStreams.Begin(ready.SnapshotsToSend);
+        }
+    }
+
+    // A witness applies nothing: its applied index moves over entries of which it has only the ids.
+    private void RequirePayloads(IReadOnlyList<LogEntry> entries)
+    {
+        var isFull = Node.Configuration.Contains(Node.Id) && !Node.Configuration.IsWitness(Node.Id);
+        Invariant.Require(
+            !isFull || entries.All(static entry => entry.Kind != EntryKind.WithheldCommand), "only a witness is told ids without payloads");
+    }
+
+    private void Answer(IReadOnlyList<LogEntry> entries, ApplyResult[] results)
+    {
+        setup.History.Add(stateMachine.Changes, entries[^1].Index);
+        stateMachine.ForgetChanges();
+        for (var i = 0; i < results.Length; i++)
+        {
+            proposals.Settle(entries[i], results[i]);
+        }
+
+        setup.Metrics.EntriesApplied.Add(results.Length);
+        if (stateMachine.HasRenewedLeases)
+        {
+            // A follower's clock of the lease starts when it applies the renewal. So announce the commit now, not with the next heartbeat.
+            Node.TellCommit();
+        }
+
+        Lease.Publish();
+    }
+
+    private async ValueTask InstallAsync(SnapshotRequest request)
+    {
+        await writer.EndAsync();
+        if (request.Term < Node.Term)
+        {
+            Node.TakeCommitted(request.Snapshot);
+        }
+        else
+        {
+            Node.Step(request);
+        }
+
+        await CarryOutAllAsync();
+    }
+
+    private ValueTask<bool> ServeReadsAsync() => reads.ServeAsync(storage, Node, readClock, findLeader);
+}
