@@ -7,6 +7,7 @@ using MultiDc.Routing.Links;
 using MultiDc.Server.Access;
 using MultiDc.Server.Serving;
 using MultiDc.Testing.Cluster;
+using static MultiDc.Server.Tests.Serving.BundleCalls;
 
 namespace MultiDc.Server.Tests.Access;
 
@@ -132,21 +133,6 @@ public sealed class BundleAccessTests(AccessCluster shared)
                 Assert.Equal(RejectionReason.AccessDenied, Assert.IsType<Rejected>(await client.PutAsync(Keyspace, $"us/{i}", "1")).Reason);
             }
         }));
-    }
-
-    // All answers, in the order of the parts.
-    private static async Task<PartAnswer[]> SendAsync(IBundleGrain grain, Bundle bundle)
-    {
-        var reply = await grain.SendAsync(bundle);
-        var answers = reply.Answers.ToList();
-        while (reply.Rest is { } rest)
-        {
-            reply = await grain.CollectAsync(rest);
-            answers.AddRange(reply.Answers);
-        }
-
-        Assert.All(answers, static answer => Assert.Null(answer.Failure));
-        return [.. answers.OrderBy(static answer => answer.Part)];
     }
 
     private static PutOperation Put(string key) => new(Encoding.UTF8.GetBytes(key), "1"u8.ToArray());

@@ -7,6 +7,7 @@ using MultiDc.Ring;
 using MultiDc.Server.Control;
 using MultiDc.Server.Replicas.Founding;
 using MultiDc.Server.Ring;
+using MultiDc.Server.Tests.Serving;
 using MultiDc.Storage;
 using MultiDc.Testing.Cluster;
 using static MultiDc.TestingHost.MultiDcTestCluster;
@@ -35,6 +36,7 @@ public sealed class DropKeyspaceTests
         Assert.IsType<Applied>(await cluster.Client.InSession(session).PutAsync("orders", "k1", "mine", Patience));
 
         await DropAsync(cluster, keyspace);
+        await RefusedInBundleAsync(cluster, keyspace);
 
         // A client that has not heard of it asks the replicas themselves.
         await RefusedAsync(cluster, RejectionReason.UnknownKeyspace, () => elsewhere.PutAsync("orders", "k1", "v", Patience));
@@ -282,6 +284,24 @@ public sealed class DropKeyspaceTests
         Assert.Equal(reason, rejected.Reason);
         return rejected;
     }
+
+    // No shard serves its part, and the part for another keyspace does not suffer.
+    private static Task RefusedInBundleAsync(MultiDcTestCluster cluster, KeyspaceDescriptor dropped) =>
+        cluster.WhileLedAsync(cluster.ShardOf("k1"), leader =>
+        {
+            var replicas = Enumerable.Range(0, dropped.ShardCount).Select(i => new ReplicaAddress(new(dropped.Name, i), leader.Datacenter));
+            var bundle = new Bundle(
+                [.. replicas.Prepend(leader).Select(static one => new BundlePart($"{one}", null, [new("k1"u8.ToArray(), Patience)]))]);
+            return cluster.WaitAsync(
+                "the shards refuse their parts of a bundle",
+                async () =>
+                {
+                    var answers = await BundleCalls.SendAsync(cluster.Grains.GetGrain<IBundleGrain>(leader.Datacenter.Value), bundle);
+                    Assert.IsType<ReadServed>(answers[0].Reads![0]);
+                    return answers[1..].Select(static answer => Assert.IsType<ReadRejected>(answer.Reads![0]).Reason).ToArray();
+                },
+                static reasons => reasons.Contains(RejectionReason.UnknownKeyspace), static reasons => string.Join(", ", reasons));
+        });
 
     private static async Task CreateAsync(MultiDcTestCluster cluster, KeyspaceDescriptor keyspace)
     {
