@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Net;
+using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -10,6 +11,7 @@ using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas.Transport;
 using MultiDc.Server.Tests.Cluster;
+using MultiDc.Server.Tests.Serving;
 using MultiDc.Storage;
 using MultiDc.Testing.Cluster;
 using Orleans.Configuration;
@@ -65,18 +67,39 @@ public sealed class LaneTests : IAsyncLifetime
         });
         await UntilAsync("no frame is forwarded after the move", IsDirectAsync);
         await writes.RequireAllAsync(East.Get<IMultiDcClient>());
+
+        // The old silo has nothing left of the replica, and on the new one its seat passes calls on.
+        var inEast = East.Get<IGrainFactory>().GetGrain<IReplicaGrain>($"{moved.Shard}@east");
+        var reads = writes.Keys.Take(200).Select(static key => new ReadRequest(Encoding.UTF8.GetBytes(key), MultiDcTestCluster.Patience));
+        var bundle = new Bundle([new($"{moved}", null, [.. reads])]);
+        foreach (var silo in (CountedSilo[])[to, from])
+        {
+            await UntilAsync($"{silo.Name} serves a bundle for the moved replica", async () =>
+            {
+                await inEast.TransferLeadershipAsync(moved.Datacenter);
+                var answers = await BundleCalls.SendAsync(silo.Get<IGrainFactory>().GetGrain<IBundleGrain>("west"), bundle);
+                return answers[0].Reads!.Any(static read => read is ReadServed { Entry: not null });
+            });
+        }
     }
 
     [Fact]
-    public async Task Frames_for_a_silo_that_is_no_listed_gateway_are_forwarded()
+    public async Task Frames_for_a_silo_that_is_no_listed_gateway_are_forwarded_and_those_of_a_refused_lane_take_a_detour()
     {
-        await StartAsync(listedInWest: 1);
+        await StartAsync(listedInWest: 1, filters: true);
         await UntilAsync("the listed silo receives on all lanes, and forwards", async () =>
         {
             await WriteAsync();
             return West[0].Forwarded > 0 && West[0].LanesUsed == Lanes;
         });
         Assert.Equal((0, 0), (West[1].LanesUsed, West[1].Connections));
+
+        West[0].RefusesLane = true;
+        await UntilAsync("parcels are refused, and all writes are applied", async () =>
+        {
+            await WriteAsync();
+            return West[0].Refused > 0;
+        });
     }
 
     [Fact]
@@ -112,7 +135,7 @@ public sealed class LaneTests : IAsyncLifetime
     }
 
     // East comes last, so that the replicas are founded when west has both silos.
-    private async Task StartAsync(int listedInWest)
+    private async Task StartAsync(int listedInWest, bool filters = false)
     {
         var (siloPort, gatewayPort) = ports.AllocateConsecutivePortPairs(3);
         foreach (var (number, datacenter) in new[] { (0, "west"), (1, "west"), (2, "east") })
@@ -130,12 +153,13 @@ public sealed class LaneTests : IAsyncLifetime
                 orleans.Configure<SiloConnectionOptions>(
                     options => options.ConfigureGatewayInboundConnection(pipe => pipe.Use(silo.Count)));
                 orleans.Services.AddSingleton<IReplicaStore>(_ => new MemoryReplicaStore(new(new(SystemName, Guid.NewGuid()))));
+                orleans.AddIncomingGrainCallFilter(silo.FilterAsync);
                 orleans.Services.AddSingleton(Periods.Short);
                 orleans.UseMultiDc(options =>
                 {
                     (options.ClusterId, options.Datacenter, options.SiloKey) = (SystemName, datacenter, new('k', 32));
                     (options.RingRefreshPeriod, options.FoundingDelay) = (TimeSpan.FromMilliseconds(200), TimeSpan.Zero);
-                    options.Links.Lanes = Lanes;
+                    (options.Links.Lanes, options.ShowCallsToFilters) = (Lanes, filters);
                     options.Keyspaces.Add(new() { Name = "default", ShardCount = 16 });
                     options.Datacenters.Add(new() { Name = "east", Gateways = [$"127.0.0.1:{gatewayPort + 2}"] });
                     options.Datacenters.Add(new()
@@ -157,6 +181,7 @@ public sealed class LaneTests : IAsyncLifetime
         private IHost host = null!;
         private long forwarded;
         private int connections;
+        private int refused;
 
         public string Name => name;
 
@@ -165,6 +190,11 @@ public sealed class LaneTests : IAsyncLifetime
         public int LanesUsed => lanes.Count;
 
         public int Connections => Volatile.Read(ref connections);
+
+        /// <summary>True if the parcels of the second lane fail at once.</summary>
+        public bool RefusesLane { get; set; }
+
+        public int Refused => Volatile.Read(ref refused);
 
         public IReadOnlyCollection<ReplicaAddress> Replicas => Get<LocalReplicas>().All;
 
@@ -203,6 +233,17 @@ public sealed class LaneTests : IAsyncLifetime
                 Interlocked.Decrement(ref connections);
             }
         };
+
+        public Task FilterAsync(IIncomingGrainCallContext call)
+        {
+            if (RefusesLane && call.Grain is RaftReceiverGrain && call.TargetId.Key.ToString() == RaftReceiverGrain.KeyOf(new("west"), 1))
+            {
+                Interlocked.Increment(ref refused);
+                throw new InvalidOperationException("this lane is out of order");
+            }
+
+            return call.Invoke();
+        }
 
         public void ResetCounts()
         {

@@ -160,7 +160,9 @@ internal sealed partial class DatacenterOutbox : IDisposable
             // No gateway answers, the confirmation did not arrive in time, or this silo stops and has closed its connections before its
             // pumps. The messages are lost, and Raft sends them again.
             LogNotSent(logger, link.Datacenter, exception.Message);
-            if (exception is TimeoutException)
+
+            // A lane has a detour, so it also rests if its silo refuses parcels. After a closed connection it is down anyway.
+            if (exception is TimeoutException || (link is Lane && exception is not OperationCanceledException))
             {
                 link.NoteUnanswered();
             }

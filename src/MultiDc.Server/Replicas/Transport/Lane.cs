@@ -6,7 +6,7 @@ namespace MultiDc.Server.Replicas.Transport;
 /// <summary>One connection to one silo of another datacenter.</summary>
 internal sealed class Lane(DatacenterId datacenter, TimeProvider time) : IDatacenterLink
 {
-    /// <summary>A silo may answer pings, but no parcels. Then its frames go through the datacenter's gateway for this time.</summary>
+    /// <summary>A silo may answer pings, but take no parcels. Then its frames go through the datacenter's gateway for this time.</summary>
     public static readonly TimeSpan Rest = TimeSpan.FromSeconds(5);
 
     private volatile GatewayClient? client;
