@@ -1,0 +1,53 @@
+import { FlaskConical, Pause, Play, Power, RotateCw } from 'lucide-preact';
+import type { PlaygroundDatacenter } from '../api/playground';
+import { count, sentence } from '../format';
+import { control, controlFailure, playground, playgroundFailure } from '../state/playground';
+
+const counts = [
+  ['acknowledged', 'Acknowledged', 'Writes that the system has confirmed'],
+  ['verified', 'Read back', 'Acknowledged writes that a later read has found'],
+  ['unconfirmed', 'Unconfirmed', 'Writes without an answer in time. Nobody was promised them'],
+  ['lost', 'Lost', 'Acknowledged writes that a later read did not find'],
+] as const;
+
+function ProcessButton({ name, state }: PlaygroundDatacenter) {
+  const isKilled = state === 'killed';
+  return (
+    <button
+      type="button" class={isKilled ? 'process primary' : 'process'} data-process={name} data-state={state}
+      onClick={() => void control(`datacenters/${encodeURIComponent(name)}/${isKilled ? 'restart' : 'kill'}`)}
+    >
+      {state === 'running' ? <Power /> : <RotateCw class={isKilled ? '' : 'spins'} />}{isKilled ? 'Restart' : 'Kill'} {name}
+    </button>
+  );
+}
+
+/** It stands on every screen, so that one can kill a datacenter while watching the ring. */
+export function PlaygroundBar() {
+  if (!playground.value) return null;
+  const { datacenters, load } = playground.value;
+  const problem = playgroundFailure.value ? 'The playground does not answer. Has it ended?' : controlFailure.value?.message;
+  return (
+    <section id="playground" aria-labelledby="playground-title">
+      <h2 id="playground-title"><FlaskConical />Playground</h2>
+      <div class="controls">
+        <button
+          type="button" class={load.running ? 'load' : 'load primary'}
+          onClick={() => void control(load.running ? 'load/stop' : 'load/start')}
+        >
+          {load.running ? <><Pause />Stop load</> : <><Play />Start load</>}
+        </button>
+        {datacenters.map(one => <ProcessButton key={one.name} {...one} />)}
+      </div>
+      <dl>
+        {counts.map(([id, name, meaning]) => (
+          <div key={id} title={meaning}>
+            <dt>{name}</dt>
+            <dd data-count={id} data-value={load[id]} class={id !== 'lost' ? '' : load.lost ? 'bad' : 'good'}>{count(load[id])}</dd>
+          </div>
+        ))}
+      </dl>
+      {problem && <p class="bad" role="alert">{sentence(problem)}</p>}
+    </section>
+  );
+}

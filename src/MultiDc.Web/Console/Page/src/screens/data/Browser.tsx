@@ -1,0 +1,71 @@
+import { MousePointerClick } from 'lucide-preact';
+import { useState } from 'preact/hooks';
+import type { BytesIn, DataKeyspace } from '../../api/data';
+import { Empty } from '../../parts/Answered';
+import { Card } from '../../parts/Card';
+import type { LocalCopy } from '../../parts/LocalCopy';
+import { Changes } from './Changes';
+import { Keys, type Prefix } from './Keys';
+import { Value } from './Value';
+
+/** The way back: the root, and each folder below it. */
+function Crumbs({ root, prefix, onOpen }: { root: string; prefix: string; onOpen: (prefix: Prefix) => void }) {
+  const parts = prefix.startsWith(root) ? prefix.slice(root.length).match(/[^/]*\/|[^/]+/g) ?? [] : [];
+  const openFirst = (count: number) => onOpen({ text: root + parts.slice(0, count).join('') });
+  return (
+    <div class="crumbs" role="group" aria-label="Folders above">
+      <button type="button" class="link" onClick={() => openFirst(0)}>{root || 'All keys'}</button>
+      {parts.map((part, i) => (i === parts.length - 1
+        ? <span key={i}>{part}</span>
+        : <button key={i} type="button" class="link" onClick={() => openFirst(i + 1)}>{part}</button>))}
+    </div>
+  );
+}
+
+/** The prefix and the chosen key live here, and never in the address. */
+export function Browser({ keyspace: { name, canList }, root, copy }: { keyspace: DataKeyspace; root: string; copy: LocalCopy }) {
+  const [prefix, setPrefix] = useState<Prefix>({ text: root });
+  const [typed, setTyped] = useState(root);
+  const [key, setKey] = useState<BytesIn | undefined>(undefined);
+  const [turn, setTurn] = useState(0);
+  const again = () => setTurn(before => before + 1);
+  const open = (next: Prefix) => {
+    setPrefix(next);
+    setTyped(next.text);
+    again();
+  };
+  const get = () => setKey({ text: typed });
+  const submit = (event: Event) => {
+    event.preventDefault();
+    if (canList) open(typed === prefix.text ? prefix : { text: typed });
+    else get();
+  };
+  const bytes = prefix.base64 === undefined ? { text: prefix.text } : { base64: prefix.base64 };
+  const place = JSON.stringify(bytes);
+  return (
+    <div class="columns wide-first at-top">
+      <Card title="Keys">
+        <div class="card-body">
+          <form class="row" onSubmit={submit}>
+            <input
+              class="grows" aria-label="Prefix or key" placeholder="Prefix or key" autocomplete="off" autocapitalize="none"
+              spellcheck={false} value={typed} onInput={event => setTyped(event.currentTarget.value)}
+            />
+            {canList && <button class="primary">List</button>}
+            <button type="button" disabled={!typed} onClick={get}>Get</button>
+          </form>
+          {canList && <Crumbs root={root} prefix={prefix.text} onOpen={open} />}
+        </div>
+        {canList
+          ? <Keys key={place} keyspace={name} chosen={key} onOpen={open} onChoose={setKey} {...{ prefix, bytes, turn, copy }} />
+          : <Empty title="Registers have no list">Type a key, and get it.</Empty>}
+      </Card>
+      <div class="stack">
+        {key
+          ? <Value key={JSON.stringify(key)} keyspace={name} bytes={key} copy={copy} />
+          : <Card title="Value"><Empty title="Choose a key" Icon={MousePointerClick}>See it as text, JSON or bytes.</Empty></Card>}
+        {canList && <Changes keyspace={name} prefix={bytes} onChange={again} onChoose={setKey} />}
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,70 @@
+import { useState } from 'preact/hooks';
+import type { DataKeyspace, DataKeyspaces } from '../../api/data';
+import { Answered, Empty } from '../../parts/Answered';
+import { Choice } from '../../parts/Choice';
+import { useLocalCopy } from '../../parts/LocalCopy';
+import { addressOf, route } from '../../state/route';
+import { useAnswer } from '../../state/useAnswer';
+import { Browser } from './Browser';
+import { Locks } from './Locks';
+
+const views = [['keys', 'Keys'], ['locks', 'Locks']] as const;
+
+function go(keyspace: string, view: string) {
+  location.hash = view === 'locks' ? addressOf('data', keyspace, view) : addressOf('data', keyspace);
+}
+
+function Keyspace({ keyspace, all }: { keyspace: DataKeyspace; all: DataKeyspace[] }) {
+  const { name, prefixes } = keyspace;
+  const view = route.value[2] === 'locks' ? 'locks' : 'keys';
+  const [chosenRoot, setRoot] = useState('');
+  const root = prefixes.includes(chosenRoot) ? chosenRoot : prefixes[0] ?? '';
+  const copy = useLocalCopy();
+  const place = JSON.stringify([name, root]);
+  return (
+    <>
+      <div class="row toolbar">
+        <label for="keyspace">Keyspace</label>
+        <select id="keyspace" value={name} onChange={event => go(event.currentTarget.value, view)}>
+          {all.map(one => <option key={one.name} value={one.name}>{one.name}</option>)}
+        </select>
+        {root !== '' && (
+          <>
+            <label for="root">You may read</label>
+            <select id="root" value={root} onChange={event => setRoot(event.currentTarget.value)}>
+              {prefixes.map(prefix => <option key={prefix} value={prefix}>{prefix}</option>)}
+            </select>
+          </>
+        )}
+        <Choice name="Show" options={views} value={view} onChange={next => go(name, next)} />
+        <span class="quiet end">This screen only reads.</span>
+      </div>
+      {copy.note}
+      {view === 'locks'
+        ? <Locks key={place} keyspace={name} prefix={root} copy={copy} />
+        : <Browser key={place} keyspace={keyspace} root={root} copy={copy} />}
+    </>
+  );
+}
+
+export function DataScreen() {
+  const answer = useAnswer<DataKeyspaces>('api/data/keyspaces', { everyMs: 10_000 });
+  return (
+    <Answered answer={answer}>
+      {({ keyspaces }) => {
+        const named = route.value[1];
+        const keyspace = keyspaces.find(one => one.name === (named ?? 'default')) ?? (named === undefined ? keyspaces[0] : undefined);
+        if (keyspace) return <Keyspace keyspace={keyspace} all={keyspaces} />;
+        return (
+          <div class="card">
+            <Empty title="Nothing to read">
+              {named === undefined
+                ? 'There is no keyspace in which you may read.'
+                : <>You may read no keyspace of this name. <a href={addressOf('data')}>Show the others</a></>}
+            </Empty>
+          </div>
+        );
+      }}
+    </Answered>
+  );
+}

@@ -1,0 +1,50 @@
+import type { Incident } from '../../api/history';
+import { age, capital, day, duration, exactTime, plural, sentence } from '../../format';
+import { Badge, LiveBadge } from '../../parts/Badge';
+import { Card } from '../../parts/Card';
+import { eventIcons } from '../../parts/Events';
+import { siloTime } from '../../state/live';
+
+const steps = [
+  ['lastHeard', 'Last heard', 'bad'],
+  ['elected', 'Leaders elected', 'plain'],
+  ['firstCommit', 'First commit', 'plain'],
+  ['back', 'Back', 'good'],
+  ['caughtUp', 'Caught up', 'good'],
+] as const;
+
+function Progress({ incident: { lastHeard, back, caughtUp } }: { incident: Incident }) {
+  if (back === null) return <LiveBadge tone="bad">Ongoing for {age(siloTime.value - lastHeard)}</LiveBadge>;
+  if (caughtUp === null) return <LiveBadge tone="warn">Catching up</LiveBadge>;
+  return <Badge tone="good">Over after {duration(caughtUp - lastHeard)}</Badge>;
+}
+
+/** The five steps from the loss to the recovery. */
+export function Steps({ incident }: { incident: Incident }) {
+  const { title, datacenter, lastHeard, caughtUp, shardsElected, cause } = incident;
+  return (
+    <div id="incident" data-datacenter={datacenter}>
+      <Card title={capital(title)} note={day(lastHeard)} tools={<Progress incident={incident} />}>
+        <ol class="steps">
+          {steps.map(([step, name, tone]) => {
+            const [at, Icon] = [incident[step], eventIcons[step]];
+            const missing = caughtUp !== null ? 'none' : tone === 'plain' ? 'none so far' : 'not yet';
+            return (
+              <li key={step} data-step={step} data-at={at ?? undefined} data-tone={at === null ? 'unknown' : tone}>
+                <span class="emblem"><Icon /></span>
+                <span>{name}</span>
+                <strong>{at === null ? missing : step === 'lastHeard' ? '0 s' : `+${duration(Math.max(0, at - lastHeard))}`}</strong>
+                <small>{at !== null && exactTime(at)}</small>
+              </li>
+            );
+          })}
+        </ol>
+        {(shardsElected > 0 || cause) && (
+          <p class="card-foot">
+            {shardsElected > 0 && `${plural(shardsElected, 'shard')} got another leader. `}{cause && `Cause: ${sentence(cause)}`}
+          </p>
+        )}
+      </Card>
+    </div>
+  );
+}

@@ -1,0 +1,54 @@
+import type { Datacenter } from '../../api/history';
+import { age, capital, count, plural, rate, sentence, time } from '../../format';
+import { DatacenterName, LiveBadge } from '../../parts/Badge';
+import { Facts } from '../../parts/Card';
+import { Prose } from '../../parts/Prose';
+import { siloTime } from '../../state/live';
+import { playground } from '../../state/playground';
+
+function Troubles({ datacenter: { name, answers, trouble, silos, lostSilos, advice } }: { datacenter: Datacenter }) {
+  const isKilled = playground.value?.datacenters.some(one => one.name === name && one.state === 'killed');
+  const lost = lostSilos.map(silo => silo.name).join(', ');
+  const problems = silos.flatMap(silo => (silo.problem ? [`${silo.name}: ${silo.problem}`] : []));
+  const details = [...(trouble ? [trouble] : []), ...advice];
+  return (
+    <>
+      {answers && lost && <p class="bad">No answer from {lost}.</p>}
+      {problems.map(problem => <p key={problem} class="bad">{sentence(problem)}</p>)}
+      {details.length > 0 && (
+        <details>
+          <summary>What to do</summary>
+          {isKilled && <p>You have killed it. Press “Restart {name}” above.</p>}
+          {details.map(text => <p key={text}><Prose text={sentence(capital(text))} /></p>)}
+        </details>
+      )}
+    </>
+  );
+}
+
+export function DatacenterRow({ datacenter }: { datacenter: Datacenter }) {
+  const { name, answers, isDispensable, leaders, replicas, behind, traffic, lastHeard, lostSilos } = datacenter;
+  return (
+    <article data-datacenter={name} data-answers={String(answers)}>
+      <div class="spread">
+        <h3><DatacenterName name={name} /></h3>
+        {answers
+          ? <LiveBadge tone={isDispensable ? 'good' : 'warn'}>{isDispensable ? 'Can be lost now' : 'Cannot be lost now'}</LiveBadge>
+          : <LiveBadge tone="bad">Does not answer</LiveBadge>}
+      </div>
+      <Facts of={answers
+        ? [
+          ['Leaders', count(leaders)],
+          ['Replicas', count(replicas)],
+          ['Lag', plural(behind, 'entry', 'entries')],
+          ['Requests/s', rate(traffic.readsPerSecond + traffic.writesPerSecond)],
+        ]
+        : [
+          ['Last heard', lastHeard === null ? 'not known' : time(lastHeard)],
+          ['Silent for', lastHeard === null ? 'not known' : age(siloTime.value - lastHeard)],
+          ['Its silos', lostSilos.map(silo => silo.name).join(', ') || 'not known'],
+        ]} />
+      <Troubles datacenter={datacenter} />
+    </article>
+  );
+}

@@ -1,0 +1,43 @@
+import { Stethoscope } from 'lucide-preact';
+import type { DoctorAnswer } from '../../api/data';
+import { capital, plural, sentence, time } from '../../format';
+import { Answered, Empty } from '../../parts/Answered';
+import { Badge } from '../../parts/Badge';
+import { Card } from '../../parts/Card';
+import { Prose } from '../../parts/Prose';
+import { useAnswer } from '../../state/useAnswer';
+
+const tones = { critical: 'bad', warning: 'warn', note: 'plain' } as const;
+
+function Findings({ doctor: { at, findings, unchecked, command } }: { doctor: DoctorAnswer }) {
+  if (at === null) return <Empty title="This silo does not run the doctor" Icon={Stethoscope}>Run <code>{command}</code>.</Empty>;
+  return (
+    <>
+      {findings.length === 0 && <Empty title="No findings" Icon={Stethoscope}><code>{command}</code> makes the same checks.</Empty>}
+      <ul class="list">
+        {findings.map(({ severity, check, text, remedy }, i) => (
+          <li key={i}>
+            <p class="row"><Badge tone={tones[severity]}>{severity}</Badge><strong>{check}</strong></p>
+            <p>{sentence(capital(text))}</p>
+            <p class="quiet">{remedy.startsWith('multidc ') ? <code>{remedy}</code> : <Prose text={remedy} />}</p>
+          </li>
+        ))}
+      </ul>
+      {unchecked.length > 0 && (
+        <details class="card-body">
+          <summary>{plural(unchecked.length, 'check')} could not be made</summary>
+          {unchecked.map(({ check, reason }, i) => <p key={i}><strong>{check}</strong>: {reason}</p>)}
+        </details>
+      )}
+    </>
+  );
+}
+
+export function Doctor() {
+  const answer = useAnswer<DoctorAnswer>('api/doctor', { everyMs: 30_000 });
+  return (
+    <Card title="Doctor" note={answer.value?.at ? `Checked at ${time(answer.value.at)}` : undefined}>
+      <Answered answer={answer}>{doctor => <Findings doctor={doctor} />}</Answered>
+    </Card>
+  );
+}
