@@ -80,6 +80,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private volatile GrainReferences? references;
     private volatile bool isUp;
     private long roundTripTicks;
+    private long answeredAt;
 
     /// <param name="datacenter">Whose gateway it is.</param>
     /// <param name="gateway">As it stands in the options.</param>
@@ -128,6 +129,9 @@ internal sealed partial class GatewayClient : IAsyncDisposable
 
     /// <summary>Whether the last ping was answered in time.</summary>
     public bool IsUp => isUp;
+
+    /// <summary>The time since the last answer to a ping. Null before the first.</summary>
+    public TimeSpan? SinceAnswer => RoundTripTime is null ? null : time.GetElapsedTime(Volatile.Read(ref answeredAt));
 
     /// <summary>Cancelled when the current connection is closed. Calls that use it get no answer then.</summary>
     public CancellationToken Lost => Volatile.Read(ref lost).Token;
@@ -386,6 +390,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
 
     private void Answered(TimeSpan roundTrip, long sentAfter)
     {
+        Volatile.Write(ref answeredAt, time.GetTimestamp());
         var before = Volatile.Read(ref roundTripTicks);
         Volatile.Write(ref roundTripTicks, Math.Max(1, before == 0 ? roundTrip.Ticks : ((7 * before) + roundTrip.Ticks) / 8));
         lock (stateGate)

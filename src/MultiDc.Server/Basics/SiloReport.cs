@@ -18,6 +18,10 @@ internal readonly record struct ReplicaReport(
     [property: Id(4)] ulong Term, [property: Id(5)] ulong Commit, [property: Id(6)] ulong Applied, [property: Id(7)] int Voters,
     [property: Id(8)] int FormerVoters)
 {
+    /// <summary>If it leads: the bytes of the shard's keys and values. Null if they are not counted.</summary>
+    [Id(9)]
+    public long? Bytes { get; init; }
+
     /// <summary>What tells it from the others of its silo.</summary>
     public (string Group, int Shard, int Ordinal) Key => (Group, Shard, Ordinal);
 }
@@ -64,7 +68,30 @@ internal sealed record SiloReport(
     /// <summary>What is wrong with it, in words for operators. Null if nothing is.</summary>
     [Id(4)]
     public string? Problem { get; init; }
+
+    /// <summary>Its process. Null from release 0.2.0.</summary>
+    [Id(5)]
+    public SiloDetails? Details { get; init; }
 }
+
+/// <summary>A silo's process. Times are Unix milliseconds.</summary>
+/// <param name="Release">The release of its program.</param>
+/// <param name="Address">Its address and port for other silos.</param>
+/// <param name="Console">The address of its console. Null if it has none that others can reach.</param>
+/// <param name="StartedMs">When it started.</param>
+/// <param name="HeapBytes">The objects in its heap.</param>
+/// <param name="HeapLimitBytes">The most that the heap can have.</param>
+/// <param name="ResidentBytes">All its memory.</param>
+/// <param name="DiskFreeBytes">The free space on the disk of its embedded store.</param>
+/// <param name="DiskTotalBytes">The size of that disk.</param>
+/// <param name="CertificateEndMs">When its certificate ends.</param>
+/// <param name="AuthorityEndMs">When the certificate of its authority ends.</param>
+[GenerateSerializer, Immutable, Alias("MultiDc.SiloDetails")]
+internal sealed record SiloDetails(
+    [property: Id(0)] string Release, [property: Id(1)] string Address, [property: Id(2)] string? Console, [property: Id(3)] long StartedMs,
+    [property: Id(4)] long HeapBytes, [property: Id(5)] long HeapLimitBytes, [property: Id(6)] long ResidentBytes,
+    [property: Id(7)] long? DiskFreeBytes, [property: Id(8)] long? DiskTotalBytes, [property: Id(9)] long? CertificateEndMs,
+    [property: Id(10)] long? AuthorityEndMs);
 
 /// <summary>What a datacenter tells about itself.</summary>
 /// <param name="Silos">Its silos that answer.</param>

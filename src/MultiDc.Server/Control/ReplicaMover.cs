@@ -13,7 +13,7 @@ namespace MultiDc.Server.Control;
 /// </summary>
 internal sealed class ReplicaMover(
     SystemShards shards, IDatacenterLinks links, ISiloTopology topology, ReplicaHomeClient silos, IGrainFactory grains,
-    SiloAuthenticator gate, TimeProvider time)
+    SiloAuthenticator gate, SiloJournal journal, TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
@@ -74,6 +74,7 @@ internal sealed class ReplicaMover(
                     $"replica {seat} moves to another silo, or silo {silo} has another replica of the shard");
             }
 
+            journal.NoteChange(seat.Datacenter, $"replica {seat} moves to silo {target.Name}");
             return new(await BeginAsync(seat.Member(next.Turn), target), true);
         }
         catch (RingUnavailableException exception)

@@ -20,6 +20,14 @@ internal interface IDatacenterReportGrain : IGrainWithStringKey
     /// <exception cref="UnauthorizedAccessException">The caller is not a silo of this system.</exception>
     [Alias("Report")]
     Task<DatacenterReport> ReportAsync(ImmutableArray<ReportMark> marks, bool withMoves, SiloCredential credential);
+
+    /// <summary>Asks all silos of the datacenter what they have recorded. Release 0.2.0 does not know this call.</summary>
+    /// <param name="marks">How much the caller has.</param>
+    /// <param name="wantsSizes">True to let leaders count the bytes of their shards, for later reports.</param>
+    /// <param name="credential">The caller's credential.</param>
+    /// <exception cref="UnauthorizedAccessException">The caller is not a silo of this system.</exception>
+    [Alias("TellHistory")]
+    Task<DatacenterHistory> TellHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes, SiloCredential credential);
 }
 
 /// <inheritdoc/>
@@ -42,6 +50,14 @@ internal sealed class DatacenterReportGrain(
             Moves = moves?.Moves ?? [],
             Leaving = moves?.Leaving ?? [],
         };
+    }
+
+    public async Task<DatacenterHistory> TellHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes, SiloCredential credential)
+    {
+        var keepsHistory = topology.SilosOf(new(this.GetPrimaryKeyString()))
+            .ToLookup(static silo => silo.Protocol >= SiloTopology.FirstProtocolWithHistory);
+        var told = await Task.WhenAll(keepsHistory[true].Select(silo => silos.GetHistoryAsync(silo, marks, wantsSizes)));
+        return new([.. told.OfType<SiloHistory>()], [.. keepsHistory[false].Select(static silo => silo.Name)]);
     }
 
     private LinkState StateOf(DatacenterId other) => links.TryGetLink(other, out var link)

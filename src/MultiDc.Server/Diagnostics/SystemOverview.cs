@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Text.Json.Serialization;
 using MultiDc.Server.Basics;
 
@@ -20,22 +21,85 @@ internal sealed record SystemOverview(
     ImmutableArray<DatacenterOverview> Datacenters, ImmutableArray<KeyspaceOverview> Keyspaces, Traffic Traffic,
     ImmutableArray<MoveOverview> Moves, ImmutableArray<SystemEvent> Events)
 {
+    private const int MaxEvents = 50;
+    private const int MaxMoves = 200;
+    private const int MaxConsoles = 50;
+
+    /// <summary>The state of the worst shard.</summary>
+    public ServiceState State { get; init; }
+
+    /// <summary>True if the system has no reserve although nothing has failed, as with one datacenter.</summary>
+    public bool IsAsBuilt { get; init; }
+
+    /// <summary>The number of shards, with the ring's own one.</summary>
+    public int Shards { get; init; }
+
+    /// <summary>The number of shards that are down.</summary>
+    public int UnavailableShards { get; init; }
+
+    /// <summary>The consoles of silos.</summary>
+    public ImmutableArray<ConsoleLink> Consoles { get; init; } = [];
+
+    /// <param name="system">The system's name.</param>
+    /// <param name="self">This silo's datacenter.</param>
+    /// <param name="before">The picture before.</param>
+    /// <param name="now">The picture.</param>
+    /// <param name="story">The history.</param>
+    /// <param name="findLastHeard">Finds when a silent datacenter was last heard.</param>
     public static SystemOverview Of(
-        string system, DatacenterId self, SystemPicture? before, SystemPicture now, ImmutableArray<SystemEvent> events)
+        string system, DatacenterId self, SystemPicture? before, SystemPicture now, HistoryStory story, Func<DatacenterId, long?> findLastHeard)
     {
         var verdict = SurvivalVerdict.Of(now);
         var time = before is null ? TimeSpan.Zero : now.At - before.At;
         return new(
             now.At, system, self.Value, verdict.Survives, verdict.Reasons,
-            [.. now.Datacenters.Select(datacenter => DatacenterOverview.Of(datacenter, verdict, before, now, time))],
+            [.. now.Datacenters.Select(datacenter => DatacenterOverview.Of(datacenter, verdict, before, now, time) with
+            {
+                LastHeard = datacenter.Report is null ? findLastHeard(datacenter.Name) : null,
+            })],
             [.. now.Ring.Keyspaces.Select(keyspace => new KeyspaceOverview(
                 keyspace.Name, keyspace.ShardCount, [.. keyspace.Changed.Places.Select(static place => place.ToString())],
                 keyspace.IsChangingReplicas))],
             Traffic.Between(before?.Silos ?? [], now.Silos, time),
-            [.. now.Datacenters.SelectMany(MoveOverview.AllOf)],
-            events);
+            [.. now.Datacenters.SelectMany(MoveOverview.AllOf).Take(MaxMoves)],
+            [.. story.ListEvents(MaxEvents).Select(static one => new SystemEvent(
+                DateTimeOffset.FromUnixTimeMilliseconds(one.At), one.Text, one.IsLoss))])
+        {
+            State = now.State,
+            IsAsBuilt = now.State == ServiceState.NoReserve && now.Table.IsWhole && now.Cuts.Count == 0
+                && now.Datacenters.All(static datacenter => datacenter.Report is not null),
+            Shards = now.Shards.Count,
+            UnavailableShards = now.Table.Down,
+            Consoles = [.. ConsoleLink.AllOf(now).Take(MaxConsoles)],
+        };
     }
 }
+
+/// <summary>Something that has changed in the system.</summary>
+/// <param name="At">When it happened.</param>
+/// <param name="Text">What, in a sentence for operators.</param>
+/// <param name="IsLoss">True if something was lost, false if it was a plain change or came back.</param>
+internal sealed record SystemEvent(DateTimeOffset At, string Text, bool IsLoss);
+
+/// <summary>The console of a silo.</summary>
+/// <param name="Datacenter">The silo's datacenter.</param>
+/// <param name="Silo">Its name.</param>
+/// <param name="Url">The console's address.</param>
+/// <param name="Answers">Whether the silo answers.</param>
+internal sealed record ConsoleLink(string Datacenter, string Silo, string Url, bool Answers)
+{
+    /// <summary>The first one of each datacenter comes first, and so on.</summary>
+    public static IEnumerable<ConsoleLink> AllOf(SystemPicture picture) => picture.Silos
+        .Select(static at => new ConsoleLink(at.Datacenter.Value, at.Silo.Name, at.Silo.Details?.Console ?? "", true))
+        .Concat(picture.LostSilos.Select(static silo => new ConsoleLink(silo.Datacenter.Value, silo.Name, silo.Details?.Console ?? "", false)))
+        .Where(static link => link.Url.Length > 0).GroupBy(static link => link.Datacenter).SelectMany(static links => links.Index())
+        .OrderBy(static one => one.Index).Select(static one => one.Item);
+}
+
+/// <summary>A silo that does not answer.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Replicas">The number of replicas that last ran on it. Null if that is not known.</param>
+internal sealed record LostSiloOverview(string Name, int? Replicas);
 
 /// <summary>A datacenter.</summary>
 /// <param name="Name">Its name.</param>
@@ -52,10 +116,20 @@ internal sealed record DatacenterOverview(
     string Name, bool Answers, string? Trouble, bool IsDispensable, int Leaders, int Replicas, ulong Behind,
     ImmutableArray<SiloOverview> Silos, ImmutableArray<LinkOverview> Links, Traffic Traffic)
 {
+    /// <summary>When it was last heard, in Unix milliseconds. Null if it answers, or if that is not known.</summary>
+    public long? LastHeard { get; init; }
+
+    /// <summary>Its silos that do not answer.</summary>
+    public ImmutableArray<LostSiloOverview> LostSilos { get; init; } = [];
+
+    /// <summary>What to do about those.</summary>
+    public ImmutableArray<string> Advice { get; init; } = [];
+
     public static DatacenterOverview Of(
         DatacenterPicture datacenter, SurvivalVerdict verdict, SystemPicture? before, SystemPicture now, TimeSpan time)
     {
         var (silos, leaving) = (datacenter.Report?.Silos ?? [], datacenter.Report?.Leaving ?? []);
+        var lost = now.LostSilos.Where(silo => silo.Datacenter == datacenter.Name).OrderBy(static silo => silo.Name, StringComparer.Ordinal);
         return new(
             datacenter.Name.Value, datacenter.Report is not null, datacenter.Trouble, verdict.Losable.Contains(datacenter.Name),
             now.Table.LeadersIn(datacenter.Name), silos.Sum(static silo => silo.Replicas.Length), now.Table.BehindIn(datacenter.Name),
@@ -63,7 +137,11 @@ internal sealed record DatacenterOverview(
                 silo.Name, silo.Changes.Leaders, silo.Replicas.Length, silo.Problem, leaving.Contains(silo.Name)))],
             [.. (datacenter.Report?.Links ?? []).Select(static link => new LinkOverview(
                 link.To.Value, link.IsUp, link.RoundTrip?.TotalMilliseconds, link.Trouble))],
-            Traffic.Between((before?.Silos ?? []).Where(IsHere), now.Silos.Where(IsHere), time));
+            Traffic.Between((before?.Silos ?? []).Where(IsHere), now.Silos.Where(IsHere), time))
+        {
+            LostSilos = [.. lost.Select(static silo => new LostSiloOverview(silo.Name, silo.Replicas))],
+            Advice = [.. OutageAdvice.For(datacenter, lost, now.State)],
+        };
 
         bool IsHere((DatacenterId Datacenter, SiloReport Silo) silo) => silo.Datacenter == datacenter.Name;
     }
@@ -108,8 +186,8 @@ internal sealed record MoveOverview(string Replica, string? From, string? To, st
 /// <summary>A shard.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Leader">The datacenter of its leader. Null if it has none.</param>
-/// <param name="Term">The leader's term.</param>
-/// <param name="Commit">The leader's commit index.</param>
+/// <param name="Term">The leader's term, or the last known one.</param>
+/// <param name="Commit">The leader's commit index, or the last known one.</param>
 /// <param name="Survives">Whether it survives the loss of any one datacenter now.</param>
 /// <param name="Replicas">Its replicas that answer.</param>
 internal sealed record ShardOverview(
@@ -118,18 +196,39 @@ internal sealed record ShardOverview(
     /// <summary>Whether it is a keyspace of registers, which needs no leader. Its replicas are the acceptors.</summary>
     public bool HasRegisters { get; init; }
 
-    public static ShardOverview Of(ShardPicture shard, SystemPicture picture)
+    /// <summary>The commit index as text, because JavaScript rounds large numbers.</summary>
+    public string CommitText => Commit.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Whether it does not serve, so that its numbers are the last known ones.</summary>
+    public bool IsOld { get; init; }
+
+    /// <summary>Its state.</summary>
+    public ServiceState State { get; init; }
+
+    /// <summary>Its replicas that do not answer.</summary>
+    public IReadOnlyList<LostReplica> LostReplicas { get; init; } = [];
+
+    /// <summary>The bytes of its keys and values. Null if they are not counted.</summary>
+    public long? Bytes { get; init; }
+
+    /// <summary>The log entries that it commits each second.</summary>
+    public double WritesPerSecond { get; init; }
+
+    public static ShardOverview Of(ShardPicture shard)
     {
-        var leader = shard.Leader;
+        var (leader, condition) = (shard.Leader, shard.Condition);
         return new(
-            shard.Name, leader?.Datacenter.Value, leader?.Report.Term ?? 0, leader?.Report.Commit ?? 0,
-            picture.Datacenters.Length > 1 && picture.Datacenters.All(datacenter => shard.GoesOnWithout(datacenter.Name)),
-            [.. shard.Replicas.Where(replica => !shard.HasRegisters || replica.Is(GroupPart.Acceptor))
-                .Select(replica => new ReplicaOverview(
-                    replica.Datacenter.Value, replica.Silo, ReferenceEquals(replica, leader), replica.Is(GroupPart.Witness),
-                    shard.LagOf(replica)))])
+            shard.Name, leader?.Datacenter.Value, condition.Term, condition.Commit, condition.State == ServiceState.Safe,
+            [.. shard.Members.Select(replica => new ReplicaOverview(
+                replica.Datacenter.Value, replica.Silo, ReferenceEquals(replica, leader), replica.Is(GroupPart.Witness),
+                shard.LagOf(replica)))])
         {
             HasRegisters = shard.HasRegisters,
+            IsOld = !condition.Serves,
+            State = condition.State,
+            LostReplicas = condition.Lost,
+            Bytes = condition.Bytes,
+            WritesPerSecond = Math.Round(condition.WritesPerSecond, 2),
         };
     }
 }

@@ -10,6 +10,8 @@ namespace MultiDc.Server.Diagnostics;
 /// <param name="Datacenters">All datacenters.</param>
 internal sealed record SystemPicture(DateTimeOffset At, RingSnapshot Ring, ImmutableArray<DatacenterPicture> Datacenters)
 {
+    private const int MaxLostSilos = 200;
+
     /// <summary>The silos that answer, with their datacenters.</summary>
     public IEnumerable<(DatacenterId Datacenter, SiloReport Silo)> Silos => Datacenters.SelectMany(
         static datacenter => datacenter.Report?.Silos ?? [], static (datacenter, silo) => (datacenter.Name, silo));
@@ -26,9 +28,45 @@ internal sealed record SystemPicture(DateTimeOffset At, RingSnapshot Ring, Immut
         .Where(way => !way.Link.IsUp && Datacenters.Any(to => to.Name == way.Link.To && to.Report is not null))
         .SelectMany(static way => new[] { (way.From, way.Link.To), (way.Link.To, way.From) }).ToHashSet();
 
-    /// <summary>The same picture, compared with an earlier one: see <see cref="ShardPicture.Required"/>.</summary>
-    public SystemPicture After(SystemPicture? before) => before is null ? this
-        : this with { Table = before.Table.IsSettled && HasReplicasOf(before) ? before.Table : new(this, before.Table) };
+    /// <summary>The datacenters of the ring's own shard, unless its replicas were ever changed.</summary>
+    public ImmutableArray<DatacenterId> FoundingDatacenters { get; } =
+        [.. Datacenters.Select(static one => one.Name).Where(name => Ring.AddedDatacenters.All(added => added.Name != name))];
+
+    /// <summary>The silos that do not answer and are missed, as they were last seen. <see cref="After"/> finds them.</summary>
+    public ImmutableArray<LostSilo> LostSilos { get; private init; } = [];
+
+    /// <summary>The state of the worst shard.</summary>
+    public ServiceState State => Ring.Version == default ? ServiceState.Down : Table.State;
+
+    /// <summary>
+    /// The same picture, compared with an earlier one: see <see cref="ShardPicture.Required"/> and <see cref="ShardPicture.Condition"/>.
+    /// </summary>
+    public SystemPicture After(SystemPicture? before)
+    {
+        var now = before is null ? this
+            : this with { Table = before.Table.IsSettled && HasReplicasOf(before) ? before.Table : new(this, before) };
+        var known = (before?.Silos ?? [])
+            .Select(static at => new LostSilo(at.Datacenter, at.Silo.Name, at.Silo.Replicas.Length, at.Silo.Details))
+            .Concat(before?.LostSilos ?? [])
+            .Concat(Ring.Members.Select(static member => new LostSilo(member.Datacenter, member.Silo, null, null)));
+        ImmutableArray<LostSilo> lost =
+        [
+            .. known.DistinctBy(static silo => (silo.Datacenter, silo.Name))
+                .Where(silo => Datacenters.Any(one => one.Name == silo.Datacenter) && new HistoryParty(silo.Datacenter.Value, silo.Name)
+                    is var party && !Answers(party) && !now.GoesOnWellWithout(party))
+                .Take(MaxLostSilos),
+        ];
+        return now with { LostSilos = lost };
+    }
+
+    /// <summary>True if a silo answers, or any of a datacenter.</summary>
+    public bool Answers(HistoryParty party) =>
+        Silos.Any(at => at.Datacenter.Value == party.Datacenter && (party.Silo ?? at.Silo.Name) == at.Silo.Name);
+
+    /// <summary>True if a silo has gone, and its datacenter has all its replicas without it.</summary>
+    public bool GoesOnWellWithout(HistoryParty silo) => Ring.Version != default && Answers(new(silo.Datacenter)) && !Answers(silo)
+        && !Table.Lacks(new(silo.Datacenter))
+        && !Ring.Members.Any(member => member.Datacenter.Value == silo.Datacenter && member.Silo == silo.Silo);
 
     private bool HasReplicasOf(SystemPicture before) =>
         before.Ring == Ring && before.Datacenters.Length == Datacenters.Length && before.Cuts.SetEquals(Cuts)
@@ -38,19 +76,29 @@ internal sealed record SystemPicture(DateTimeOffset At, RingSnapshot Ring, Immut
         (at.Datacenter, at.Silo.Replicas, at.Silo.Problem);
 }
 
+/// <summary>A silo that does not answer.</summary>
+/// <param name="Datacenter">Its datacenter.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Replicas">The number of replicas that last ran on it. Null if it was never seen.</param>
+/// <param name="Details">What it last told of its process.</param>
+internal sealed record LostSilo(DatacenterId Datacenter, string Name, int? Replicas, SiloDetails? Details);
+
 /// <summary>All shards, and what is counted about them. It is computed once for as long as no replica changes.</summary>
 internal sealed class ShardTable
 {
     private readonly Dictionary<DatacenterId, (int Leaders, ulong Behind, int Stopped)> figures = [];
-    private readonly Dictionary<ShardId, ulong> commits;
+    private readonly HashSet<string> lacking;
     private IReadOnlyList<ShardPicture>? worstFirst;
 
-    public ShardTable(SystemPicture picture, ShardTable? before)
+    public ShardTable(SystemPicture picture, SystemPicture? before)
     {
-        Shards = ShardPicture.AllOf(picture, before?.commits);
-        commits = Shards.ToDictionary(static shard => shard.Id, static shard => shard.Leader?.Report.Commit ?? 0);
-        Unavailable = Shards.Count(static shard => !shard.GoesOnWithout(null));
-        IsSettled = Shards.All(static shard => shard.Required == (shard.Leader?.Report.Commit ?? 0));
+        (Shards, BeforeAt) = (ShardPicture.AllOf(picture, before), before?.At);
+        lacking = [.. Shards.SelectMany(static shard => shard.Condition.Lost).Select(static lost => lost.Datacenter)];
+        Unavailable = Shards.Count(static shard => !shard.Condition.Serves);
+        Down = Shards.Count(static shard => shard.Condition.State == ServiceState.Down);
+        State = Shards.Max(static shard => shard.Condition.State);
+        IsWhole = lacking.Count == 0 && Unavailable == 0 && !Shards.Any(static shard => shard.Replicas.Any(shard.IsBehind));
+        IsSettled = Shards.All(static shard => shard.Required == (shard.Leader?.Report.Commit ?? 0) && !shard.Condition.IsElecting);
         foreach (var datacenter in picture.Datacenters.Select(static one => one.Name))
         {
             var (leaders, behind, stopped) = (0, 0ul, 0);
@@ -70,12 +118,26 @@ internal sealed class ShardTable
     /// <summary>The shards that cannot serve, then those that do not survive the loss of some datacenter, then the others.</summary>
     public IReadOnlyList<ShardPicture> WorstFirst => worstFirst ??=
     [
-        .. Shards.OrderBy(static shard => !shard.IsStopped)
-            .ThenBy(shard => figures.Keys.All(datacenter => shard.GoesOnWithout(datacenter))),
+        .. Shards.OrderByDescending(static shard => shard.Condition.State).ThenBy(static shard => !shard.IsStopped),
     ];
 
     /// <summary>The number of shards that cannot serve now.</summary>
     public int Unavailable { get; }
+
+    /// <summary>The same without those that only elect a leader.</summary>
+    public int Down { get; }
+
+    /// <summary>The state of the worst shard.</summary>
+    public ServiceState State { get; }
+
+    /// <summary>True if all shards serve, and all their replicas run and keep up.</summary>
+    public bool IsWhole { get; }
+
+    /// <summary>The moment of the picture before.</summary>
+    public DateTimeOffset? BeforeAt { get; }
+
+    /// <summary>True if a replica in a datacenter does not answer.</summary>
+    public bool Lacks(DatacenterId datacenter) => lacking.Contains(datacenter.Value);
 
     /// <summary>True if nothing was committed since the picture before. Then the table holds until a replica changes.</summary>
     public bool IsSettled { get; }
@@ -124,6 +186,12 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
     /// shard would have to wait for it, and with a witness it may not even lead.
     /// </summary>
     public ulong Required { get; init; }
+
+    /// <summary>Its state, and what was last known of it.</summary>
+    public ShardCondition Condition { get; private set; } = ShardCondition.None;
+
+    /// <summary>The replicas that answer. With registers, only those that answer as acceptors.</summary>
+    public IEnumerable<ReplicaPicture> Members => HasRegisters ? Replicas.Where(static one => one.Is(GroupPart.Acceptor)) : Replicas;
 
     /// <summary>See <see cref="SystemPicture.Cuts"/>.</summary>
     public IReadOnlySet<(DatacenterId, DatacenterId)> Cuts { get; init; } = new HashSet<(DatacenterId, DatacenterId)>();
@@ -199,19 +267,27 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
         return most;
     }
 
-    public static IReadOnlyList<ShardPicture> AllOf(SystemPicture picture, IReadOnlyDictionary<ShardId, ulong>? commitsBefore)
+    public static IReadOnlyList<ShardPicture> AllOf(SystemPicture picture, SystemPicture? before)
     {
+        var earlier = (before?.Shards ?? []).ToDictionary(static shard => shard.Id);
+
         // What is on a silo with a broken store does not count.
         var replicas = picture.Silos.Where(static at => at.Silo.Problem is null)
             .SelectMany(static at => at.Silo.Replicas, static (at, replica) => new ReplicaPicture(at.Datacenter, at.Silo.Name, replica))
             .ToLookup(static replica => new ShardId(replica.Report.Group, replica.Report.Shard));
-        return
+        ShardPicture[] all =
         [
             New(ShardId.Ring, picture.Ring.RingShard),
             .. picture.Ring.Keyspaces.SelectMany(
                 static keyspace => Enumerable.Range(0, keyspace.ShardCount),
                 (keyspace, number) => New(keyspace.ShardAt(number), keyspace)),
         ];
+        foreach (var shard in all)
+        {
+            shard.Condition = ShardCondition.Of(shard, earlier.GetValueOrDefault(shard.Id), picture, picture.At - (before ?? picture).At);
+        }
+
+        return all;
 
         ShardPicture New(ShardId shard, KeyspaceDescriptor? keyspace) => new(
             shard, keyspace,
@@ -220,7 +296,7 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
                     .OrderBy(static replica => replica.Datacenter).ThenBy(static replica => replica.Report.Ordinal),
             ])
         {
-            Required = commitsBefore?.GetValueOrDefault(shard) ?? 0,
+            Required = earlier.GetValueOrDefault(shard)?.Leader?.Report.Commit ?? 0,
             Cuts = picture.Cuts,
         };
     }

@@ -11,25 +11,24 @@ using MultiDc.Server.Ring;
 namespace MultiDc.Server.Diagnostics;
 
 /// <summary>
-/// Asks all datacenters regularly how they are: each second while somebody watches, otherwise rarely, so that later viewers still learn
-/// what has happened. It begins with the first call of <see cref="Start"/>. All viewers share what it finds.
+/// Asks all datacenters regularly how they are: each second while somebody watches, or somebody catches up after an outage.
+/// Otherwise it asks rarely, for the last known numbers. It begins with the first call of <see cref="Start"/>, and then runs the collector
+/// of history too. All viewers share what it finds.
 /// </summary>
 internal sealed partial class SystemWatch(
-    IDatacenterLinks links, RingView policies, SiloAuthenticator gate, IOptions<MultiDcOptions> options, IMeterFactory? meters,
-    TimeProvider time, ILogger<SystemWatch> logger) : IAsyncDisposable
+    IDatacenterLinks links, RingView policies, SiloAuthenticator gate, HistoryCollector history, IOptions<MultiDcOptions> options,
+    IMeterFactory? meters, TimeProvider time, ILogger<SystemWatch> logger) : IAsyncDisposable
 {
     /// <summary>The most viewers at a time.</summary>
     public const int MaxViewers = 100;
 
-    private const int MaxEvents = 50;
-
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdlePeriod = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(3);
 
     private readonly CancellationTokenSource stopping = new();
     private readonly Lock starting = new();
-    private ImmutableArray<SystemEvent> events = [];
     private Task running = Task.CompletedTask;
     private Meter? meter;
     private bool isStarted;
@@ -70,7 +69,8 @@ internal sealed partial class SystemWatch(
                 meter.CreateObservableGauge(
                     "multidc.shard.unavailable", ObserveUnavailable, "{shard}",
                     "Shards that cannot serve now, because no leader reaches a majority. Only silos with a console tell it.");
-                (isStarted, running) = (true, Task.Run(RunAsync));
+                (isStarted, running) = (true, Task.WhenAll(
+                    Task.Run(RunAsync), Task.Run(() => history.RunAsync(() => attention.TrySetResult(), stopping.Token))));
             }
         }
     }
@@ -83,6 +83,25 @@ internal sealed partial class SystemWatch(
         attention.TrySetResult();
         await following;
         return current!.Picture;
+    }
+
+    /// <summary>The last picture if it is fresh, otherwise the next one. Null if none comes in time.</summary>
+    public async Task<SystemPicture?> LookIfOldAsync(CancellationToken cancellationToken)
+    {
+        if (current is { } seen && IsFresh(seen))
+        {
+            return seen.Picture;
+        }
+
+        try
+        {
+            // The web face answers before the silo has started.
+            return !Volatile.Read(ref isStarted) ? null : await LookAgainAsync().WaitAsync(2 * Fresh, time, cancellationToken);
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Takes a place among the viewers. False if there is none.</summary>
@@ -101,14 +120,14 @@ internal sealed partial class SystemWatch(
     /// <summary>Gives the place back.</summary>
     public void Leave() => Interlocked.Decrement(ref viewers);
 
-    /// <summary>Returns the last result and then each new one. Who is slow misses some.</summary>
+    /// <summary>Returns the last result unless it is old, and then each new one. Who is slow misses some.</summary>
     public async IAsyncEnumerable<Seen> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stopping.Token);
-        while (!either.IsCancellationRequested)
+        for (var isFirst = true; !either.IsCancellationRequested; isFirst = false)
         {
             var following = next.Task;
-            if (current is { } now)
+            if (current is { } now && (!isFirst || IsFresh(now)))
             {
                 yield return now;
             }
@@ -147,6 +166,8 @@ internal sealed partial class SystemWatch(
         return current is { } seen && time.GetUtcNow() - seen.Overview.At <= 2 * IdlePeriod ? seen : null;
     }
 
+    private bool IsFresh(Seen seen) => time.GetUtcNow() - seen.Overview.At <= Fresh;
+
     private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private async Task RunAsync()
@@ -162,8 +183,13 @@ internal sealed partial class SystemWatch(
             {
                 LogNotSeen(logger, exception);
             }
+            catch (Exception)
+            {
+                // The silo stops, and has ended the calls.
+                return;
+            }
 
-            if (Volatile.Read(ref viewers) > 0)
+            if (Volatile.Read(ref viewers) > 0 || history.AwaitsCatchingUp)
             {
                 await Task.Delay(Period, time, stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -176,16 +202,32 @@ internal sealed partial class SystemWatch(
 
     private async Task LookAsync()
     {
+        var before = current?.Picture;
+        var told = await AskAllAsync(before);
+
+        // After this process has stood still, its connections are lost. That says nothing about the others.
+        while (told.Datacenters.Any(one => one.Report is null && before?.Answers(new(one.Name.Value)) == true) && history.IsAfterStall
+            && !stopping.IsCancellationRequested)
+        {
+            await Task.Delay(Period / 4, time, stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            told = await AskAllAsync(before);
+        }
+
+        var now = told.After(before);
+        history.Learn(now);
+        current = new(now, SystemOverview.Of(options.Value.ClusterId, links.Local, before, now, history.Archive.Story, history.FindLastHeard));
+        var waiting = next;
+        next = New();
+        waiting.TrySetResult();
+    }
+
+    private async Task<SystemPicture> AskAllAsync(SystemPicture? before)
+    {
         // Silos answer at once or late, but count when they are asked.
-        var (before, askedAt) = (current?.Picture, time.GetUtcNow());
+        var askedAt = time.GetUtcNow();
         var datacenters = await Task.WhenAll(links.Datacenters.Order().Select(
             datacenter => AskAsync(datacenter, before?.Datacenters.FirstOrDefault(one => one.Name == datacenter)?.Report)));
-        var now = new SystemPicture(askedAt, policies.Ring, [.. datacenters]).After(before);
-        events = [.. (before is null ? [] : SystemEvents.Between(before, now).Reverse()).Concat(events).Take(MaxEvents)];
-        current = new(now, SystemOverview.Of(options.Value.ClusterId, links.Local, before, now, events));
-        var told = next;
-        next = New();
-        told.TrySetResult();
+        return new(askedAt, policies.Ring, [.. datacenters]);
     }
 
     private async Task<DatacenterPicture> AskAsync(DatacenterId datacenter, DatacenterReport? before)

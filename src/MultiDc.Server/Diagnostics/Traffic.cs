@@ -41,6 +41,12 @@ internal sealed record Traffic(
             }
         }
 
+        return Of(reads, writes, time);
+    }
+
+    /// <summary>Describes counts by <see cref="DurationBuckets"/>.</summary>
+    public static Traffic Of(long[] reads, long[] writes, TimeSpan time)
+    {
         var seconds = Math.Max(time.TotalSeconds, 0.001);
         return new(
             reads.Sum() / seconds, writes.Sum() / seconds,

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using MultiDc.Client.Health;
 using MultiDc.Grains;
-using MultiDc.Routing.Tls;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas;
 using MultiDc.Server.Replicas.Placement;
@@ -20,12 +19,16 @@ internal interface IUsageService : IGrainService
 
     [Alias("GetReport")]
     Task<SiloReport> GetReportAsync(ImmutableArray<ReportMark> marks);
+
+    /// <summary>Only for silos with <see cref="SiloTopology.FirstProtocolWithHistory"/>.</summary>
+    [Alias("GetHistory")]
+    Task<SiloHistory> GetHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes);
 }
 
 /// <inheritdoc/>
 internal sealed class UsageService(
     GrainId id, Silo silo, ILoggerFactory loggers, ProcessUsage usage, ILocalSiloDetails details, ReplicaReports replicas,
-    SiloMetrics requests, ISiloCondition condition, ConnectionSecurity security, TimeProvider time)
+    SiloMetrics requests, ISiloCondition condition, SiloDescriber describer, JournalTeller history, TimeProvider time)
     : GrainService(id, silo, loggers), IUsageService
 {
     public Task<SiloUsage> GetUsageAsync() => Task.FromResult(usage.Now(details.Name) with
@@ -33,14 +36,18 @@ internal sealed class UsageService(
         Machine = ProcessPlace.Machine,
         Release = ProcessPlace.Release,
         Clock = time.GetUtcNow(),
-        CertificateEnd = security.Files?.Current is { } own ? own.OwnEnd < own.AuthorityEnd ? own.OwnEnd : own.AuthorityEnd : null,
+        CertificateEnd = describer.CertificateEnds is { } ends ? ends.Own < ends.Authority ? ends.Own : ends.Authority : null,
     });
 
     public Task<SiloReport> GetReportAsync(ImmutableArray<ReportMark> marks) => Task.FromResult(
         new SiloReport(details.Name, replicas.Since(marks), requests.Reads.Read(), requests.Writes.Read())
         {
             Problem = condition.Problem?.Problem,
+            Details = describer.Describe(),
         });
+
+    public Task<SiloHistory> GetHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes) =>
+        Task.FromResult(history.Tell(marks, wantsSizes));
 }
 
 /// <summary>Calls silos by address, like <see cref="ReplicaHomeClient"/>.</summary>
@@ -57,6 +64,10 @@ internal sealed partial class UsageClient(IServiceProvider services, TimeProvide
     /// <summary>Returns null if the silo does not answer.</summary>
     public Task<SiloReport?> GetReportAsync(SiloPlace silo, ImmutableArray<ReportMark> marks) =>
         AskAsync(silo, service => service.GetReportAsync(marks), ReportTimeout);
+
+    /// <summary>Returns null if the silo does not answer.</summary>
+    public Task<SiloHistory?> GetHistoryAsync(SiloPlace silo, ImmutableArray<HistoryMark> marks, bool wantsSizes) =>
+        AskAsync(silo, service => service.GetHistoryAsync(marks, wantsSizes), ReportTimeout);
 
     private async Task<T?> AskAsync<T>(SiloPlace silo, Func<IUsageService, Task<T>> ask, TimeSpan patience)
         where T : class

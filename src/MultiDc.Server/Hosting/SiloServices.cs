@@ -44,6 +44,8 @@ internal static class SiloServices
         return services
             .AddSingleton(Options.Create(options))
             .AddSingleton<ISiloTopology, SiloTopology>()
+            .AddSingleton(provider => new SiloJournal(
+                new(options.Datacenter, provider.Get<ILocalSiloDetails>().Name), provider.Get<TimeProvider>()))
             .AddSingleton(static provider => new ReplicaMetrics(provider.GetService<IMeterFactory>()))
             .AddSingleton(provider => provider.Create<SiloAuthenticator>(options.ClusterId, options.SiloKey));
     }
@@ -200,8 +202,12 @@ internal static class SiloServices
         .AddSingleton<ReplicaStartup>()
         .AddSingleton<SiloReadiness>()
         .AddSingleton<StopSafety>()
+        .AddSingleton<SiloDescriber>()
+        .AddSingleton<JournalTeller>()
+        .AddSingleton<HistoryCollector>()
+        .AddSingleton<IBackgroundJob, HistoryRecorder>()
         .AddSingleton(static provider => new SystemWatch(
-            provider.Get<IDatacenterLinks>(), provider.Get<RingView>(), provider.Get<SiloAuthenticator>(),
+            provider.Get<IDatacenterLinks>(), provider.Get<RingView>(), provider.Get<SiloAuthenticator>(), provider.Get<HistoryCollector>(),
             provider.Get<IOptions<MultiDcOptions>>(), provider.GetService<IMeterFactory>(), provider.Get<TimeProvider>(),
             provider.Get<ILogger<SystemWatch>>()));
 

@@ -8,6 +8,8 @@ internal sealed class PublishedStatus
     private volatile PumpStatus current;
     private volatile bool isClosed;
     private Action? whenChanged;
+    private ReplicaPlace? lastLeader;
+    private (long Note, LogIndex Entry)? uncommittedElection;
     private TaskCompletionSource leadershipChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile TaskCompletionSource lostLeadership = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -55,10 +57,18 @@ internal sealed class PublishedStatus
             setup.Metrics.LeadershipsWon.Add(1);
             lostLeadership = lostLeadership.Task.IsCompleted ? new(TaskCreationOptions.RunContinuationsAsynchronously) : lostLeadership;
             PumpLog.Leading(setup.Logger, setup.Sender.Address, now.Term);
+            uncommittedElection = setup.Journal is { } journal ? (journal.NoteElection(lastLeader?.Datacenter.Value), now.Last) : null;
         }
         else if (now.Role != RaftRole.Leader && before.Role == RaftRole.Leader)
         {
             PumpLog.NotLeading(setup.Logger, setup.Sender.Address, now.Term, now.Leader);
+        }
+
+        lastLeader = now.Leader ?? lastLeader;
+        if (uncommittedElection is { } election && now.Role == RaftRole.Leader && now.Commit >= election.Entry)
+        {
+            uncommittedElection = null;
+            setup.Journal!.NoteFirstCommit(election.Note);
         }
 
         if (now.Role != RaftRole.Leader && now.Leader is not null)

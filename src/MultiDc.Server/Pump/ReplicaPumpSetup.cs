@@ -56,6 +56,9 @@ internal sealed record ReplicaPumpSetup
     /// <summary>Where the replica publishes its stamp. Null: its silo answers no probes for it.</summary>
     public LocalStamps? Stamps { get; init; }
 
+    /// <summary>Where the replica notes that it was elected. Null: nowhere.</summary>
+    public SiloJournal? Journal { get; init; }
+
     /// <summary>The silo's probes of other silos. Null: heartbeats confirm all reads.</summary>
     public SiloProbes? Probes { get; init; }
 

@@ -7,7 +7,7 @@ namespace MultiDc.Server.Replicas;
 /// <summary>What all pumps of a silo share: threads, ticks, the network, suspicions, and the bounds of memory and refills.</summary>
 internal sealed record PumpResources(
     PumpScheduler Scheduler, ITickSource Ticks, IRaftTransport Transport, LogBudget Log, HistoryBudget History, RefillBudget Refills,
-    RefillRate RefillRate, ISuspicions Suspicions, LocalStamps Stamps, SiloProbes Probes)
+    RefillRate RefillRate, ISuspicions Suspicions, LocalStamps Stamps, SiloProbes Probes, SiloJournal Journal)
 {
     public QuickestStores Quickest { get; } = new();
 }

@@ -11,7 +11,7 @@ namespace MultiDc.Server.Replicas;
 /// </summary>
 internal sealed partial class ReplicaFarewell(
     ReplicaActivation activation, ReplicaRecords records, ErasedReplicas erasures, DroppedReplicas drops, ISeatForwarder seats,
-    ILogger<ReplicaFarewell> logger)
+    SiloJournal journal, ILogger<ReplicaFarewell> logger)
 {
     private static readonly TimeSpan ExplainingTime = TimeSpan.FromSeconds(5);
 
@@ -73,6 +73,7 @@ internal sealed partial class ReplicaFarewell(
             {
                 await erasures.EraseAsync(address);
                 LogMovedAway(logger, address, moved.Detail);
+                journal.NoteChange(address.Datacenter, $"replica {address.Seat()} has left silo {journal.Self.Silo}");
             }
         }
         catch (Exception exception) when (exception is FencedException or StoreFullException or StoreUnavailableException

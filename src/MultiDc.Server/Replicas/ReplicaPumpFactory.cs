@@ -76,6 +76,7 @@ internal sealed class ReplicaPumpFactory(
             Suspicions = shared.Suspicions,
             Stamps = shared.Stamps,
             Probes = shared.Probes,
+            Journal = Names.IsAcceptor(address.Shard.Keyspace) ? null : shared.Journal,
             ListensTo = frame => judge.ListensTo(frame.Sender, frame.StoreId, frame.Epoch, frame.OpeningId),
             PreferredLeaders = () => policies.LeadersOf(address.Shard.Keyspace),
             History = new(

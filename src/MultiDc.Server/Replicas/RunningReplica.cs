@@ -169,7 +169,19 @@ internal sealed partial class RunningReplica(
             | (status.Leader is not null ? GroupPart.HasLeader : 0);
         return new(
             own.Shard.Keyspace, own.Shard.Number, own.Ordinal, part, status.Term.Value, status.Commit.Value, status.Applied.Value,
-            leads ? group.Voters.Length : 0, leads ? group.OutgoingVoters.Length : 0);
+            leads ? group.Voters.Length : 0, leads ? group.OutgoingVoters.Length : 0)
+        {
+            Bytes = leads ? pump.Size.Bytes : null,
+        };
+    }
+
+    public async Task CountBytesAsync()
+    {
+        if (pump is { Status.Role: RaftRole.Leader, Size.Bytes: null } && !Names.IsAcceptor(self.Replica.Shard.Keyspace))
+        {
+            await pump.Size.CountAsync();
+            whenReportChanges?.Invoke();
+        }
     }
 
     /// <summary>Completes when the replica shall end here.</summary>

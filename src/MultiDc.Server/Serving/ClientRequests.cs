@@ -29,6 +29,21 @@ internal sealed class ClientRequests(
         Reason: RejectionReason.Overloaded or RejectionReason.NotLeader or RejectionReason.NotReady or RejectionReason.Unavailable,
     };
 
+    // A follower that names the leader has not failed.
+    private static bool IsFailure(RejectionReason reason, DatacenterId? leader) =>
+        reason is RejectionReason.Overloaded or RejectionReason.NotReady or RejectionReason.Unavailable
+        || (reason == RejectionReason.NotLeader && leader is null);
+
+    private static bool IsFailure(WriteResult result) => result is Unknown || (result is Rejected no && IsFailure(no.Reason, no.Leader));
+
+    private void CountFailures(int count)
+    {
+        if (count > 0 && !Names.IsSystemKeyspace(address.Shard.Keyspace))
+        {
+            metrics.Failed(count);
+        }
+    }
+
     // What silos ask the system's own shards is no traffic of clients.
     private bool CountsRequests => Pump is { Status.Role: RaftRole.Leader } && !Names.IsSystemKeyspace(address.Shard.Keyspace);
 
@@ -37,6 +52,7 @@ internal sealed class ClientRequests(
     public async Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request)
     {
         var applied = await ProposeAsync(OpenSessionCommand.Instance, await WaitForLeaderAsync(request.Timeout, isWrite: true));
+        CountFailures(IsFailure(applied.Result) ? 1 : 0);
         return new(applied.Session, applied.Result);
     }
 
@@ -56,6 +72,7 @@ internal sealed class ClientRequests(
             metrics.AnsweredWrites(1, time.GetElapsedTime(startedAt));
         }
 
+        CountFailures(IsFailure(applied.Result) ? 1 : 0);
         return applied.Result;
     }
 
@@ -106,6 +123,7 @@ internal sealed class ClientRequests(
             metrics.AnsweredWrites(results.Count(IsAnswer), time.GetElapsedTime(startedAt));
         }
 
+        CountFailures(results.Count(IsFailure));
         return new([.. results]);
     }
 
@@ -206,7 +224,7 @@ internal sealed class ClientRequests(
         var left = await WaitForLeaderAsync(timeout, isWrite: false);
         if (Pump is not { } target)
         {
-            return refuse(activation.NotServed);
+            return Fail(activation.NotServed);
         }
 
         try
@@ -219,7 +237,7 @@ internal sealed class ClientRequests(
                 left = timeout - time.GetElapsedTime(startedAt);
                 if (!reading.IsCompleted || left <= TimeSpan.Zero)
                 {
-                    return refuse(new(RejectionReason.Unavailable, $"the disk was not read within {timeout.TotalMilliseconds:0} ms"));
+                    return Fail(new(RejectionReason.Unavailable, $"the disk was not read within {timeout.TotalMilliseconds:0} ms"));
                 }
             }
 
@@ -227,7 +245,7 @@ internal sealed class ClientRequests(
         }
         catch (TimeoutException)
         {
-            return refuse(new(RejectionReason.Unavailable, $"the leadership was not confirmed within {timeout.TotalMilliseconds:0} ms"));
+            return Fail(new(RejectionReason.Unavailable, $"the leadership was not confirmed within {timeout.TotalMilliseconds:0} ms"));
         }
         finally
         {
@@ -240,6 +258,12 @@ internal sealed class ClientRequests(
         TReply Refuse(ReadRejected rejected)
         {
             isRefused = true;
+            return Fail(rejected);
+        }
+
+        TReply Fail(ReadRejected rejected)
+        {
+            CountFailures(IsFailure(rejected.Reason, rejected.Leader) ? gets?.Length ?? 1 : 0);
             return refuse(rejected);
         }
     }

@@ -9,6 +9,7 @@ internal sealed class SiloMetrics : IDisposable
 {
     private readonly Meter meter;
     private readonly Histogram<double> duration;
+    private long errors;
 
     public SiloMetrics(IMeterFactory? meters, ReplicaReports replicas)
     {
@@ -28,6 +29,12 @@ internal sealed class SiloMetrics : IDisposable
 
     /// <summary>The writes since the silo started.</summary>
     public DurationCounts Writes { get; } = new();
+
+    /// <summary>The requests since the silo started that its replicas could not serve.</summary>
+    public long Errors => Interlocked.Read(ref errors);
+
+    /// <summary>A replica could not serve requests: it had no leader, no majority or no room.</summary>
+    public void Failed(int count) => Interlocked.Add(ref errors, count);
 
     /// <summary>A leader has answered reads that came together.</summary>
     public void AnsweredReads(int count, TimeSpan took) => Answered(Reads, "read", count, took);

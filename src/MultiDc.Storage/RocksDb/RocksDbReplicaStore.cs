@@ -82,6 +82,9 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
     public StoreHealth Health =>
         failure.HasFailed ? StoreHealth.Failed : space.IsFull ? StoreHealth.ReadOnly : StoreHealth.Ok;
 
+    /// <summary>The disk of the store's folder, as last measured. It never waits. Null if the disk does not answer.</summary>
+    public (long FreeBytes, long TotalBytes)? Disk => space.Measured;
+
     /// <inheritdoc/>
     public Func<bool> CommitsHere
     {

@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
@@ -19,11 +21,12 @@ internal sealed class ConsoleEndpoints
     private const string What = "see the console";
 
     private readonly SystemWatch watch;
+    private readonly HistoryCollector history;
     private readonly WebDoor door;
     private readonly CancellationToken[] endings;
 
-    private ConsoleEndpoints(SystemWatch watch, WebDoor door, params CancellationToken[] endings) =>
-        (this.watch, this.door, this.endings) = (watch, door, endings);
+    private ConsoleEndpoints(SystemWatch watch, HistoryCollector history, WebDoor door, params CancellationToken[] endings) =>
+        (this.watch, this.history, this.door, this.endings) = (watch, history, door, endings);
 
     /// <param name="endpoints">The application that serves the page.</param>
     /// <param name="prefix">The path of the page.</param>
@@ -38,7 +41,9 @@ internal sealed class ConsoleEndpoints
         var lifetimes = new[] { services, endpoints.ServiceProvider }
             .Select(static one => one.GetRequiredService<IHostApplicationLifetime>()).ToArray();
         lifetimes[0].ApplicationStarted.Register(watch.Start);
-        var console = new ConsoleEndpoints(watch, door, [.. lifetimes.Select(static one => one.ApplicationStopping)]);
+        lifetimes[0].ApplicationStarted.Register(() => TellAddress(endpoints, prefix, services));
+        var history = services.GetRequiredService<HistoryCollector>();
+        var console = new ConsoleEndpoints(watch, history, door, [.. lifetimes.Select(static one => one.ApplicationStopping)]);
         var group = endpoints.MapGroup(prefix);
         group.MapGet("/", Guard(ShowPageAsync));
         foreach (var (name, file) in PageFile.All.Where(static file => file.Key != "index.html"))
@@ -49,6 +54,14 @@ internal sealed class ConsoleEndpoints
         group.MapGet("/events", Guard(console.StreamAsync));
         group.MapGet("/shards", Guard(console.ListShardsAsync));
         group.MapPost("/place", Guard(console.FindKeyAsync));
+        group.MapGet("/api/keyspaces", Guard(console.ListKeyspacesAsync));
+        group.MapGet("/api/ring", Guard(console.ShowRingAsync));
+        group.MapGet("/api/silos", Guard(context => console.ShowAsync(
+            context, picture => SiloPage.Of(picture, SkipOf(context)), ConsoleJson.Default.SiloPage)));
+        group.MapGet("/api/history", Guard(context => AnswerAsync(
+            context, HistoryPage.Of(history.Archive), ConsoleJson.Default.HistoryPage)));
+        group.MapGet("/api/incidents", Guard(context => AnswerAsync(
+            context, new(history.Archive.Story.Incidents), ConsoleJson.Default.IncidentPage)));
         return group;
 
         RequestDelegate Guard(RequestDelegate serve) => door.Guard(What, isForAdministrators: true, context =>
@@ -61,6 +74,19 @@ internal sealed class ConsoleEndpoints
             return serve(context);
         });
     }
+
+    // Within a group of routes, the path is not known.
+    private static void TellAddress(IEndpointRouteBuilder endpoints, string prefix, IServiceProvider services)
+    {
+        if (endpoints is not RouteGroupBuilder
+            && endpoints.ServiceProvider.GetService<IServer>()?.Features.Get<IServerAddressesFeature>() is { } server)
+        {
+            services.GetRequiredService<SiloDescriber>().FindConsole = silo => ConsoleAddress.Find([.. server.Addresses], prefix, silo);
+        }
+    }
+
+    private static int SkipOf(HttpContext context) =>
+        int.TryParse(context.Request.Query["skip"], NumberStyles.None, CultureInfo.InvariantCulture, out var skip) ? skip : 0;
 
     // The page names its files relative to itself, so its address must end with a slash.
     private static Task ShowPageAsync(HttpContext context)
@@ -115,13 +141,44 @@ internal sealed class ConsoleEndpoints
         }
     }
 
-    private Task ListShardsAsync(HttpContext context)
+    private async Task ListShardsAsync(HttpContext context)
     {
-        var query = context.Request.Query;
-        _ = int.TryParse(query["skip"], NumberStyles.None, CultureInfo.InvariantCulture, out var skip);
-        return watch.Current is { Picture: var picture }
-            ? AnswerAsync(context, ShardSearch.List(picture, query["keyspace"], skip), ConsoleJson.Default.ShardPage)
-            : AnswerAsync(context, new([], 0), ConsoleJson.Default.ShardPage);
+        history.WantSizes();
+        var page = await watch.LookIfOldAsync(context.RequestAborted) is { } picture
+            ? ShardSearch.List(picture, context.Request.Query["keyspace"], SkipOf(context))
+            : new([], 0);
+        await AnswerAsync(context, page, ConsoleJson.Default.ShardPage);
+    }
+
+    private Task ListKeyspacesAsync(HttpContext context)
+    {
+        history.WantSizes();
+        return ShowAsync(context, picture => KeyspacePage.Of(picture, SkipOf(context)), ConsoleJson.Default.KeyspacePage);
+    }
+
+    private Task ShowRingAsync(HttpContext context)
+    {
+        history.WantSizes();
+        return ShowAsync(context, picture => RingPage.Of(picture, $"{context.Request.Query["keyspace"]}"), ConsoleJson.Default.RingPage);
+    }
+
+    private async Task ShowAsync<T>(HttpContext context, Func<SystemPicture, T?> show, JsonTypeInfo<T> type)
+        where T : class
+    {
+        if (await watch.LookIfOldAsync(context.RequestAborted) is not { } picture)
+        {
+            context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            await PlainText.WriteAsync(context, "this silo knows nothing yet");
+        }
+        else if (show(picture) is { } answer)
+        {
+            await AnswerAsync(context, answer, type);
+        }
+        else
+        {
+            context.Response.StatusCode = StatusCodes.Status404NotFound;
+            await PlainText.WriteAsync(context, "there is no such keyspace");
+        }
     }
 
     // A key can be somebody's name. So it is not part of the address, which proxies and browsers keep.
@@ -149,7 +206,7 @@ internal sealed class ConsoleEndpoints
             return;
         }
 
-        var place = watch.Current is { Picture: var picture }
+        var place = await watch.LookIfOldAsync(context.RequestAborted) is { } picture
             ? ShardSearch.Find(picture, question)
             : new(null, "this silo knows nothing yet");
         await AnswerAsync(context, place, ConsoleJson.Default.KeyPlace);

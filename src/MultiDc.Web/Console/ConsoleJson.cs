@@ -8,6 +8,11 @@ namespace MultiDc.Web.Console;
 [JsonSerializable(typeof(ShardPage))]
 [JsonSerializable(typeof(KeyQuestion))]
 [JsonSerializable(typeof(KeyPlace))]
+[JsonSerializable(typeof(KeyspacePage))]
+[JsonSerializable(typeof(RingPage))]
+[JsonSerializable(typeof(SiloPage))]
+[JsonSerializable(typeof(HistoryPage))]
+[JsonSerializable(typeof(IncidentPage))]
 internal sealed partial class ConsoleJson : JsonSerializerContext;
 
 /// <summary>Some of the shards.</summary>

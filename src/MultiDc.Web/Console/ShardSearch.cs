@@ -17,7 +17,7 @@ internal static class ShardSearch
     {
         var all = picture.Table.WorstFirst;
         var wanted = string.IsNullOrEmpty(keyspace) ? all : [.. all.Where(shard => Names.KeyspaceOf(shard.Id.Keyspace) == keyspace)];
-        return new([.. wanted.Skip(skip).Take(PageSize).Select(shard => ShardOverview.Of(shard, picture))], wanted.Count);
+        return new([.. wanted.Skip(skip).Take(PageSize).Select(ShardOverview.Of)], wanted.Count);
     }
 
     /// <summary>Finds the shard of a key.</summary>
@@ -36,7 +36,7 @@ internal static class ShardSearch
 
         var shard = keyspace.ShardOf(key);
         return picture.Shards.FirstOrDefault(one => one.Id == shard) is { } found
-            ? new(ShardOverview.Of(found, picture), null)
+            ? new(ShardOverview.Of(found), null)
             : new(null, "this silo does not know the shard yet");
     }
 }

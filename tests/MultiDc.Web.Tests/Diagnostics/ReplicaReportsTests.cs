@@ -122,6 +122,8 @@ public sealed class ReplicaReportsTests
 
         public Task HandOverLeadershipAsync() => Task.CompletedTask;
 
+        public Task CountBytesAsync() => Task.CompletedTask;
+
         public Task LeaveAsync() => Task.CompletedTask;
     }
 }

@@ -27,6 +27,9 @@ internal interface ILocalReplica
     /// </param>
     ReplicaReport Report(Action whenChanged);
 
+    /// <summary>If it leads, counts <see cref="ReplicaReport.Bytes"/> once. Its group sleeps on. Can be called from any thread.</summary>
+    Task CountBytesAsync();
+
     /// <summary>
     /// Hands over the leadership, and ends, because the replica belongs on another silo that has the same store. Can be called from any
     /// thread.
@@ -65,6 +68,10 @@ internal sealed class LocalReplicas
     /// <param name="whenChanged">See <see cref="ILocalReplica.Report"/>.</param>
     public ReplicaReport? Report(ReplicaAddress replica, Action whenChanged) =>
         running.TryGetValue(replica, out var found) ? found.Report(whenChanged) : null;
+
+    /// <summary>See <see cref="ILocalReplica.CountBytesAsync"/>.</summary>
+    public Task CountBytesAsync(ReplicaAddress replica) =>
+        running.TryGetValue(replica, out var found) ? found.CountBytesAsync() : Task.CompletedTask;
 
     /// <summary>True if the replica runs here.</summary>
     public bool Contains(ReplicaAddress address) => running.ContainsKey(address);
