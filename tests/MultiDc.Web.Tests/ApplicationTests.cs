@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -48,6 +49,23 @@ public sealed class ApplicationTests
             Assert.Equal("/multidc/", page.RequestMessage!.RequestUri!.AbsolutePath);
             Assert.Contains("console.js", await page.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("multidc/console.js")).StatusCode);
+
+            // The routes of the screens. The silo knows its own console, and its disk.
+            using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+            await UntilAsync("silos", $"\"console\":\"{http.BaseAddress}multidc/\".*\"diskTotalBytes\":[1-9]");
+            await UntilAsync("keyspaces", "\"name\":\"default\".*\"bytes\":0");
+            await UntilAsync("ring?keyspace=default", "\"leader\":\"dc1\"");
+            await UntilAsync("ring?keyspace=none", "^404 ");
+            await UntilAsync("history", "of dc1 has started");
+            await UntilAsync("incidents", "^200 {\"incidents\":");
+
+            async Task UntilAsync(string route, string pattern)
+            {
+                while (!Regex.IsMatch(await ReadAsync(http, $"multidc/api/{route}"), pattern))
+                {
+                    await Task.Delay(100, patience.Token);
+                }
+            }
 
             // It says so before it refuses anything.
             var whileStopping = "";

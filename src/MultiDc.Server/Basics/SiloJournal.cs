@@ -44,7 +44,7 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Takes the counts of requests since the silo's start. If it is not called for a second, the process has stood still.</summary>
+    /// <summary>Takes the counts of requests since the silo's start. A second without a call means that the process stood still.</summary>
     public void Tick(ImmutableArray<long> reads, ImmutableArray<long> writes, long errors)
     {
         lock (access)
@@ -117,7 +117,8 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
             }
             else if (heard.TryGetValue(party, out var last) && NowMs - last.AtMs >= patience.TotalMilliseconds && !isPardoned)
             {
-                heard[party] = last with { Silence = Put(new(NoteKind.Silence, last.AtMs, null, party.Datacenter, party.Silo) { Text = text }) };
+                var begun = Put(new(NoteKind.Silence, last.AtMs, null, party.Datacenter, party.Silo) { Text = text });
+                heard[party] = last with { Silence = begun };
             }
         }
     }

@@ -5,7 +5,7 @@ using MultiDc.Server.Serving;
 
 namespace MultiDc.Server.Diagnostics;
 
-/// <summary>Tells the journal what this silo knows anyway: its counts of requests, and the answers to its pings. It makes no call.</summary>
+/// <summary>Tells the journal what this silo knows anyway: its requests, and the answers to its pings. It calls nobody.</summary>
 internal sealed partial class HistoryRecorder(
     SiloJournal journal, SiloMetrics requests, IDatacenterLinks links, TimeProvider time, ILogger<HistoryRecorder> logger) : IBackgroundJob
 {

@@ -66,8 +66,8 @@ internal sealed record HistoryEvent(long At, HistoryEventKind Kind, string Text,
             NoteKind.Start => new(note.FromMs, HistoryEventKind.Started, $"{note.Party} has started", false, here),
             NoteKind.Stall => new(
                 note.ToMs ?? note.FromMs, HistoryEventKind.StoodStill,
-                string.Create(CultureInfo.InvariantCulture, $"{note.Party} stood still for {(note.ToMs - note.FromMs) / 1000.0:0.#} s"), true,
-                here),
+                string.Create(CultureInfo.InvariantCulture, $"{note.Party} stood still for {(note.ToMs - note.FromMs) / 1000.0:0.#} s"),
+                true, here),
             NoteKind.Elections => new(
                 note.FromMs, HistoryEventKind.Change,
                 $"{here} leads {CountShards(note.Count)}{(note.Datacenter is { } former && former != here ? $" that {former} led" : "")}",

@@ -4,7 +4,7 @@ using MultiDc.Server.Replicas.Transport;
 
 namespace MultiDc.Server.Diagnostics;
 
-/// <summary>Answers the collectors of consoles. While one of them wants sizes, the silo's leaders count their bytes, one at a time.</summary>
+/// <summary>Answers the collectors of consoles. While one wants sizes, the silo's leaders count their bytes, one at a time.</summary>
 internal sealed partial class JournalTeller(SiloJournal journal, LocalReplicas locals, TimeProvider time, ILogger<JournalTeller> logger)
 {
     // About the time until the next question. So the counting stops when nobody looks any more.

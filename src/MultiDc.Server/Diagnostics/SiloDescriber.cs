@@ -22,7 +22,7 @@ internal sealed class SiloDescriber(ILocalSiloDetails silo, IReplicaStore store,
         var (address, disk, ends) = (silo.SiloAddress.Endpoint, (store as RocksDbReplicaStore)?.Disk, CertificateEnds);
         return new(
             ProcessPlace.Release, address.ToString(), FindConsole?.Invoke(address.Address), startedMs,
-            GC.GetTotalMemory(forceFullCollection: false), ProcessLimits.HeapBytes, Environment.WorkingSet, disk?.FreeBytes, disk?.TotalBytes,
-            ends?.Own.ToUnixTimeMilliseconds(), ends?.Authority.ToUnixTimeMilliseconds());
+            GC.GetTotalMemory(forceFullCollection: false), ProcessLimits.HeapBytes, Environment.WorkingSet,
+            disk?.FreeBytes, disk?.TotalBytes, ends?.Own.ToUnixTimeMilliseconds(), ends?.Authority.ToUnixTimeMilliseconds());
     }
 }

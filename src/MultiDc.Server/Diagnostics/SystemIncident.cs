@@ -45,15 +45,16 @@ internal sealed record SystemIncident(
         told.UnionWith(elections.Concat(own));
 
         var count = elections.Sum(static one => one.Note.Count);
+        var shards = HistoryEvent.CountShards(count);
         var elected = elections.Min(one => (long?)Math.Max(from, one.Note.FromMs));
-        var firstCommit = elections.Min(static one => one.Note.FirstCommitMs) is { } commit ? Math.Max(commit, elected!.Value) : (long?)null;
-        var caughtUp = outage.HasLeft ? null
-            : notes.FirstOrDefault(one => one.Note.Kind == NoteKind.CaughtUp && one.Note.Party == party && one.Note.FromMs >= back)?.Note.FromMs;
+        long? firstCommit = elections.Min(static one => one.Note.FirstCommitMs) is { } commit ? Math.Max(commit, elected!.Value) : null;
+        var caughtUp = outage.HasLeft ? null : notes.Select(static one => one.Note)
+            .FirstOrDefault(note => note.Kind == NoteKind.CaughtUp && note.Party == party && note.FromMs >= back)?.FromMs;
         var where = string.Join(", ", elections.Select(static one => one.Author.Datacenter).Distinct().Order(StringComparer.Ordinal));
         HistoryEvent?[] steps =
         [
             Step(from, HistoryEventKind.LastHeard, outage.CutFrom is null ? $"{party} was last heard" : $"{party} lost {outage.CutFrom}"),
-            Step(elected, HistoryEventKind.Elected, $"{HistoryEvent.CountShards(count)} that {party.Datacenter} led got a leader in {where}"),
+            Step(elected, HistoryEventKind.Elected, $"{shards} that {party.Datacenter} led got a leader in {where}"),
             Step(firstCommit, HistoryEventKind.FirstCommit, "the first new leader has committed"),
             Step(back, HistoryEventKind.Back, outage.HasLeft ? $"{party} has left, and is not needed any more" : $"{party} answers again"),
             Step(caughtUp, HistoryEventKind.CaughtUp, $"the replicas of {party} have caught up"),

@@ -47,7 +47,8 @@ internal sealed record SystemOverview(
     /// <param name="story">The history.</param>
     /// <param name="findLastHeard">Finds when a silent datacenter was last heard.</param>
     public static SystemOverview Of(
-        string system, DatacenterId self, SystemPicture? before, SystemPicture now, HistoryStory story, Func<DatacenterId, long?> findLastHeard)
+        string system, DatacenterId self, SystemPicture? before, SystemPicture now, HistoryStory story,
+        Func<DatacenterId, long?> findLastHeard)
     {
         var verdict = SurvivalVerdict.Of(now);
         var time = before is null ? TimeSpan.Zero : now.At - before.At;
@@ -91,7 +92,8 @@ internal sealed record ConsoleLink(string Datacenter, string Silo, string Url, b
     /// <summary>The first one of each datacenter comes first, and so on.</summary>
     public static IEnumerable<ConsoleLink> AllOf(SystemPicture picture) => picture.Silos
         .Select(static at => new ConsoleLink(at.Datacenter.Value, at.Silo.Name, at.Silo.Details?.Console ?? "", true))
-        .Concat(picture.LostSilos.Select(static silo => new ConsoleLink(silo.Datacenter.Value, silo.Name, silo.Details?.Console ?? "", false)))
+        .Concat(picture.LostSilos.Select(static silo =>
+            new ConsoleLink(silo.Datacenter.Value, silo.Name, silo.Details?.Console ?? "", false)))
         .Where(static link => link.Url.Length > 0).GroupBy(static link => link.Datacenter).SelectMany(static links => links.Index())
         .OrderBy(static one => one.Index).Select(static one => one.Item);
 }
@@ -129,7 +131,8 @@ internal sealed record DatacenterOverview(
         DatacenterPicture datacenter, SurvivalVerdict verdict, SystemPicture? before, SystemPicture now, TimeSpan time)
     {
         var (silos, leaving) = (datacenter.Report?.Silos ?? [], datacenter.Report?.Leaving ?? []);
-        var lost = now.LostSilos.Where(silo => silo.Datacenter == datacenter.Name).OrderBy(static silo => silo.Name, StringComparer.Ordinal);
+        var lost = now.LostSilos.Where(silo => silo.Datacenter == datacenter.Name)
+            .OrderBy(static silo => silo.Name, StringComparer.Ordinal);
         return new(
             datacenter.Name.Value, datacenter.Report is not null, datacenter.Trouble, verdict.Losable.Contains(datacenter.Name),
             now.Table.LeadersIn(datacenter.Name), silos.Sum(static silo => silo.Replicas.Length), now.Table.BehindIn(datacenter.Name),

@@ -215,7 +215,8 @@ internal sealed partial class SystemWatch(
 
         var now = told.After(before);
         history.Learn(now);
-        current = new(now, SystemOverview.Of(options.Value.ClusterId, links.Local, before, now, history.Archive.Story, history.FindLastHeard));
+        current = new(now, SystemOverview.Of(
+            options.Value.ClusterId, links.Local, before, now, history.Archive.Story, history.FindLastHeard));
         var waiting = next;
         next = New();
         waiting.TrySetResult();

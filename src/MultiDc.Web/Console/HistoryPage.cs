@@ -14,7 +14,8 @@ internal sealed record HistoryPage(
     public static HistoryPage Of(HistoryArchive archive)
     {
         var ((untilMs, steps), story) = (archive.ReadFigures(), archive.Story);
-        var count = Math.Min(FigureStep.Kept, (untilMs - steps.Keys.Select(static key => key.AtMs).Append(untilMs).Min()) / FigureStep.LengthMs);
+        var oldestMs = steps.Keys.Select(static key => key.AtMs).Append(untilMs).Min();
+        var count = Math.Min(FigureStep.Kept, (untilMs - oldestMs) / FigureStep.LengthMs);
         long[] at = [.. Enumerable.Range(0, (int)count).Select(i => untilMs - ((count - i) * FigureStep.LengthMs))];
         var sums = steps.Values.GroupBy(static step => step.AtMs)
             .ToDictionary(static same => same.Key, static same => same.Aggregate(static (sum, step) => sum.Plus(step)));
@@ -25,12 +26,13 @@ internal sealed record HistoryPage(
             OfTraffic(static one => one.ReadP50), OfTraffic(static one => one.ReadP99),
             OfTraffic(static one => one.WriteP50), OfTraffic(static one => one.WriteP99),
             [
-                .. steps.Keys.Select(static key => key.Datacenter).Distinct().Order(StringComparer.Ordinal).Select(name => new DatacenterColumn(
-                    name,
-                    Column(ms => steps.TryGetValue((name, ms), out var step) ? step.Reads.Concat(step.Writes).Sum() / Step.TotalSeconds : null))),
+                .. steps.Keys.Select(static key => key.Datacenter).Distinct().Order(StringComparer.Ordinal)
+                    .Select(name => new DatacenterColumn(name, Column(ms => RequestsOf(steps.GetValueOrDefault((name, ms)))))),
             ],
             [.. story.Incidents.Select(static incident => new OutageSpan(incident.Title, incident.LastHeard, incident.Back))],
             [.. story.ListEvents(HistoryStory.MaxEvents)]);
+
+        static double? RequestsOf(FigureStep? step) => (step?.Reads.Sum() + step?.Writes.Sum()) / Step.TotalSeconds;
 
         double?[] OfTraffic(Func<Traffic, double?> read) => Column(ms => traffic.TryGetValue(ms, out var one) ? read(one) : null);
 

@@ -33,7 +33,8 @@ internal sealed record KeyspaceView(
         return new(
             keyspace.Name, keyspace.ShardCount, all.State,
             keyspace.HasRegisters ? "registers" : keyspace.Partitioning == Partitioning.Range ? "range" : "hash",
-            [.. wanted.Datacenters.Select(one => new KeyspacePlace(one.Value, wanted.ReplicasIn(one), !wanted.FullDatacenters.Contains(one)))],
+            [.. wanted.Datacenters.Select(one =>
+                new KeyspacePlace(one.Value, wanted.ReplicasIn(one), !wanted.FullDatacenters.Contains(one)))],
             keyspace.IsChangingReplicas, [.. SettingsOf(keyspace).Where(static setting => !string.IsNullOrEmpty(setting.Value))],
             RingArc.CountLeaders(shards).ToDictionary(), all.Bytes, all.WritesPerSecond, all.Behind);
     }

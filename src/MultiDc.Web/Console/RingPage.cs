@@ -9,12 +9,16 @@ internal sealed record RingPage(string Keyspace, int Shards, IReadOnlyList<RingA
     public const int MaxArcs = 256;
 
     /// <summary>Null if there is no such keyspace.</summary>
-    public static RingPage? Of(SystemPicture picture, string name) => picture.Ring.TryGetKeyspace(name, out var keyspace)
-        && keyspace.Group is var group
-        ? new(
-            name, keyspace.ShardCount,
-            [.. picture.Shards.Where(shard => shard.Id.Keyspace == group).Chunk(((keyspace.ShardCount - 1) / MaxArcs) + 1).Select(RingArc.Of)])
-        : null;
+    public static RingPage? Of(SystemPicture picture, string name)
+    {
+        if (!picture.Ring.TryGetKeyspace(name, out var keyspace))
+        {
+            return null;
+        }
+
+        var (group, ofArc) = (keyspace.Group, ((keyspace.ShardCount - 1) / MaxArcs) + 1);
+        return new(name, keyspace.ShardCount, [.. picture.Shards.Where(one => one.Id.Keyspace == group).Chunk(ofArc).Select(RingArc.Of)]);
+    }
 }
 
 /// <summary>Shards that follow each other.</summary>

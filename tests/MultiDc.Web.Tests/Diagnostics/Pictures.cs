@@ -36,6 +36,11 @@ internal sealed record Pictures
     /// <summary>How many reads and writes of about 1 ms each silo has answered.</summary>
     public long Answered { get; init; }
 
+    /// <summary>What the leaders have committed. The followers have applied two entries less.</summary>
+    public ulong Commit { get; init; } = 100;
+
+    public SiloDetails? Details { get; init; }
+
     public SystemPicture Take()
     {
         var ring = new KeyspaceDescriptor("multidc.ring", 1, [.. Datacenters]);
@@ -56,6 +61,7 @@ internal sealed record Pictures
         return new($"{datacenter}-a", new(default, true, replicas), counts.Read(), counts.Read())
         {
             Problem = Broken.Contains(datacenter.Value) ? "the silo's store has failed" : null,
+            Details = Details,
         };
     }
 
@@ -73,7 +79,7 @@ internal sealed record Pictures
                         keyspace.Group, shard, place.Ordinal,
                         GroupPart.Voter | (Leader is null ? 0 : GroupPart.HasLeader) | (
                             leads ? GroupPart.Leader : 0) | (isWitness ? GroupPart.Witness : 0),
-                        7, 100, leads ? 100ul : 98, leads ? keyspace.Places.Length : 0, 0);
+                        7, Commit, leads ? Commit : Commit - 2, leads ? keyspace.Places.Length : 0, 0) { Bytes = leads ? 4096 : null };
                 }
             }
         }

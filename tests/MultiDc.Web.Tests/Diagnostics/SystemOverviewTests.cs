@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using MultiDc.Server.Diagnostics;
 
@@ -18,7 +19,7 @@ public sealed partial class SystemOverviewTests
     }
 
     [Fact]
-    public void The_console_gets_everything_as_json()
+    public void The_overview_keeps_the_fields_that_were_released()
     {
         var before = new Pictures
         {
@@ -29,8 +30,9 @@ public sealed partial class SystemOverviewTests
         };
         var now = (before with { At = Pictures.Noon, Answered = 50, Lost = ["dc2"] }).Take();
         var overview = SystemOverview.Of(
-            "shop", new("dc1"), before.Take(), now, [new(Pictures.Noon, "datacenter dc2 does not answer", true)]);
-        Assert.Equal(
+            "shop", new("dc1"), before.Take(), now,
+            new([], [new(Pictures.Noon.ToUnixTimeMilliseconds(), default, "datacenter dc2 does not answer", true, null)]), _ => null);
+        var released = JsonNode.Parse(
             """
             {"at":"2030-01-02T12:00:00+00:00","system":"shop","seenFrom":"dc1","survives":false,"reasons":[
             "datacenter dc2 does not answer: its gateways refuse connections",
@@ -48,8 +50,26 @@ public sealed partial class SystemOverviewTests
             "traffic":{"readsPerSecond":20,"writesPerSecond":20,"readP50":0.75,"readP99":0.995,"writeP50":0.75,"writeP99":0.995},
             "moves":[],
             "events":[{"at":"2030-01-02T12:00:00+00:00","text":"datacenter dc2 does not answer","isLoss":true}]}
-            """.ReplaceLineEndings(""),
-            JsonSerializer.Serialize(overview, OverviewJson.Default.SystemOverview).Replace("\\u002B", "+", StringComparison.Ordinal));
+            """);
+        AssertHas(released, JsonNode.Parse(JsonSerializer.Serialize(overview, OverviewJson.Default.SystemOverview)));
+
+        static void AssertHas(JsonNode? old, JsonNode? present)
+        {
+            if (old is JsonObject fields)
+            {
+                Assert.All(fields, one => Assert.True(present!.AsObject().ContainsKey(one.Key), one.Key));
+                Assert.All(fields, one => AssertHas(one.Value, present![one.Key]));
+            }
+            else if (old is JsonArray items)
+            {
+                Assert.Equal(items.Count, present!.AsArray().Count);
+                Assert.All(items, (item, i) => AssertHas(item, present[i]));
+            }
+            else
+            {
+                Assert.Equal(old?.ToJsonString(), present?.ToJsonString());
+            }
+        }
     }
 
     /// <summary>A silo that was restarted counts from zero again.</summary>
