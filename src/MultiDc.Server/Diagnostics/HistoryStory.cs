@@ -43,7 +43,8 @@ internal sealed record HistoryStory(ImmutableArray<SystemIncident> Incidents, Im
     public IEnumerable<HistoryEvent> ListEvents(int most)
     {
         var ofIncidents = Incidents.SelectMany(static one => one.Timeline.Reverse()).OrderByDescending(static one => one.At).ToArray();
-        return ofIncidents.Take(most / 2).Concat(ofIncidents.Skip(most / 2).Concat(Others).OrderByDescending(static one => one.At))
+        var kept = Math.Min(most / 2, ofIncidents.Length);
+        return ofIncidents[..kept].Concat(ofIncidents[kept..].Concat(Others).OrderByDescending(static one => one.At))
             .Take(most).OrderByDescending(static one => one.At);
     }
 }
