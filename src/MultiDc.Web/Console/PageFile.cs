@@ -19,6 +19,7 @@ internal sealed class PageFile
     private readonly byte[] content;
     private readonly string type;
     private readonly string tag;
+    private readonly string caching;
 
     private PageFile(string name)
     {
@@ -27,6 +28,10 @@ internal sealed class PageFile
         stream.ReadExactly(content);
         type = Types[Path.GetExtension(name)];
         tag = $"\"{Convert.ToHexString(SHA256.HashData(content).AsSpan(0, 8))}\"";
+
+        // Another silo, which may have another version, can serve the next file. So browsers ask each time.
+        // But the tab's icon must also change when no silo answers.
+        caching = name.StartsWith("icon-", StringComparison.Ordinal) ? "private, max-age=31536000" : "no-cache";
     }
 
     /// <summary>All files, by name.</summary>
@@ -38,9 +43,7 @@ internal sealed class PageFile
     {
         var headers = context.Response.Headers;
         headers.ETag = tag;
-
-        // Another silo, which may have another version, can serve the next file. So browsers ask each time.
-        headers.CacheControl = "no-cache";
+        headers.CacheControl = caching;
         if (context.Request.Headers.IfNoneMatch == tag)
         {
             context.Response.StatusCode = StatusCodes.Status304NotModified;

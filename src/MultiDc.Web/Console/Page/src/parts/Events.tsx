@@ -14,7 +14,7 @@ export function Events({ events, since }: { events: HistoryEvent[]; since?: numb
   return (
     <ol class="events">
       {events.map(({ at, kind, text, isLoss }) => {
-        const Icon = eventIcons[kind];
+        const Icon = kind in eventIcons ? eventIcons[kind] : CircleDot;
         const tone = isLoss ? 'bad' : kind === 'back' || kind === 'caughtUp' ? 'good' : 'unknown';
         return (
           <li key={`${at} ${text}`} data-kind={kind} data-at={at}>

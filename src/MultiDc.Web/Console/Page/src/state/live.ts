@@ -35,6 +35,7 @@ async function readStream(): Promise<void> {
   let timer = waitForNext();
   try {
     for await (const next of listen<Overview>('events', undefined, silent.signal)) {
+      if (!Object.hasOwn(next, 'state')) throw new Failure('a silo of an earlier release answers now: load this page again', 'invalid');
       clearTimeout(timer);
       timer = waitForNext();
       batch(() => {
@@ -52,7 +53,11 @@ async function readStream(): Promise<void> {
 }
 
 export async function followSystem(): Promise<never> {
-  setInterval(() => { now.value = Date.now(); }, 500);
+  const tick = () => { now.value = Date.now(); };
+  setInterval(tick, 500);
+
+  // Browsers slow the timers of hidden tabs down.
+  document.addEventListener('visibilitychange', tick);
   for (;;) {
     if (seesSystem.value) {
       await readStream();

@@ -8,14 +8,16 @@ export const playgroundFailure = signal<Failure | undefined>(undefined);
 export const controlFailure = signal<Failure | undefined>(undefined);
 
 export async function followPlayground(): Promise<void> {
-  for (;;) {
+  for (let tries = 0; playground.value || tries < 3; tries++) {
     try {
-      playground.value = await ask<Playground>('api/playground');
+      // An application may answer unknown paths with something of its own.
+      const answer = await ask<Playground | object>('api/playground');
+      if (!('load' in answer)) return;
+      playground.value = answer;
       playgroundFailure.value = undefined;
     } catch (error) {
-      // A playground answers this route itself, so it did just now if it has served the page.
-      if (!playground.value) return;
       playgroundFailure.value = Failure.of(error);
+      if (!playground.value && playgroundFailure.value.kind !== 'unreachable') return;
     }
 
     await pause(500);

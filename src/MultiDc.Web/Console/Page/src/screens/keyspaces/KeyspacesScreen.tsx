@@ -14,14 +14,13 @@ import { KeyspaceDetail } from './KeyspaceDetail';
 const pageSize = 50;
 
 function Leaders({ keyspace: { leaders, kind } }: { keyspace: Keyspace }) {
-  const all = Object.entries(leaders).filter(([, led]) => led > 0);
-  if (!all.length) return <span class="quiet">{kind === 'registers' ? 'needs none' : 'none'}</span>;
+  const all = Object.entries(leaders).filter(([, led]) => led > 0).sort(([a], [b]) => (a < b ? -1 : 1));
   return (
     <>
       <span class="shares" aria-hidden="true">
         {all.map(([name, led]) => <i key={name} data-hue={hueOf(name)} style={{ flexGrow: led }} />)}
       </span>
-      <small>{all.map(([name, led]) => `${name}: ${count(led)}`).join(', ')}</small>
+      <small>{all.map(([name, led]) => `${name}:\u00a0${count(led)}`).join(', ') || (kind === 'registers' ? 'needs none' : 'none')}</small>
     </>
   );
 }

@@ -1,11 +1,11 @@
 import type { Datacenter } from '../../api/history';
-import { duration, plural } from '../../format';
+import { brief, duration, plural } from '../../format';
 import { hueOf } from '../../state/live';
+import { addressOf } from '../../state/route';
 import { useWidth } from '../../state/useWidth';
 import { joinNodes, type Link, type Node, placeNodes } from './mapLayout';
 
 const mostSilos = 6;
-const mostLabelledNodes = 6;
 
 const describe = ({ a, b, isUp, roundTrip, trouble }: Link) =>
   `${a.datacenter.name} and ${b.datacenter.name}: ${isUp ? `round trip ${duration(roundTrip)}` : trouble ?? 'lost'}`;
@@ -41,7 +41,11 @@ function Disc({ node: { datacenter, x, y }, radius, allLeaders }: { node: Node; 
     ...datacenter.silos.map(({ name, problem, leaders }) =>
       ({ name, look: problem ? 'lost' : '', text: problem ?? plural(leaders, 'leader') })),
   ];
-  const letters = Math.floor(radius / 4.6);
+
+  // A long name gets smaller letters first, and is cut only then.
+  const room = 2 * radius - 20;
+  const fontSize = Math.max(10.5, Math.min(15, room / (0.56 * name.length)));
+  const letters = Math.floor(room / (0.53 * fontSize));
   return (
     <g class={answers ? 'disc' : 'disc lost'} data-hue={hueOf(name)} transform={`translate(${x} ${y})`}>
       <title>{name}</title>
@@ -51,8 +55,8 @@ function Disc({ node: { datacenter, x, y }, radius, allLeaders }: { node: Node; 
         class="share" r={radius} pathLength={100} transform="rotate(-90)"
         stroke-dasharray={`${(100 * leaders) / Math.max(1, allLeaders)} 100`}
       />
-      <text class="name" y="-8">{name.length > letters ? `${name.slice(0, letters - 1)}…` : name}</text>
-      <text y="9">{answers ? plural(leaders, 'leader') : 'no answer'}</text>
+      <text class="name" y="-8" font-size={fontSize}>{name.length > letters ? `${name.slice(0, letters - 1)}…` : name}</text>
+      <text y="9">{!answers ? 'no answer' : leaders < 1000 ? plural(leaders, 'leader') : `${brief(leaders)} leaders`}</text>
       {silos.length > mostSilos ? <text y="25">{plural(silos.length, 'silo')}</text> : silos.map((silo, i) => (
         <g key={silo.name} class={`silo ${silo.look}`} transform={`translate(${(i - (silos.length - 1) / 2) * 10} 22)`}>
           <title>{`${silo.name}: ${silo.text}`}</title>
@@ -66,10 +70,12 @@ function Disc({ node: { datacenter, x, y }, radius, allLeaders }: { node: Node; 
 export function DatacenterMap({ datacenters }: { datacenters: Datacenter[] }) {
   const [box, width] = useWidth();
   const isCrowded = datacenters.length > 3;
-  const height = isCrowded ? 400 : 300;
-  const radius = width < 420 ? (isCrowded ? 38 : 44) : isCrowded ? 46 : 50;
-  const nodes = placeNodes(datacenters, width, height, Math.max(radius + 12, (width - height * 1.25) / 2), radius + 12);
+  const isNarrow = width < 420;
+  const height = isCrowded ? 420 : datacenters.length === 3 ? 300 : 170;
+  const radius = isNarrow ? 43 : 50;
+  const nodes = placeNodes(datacenters, width, height, Math.max(radius + 14, (width - (isCrowded ? 520 : 375)) / 2), radius + 12);
   const links = joinNodes(nodes);
+  const isLabelled = nodes.length <= (isNarrow ? 4 : 6);
   const allLeaders = datacenters.reduce((sum, one) => sum + one.leaders, 0);
   return (
     <div class="map">
@@ -79,14 +85,14 @@ export function DatacenterMap({ datacenters }: { datacenters: Datacenter[] }) {
             <>
               {links.map((link, i) => <Wire key={i} link={link} />)}
               {nodes.map(node => <Disc key={node.datacenter.name} node={node} radius={radius} allLeaders={allLeaders} />)}
-              {nodes.length <= mostLabelledNodes && links.map((link, i) => <Label key={i} link={link} />)}
+              {isLabelled && links.map((link, i) => <Label key={i} link={link} />)}
             </>
           )}
         </svg>
       </div>
       <p class="key">
         <span><i class="key-share" />Share of leaders</span><span><i class="key-silo" />Silo</span>
-        <span><i class="key-trip" />Round trip</span>
+        {isLabelled ? <span><i class="key-trip" />Round trip</span> : <a href={addressOf('silos')}>Round trips</a>}
       </p>
     </div>
   );

@@ -3,7 +3,7 @@ import { age, capital, count, plural, rate, sentence, time } from '../../format'
 import { DatacenterName, LiveBadge } from '../../parts/Badge';
 import { Facts } from '../../parts/Card';
 import { Prose } from '../../parts/Prose';
-import { siloTime } from '../../state/live';
+import { overview, siloTime } from '../../state/live';
 import { playground } from '../../state/playground';
 
 function Troubles({ datacenter: { name, answers, trouble, silos, lostSilos, advice } }: { datacenter: Datacenter }) {
@@ -28,12 +28,13 @@ function Troubles({ datacenter: { name, answers, trouble, silos, lostSilos, advi
 
 export function DatacenterRow({ datacenter }: { datacenter: Datacenter }) {
   const { name, answers, isDispensable, leaders, replicas, behind, traffic, lastHeard, lostSilos } = datacenter;
+  const needed = overview.value?.isAsBuilt ? 'plain' : 'warn';
   return (
     <article data-datacenter={name} data-answers={String(answers)}>
       <div class="spread">
         <h3><DatacenterName name={name} /></h3>
         {answers
-          ? <LiveBadge tone={isDispensable ? 'good' : 'warn'}>{isDispensable ? 'Can be lost now' : 'Cannot be lost now'}</LiveBadge>
+          ? <LiveBadge tone={isDispensable ? 'good' : needed}>{isDispensable ? 'Can be lost now' : 'Cannot be lost now'}</LiveBadge>
           : <LiveBadge tone="bad">Does not answer</LiveBadge>}
       </div>
       <Facts of={answers

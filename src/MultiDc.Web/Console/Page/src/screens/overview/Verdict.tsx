@@ -4,12 +4,13 @@ import { icons, looks } from '../../parts/Badge';
 import { Facts } from '../../parts/Card';
 import { isStale, overview, state } from '../../state/live';
 
-const answers = { safe: 'Yes, safe', noReserve: 'No, serving without reserve', down: 'No, down', unknown: 'Not known' };
+const answers = { safe: 'Yes, safe', noReserve: 'No, serving without reserve', down: 'No, shards are down', unknown: 'Not known' };
 const shownReasons = 2;
 
 function reasonsOf(seen: Overview | undefined): string[] {
   if (!seen) return [isStale.value ? 'no silo has reported' : 'this page waits for the first report'];
   if (seen.state === 'safe') return ['Any one datacenter can fail now without losing an acknowledged write'];
+  if (seen.isAsBuilt) return ['Nothing has failed', ...seen.reasons];
   return seen.state === 'down'
     ? [`${count(seen.unavailableShards)} of ${plural(seen.shards, 'shard')} cannot serve`, ...seen.reasons]
     : seen.reasons;
