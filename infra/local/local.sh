@@ -45,6 +45,7 @@ usage: local.sh [-q] VERB [ARGUMENT...]            -q: no output but errors and 
      --secure                   the same, and users need rights; "admin" has all of them, by the certificate certs/admin.pem
      --shop                     the sample web app too, in dc1 and dc2
      --set SECTION:KEY=VALUE    a setting of every silo, as "multidc run --set" takes it
+     --program DC=FILE          the silos of DC run this multidc, such as that of an earlier release
      --loopback                 plain processes on 127.0.0.1, no WAN; chosen by itself where namespaces are not permitted
      --wan-only                 namespaces and WAN, nothing in them
      --no-build                 use what is built

@@ -102,10 +102,12 @@ launch_silo() {
     folder=$(silo_folder "$silo")
     [ -s "$folder/appsettings.json" ] || die $wrong_state "$silo has no configuration: \"up --wan-only\" starts no silos"
     wc -c 2>/dev/null <"$folder/silo.log" >"$folder/log-start" || echo 0 >"$folder/log-start"
-    local arguments=() setting
+    local arguments=() setting program=$multidc chosen
+    chosen=$run/$(datacenter_of "$silo").program
+    [ ! -f "$chosen" ] || program=$(<"$chosen")
     for setting in "${settings[@]}"; do arguments+=(--set "$setting"); done
     inside "$(datacenter_of "$silo")"
-    launch "$silo" "$folder/silo.log" "${prefix[@]}" "$multidc" run --config "$folder/appsettings.json" "${arguments[@]}"
+    launch "$silo" "$folder/silo.log" "${prefix[@]}" "$program" run --config "$folder/appsettings.json" "${arguments[@]}"
 }
 
 silo_serves() {

@@ -2,6 +2,7 @@
 
 mode=namespaces store=rocksdb silos_per_datacenter=2 added_later=0 shards=8 wan_only=0 shop=0 witness=0 tls=off access=off jitter_ms=0
 declare -A round_trip_ms=([dc1:dc2]=10 [dc1:dc3]=25 [dc2:dc3]=40)
+declare -A programs=()
 settings=()
 round_trips=()
 
@@ -19,7 +20,7 @@ up() {
             --secure) tls=require access=enforce ;;
             --add-later) added_later=1 ;;
             --no-build) build=0 ;;
-            --store | --silos | --round-trip | --jitter | --shards | --set)
+            --store | --silos | --round-trip | --jitter | --shards | --set | --program)
                 [ $# -ge 2 ] || die $wrong_usage "up: $1 needs a value"
                 take_option "$1" "$2"
                 shift
@@ -51,6 +52,8 @@ up() {
     choose_mode
     write_settings starting
     printf '%s\n' "${settings[@]}" | sed '/^$/d' >"$run/silo-settings"
+    local dc
+    for dc in "${!programs[@]}"; do echo "${programs[$dc]}" >"$run/$dc.program"; done
     (umask 077 && head -c 32 /dev/urandom | od -An -v -tx1 | tr -d ' \n' >"$run/silo-key")
     require_packages
     if [ $build -eq 1 ]; then build; else require_built; fi
@@ -88,6 +91,10 @@ take_option() {
         --set)
             [[ $2 == ?*=* ]] || die $wrong_usage "up: --set '$2' is not of the form Section:Key=Value"
             settings+=("$2")
+            ;;
+        --program)
+            [[ $2 == dc[123]=* && -f ${2#*=} && -x ${2#*=} ]] || die $wrong_usage "up: --program '$2' is not of the form dc3=EXECUTABLE"
+            programs[${2%%=*}]=$(realpath "${2#*=}")
             ;;
     esac
 }
