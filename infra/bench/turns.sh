@@ -13,7 +13,7 @@ bring_up() {
         [ "$system" != ping ] || continue
         # Variants share their silos, which need to warm up only once.
         load_keys "$system" "${is_warm[${system%%+*}]:-$load_seconds}"
-        is_warm[${system%%+*}]=0.1
+        is_warm[${system%%+*}]=1
     done
 
     ! has_system +large || wait_until_silos_rest
