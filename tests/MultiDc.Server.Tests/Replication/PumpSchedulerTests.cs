@@ -12,7 +12,7 @@ public sealed class PumpSchedulerTests
     public async Task A_thread_commits_what_all_pumps_wrote_when_none_of_them_has_anything_left_to_do()
     {
         var store = new CountingStore();
-        using var scheduler = new PumpScheduler(2, store);
+        using var scheduler = new PumpScheduler(2, store, new FakeTimeProvider());
         SpinWait.SpinUntil(() => scheduler.Sleeping == 2);
         var (first, second) = (new TaskCompletionSource(), new TaskCompletionSource());
         await await OnPump(scheduler, () => Task.WhenAll(OnPump(scheduler, Write(first)), OnPump(scheduler, Write(second)), OnPump(scheduler, () => Assert.Equal(0, store.Commits))));
