@@ -40,6 +40,12 @@ internal sealed partial class MultiDcClient
         }
     }
 
+    /// <summary>The console's scan. It may leave the values out, and take the nearest replicas' states without a majority.</summary>
+    internal IAsyncEnumerable<KeyValueEntry> BrowseAsync(
+        KeyspaceDescriptor keyspace, ScanRequest request, bool mayBeStale, CancellationToken cancellationToken) => EntriesAsync(
+        keyspace, request with { MayBeStale = mayBeStale }, request.KeysOnly ? request.MaxEntries : AllEntries,
+        () => options.DefaultTimeout, cancellationToken);
+
     public async Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         var request = RequestForKeys(keys);

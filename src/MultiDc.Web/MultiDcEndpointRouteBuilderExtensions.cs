@@ -12,7 +12,8 @@ namespace MultiDc.Web;
 /// The console and the metrics are closed to other machines, unless the application says who may see them: with <c>RequireAuthorization</c>
 /// it decides itself, and with <c>AllowAnonymous</c> everybody may. If the silo enforces rights (<c>MultiDc:Access</c>),
 /// <c>AllowAnonymous</c> changes nothing: then the console is for administrators, and the metrics are for users, who show their
-/// certificate. Behind a proxy on the same machine, use <c>RequireAuthorization</c>: requests from the proxy can look local.
+/// certificate. Users also see the keys that they may read. Behind a proxy on the same machine, use <c>RequireAuthorization</c>: requests
+/// from the proxy can look local.
 /// </remarks>
 public static class MultiDcEndpointRouteBuilderExtensions
 {
@@ -47,4 +48,12 @@ public static class MultiDcEndpointRouteBuilderExtensions
         ArgumentNullException.ThrowIfNull(endpoints);
         return ConsoleEndpoints.Map(endpoints, prefix, endpoints.ServiceProvider, WebDoor.Of(endpoints.ServiceProvider));
     }
+
+    /// <summary>
+    /// Shows all keys and values to everybody whom <c>RequireAuthorization</c> or <c>AllowAnonymous</c> lets into the console. Without this
+    /// call they see none. If the silo enforces rights, it changes nothing: each visitor reads with the rights of his certificate.
+    /// </summary>
+    /// <param name="console">The result of <see cref="MapMultiDcConsole"/>.</param>
+    public static IEndpointConventionBuilder ShowMultiDcData(this IEndpointConventionBuilder console) =>
+        console.WithMetadata(new ShownData());
 }

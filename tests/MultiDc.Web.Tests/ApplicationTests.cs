@@ -39,6 +39,8 @@ public sealed class ApplicationTests
             app.MapMultiDcMetrics();    // /metrics
             app.MapMultiDcConsole();    // /multidc
             #endregion
+            app.MapGroup("/open").MapMultiDcConsole().AllowAnonymous();
+            app.MapGroup("/shown").MapMultiDcConsole().AllowAnonymous().ShowMultiDcData();
             await app.StartAsync();
             using var http = NewClient(app);
             Assert.Equal("live\n", await http.GetStringAsync("health/live"));
@@ -66,6 +68,17 @@ public sealed class ApplicationTests
                     await Task.Delay(100, patience.Token);
                 }
             }
+
+            Assert.StartsWith("200 ", await ReadAsync(http, "multidc/api/data/keyspaces"), StringComparison.Ordinal);
+            Assert.StartsWith("403 ", await ReadAsync(http, "open/multidc/api/data/keyspaces"), StringComparison.Ordinal);
+            Assert.Contains("""screens":["system"],""", await ReadAsync(http, "open/multidc/api/me"), StringComparison.Ordinal);
+            Assert.StartsWith("200 ", await ReadAsync(http, "shown/multidc/api/data/keyspaces"), StringComparison.Ordinal);
+
+            // Only multidc run has the doctor and knows the records of services.
+            Assert.Equal(
+                """200 {"at":null,"findings":[],"unchecked":[],"command":"multidc doctor"}""", await ReadAsync(http, "multidc/api/doctor"));
+            using var services = await http.PostAsync("multidc/api/services", new StringContent("{}", null, "application/json"));
+            Assert.Contains("multidc services", await services.Content.ReadAsStringAsync(), StringComparison.Ordinal);
 
             // It says so before it refuses anything.
             var whileStopping = "";

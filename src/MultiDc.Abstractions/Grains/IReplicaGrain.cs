@@ -225,6 +225,10 @@ public sealed record ScanRequest(
     /// <inheritdoc cref="WriteRequest.Ticket"/>
     [Id(7)]
     public byte[]? Ticket { get; init; }
+
+    /// <summary>True if any replica may answer from its own state, of any age. Silos up to release 0.2.0 answer only as leaders.</summary>
+    [Id(8)]
+    internal bool MayBeStale { get; init; }
 }
 
 /// <summary>A page of a scan, or why there is none.</summary>

@@ -41,6 +41,7 @@ internal static class WebAddress
         web.Open && multiDc.Access.Mode != AccessMode.Enforce
             && Parse(web.Address) is { } endpoint && !IPAddress.IsLoopback(endpoint.Address)
             ? $"whoever reaches {endpoint} can see the console and the metrics, because Web:Open is true"
+                + (web.ShowData ? ". He can read all keys and values, because Web:ShowData is true" : "")
             : null;
 
     /// <summary>True if visitors must say who they are, and nobody can listen in.</summary>

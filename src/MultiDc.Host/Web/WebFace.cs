@@ -6,11 +6,14 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.CommandLine;
+using MultiDc.Host.Consul;
 using MultiDc.Routing.Settings;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Hosting;
+using MultiDc.Web;
 using MultiDc.Web.Access;
 using MultiDc.Web.Console;
+using MultiDc.Web.Console.Data;
 using MultiDc.Web.Health;
 using MultiDc.Web.Metrics;
 
@@ -65,6 +68,9 @@ internal sealed partial class WebFace : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton(silo.GetRequiredService<ILoggerFactory>());
+        builder.Services.AddSingleton<IServiceCatalog>(new ConsoleServices(
+            silo.GetRequiredService<IConfiguration>()[$"{ConsulApiOptions.Section}:Keyspace"] ?? ConsulApiOptions.DefaultKeyspace));
+        builder.Services.AddSingleton<IDoctor>(new ConsoleDoctor(multiDc, silo));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -83,6 +89,10 @@ internal sealed partial class WebFace : IAsyncDisposable
         foreach (var one in guarded.Where(_ => web.Open))
         {
             one.AllowAnonymous();
+            if (web.ShowData)
+            {
+                one.ShowMultiDcData();
+            }
         }
 
         HealthEndpoints.Map(application, "/health", silo);

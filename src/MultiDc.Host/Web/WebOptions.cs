@@ -18,6 +18,12 @@ internal sealed class WebOptions
     public bool Open { get; set; }
 
     /// <summary>
+    /// True if everybody whom <see cref="Open"/> lets in may also read all keys and values. If rights are enforced, each visitor reads with
+    /// his own. Default: false.
+    /// </summary>
+    public bool ShowData { get; set; }
+
+    /// <summary>
     /// The certificate for browsers in PEM format, then the CAs between it and the root, and the private key. Default: that of the silo
     /// (<c>MultiDc:Tls</c>), whose name is not the address that browsers ask for.
     /// </summary>

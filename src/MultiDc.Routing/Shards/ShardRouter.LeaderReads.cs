@@ -21,7 +21,8 @@ public sealed partial class ShardRouter
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ScanRequest page, TimeSpan timeout,
         CancellationToken cancellationToken = default) =>
         ReadFromLeaderAsync<ScanReply>(
-            NewRequest(shard, replicas, timeout, cancellationToken),
+            page.MayBeStale ? NewNearRequest(shard, replicas, timeout, cancellationToken)
+                : NewRequest(shard, replicas, timeout, cancellationToken),
             call => call.Grain.ScanAsync(page with { Timeout = call.Timeout }).WaitAsync(call.Lost),
             static rejection => new([], false, rejection));
 

@@ -22,6 +22,9 @@ internal sealed class KeyspaceRights
     /// <summary>No rights.</summary>
     public static KeyspaceRights None { get; } = new([]);
 
+    /// <summary>The prefixes that the user may read. They can overlap.</summary>
+    public IEnumerable<byte[]> Prefixes => grants.Select(static grant => grant.Prefix);
+
     /// <summary>True if the user has the right for the whole keyspace.</summary>
     public bool Has(AccessRight right) => Covers(right, []);
 

@@ -135,6 +135,11 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
             replica.Pump.Status.Leader);
     }
 
+    /// <summary>Reads a page of a scan from a state of any age.</summary>
+    public Task<ScanReply> ScanAsync(ScanRequest request) => activation.Running is { } replica
+        ? replica.Pump.ReadOwnStateAsync(state => KeyValueReader.ScanAsync(state, request), static rejected => new([], false, rejected))
+        : Task.FromResult(new ScanReply([], false, activation.NotServed));
+
     private ReadRejected? RefusalOf(ReadOnlySpan<byte> key) => KeyLimits.DescribeKeyProblem(key) is { } problem
         ? new(RejectionReason.InvalidArgument, problem)
         : requests.DescribeOtherShard(key);

@@ -231,7 +231,7 @@ internal sealed class ReplicaGrain(
 
     public Task<ReadManyReply> ReadManyAsync(ReadManyRequest request) => requests.ReadManyAsync(request);
 
-    public Task<ScanReply> ScanAsync(ScanRequest request) => requests.ScanAsync(request);
+    public Task<ScanReply> ScanAsync(ScanRequest request) => request.MayBeStale ? ownReads.ScanAsync(request) : requests.ScanAsync(request);
 
     public Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request) => requests.ReadLeaseAsync(request);
 

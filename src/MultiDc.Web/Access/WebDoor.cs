@@ -34,7 +34,7 @@ internal sealed class WebDoor(AccessGate? gate, TrustedAuthorities? authorities,
     {
         var rules = context.GetEndpoint()?.Metadata;
         var isOpen = rules?.GetMetadata<IAllowAnonymous>() is not null;
-        if (!isOpen && rules?.GetMetadata<IAuthorizeData>() is not null)
+        if (IsLeftToApplication(rules))
         {
             // ASP.NET Core has checked it, or would have thrown.
             return null;
@@ -42,16 +42,44 @@ internal sealed class WebDoor(AccessGate? gate, TrustedAuthorities? authorities,
 
         if (gate is { Mode: AccessMode.Enforce } rights)
         {
-            var caller = Identify(context) with { Address = ClientAddresses.Of(context.Connection.RemoteIpAddress) };
-            return isForAdministrators ? rights.RequireAdministrator(caller, what)?.Detail
-                : caller.Holder is not null ? null
-                : caller.Problem is { } problem ? $"log in again to {what}: {problem}"
-                : $"log in to {what}. That takes a certificate with the name of a user";
+            var caller = CallerOf(context);
+            return isForAdministrators ? rights.RequireAdministrator(caller, what)?.Detail : RequireLogin(caller, what);
         }
 
         return isOpen || IsLocal(context) ? null
             : $"only this machine may {what}, by the name localhost or the address 127.0.0.1. The silo's configuration can allow more";
     }
+
+    /// <summary>Why the visitor may not read keys and values. Null if he may, as far as his rights go.</summary>
+    public string? FindDataRefusal(HttpContext context)
+    {
+        const string what = "read keys and values";
+        if (IsOfOtherPage(context.Request.Headers))
+        {
+            return $"the page of another website may not {what}";
+        }
+
+        if (gate is { Mode: AccessMode.Enforce })
+        {
+            return RequireLogin(CallerOf(context), what);
+        }
+
+        // Who has opened the console to others has not opened the data. His visitors can look local, if they come through a proxy.
+        var rules = context.GetEndpoint()?.Metadata;
+        return rules?.GetMetadata<ShownData>() is null && rules?.Any(static rule => rule is IAllowAnonymous or IAuthorizeData) == true
+            ? "this console is open to other machines, so it shows no keys and values. Enforce rights (MultiDc:Access:Mode), or show them "
+                + "to all its visitors: with Web:ShowData, or in an application with ShowMultiDcData()"
+            : FindRefusal(context, what, isForAdministrators: false);
+    }
+
+    /// <summary>True if a visitor who may see the page may also see how the system is. Asking is no refusal for the audit log.</summary>
+    public bool MaySeeSystem(HttpContext context) =>
+        gate is not { Mode: AccessMode.Enforce } || IsLeftToApplication(context.GetEndpoint()?.Metadata)
+        || gate.RightsOf(CallerOf(context), AccessRole.AllKeyspaces)?.Has(AccessRight.Admin) == true;
+
+    /// <summary>Who the visitor is, by his certificate.</summary>
+    public Caller CallerOf(HttpContext context) =>
+        Identify(context) with { Address = ClientAddresses.Of(context.Connection.RemoteIpAddress) };
 
     /// <summary>True if the visitor is on this machine. False for requests of another website's page, and through a proxy.</summary>
     public static bool IsLocal(HttpContext context) =>
@@ -59,6 +87,13 @@ internal sealed class WebDoor(AccessGate? gate, TrustedAuthorities? authorities,
         && IPAddress.IsLoopback(from) && IPAddress.IsLoopback(to)
         && IsNameOfThisMachine(context.Request.Host.Host) && !HeadersOfProxies.Any(context.Request.Headers.ContainsKey)
         && !IsOfOtherPage(context.Request.Headers);
+
+    private static bool IsLeftToApplication(EndpointMetadataCollection? rules) =>
+        rules?.GetMetadata<IAllowAnonymous>() is null && rules?.GetMetadata<IAuthorizeData>() is not null;
+
+    private static string? RequireLogin(Caller caller, string what) => caller.Holder is not null ? null
+        : caller.Problem is { } problem ? $"log in again to {what}: {problem}"
+        : $"log in to {what}. That takes a certificate with the name of a user";
 
     // Browsers say whether another page asks. Following a link from it is fine.
     private static bool IsOfOtherPage(IHeaderDictionary headers) =>

@@ -11,6 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Server.Diagnostics;
 using MultiDc.Web.Access;
+using MultiDc.Web.Console.Data;
 
 namespace MultiDc.Web.Console;
 
@@ -45,10 +46,10 @@ internal sealed class ConsoleEndpoints
         var history = services.GetRequiredService<HistoryCollector>();
         var console = new ConsoleEndpoints(watch, history, door, [.. lifetimes.Select(static one => one.ApplicationStopping)]);
         var group = endpoints.MapGroup(prefix);
-        group.MapGet("/", Guard(ShowPageAsync));
+        group.MapGet("/", GuardForUsers(ShowPageAsync));
         foreach (var (name, file) in PageFile.All.Where(static file => file.Key != "index.html"))
         {
-            group.MapGet($"/{name}", Guard(file.WriteAsync));
+            group.MapGet($"/{name}", GuardForUsers(file.WriteAsync));
         }
 
         group.MapGet("/events", Guard(console.StreamAsync));
@@ -62,9 +63,15 @@ internal sealed class ConsoleEndpoints
             context, HistoryPage.Of(history.Archive), ConsoleJson.Default.HistoryPage)));
         group.MapGet("/api/incidents", Guard(context => AnswerAsync(
             context, new(history.Archive.Story.Incidents), ConsoleJson.Default.IncidentPage)));
+        DataEndpoints.Map(group, services, door, GuardForUsers, console.endings);
+        group.MapGet("/api/doctor", Guard(DoctorEndpoint.Of(endpoints.ServiceProvider, services).AnswerAsync));
         return group;
 
-        RequestDelegate Guard(RequestDelegate serve) => door.Guard(What, isForAdministrators: true, context =>
+        RequestDelegate Guard(RequestDelegate serve) => door.Guard(What, isForAdministrators: true, WithHeaders(serve));
+
+        RequestDelegate GuardForUsers(RequestDelegate serve) => door.Guard(What, isForAdministrators: false, WithHeaders(serve));
+
+        static RequestDelegate WithHeaders(RequestDelegate serve) => context =>
         {
             var headers = context.Response.Headers;
             headers.ContentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -72,7 +79,7 @@ internal sealed class ConsoleEndpoints
             headers["Referrer-Policy"] = "no-referrer";
             headers["Cross-Origin-Resource-Policy"] = "same-origin";
             return serve(context);
-        });
+        };
     }
 
     // Within a group of routes, the path is not known.

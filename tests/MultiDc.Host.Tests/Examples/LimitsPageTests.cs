@@ -45,6 +45,8 @@ public sealed class LimitsPageTests
         ["tokens of all users"] = "TokenRecord.MaxTokens",
         ["the name of a user"] = "AccessRole.MaxUserBytes",
         ["viewers of a silo's console"] = "SystemWatch.MaxViewers",
+        ["reads of data that a console makes at once"] = "DataLimits.MaxReads",
+        ["streams of live changes of a console"] = "DataLimits.MaxStreams",
         ["requests of a client in progress on a shard"] = "ShardRouterOptions.MaxConcurrentRequestsPerShard",
         ["requests of a client that wait for a shard"] = "ShardRouterOptions.MaxWaitingRequestsPerShard",
         ["requests that wait at a replica"] = "ReplicaPumpOptions.MaxWaitingRequests",

@@ -211,7 +211,9 @@ public sealed class WebFaceTests : IDisposable
     private static async Task<HttpStatusCode[]> AskAsync(Uri address, string? identity)
     {
         using var http = ClientOf(address, identity);
-        return [.. await Task.WhenAll(new[] { "health/live", "metrics", "" }.Select(async path => (await http.GetAsync(path)).StatusCode))];
+        return [.. await Task.WhenAll(new[] { "health/live", "metrics", "shards" }.Select(StatusOfAsync))];
+
+        async Task<HttpStatusCode> StatusOfAsync(string path) => (await http.GetAsync(path)).StatusCode;
     }
 
     private static HttpClient ClientOf(Uri address, string? identity)

@@ -50,6 +50,23 @@ public sealed class WebDoorTests
         Assert.Null(Refuse(Visit("10.1.0.7", "10.1.0.5", "shop.example", new AllowAnonymousAttribute())));
     }
 
+    [Theory]
+    [InlineData("127.0.0.1", "localhost")]
+    [InlineData("10.1.0.7", "shop.example")]
+    public void A_console_that_is_open_to_others_shows_no_data_until_it_is_told_to(string from, string host)
+    {
+        Assert.Equal(host == "localhost", Door.FindDataRefusal(Visit(from, from, host)) is null);
+        Assert.Equal(host == "localhost", Door.FindDataRefusal(Visit(from, from, host, new ShownData())) is null);
+        foreach (var rule in new object[] { new AuthorizeAttribute(), new AllowAnonymousAttribute() })
+        {
+            Assert.Contains("ShowMultiDcData()", Door.FindDataRefusal(Visit(from, from, host, rule)), StringComparison.Ordinal);
+            var visit = Visit(from, from, host, rule, new ShownData());
+            Assert.Null(Door.FindDataRefusal(visit));
+            visit.Request.Headers["Sec-Fetch-Site"] = "cross-site";
+            Assert.NotNull(Door.FindDataRefusal(visit));
+        }
+    }
+
     private static string? Refuse(HttpContext visit) => Door.FindRefusal(visit, "see the console", isForAdministrators: true);
 
     private static DefaultHttpContext Visit(string from, string to, string host, params object[] rules)

@@ -1,0 +1,46 @@
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using MultiDc.Client;
+using MultiDc.CommandLine;
+using MultiDc.CommandLine.Connecting;
+using MultiDc.Host.Doctor;
+using MultiDc.Routing;
+using MultiDc.Routing.Links;
+using MultiDc.Web.Console.Data;
+
+namespace MultiDc.Host.Web;
+
+/// <summary><c>multidc doctor</c> for the console. It asks through the silo's own connections, and reads no keys.</summary>
+internal sealed class ConsoleDoctor(MultiDcTopologyOptions topology, IServiceProvider silo) : IDoctor
+{
+    private const int MaxFindings = 100;
+
+    private static readonly TimeSpan QuestionLimit = TimeSpan.FromSeconds(5);
+
+    public async Task<DoctorAnswer> ExamineAsync()
+    {
+        var client = silo.GetRequiredService<IMultiDcClient>();
+        var surroundings = new Surroundings
+        {
+            In = Stream.Null,
+            Out = TextWriter.Null,
+            Error = TextWriter.Null,
+            ErrorIsTerminal = false,
+            WorkingFolder = Environment.CurrentDirectory,
+            Time = silo.GetRequiredService<TimeProvider>(),
+            Connect = (_, _, _) => Task.FromResult(new ClientConnection(client, static () => default) { Links = client.Links }),
+        };
+        var facts = await new FactFinder(surroundings, topology, QuestionLimit, verbose: false, MachineNameResolver.Instance)
+            .FindAsync(config: null, backups: null, default, silo.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping)
+            .ConfigureAwait(false);
+        var diagnosis = Examination.Of(facts);
+        return new(
+            facts.At.ToUnixTimeMilliseconds(),
+            [
+                .. diagnosis.Findings.Take(MaxFindings).Select(static one =>
+                    new ShownFinding(JsonNamingPolicy.CamelCase.ConvertName($"{one.Severity}"), one.Check, one.Text, one.Remedy)),
+            ],
+            [.. diagnosis.Unchecked.Take(MaxFindings).Select(static one => new MissedCheck(one.Check, one.Reason))]);
+    }
+}

@@ -1,0 +1,335 @@
+using System.Net;
+using System.Text;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Client;
+using MultiDc.Client.Locks;
+using MultiDc.Grains;
+using MultiDc.Host.Tests.Examples;
+
+namespace MultiDc.Host.Tests.Web;
+
+/// <summary>The console's routes for keys, locks, services and findings, with real certificates. Each test has keys of its own.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
+public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<BrowsedCluster>
+{
+    private const string Markup = "<img src=x onerror=alert(1)>";
+
+    private ConsoleVisitor Admin => shared.Administrator;
+
+    private IMultiDcLocks Locks => shared.Cluster.ClientServices.GetRequiredService<IMultiDcLocks>();
+
+    [Fact]
+    public async Task Pages_have_each_key_and_folder_once()
+    {
+        string[] keys = ["p/", "p/a", .. Enumerable.Range(10, 12).Select(static i => $"p/b/{i}"), "p/b0", "p/c/d/e", "p/d"];
+        await PutAsync("default", [.. keys, "p0"]);
+        foreach (var limit in new[] { 1, 2, 100 })
+        {
+            Assert.Equal(keys, await ListAsync(Admin, "p/", limit));
+            Assert.Equal(["p/", "p/a", "p/b/", "p/b0", "p/c/", "p/d"], await ListAsync(Admin, "p/", limit, folders: true));
+        }
+    }
+
+    [Fact]
+    public async Task Any_bytes_can_be_listed_opened_and_downloaded_and_nothing_is_written()
+    {
+        byte[] key = [.. "raw/"u8, 0xFF, 0x00];
+        var value = Encoding.UTF8.GetBytes(Markup.PadRight(200_000));
+        Assert.IsType<Applied>(await shared.Client.PutAsync("payroll", key, value));
+        await ConsoleVisitor.UntilAsync(
+            async () =>
+            {
+                var before = await ReadLogAsync();
+                await BrowseAsync();
+                var after = await ReadLogAsync();
+
+                // An election writes too.
+                Assert.True(before.Term != after.Term || before.Index == after.Index, $"the log has grown from {before} to {after}");
+                return before.Term == after.Term;
+            },
+            static isProof => isProof);
+
+        async Task BrowseAsync()
+        {
+            var page = await Admin.AskAsync("api/data/keys", new { keyspace = "payroll", prefix = new { text = "raw/" } });
+            var row = Assert.Single(page["rows"]!.AsArray())!;
+            Assert.Equal(@"raw/\xFF\x00", TextOf(row["key"]));
+            Assert.Equal((Markup.PadRight(120), 200_000), (TextOf(row["entry"]!["value"]), (int)row["entry"]!["size"]!));
+            var request = new { keyspace = "payroll", key = new { base64 = (string?)row["key"]!["base64"] } };
+            var entry = (await Admin.AskAsync("api/data/value", request))["entry"]!;
+            Assert.Equal((64 * 1024, true), (TextOf(entry["value"]).Length, (bool)entry["isCut"]!));
+            using var file = await Admin.SendAsync("api/data/download", request);
+            Assert.Equal("attachment", file.Content.Headers.ContentDisposition?.DispositionType);
+            Assert.Equal("application/octet-stream", file.Content.Headers.ContentType?.MediaType);
+            Assert.Equal(value, await file.Content.ReadAsByteArrayAsync());
+            await Admin.AskAsync("api/data/locks", new { keyspace = "payroll" });
+            await (await Admin.WatchAsync("payroll", "")).FirstAsync();
+        }
+
+        async Task<(ulong Term, ulong Index)> ReadLogAsync()
+        {
+            var leader = await shared.Cluster.LeaderOfAsync(new("payroll", 0));
+            return (leader.Term, leader.LastIndex);
+        }
+    }
+
+    [Fact]
+    public async Task A_user_with_one_prefix_sees_nothing_else()
+    {
+        await PutAsync("default", "shop/1", "shop/2", "shopping", "secret/1");
+        await PutAsync("payroll", "shop/1");
+        await using var own = await Locks.With(new() { Holder = Markup }).AcquireAsync("shop/till");
+        await using var place = await Locks.AcquireSemaphoreAsync("shop/door", 1);
+        await using var other = await Locks.AcquireAsync("secret/till");
+        using var user = await shared.AddReaderAsync("shop", "default", "shop/");
+
+        Assert.Equal(HttpStatusCode.OK, (await user.Http.GetAsync("")).StatusCode);
+        Assert.Equal(
+            """{"user":"shop","screens":["data"],"dataRefusal":null,"datacenter":"dc1"}""", (await user.GetAsync("api/me")).ToJsonString());
+        Assert.Equal(
+            """{"keyspaces":[{"name":"default","canList":true,"prefixes":["shop/"]}]}""",
+            (await user.GetAsync("api/data/keyspaces")).ToJsonString());
+        Assert.Equal(["shop/1", "shop/2"], await ListAsync(user, "shop/"));
+        var locks = await user.ListAsync("api/data/locks", "locks", after => new { keyspace = "default", prefix = "shop/", after });
+        Assert.Equal(["shop/till ", "shop/door 0"], locks.Select(static one => $"{one["name"]} {one["place"]}"));
+        Assert.Equal((Markup, $"{own.Token.Value}"), ((string?)locks[0]["holder"], (string?)locks[0]["token"]));
+
+        foreach (var local in new[] { false, true })
+        {
+            foreach (var (keyspace, text) in new[] { ("default", "s"), ("default", "secret/1"), ("payroll", "shop/1"), ("none", "shop/1") })
+            {
+                foreach (var route in new[] { "keys", "value", "download", "changes" })
+                {
+                    await DeniedAsync($"api/data/{route}", new { keyspace, prefix = new { text }, key = new { text }, local });
+                }
+
+                await DeniedAsync("api/data/locks", new { keyspace, prefix = text, local });
+            }
+
+            await DeniedAsync("api/data/keys", new { keyspace = "default", local });
+            await DeniedAsync("api/data/locks", new { keyspace = "default", local });
+            await DeniedAsync("api/services", new { local });
+        }
+
+        await DeniedAsync("api/data/value", new { keyspace = "flags", key = new { text = "shop/1" } });
+        foreach (var path in new[] { "api/doctor", "shards", "events" })
+        {
+            Assert.Equal(HttpStatusCode.Forbidden, (await user.Http.GetAsync(path)).StatusCode);
+        }
+
+        using var stranger = shared.Stranger();
+        Assert.Equal(HttpStatusCode.Forbidden, (await stranger.Http.GetAsync("api/me")).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await stranger.SendAsync("api/data/keys", new { keyspace = "default" })).StatusCode);
+
+        async Task DeniedAsync(string path, object request) =>
+            Assert.Equal("denied", (string?)(await user.AskAsync(path, request, HttpStatusCode.Forbidden))["kind"]);
+    }
+
+    [Fact]
+    public async Task A_stream_has_only_the_users_keys_and_ends_with_his_right()
+    {
+        using var user = await shared.AddReaderAsync("live", "default", "live/");
+        var messages = await user.WatchAsync("default", "live/");
+        await PutAsync("default", "lively", "live/1");
+        Assert.IsType<Applied>(await shared.Client.DeleteAsync("default", "live/1"));
+        var (seen, end) = (new List<string>(), (string?)null);
+        await foreach (var message in messages)
+        {
+            var changes = message["changes"]!.AsArray();
+            seen.AddRange(changes.Select(static change => $"{TextOf(change!["key"])} {change["entry"]?["value"]!["text"]}"));
+            end = (string?)message["end"]?["kind"];
+            if (changes.Count > 0 && seen.Count == 2)
+            {
+                var rights = shared.Client.Links!.TryGetLink(new("dc1"), out var link)
+                    && link.TryGetGrain<IAccessGrain>("dc1", out var grain)
+                    ? grain : throw new InvalidOperationException("the client is not connected");
+                await ConsoleVisitor.UntilAsync(() => rights.RevokeAsync("live", null, null), static reply => reply.Failure is not Unknown);
+            }
+        }
+
+        Assert.Equal(["live/1 of live/1", "live/1 "], seen);
+        Assert.Equal("denied", end);
+    }
+
+    [Fact]
+    public async Task Registers_open_by_key_and_wrong_requests_are_told_why()
+    {
+        await ConsoleVisitor.UntilAsync(() => shared.Client.PutAsync("flags", "on", "yes"), static result => result is Applied);
+        var answer = await Admin.AskAsync("api/data/value", new { keyspace = "flags", key = new { text = "on" } });
+        Assert.Equal("yes", TextOf(answer["entry"]!["value"]));
+        (string Route, object Request, int Status, string Kind)[] cases =
+        [
+            ("keys", new { keyspace = "flags" }, 409, "noScan"),
+            ("changes", new { keyspace = "flags" }, 409, "noScan"),
+            ("keys", new { keyspace = "none" }, 404, "unknownKeyspace"),
+            ("download", new { keyspace = "default", key = new { text = "none" } }, 404, "absent"),
+            ("keys", new { keyspace = ShardId.Ring.Keyspace }, 403, "denied"),
+            ("value", new { keyspace = ShardId.Ring.Keyspace, key = new { text = "access" } }, 403, "denied"),
+            ("keys", new { keyspace = "multidc.acceptor.flags" }, 403, "denied"),
+            ("keys", new { keyspace = Markup }, 400, "invalid"),
+            ("keys", new { }, 400, "invalid"),
+            ("keys", new { keyspace = "default", limit = 101 }, 400, "invalid"),
+            ("keys", new { keyspace = "default", after = "?" }, 400, "invalid"),
+            ("keys", new { keyspace = "default", after = new byte[2000] }, 400, "invalid"),
+            ("value", new { keyspace = "default" }, 400, "invalid"),
+            ("value", new { keyspace = "default", key = new { text = new string('k', 1025) } }, 400, "invalid"),
+        ];
+        foreach (var (route, request, status, kind) in cases)
+        {
+            Assert.Equal(kind, (string?)(await Admin.AskAsync($"api/data/{route}", request, (HttpStatusCode)status))["kind"]);
+        }
+
+        using var form = await Admin.Http.PostAsync("api/data/keys", new StringContent("""{"keyspace":"default"}"""));
+        Assert.Equal(HttpStatusCode.BadRequest, form.StatusCode);
+    }
+
+    [Fact]
+    public async Task Locks_come_in_pages()
+    {
+        var names = Enumerable.Range(10, 55).Select(static i => i % 2 == 0 ? $"many/{i}" : $"many/{{{i}}}").ToArray();
+        var held = await Task.WhenAll(names.Select(name => Locks.With(new() { TimeToLive = TimeSpan.FromHours(1) }).AcquireAsync(name)));
+        var locks = await Admin.ListAsync("api/data/locks", "locks", after => new { keyspace = "default", prefix = "many/", after });
+        Assert.Equal(names.Order(), locks.Select(static one => (string)one["name"]!).Order());
+        await Task.WhenAll(held.Select(static one => one.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
+    public async Task Services_have_their_health_by_datacenter_and_a_user_sees_his_own()
+    {
+        await RegisterAsync(Markup, "dc1", "a", "passing");
+        await RegisterAsync(Markup, "dc1", "a1", "warning");
+        await RegisterAsync(Markup, "dc2", "b", null);
+        await Task.WhenAll(Enumerable.Range(100, 101).Select(i => RegisterAsync($"s{i}", "dc1", "a", null)));
+        await Task.WhenAll(Enumerable.Range(100, 51).Select(i => RegisterAsync("wide", "dc1", $"w{i}", "passing")));
+        var all = await Admin.ListAsync("api/services", "services", static after => new { after });
+        Assert.Equal(103, all.Count(static one => (string?)one["name"] != "golden"));
+        var wide = await Admin.ListAsync("api/services/instances", "instances", static after => new { service = "wide", after });
+        Assert.Equal(Enumerable.Range(100, 51).Select(static i => $"w{i} passing"), wide.Select(static i => $"{i["id"]} {i["status"]}"));
+
+        using var user = await shared.AddReaderAsync("till", "consul", $"service/{Uri.EscapeDataString(Markup)}/");
+        Assert.Equal("""["data","services"]""", (await user.GetAsync("api/me"))["screens"]!.ToJsonString());
+        var service = Assert.Single(await user.ListAsync("api/services", "services", static after => new { after }));
+        Assert.Equal(Markup, (string?)service["name"]);
+        Assert.Equal(
+            """[{"name":"dc1","passing":1,"warning":1,"critical":0},{"name":"dc2","passing":0,"warning":0,"critical":1}]""",
+            service["datacenters"]!.ToJsonString());
+        Assert.Empty(await user.ListAsync("api/services/instances", "instances", static after => new { service = "wide", after }));
+    }
+
+    [Fact]
+    public async Task Without_a_majority_it_says_so_and_shows_the_local_state_as_possibly_old()
+    {
+        await PutAsync("default", "old/1", "old/2", "old/3");
+        var prefix = new { text = "old/" };
+        await ConsoleVisitor.UntilAsync(
+            () => Admin.AskAsync("api/data/keys", new { keyspace = "default", prefix, local = true }),
+            static page => page["rows"]!.AsArray().Count == 3);
+        shared.Cluster.Isolate("dc1");
+        try
+        {
+            using var refusal = await Admin.SendOnceAsync("api/data/keys", new { keyspace = "default", prefix });
+            var problem = JsonNode.Parse(await refusal.Content.ReadAsStringAsync())!;
+            Assert.Equal(("noMajority", true), ((string?)problem["kind"], (bool?)problem["mayAskLocal"]));
+            var page = await Admin.AskAsync("api/data/keys", new { keyspace = "default", prefix, local = true });
+            Assert.Equal((3, true), (page["rows"]!.AsArray().Count, (bool)page["possiblyOld"]!));
+            var value = await Admin.AskAsync("api/data/value", new { keyspace = "default", key = new { text = "old/1" }, local = true });
+            Assert.Equal(("of old/1", true), (TextOf(value["entry"]!["value"]), (bool)value["possiblyOld"]!));
+        }
+        finally
+        {
+            shared.Cluster.Heal();
+        }
+
+        Assert.Equal(["old/1", "old/2", "old/3"], await ListAsync(Admin, "old/"));
+    }
+
+    /// <summary>If the file changes, change the page's types too. MULTIDC_REWRITE=1 writes it.</summary>
+    [Fact]
+    public async Task The_routes_answer_as_the_golden_file_says()
+    {
+        var (keyspace, name) = ("default", new { text = "golden/1" });
+        var messages = await Admin.WatchAsync(keyspace, "golden/");
+        Assert.IsType<Applied>(await shared.Client.PutAsync(keyspace, name.text, "{}", new TimeToLive(TimeSpan.FromHours(1))));
+        await using var held = await Locks.With(new() { Holder = "till-3", TimeToLive = TimeSpan.FromHours(1) }).AcquireAsync("golden");
+        await RegisterAsync("golden", "dc1", "a", "passing");
+        var value = await ConsoleVisitor.UntilAsync(
+            () => Admin.AskAsync("api/data/value", new { keyspace, key = name }), static answer => answer["ttlMs"] is not null);
+        Assert.InRange((long)value["ttlMs"]!, 1, 2 * 3_600_000);
+
+        // All silos of the test are on one machine.
+        var doctor = await Admin.GetAsync("api/doctor");
+        Assert.NotEmpty(doctor["findings"]!.AsArray());
+        var services = await Admin.ListAsync("api/services", "services", static after => new { after });
+        JsonNode[] answers =
+        [
+            await Admin.GetAsync("api/me"),
+            await Admin.GetAsync("api/data/keyspaces"),
+            await Admin.AskAsync("api/data/keys", new { keyspace, prefix = new { text = "golden/" } }),
+            value,
+            await messages.FirstAsync(static message => message["changes"]!.AsArray().Count > 0),
+            await ConsoleVisitor.UntilAsync(
+                () => Admin.AskAsync("api/data/locks", new { keyspace, prefix = "golden" }),
+                static page => page["locks"]![0]!["ttlMs"] is not null),
+            await Admin.AskAsync("api/services", new { after = "t"u8.ToArray() }),
+            services.Single(static one => (string?)one["name"] == "golden"),
+            await Admin.AskAsync("api/services/instances", new { service = "golden" }),
+            await Admin.AskAsync("api/data/keys", new { keyspace = "flags" }, HttpStatusCode.Conflict),
+            FieldsOf(doctor), FieldsOf(doctor["findings"]![0]!), FieldsOf(doctor["unchecked"]![0]!),
+        ];
+        var lines = answers.Select(static answer => WithoutNumbers(answer).ToJsonString()).ToArray();
+        var file = Repository.PathOf("tests", "MultiDc.Host.Tests", "Web", "DataRoutes.txt");
+        if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")
+        {
+            await File.WriteAllLinesAsync(file, lines);
+        }
+
+        Assert.Equal(await File.ReadAllLinesAsync(file), lines);
+
+        static JsonArray FieldsOf(JsonNode node) => [.. node.AsObject().Select(static field => (JsonNode)field.Key)];
+    }
+
+    // Times and revisions differ from run to run. Their types stay.
+    private static JsonNode WithoutNumbers(JsonNode node) => node switch
+    {
+        JsonArray array => new JsonArray([.. array.Select(static one => WithoutNumbers(one!))]),
+        JsonObject fields => new JsonObject(fields.Select(static field => KeyValuePair.Create(field.Key, field switch
+        {
+            { Value: null } => null,
+            { Key: "at" or "ttlMs" } => JsonValue.Create(0 * (long)field.Value),
+            { Key: "revision" or "createRevision" or "token" } => JsonValue.Create($"{Math.Sign(decimal.Parse((string)field.Value!))}"),
+            _ => WithoutNumbers(field.Value),
+        }))),
+        _ => node.DeepClone(),
+    };
+
+    private static string TextOf(JsonNode? bytes) => (string)bytes!["text"]!;
+
+    private static async Task<string[]> ListAsync(ConsoleVisitor visitor, string text, int limit = 50, bool folders = false) =>
+    [
+        .. (await visitor.ListAsync(
+            "api/data/keys", "rows", after => new { keyspace = "default", prefix = new { text }, after, limit, folders }))
+            .Select(static row => TextOf(row["key"])),
+    ];
+
+    private async Task PutAsync(string keyspace, params string[] keys) => Assert.All(
+        await Task.WhenAll(keys.Select(key => shared.Client.PutAsync(keyspace, key, $"of {key}"))),
+        static result => Assert.IsType<Applied>(result));
+
+    // As a gateway of Consul's API stores it. A check without a result is critical.
+    private async Task RegisterAsync(string name, string datacenter, string id, string? status)
+    {
+        var key = $"service/{Uri.EscapeDataString(name)}/{datacenter}/{datacenter}/{id}";
+        var registration = $$"""
+            {"format":1,"datacenter":"{{datacenter}}","node":"{{datacenter}}","name":"{{name}}","id":"{{id}}","address":"till-3",
+            "port":8080,"tags":["v2"],"checks":[{"id":"c","name":"Alive","kind":"external"}]}
+            """;
+        Assert.IsType<Applied>(await shared.Client.PutAsync("consul", key, registration));
+        if (status is not null)
+        {
+            var result = $$"""{"format":1,"status":"{{status}}","output":"fine"}""";
+            Assert.IsType<Applied>(await shared.Client.PutAsync("consul", $"{key}#c", result));
+        }
+    }
+}
