@@ -19,9 +19,13 @@ export const exactTime = (at: number) => exactClock.format(at);
 export const day = (at: number) => calendar.format(at);
 export const sentence = (text: string) => (/[.?!]$/.test(text) ? text : `${text}.`);
 
+/** Datacenters may use the same names for their silos. */
+export const siloName = (datacenter: string, silo: string | null) =>
+  (silo?.includes(datacenter) ? silo : [datacenter, silo].filter(Boolean).join('/'));
+
 /** Begins with a capital, unless the first word may be a name. */
-export const capital = (text: string) => text.replace(/^(the|this|there|an?|no|only|datacenters?|silos?|shards?) /, word =>
-  word.charAt(0).toUpperCase() + word.slice(1));
+export const capital = (text: string) => text
+  .replace(/^(the|this|there|an?|no|only|without|datacenters?|silos?|shards?) /, word => word.charAt(0).toUpperCase() + word.slice(1));
 
 export function duration(ms: Figure): string {
   if (ms == null) return none;

@@ -1,5 +1,5 @@
 import { Unplug } from 'lucide-preact';
-import { age, capital, sentence, time } from '../format';
+import { age, capital, sentence, siloName, time } from '../format';
 import { ConsoleLink } from '../parts/ConsoleLink';
 import { isStale, overview, silenceMs, siloTime, streamFailure } from '../state/live';
 import { playground } from '../state/playground';
@@ -26,7 +26,8 @@ export function StaleBanner() {
         {others.length > 0 && (
           <p class="row">
             Other consoles:
-            {others.map(one => <ConsoleLink key={one.url} url={one.url} class="button">{one.datacenter} / {one.silo}</ConsoleLink>)}
+            {others.map(({ url, datacenter, silo }) =>
+              <ConsoleLink key={url} url={url} class="button">{siloName(datacenter, silo)}</ConsoleLink>)}
           </p>
         )}
       </div>

@@ -11,9 +11,12 @@ export const eventIcons = {
 /** With `since`, times are exact and tell how long after it they are. */
 export function Events({ events, since }: { events: HistoryEvent[]; since?: number }) {
   const today = day(siloTime.value);
+
+  // Incidents that overlap can share a step.
+  const distinct = new Map(events.map(event => [`${event.at} ${event.text}`, event]));
   return (
     <ol class="events">
-      {events.map(({ at, kind, text, isLoss }) => {
+      {[...distinct.values()].map(({ at, kind, text, isLoss }) => {
         const Icon = kind in eventIcons ? eventIcons[kind] : CircleDot;
         const tone = isLoss ? 'bad' : kind === 'back' || kind === 'caughtUp' ? 'good' : 'unknown';
         return (

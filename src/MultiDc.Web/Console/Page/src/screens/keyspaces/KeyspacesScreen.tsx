@@ -42,7 +42,7 @@ export function KeyspacesScreen() {
   const position = overview.value?.keyspaces.map(one => one.name).sort().indexOf(named ?? '') ?? 0;
   const skip = chosenSkip ?? Math.floor(Math.max(0, position) / pageSize) * pageSize;
   const answer = useAnswer<KeyspacePage>(`api/keyspaces?skip=${skip}`, { everyMs: 1_000 });
-  const name = named ?? answer.value?.keyspaces[0]?.name;
+  const name = named ?? (answer.value?.keyspaces.find(one => one.name === 'default') ?? answer.value?.keyspaces[0])?.name;
   return (
     <>
       <Card title="All keyspaces">

@@ -1,5 +1,6 @@
 import { Crown, X } from 'lucide-preact';
 import type { Shard } from '../../api/history';
+import { siloName } from '../../format';
 import { hueOf } from '../../state/live';
 
 /** Lost replicas keep their place among the others. */
@@ -16,7 +17,7 @@ export function Replicas({ shard }: { shard: Shard }) {
           title={`${datacenter}: ${isLost ? 'does not answer' : leads ? 'leader' : 'follower'}`}
         >
           {isLost ? <X /> : leads ? <Crown /> : <i />}
-          {silo?.includes(datacenter) ? silo : [datacenter, silo].filter(Boolean).join(' / ')}{isWitness && ' (witness)'}
+          {siloName(datacenter, silo)}{isWitness && ' (witness)'}
           {(isLost || leads) && <span class="unseen">{isLost ? ' does not answer' : ' leads'}</span>}
         </li>
       ))}

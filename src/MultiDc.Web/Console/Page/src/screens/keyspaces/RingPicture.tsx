@@ -23,7 +23,7 @@ function Centre({ ring, arc }: { ring: Ring; arc: Arc | undefined }) {
     <>
       <text class="name" y="-18">{arc.count === 1 ? `Shard ${arc.first}` : `${arc.first} to ${arc.first + arc.count - 1}`}</text>
       <text y="2">{arc.leader ? `${arc.count > 1 ? 'mostly' : 'led by'} ${arc.leader}` : 'no leader'}</text>
-      <text y="18">{size(arc.bytes)}, lag {count(arc.behind)}</text>
+      <text y="18">{arc.bytes !== null && `${size(arc.bytes)}, `}lag {count(arc.behind)}</text>
       <text y="34">{rate(arc.writesPerSecond)} commits/s</text>
     </>
   );

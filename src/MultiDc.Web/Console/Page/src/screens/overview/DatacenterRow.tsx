@@ -10,7 +10,7 @@ function Troubles({ datacenter: { name, answers, trouble, silos, lostSilos, advi
   const isKilled = playground.value?.datacenters.some(one => one.name === name && one.state === 'killed');
   const lost = lostSilos.map(silo => silo.name).join(', ');
   const problems = silos.flatMap(silo => (silo.problem ? [`${silo.name}: ${silo.problem}`] : []));
-  const details = [...(trouble ? [trouble] : []), ...advice];
+  const details = [...advice, ...(trouble ? [`The last error: ${trouble}`] : [])];
   return (
     <>
       {answers && lost && <p class="bad">No answer from {lost}.</p>}

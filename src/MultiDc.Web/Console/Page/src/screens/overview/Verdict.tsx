@@ -5,15 +5,13 @@ import { Facts } from '../../parts/Card';
 import { isStale, overview, state } from '../../state/live';
 
 const answers = { safe: 'Yes, safe', noReserve: 'No, serving without reserve', down: 'No, shards are down', unknown: 'Not known' };
-const shownReasons = 2;
+const lines = 3;
 
 function reasonsOf(seen: Overview | undefined): string[] {
   if (!seen) return [isStale.value ? 'no silo has reported' : 'this page waits for the first report'];
   if (seen.state === 'safe') return ['Any one datacenter can fail now without losing an acknowledged write'];
   if (seen.isAsBuilt) return ['Nothing has failed', ...seen.reasons];
-  return seen.state === 'down'
-    ? [`${count(seen.unavailableShards)} of ${plural(seen.shards, 'shard')} cannot serve`, ...seen.reasons]
-    : seen.reasons;
+  return seen.reasons;
 }
 
 const share = (part: number, all: number) => <>{count(part)}<small> / {count(all)}</small></>;
@@ -24,6 +22,7 @@ export function Verdict() {
   const Icon = icons[tone];
   const reasons = (isStale.value && overview.value ? ['the last report is too old for a verdict'] : reasonsOf(seen))
     .map(reason => <li key={reason}>{sentence(capital(reason))}</li>);
+  const shownReasons = reasons.length > lines ? lines - 1 : lines;
   return (
     <section id="verdict" class="card" data-state={state.value} data-tone={tone} aria-labelledby="question">
       <span class="emblem"><Icon /></span>

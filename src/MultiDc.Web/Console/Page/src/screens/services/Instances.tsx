@@ -14,7 +14,8 @@ const columns: Column<ServiceInstance>[] = [
   { name: 'Health', width: 12, cell: ({ status }) => <HealthBadge health={status} /> },
   {
     name: 'Datacenter', width: 16,
-    cell: ({ datacenter, node }) => <><DatacenterName name={datacenter} /><small class="line">{node}</small></>,
+    cell: ({ datacenter, node }) =>
+      <><DatacenterName name={datacenter} />{node !== datacenter && <small class="line">{node}</small>}</>,
   },
   { name: 'Address', width: 18, kind: 'wide', cell: ({ address, port }) => <span class="mono">{address}:{port}</span> },
   {
