@@ -48,6 +48,8 @@ export interface DataKeyspace {
   name: string;
   /** False for a keyspace of registers: only a get by key works. */
   canList: boolean;
+  /** A list asks each of them. */
+  shardCount: number;
   /** Where this person may read; start there. `[""]`: everywhere. A request for a shorter prefix is denied. */
   prefixes: string[];
 }

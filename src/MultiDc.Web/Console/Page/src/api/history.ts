@@ -100,7 +100,7 @@ export interface Shard {
   lostReplicas: { datacenter: string; silo: string | null; isWitness: boolean }[];
   /** A keyspace of registers: one row, no leader, no term. */
   hasRegisters: boolean;
-  /** Bytes of keys and values. Null if not known: leaders begin to count when shards, api/keyspaces or api/ring is asked, so ask again. */
+  /** Bytes of keys and values. Null if not known: leaders begin to count when api/keyspaces or api/ring is asked, so ask again. */
   bytes: number | null;
   /** Its load: log entries committed each second. */
   writesPerSecond: number;

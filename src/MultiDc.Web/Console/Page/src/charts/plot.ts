@@ -53,7 +53,7 @@ export function createPlot(parent: HTMLElement, scene: () => Scene, label: (valu
     width: parent.clientWidth,
     height: parent.clientHeight,
     ms: 1,
-    padding: [14, 18, 0, 0],
+    padding: [14, 26, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, sync: { key: 'charts', scales: ['x', null] }, points: { size: 7 } },
     scales: {

@@ -41,7 +41,7 @@ function Keyspace({ keyspace, all }: { keyspace: DataKeyspace; all: DataKeyspace
       </div>
       {copy.note}
       {view === 'locks'
-        ? <Locks key={place} keyspace={name} prefix={root} copy={copy} />
+        ? <Locks key={place} keyspace={keyspace} prefix={root} copy={copy} />
         : <Browser key={place} keyspace={keyspace} root={root} copy={copy} />}
     </>
   );

@@ -1,5 +1,6 @@
-import { LockOpen } from 'lucide-preact';
-import type { HeldLock, LockPage } from '../../api/data';
+import { LockOpen, RotateCw } from 'lucide-preact';
+import { useState } from 'preact/hooks';
+import type { DataKeyspace, HeldLock, LockPage } from '../../api/data';
 import { duration } from '../../format';
 import { Answered, Empty } from '../../parts/Answered';
 import { Card } from '../../parts/Card';
@@ -8,6 +9,9 @@ import { usePages } from '../../parts/Pager';
 import { type Column, Table } from '../../parts/Table';
 import { useAnswer } from '../../state/useAnswer';
 
+// Each answer scans all shards of the keyspace.
+const mostPolledShards = 64;
+
 const columns: Column<HeldLock>[] = [
   { name: 'Lock', cell: ({ name, place }) => <><span class="mono">{name}</span>{place !== null && <small> place {place}</small>}</> },
   { name: 'Holder', kind: 'wide', cell: ({ holder }) => holder },
@@ -15,11 +19,14 @@ const columns: Column<HeldLock>[] = [
   { name: 'Lease left', width: 14, kind: 'number', cell: ({ ttlMs }) => duration(ttlMs) },
 ];
 
-export function Locks({ keyspace, prefix, copy }: { keyspace: string; prefix: string; copy: LocalCopy }) {
+export function Locks({ keyspace: { name, shardCount }, prefix, copy }: { keyspace: DataKeyspace; prefix: string; copy: LocalCopy }) {
   const [after, pager] = usePages();
-  const answer = useAnswer<LockPage>('api/data/locks', { body: { keyspace, prefix, after, local: copy.local }, everyMs: 3_000 });
+  const [turn, setTurn] = useState(0);
+  const everyMs = shardCount > mostPolledShards ? undefined : 3_000;
+  const answer = useAnswer<LockPage>('api/data/locks', { body: { keyspace: name, prefix, after, local: copy.local }, everyMs, turn });
+  const tools = !everyMs && <button type="button" onClick={() => setTurn(turn + 1)}><RotateCw />Refresh</button>;
   return (
-    <Card title="Locks" note="With elections and semaphores">
+    <Card title="Locks" note="With elections and semaphores" tools={tools}>
       <Answered answer={answer} onLocal={copy.choose}>
         {({ locks, next }) => (
           <>

@@ -16,6 +16,9 @@ async function save(request: ValueRequest) {
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
 
+// A lease of somebody else is refused, and the audit log would note each try.
+const hidesLease = ({ entry, ttlMs }: ValueAnswer) => entry?.expires === true && ttlMs === null;
+
 function Found({ answer: { ttlMs, shard }, entry }: { answer: ValueAnswer; entry: Entry }) {
   return (
     <>
@@ -34,7 +37,7 @@ function Found({ answer: { ttlMs, shard }, entry }: { answer: ValueAnswer; entry
 
 export function Value({ keyspace, bytes, copy }: { keyspace: string; bytes: BytesIn; copy: LocalCopy }) {
   const request = { keyspace, key: bytes, local: copy.local };
-  const answer = useAnswer<ValueAnswer>('api/data/value', { body: request, everyMs: 2_000 });
+  const answer = useAnswer<ValueAnswer>('api/data/value', { body: request, everyMs: 2_000, isFinal: hidesLease });
   const [failure, setFailure] = useState<Failure | undefined>(undefined);
   const download = () => void save(request).then(() => setFailure(undefined), (error: unknown) => setFailure(Failure.of(error)));
 

@@ -1,12 +1,16 @@
 import { Stethoscope } from 'lucide-preact';
+import { useState } from 'preact/hooks';
 import type { DoctorAnswer } from '../../api/data';
 import { capital, plural, sentence, time } from '../../format';
 import { Answered, Empty } from '../../parts/Answered';
 import { Badge } from '../../parts/Badge';
 import { Card } from '../../parts/Card';
 import { Prose } from '../../parts/Prose';
+import { overview } from '../../state/live';
 import { useAnswer } from '../../state/useAnswer';
 
+// The doctor asks every replica.
+const mostPolledShards = 256;
 const tones = { critical: 'bad', warning: 'warn', note: 'plain' } as const;
 
 function Findings({ doctor: { at, findings, unchecked, command } }: { doctor: DoctorAnswer }) {
@@ -34,10 +38,16 @@ function Findings({ doctor: { at, findings, unchecked, command } }: { doctor: Do
 }
 
 export function Doctor() {
-  const answer = useAnswer<DoctorAnswer>('api/doctor', { everyMs: 30_000 });
+  const [turn, setTurn] = useState(0);
+  const isPolled = (overview.value?.shards ?? Infinity) <= mostPolledShards;
+  const isAsked = isPolled || turn > 0;
+  const answer = useAnswer<DoctorAnswer>(isAsked ? 'api/doctor' : null, { everyMs: isPolled ? 30_000 : undefined, turn });
+  const tools = <button type="button" onClick={() => setTurn(turn + 1)}><Stethoscope />Check now</button>;
   return (
-    <Card title="Doctor" note={answer.value?.at ? `Checked at ${time(answer.value.at)}` : undefined}>
-      <Answered answer={answer}>{doctor => <Findings doctor={doctor} />}</Answered>
+    <Card title="Doctor" note={answer.value?.at ? `Checked at ${time(answer.value.at)}` : undefined} tools={tools}>
+      {isAsked
+        ? <Answered answer={answer}>{doctor => <Findings doctor={doctor} />}</Answered>
+        : <Empty title="Not checked" Icon={Stethoscope}>The doctor asks every replica. In a large system it runs only on request.</Empty>}
     </Card>
   );
 }
