@@ -142,7 +142,9 @@ run_multidc() {
     [[ $tls = off || " $* " = *" --identity "* ]] || configuration+=(--identity "$run/certs/admin.pem")
     [[ " $* " != *" --config "* && " $* " != *" --gateway "* ]] || configuration=()
     case $command in
-        get | put | delete | cas | add | batch | scan | watch | load | export | bench | status | doctor | whoami) arguments+=("${configuration[@]}") ;;
+        get | put | delete | cas | add | batch | scan | watch | load | export | bench | status | doctor | whoami | services | lock)
+            arguments+=("${configuration[@]}")
+            ;;
         balance)
             case ${1:-} in
                 on | off) arguments+=("$1" "${configuration[@]}") && shift ;;
@@ -158,6 +160,7 @@ run_multidc() {
             ;;
     esac
     use_certificates
+    unset MULTIDC_CONFIG MULTIDC_CONNECTION # they name another system
     inside "$dc"
     exec "${prefix[@]}" "$multidc" "${arguments[@]}" "$@"
 }

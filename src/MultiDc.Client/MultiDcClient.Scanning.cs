@@ -91,9 +91,14 @@ internal sealed partial class MultiDcClient
 
     public Task<DeletedKeys> DeleteRangeAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
     {
-        var entries = ScanRangeAsync(keyspace, RequestForKeys(keys), timeout, cancellationToken);
+        var entries = ScanKeysAsync(keyspace, keys, timeout, cancellationToken);
         return RangeDeletion.DeleteAsync(this, keyspace, entries, timeout, cancellationToken);
     }
+
+    /// <summary>The entries, without their values.</summary>
+    internal IAsyncEnumerable<KeyValueEntry> ScanKeysAsync(
+        string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        ScanRangeAsync(keyspace, RequestForKeys(keys), timeout, cancellationToken);
 
     private async Task<KeyspaceDescriptor> FindForScanAsync(string keyspace, TimeSpan patience, CancellationToken cancellationToken)
     {

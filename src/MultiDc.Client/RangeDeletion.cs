@@ -6,13 +6,24 @@ internal static class RangeDeletion
     private const int PageKeys = 1000;
     private const int UnderWay = 32;
 
+    /// <summary>As <see cref="IMultiDcClient.DeleteRangeAsync"/>. After each key it tells, on any thread, how many are deleted.</summary>
+    public static Task<DeletedKeys> DeleteAsync(
+        IMultiDcClient client, string keyspace, KeyInterval keys, TimeSpan? timeout, Action<long> progress,
+        CancellationToken cancellationToken)
+    {
+        var entries = client is MultiDcClient own
+            ? own.ScanKeysAsync(keyspace, keys, timeout, cancellationToken)
+            : client.ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+        return DeleteAsync(client, keyspace, entries, timeout, cancellationToken, progress);
+    }
+
     /// <summary>
     /// Deletes the keys of these entries. Each deletion is a write of its own, but one call carries many. If a key cannot be deleted, no
     /// further page is started.
     /// </summary>
     public static async Task<DeletedKeys> DeleteAsync(
         IMultiDcClient client, string keyspace, IAsyncEnumerable<KeyValueEntry> entries, TimeSpan? timeout,
-            CancellationToken cancellationToken)
+            CancellationToken cancellationToken, Action<long>? progress = null)
     {
         var deleted = 0L;
         FailedDeletion? failure = null;
@@ -53,7 +64,8 @@ internal static class RangeDeletion
             var result = await client.DeleteAsync(keyspace, key, timeout, stop).ConfigureAwait(false);
             if (result is Applied)
             {
-                Interlocked.Increment(ref deleted);
+                var count = Interlocked.Increment(ref deleted);
+                progress?.Invoke(count);
             }
             else
             {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.CommandLine.Output;
@@ -15,17 +16,22 @@ internal sealed class ConnectOptions
 {
     public const string DefaultGateway = "127.0.0.1:30000";
 
+    private const string ConfigVariable = "MULTIDC_CONFIG";
+    private const string ConnectionVariable = "MULTIDC_CONNECTION";
+
     private readonly Option<string[]> gateway = new("--gateway", "-g")
     {
         Description = "A datacenter and the address of one of its gateways. Repeat the option for more. One datacenter is enough, because "
-            + $"it forwards requests to the others. The first one is asked first. Default: dc1={DefaultGateway}",
+            + "it forwards requests to the others. The first one is asked first. Without a name, it is --datacenter, or dc1. "
+            + $"Default: the connection string in {ConnectionVariable}, or dc1={DefaultGateway}",
         HelpName = "datacenter=host:port",
         Arity = ArgumentArity.OneOrMore,
     };
 
     private readonly Option<FileInfo?> config = new("--config", "-c")
     {
-        Description = "Instead of --gateway: a JSON file whose section MultiDc lists the datacenters. The file of 'multidc run' works.",
+        Description = "Instead of --gateway: a JSON file whose section MultiDc lists the datacenters. The file of 'multidc run' works. "
+            + $"Default: the file that {ConfigVariable} names",
         HelpName = "file",
     };
 
@@ -47,43 +53,64 @@ internal sealed class ConnectOptions
         HelpName = "file",
     };
 
+    private readonly Option<FileInfo?> identityKey = new("--identity-key")
+    {
+        Description = "The private key, if it is not in the file of --identity.",
+        HelpName = "file",
+    };
+
+    private readonly Option<string?> serverName = new("--server-name")
+    {
+        Description = "The DNS name in the silos' certificates, such as 'multidc-{datacenter}.example.com', if your company's CA has "
+            + $"issued them. Default: {ServerNames.DefaultPattern}",
+        HelpName = "pattern",
+    };
+
     private readonly Option<string?> datacenter = new("--datacenter", "-d") { Description = "The datacenter to ask first. Default: the first", HelpName = "name" };
 
-    private readonly Option<double> timeoutSeconds = new("--timeout")
-    {
-        Description = "When to give up. For 'load', 'scan', 'bench', 'backup', 'export' and 'delete --prefix', the time is for one row, page, "
+    private readonly Option<double> timeoutSeconds = DurationOption.Create(
+        "--timeout",
+        "When to give up. For 'load', 'scan', 'bench', 'backup', 'export' and 'delete --prefix', the time is for one row, page, "
             + "operation or key.",
-        HelpName = "seconds",
-        DefaultValueFactory = static _ => 10,
-    };
+        TimeUnit.Seconds, 10, 0.001, 3600);
 
     private readonly Option<bool> json = new("--json") { Description = "Answer with one JSON object per line." };
 
+    private readonly Surroundings surroundings;
     private readonly bool hasOthers;
 
-    public ConnectOptions() => timeoutSeconds.RequireRange(0.001, 3600);
+    public ConnectOptions(Surroundings surroundings) => this.surroundings = surroundings;
 
     /// <summary>For a command that also takes gateways without the name of a datacenter, see <see cref="OthersOf"/>.</summary>
+    /// <param name="surroundings">The process.</param>
     /// <param name="gatewayDescription">Describes both.</param>
-    public ConnectOptions(string gatewayDescription)
-        : this()
+    public ConnectOptions(Surroundings surroundings, string gatewayDescription)
+        : this(surroundings)
     {
         hasOthers = true;
         (gateway.Description, gateway.HelpName) = (gatewayDescription, "host:port");
     }
+
+    private Option[] OfConnection => [gateway, config, clusterId, ca, identity, identityKey, serverName, datacenter, timeoutSeconds];
 
     /// <summary>The gateways without the name of a datacenter. The command does not connect to them.</summary>
     public IEnumerable<string> OthersOf(ParseResult parsed) => (parsed.GetValue(gateway) ?? []).Where(IsOther);
 
     public void AddTo(Command command)
     {
-        foreach (var option in new Option[] { gateway, config, clusterId, ca, identity, datacenter, timeoutSeconds, json })
+        foreach (var option in OfConnection.Append(json))
         {
             command.Add(option);
         }
     }
 
-    public TimeSpan TimeoutOf(ParseResult parsed) => TimeSpan.FromSeconds(parsed.GetValue(timeoutSeconds));
+    public TimeSpan TimeoutOf(ParseResult parsed) =>
+        parsed.GetResult(timeoutSeconds) is not { Implicit: false } && AddressOf(parsed).Connection is { } text
+            ? FromConnectionString(text).DefaultTimeout
+            : TimeSpan.FromSeconds(parsed.GetValue(timeoutSeconds));
+
+    /// <summary>The configuration file that names the system. Null if none does.</summary>
+    public FileInfo? ConfigOf(ParseResult parsed) => AddressOf(parsed).File;
 
     public bool IsJson(ParseResult parsed) => parsed.GetValue(json);
 
@@ -91,7 +118,7 @@ internal sealed class ConnectOptions
     /// The options that the user gave, with a space before each. With them, another command reaches the same system.
     /// </summary>
     public string Repeat(ParseResult parsed) => string.Concat(
-        new Option[] { gateway, config, clusterId, ca, identity, datacenter, timeoutSeconds }.SelectMany(
+        OfConnection.SelectMany(
             option => parsed.GetResult(option) is { Implicit: false } given ? given.Tokens : [],
             static (option, token) => $" {option.Name} {Shown.Argument(token.Value)}"));
 
@@ -99,14 +126,10 @@ internal sealed class ConnectOptions
     /// <exception cref="CommandException">The options or the configuration cannot work.</exception>
     public MultiDcTopologyOptions TopologyOf(ParseResult parsed)
     {
-        string[] gateways = [.. (parsed.GetValue(gateway) ?? []).Where(text => !IsOther(text))];
-        var file = parsed.GetValue(config);
-        if (file is not null && gateways.Length > 0)
-        {
-            throw new CommandException(ExitCode.WrongUsage, "give either --config or --gateway, not both");
-        }
-
-        var topology = file is null ? FromGateways(gateways.Length > 0 ? gateways : [$"dc1={DefaultGateway}"]) : FromFile(file.FullName, parsed.GetValue(datacenter));
+        var (gateways, file, connection) = AddressOf(parsed);
+        var topology = file is not null ? FromFile(file.FullName, parsed.GetValue(datacenter))
+            : connection is not null ? FromConnectionString(connection)
+            : FromGateways(gateways.Length > 0 ? gateways : [$"dc1={DefaultGateway}"], parsed.GetValue(datacenter) ?? "dc1");
         topology.ClusterId = parsed.GetValue(clusterId) ?? topology.ClusterId;
         if (parsed.GetValue(datacenter) is { } first)
         {
@@ -127,15 +150,37 @@ internal sealed class ConnectOptions
                 string.Join(Environment.NewLine, IgnoredSettings(file.FullName).Union(problems).Select(problem => $"{file}: {problem}")));
     }
 
-    // The variables are for those who always talk to the same system, so a configuration file overrides them.
+    // One source names the system. To mix them could send a write to a system that nobody has meant.
+    private (string[] Gateways, FileInfo? File, string? Connection) AddressOf(ParseResult parsed)
+    {
+        string[] gateways = [.. (parsed.GetValue(gateway) ?? []).Where(text => !IsOther(text))];
+        return (gateways, parsed.GetValue(config), VariableOf(ConfigVariable), VariableOf(ConnectionVariable)) switch
+        {
+            ([_, ..], not null, _, _) => throw new CommandException(ExitCode.WrongUsage, "give either --config or --gateway, not both"),
+            ([_, ..], _, _, _) => (gateways, null, null),
+            (_, { } file, _, _) => ([], file, null),
+            (_, _, not null, not null) => throw new CommandException(
+                ExitCode.WrongConfiguration, $"set either {ConfigVariable} or {ConnectionVariable}, not both"),
+            (_, _, { } path, _) => File.Exists(path) ? ([], new FileInfo(path), null)
+                : throw new CommandException(ExitCode.WrongConfiguration, $"{ConfigVariable} names a file that does not exist: {path}"),
+            (_, _, _, var text) => ([], null, text),
+        };
+    }
+
+    private string? VariableOf(string name) => surroundings.Variable(name) is { Length: > 0 } value ? value : null;
+
+    // These variables are for those who always talk to the same system, so a file or a connection string with TLS overrides them.
     private void SetTls(TlsSettings tls, ParseResult parsed)
     {
-        var isSet = tls.IsOn;
-        tls.CaFile = parsed.GetValue(ca)?.FullName ?? (isSet ? tls.CaFile : Environment.GetEnvironmentVariable("MULTIDC_CA") ?? "");
-        if ((parsed.GetValue(identity)?.FullName ?? (isSet ? null : Environment.GetEnvironmentVariable("MULTIDC_IDENTITY"))) is { } file)
+        var isSet = tls.CaFile.Length > 0 || tls.CertificateFile.Length > 0;
+        tls.CaFile = parsed.GetValue(ca)?.FullName ?? (isSet ? tls.CaFile : VariableOf("MULTIDC_CA") ?? "");
+        if ((parsed.GetValue(identity)?.FullName ?? (isSet ? null : VariableOf("MULTIDC_IDENTITY"))) is { } file)
         {
             (tls.CertificateFile, tls.KeyFile) = (file, "");
         }
+
+        tls.KeyFile = parsed.GetValue(identityKey)?.FullName ?? tls.KeyFile;
+        tls.ServerName = parsed.GetValue(serverName) ?? tls.ServerName;
     }
 
     private bool IsOther(string text) => hasOthers && !text.Contains('=', StringComparison.Ordinal);
@@ -150,14 +195,31 @@ internal sealed class ConnectOptions
         return new(ExitCode.WrongUsage, $"--datacenter '{name}' is none of {known}: name its gateway too, as in --gateway {name}=host:port");
     }
 
-    private static MultiDcTopologyOptions FromGateways(IEnumerable<string> gateways)
+    private static MultiDcClientOptions FromConnectionString(string text)
+    {
+        var options = new MultiDcClientOptions();
+        try
+        {
+            ConnectionString.Apply(text, options, ConnectionVariable);
+            return options;
+        }
+        catch (OptionsValidationException exception)
+        {
+            throw new CommandException(ExitCode.WrongConfiguration, exception.Message, exception);
+        }
+    }
+
+    // As in a connection string, an address without a name belongs to the own datacenter.
+    private static MultiDcTopologyOptions FromGateways(IEnumerable<string> gateways, string own)
     {
         var topology = new MultiDcTopologyOptions();
         foreach (var text in gateways)
         {
-            if (text.Split('=', 2) is not [{ Length: > 0 } name, { Length: > 0 } address])
+            var named = !text.Contains('=') && TopologyValidation.TryParseGateway(text, out _, out _) ? $"{own}={text}" : text;
+            if (named.Split('=', 2) is not [{ Length: > 0 } name, { Length: > 0 } address])
             {
-                throw new CommandException(ExitCode.WrongUsage, $"--gateway '{text}' is not of the form datacenter=host:port");
+                throw new CommandException(
+                    ExitCode.WrongUsage, $"--gateway '{text}' is not of the form datacenter=host:port, or host:port");
             }
 
             var known = topology.Datacenters.FirstOrDefault(d => d.Name == name);

@@ -32,6 +32,9 @@ internal enum ExitCode
     /// <summary><c>doctor</c>, <c>access revoke</c>: something should be mended; what it is, is told.</summary>
     NeedsMending = 8,
 
+    /// <summary><c>lock</c>: the lock was lost while the command ran.</summary>
+    LockLost = 9,
+
     /// <summary><c>load</c>, <c>demo</c>, <c>batch</c>: the file cannot be read or has bad lines. <c>export</c>: not all is text.</summary>
     BadInputFile = 65,
 
@@ -44,11 +47,17 @@ internal enum ExitCode
     /// <summary><c>run</c>, <c>demo</c>, <c>store</c>, <c>certs</c>, <c>backup</c>: the folder cannot be used.</summary>
     DataFolderUnusable = 73,
 
+    /// <summary>The output cannot be written, for example to a full disk. What the command has done stays done.</summary>
+    OutputFailed = 74,
+
     /// <summary><c>run</c>: the silo's cluster has declared it dead; start it again.</summary>
     DeclaredDead = 75,
 
     /// <summary>The configuration is missing or wrong.</summary>
     WrongConfiguration = 78,
+
+    /// <summary><c>lock</c>: its command cannot be started. Shells have the same number.</summary>
+    ProgramNotStarted = 127,
 
     /// <summary>Ended by Ctrl-C or SIGTERM before it was done.</summary>
     Cancelled = 130,

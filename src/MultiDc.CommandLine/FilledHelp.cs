@@ -6,9 +6,9 @@ namespace MultiDc.CommandLine;
 
 /// <summary>
 /// Help whose paragraphs fill the lines, however wide these are, and which tells of each command below the one asked for its first
-/// sentence.
+/// sentence. Examples end it.
 /// </summary>
-internal sealed class FilledHelp(HelpAction help) : SynchronousCommandLineAction
+internal sealed class FilledHelp(HelpAction help, Func<Command, IEnumerable<string>> examplesOf) : SynchronousCommandLineAction
 {
     /// <summary>A call that asks for help need not have all arguments.</summary>
     public override bool ClearsParseErrors => true;
@@ -28,7 +28,14 @@ internal sealed class FilledHelp(HelpAction help) : SynchronousCommandLineAction
             argument.Hidden = true;
         }
 
-        return help.Invoke(parseResult);
+        var exitCode = help.Invoke(parseResult);
+        var output = parseResult.InvocationConfiguration.Output;
+        foreach (var (index, example) in examplesOf(command).Index())
+        {
+            output.WriteLine(index == 0 ? $"Examples:{Environment.NewLine}  {example}" : $"  {example}");
+        }
+
+        return exitCode;
     }
 
     /// <summary>Joins lines that end within a sentence. What is indented is an example or a table, and stays as it is.</summary>
@@ -50,7 +57,7 @@ internal sealed class FilledHelp(HelpAction help) : SynchronousCommandLineAction
         return string.Join(Environment.NewLine, lines);
     }
 
-    private static string FirstSentenceOf(string text)
+    public static string FirstSentenceOf(string text)
     {
         var line = text.ReplaceLineEndings("\n").Split('\n', 2)[0];
         return line.IndexOf(". ", StringComparison.Ordinal) is var end and > 0 ? line[..(end + 1)] : line;

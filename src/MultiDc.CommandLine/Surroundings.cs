@@ -26,6 +26,12 @@ internal sealed record Surroundings
     /// <summary>Where <c>appsettings.json</c> is looked for.</summary>
     public required string WorkingFolder { get; init; }
 
+    /// <summary>Reads a variable of the environment. Null if it is not set.</summary>
+    public Func<string, string?> Variable { get; init; } = static _ => null;
+
+    /// <summary>Begins to watch <see cref="Out"/>. The token is cancelled when nobody reads it any more.</summary>
+    public Func<CancellationToken> WatchReader { get; init; } = static () => CancellationToken.None;
+
     /// <summary>Reaches a running MultiDc.</summary>
     public ClientConnect Connect { get; init; } = ClientConnector.ConnectAsync;
 
@@ -47,6 +53,7 @@ internal sealed record Surroundings
         Error = Console.Error,
         ErrorIsTerminal = !Console.IsErrorRedirected,
         WorkingFolder = Directory.GetCurrentDirectory(),
+        Variable = Environment.GetEnvironmentVariable,
         HasStarted = PoolThreads.LeaveRoom,
     };
 }

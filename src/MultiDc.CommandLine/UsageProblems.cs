@@ -13,6 +13,19 @@ internal static partial class UsageProblems
     /// <summary>Names that differ by more are not what was meant.</summary>
     private const int MostTypos = 2;
 
+    /// <summary>What other programs call a command. A group has the words for one meaning, and any of them may be our name.</summary>
+    private static readonly string[][] Synonyms =
+    [
+        ["delete", "del", "rm", "remove", "drop", "revoke", "unset"],
+        ["put", "set", "write"],
+        ["scan", "list", "ls", "keys", "dir"],
+        ["get", "show", "info", "read", "cat"],
+        ["create", "add", "new", "init"],
+        ["load", "import"],
+        ["run", "start", "serve", "agent"],
+        ["batch", "txn"],
+    ];
+
     /// <summary>One line for each problem. None if the command line is right.</summary>
     public static IEnumerable<string> Describe(ParseResult parsed)
     {
@@ -28,7 +41,8 @@ internal static partial class UsageProblems
         if (parsed.UnmatchedTokens is [var token, ..])
         {
             // What follows it may belong to it.
-            yield return Describe(token, command);
+            var isText = parsed.Tokens.SkipWhile(static one => one.Type != TokenType.DoubleDash).Any(one => one.Value == token);
+            yield return isText && command.Subcommands.Count == 0 ? OneTooMany(token) : Describe(token, command);
         }
 
         // The parser says both of an unknown command, and once more what was told above.
@@ -76,13 +90,32 @@ internal static partial class UsageProblems
             .FirstOrDefault();
     }
 
-    private static string Describe(string token, Command command)
+    /// <summary>Says why a command does not know this word.</summary>
+    public static string Describe(string token, Command command)
     {
         var isOption = token.StartsWith('-');
-        var hint = NearestName(token, command, static _ => MostTypos) is { } name ? $": did you mean '{name}'?" : "";
-        return isOption ? $"there is no option '{token}'{hint}"
+
+        // Any two short names are near each other.
+        var meant = isOption ? NearestName(token, command, static name => name.Length > 2 ? MostTypos : 0)
+            : MeantCommand(token, command) ?? NearestName(token, command, name => IsReordered(token, name) ? MostTypos : token.Length / 3);
+        var hint = meant is null ? "" : $": did you mean '{meant}'?";
+        return isOption && meant == token.Split('=', 2)[0] ? $"'{meant}' must stand behind '{command.Name}'"
+            : isOption ? $"there is no option '{token}'{hint}"
             : command.Subcommands.Count > 0 ? $"there is no command '{token}'{hint}"
-            : $"'{token}' is one argument too many: text with spaces stands in quotes";
+            : OneTooMany(token);
+    }
+
+    private static string OneTooMany(string token) => $"'{token}' is one argument too many: text with spaces stands in quotes";
+
+    private static bool IsReordered(string one, string other) => one.Order().SequenceEqual(other.Order());
+
+    private static string? MeantCommand(string token, Command command)
+    {
+        string[] names = [.. command.Subcommands.Where(static below => !below.Hidden).Select(static below => below.Name)];
+        return token == "help" ? "--help"
+            : token == "version" && command is RootCommand ? "--version"
+            : Synonyms.Where(group => group.Contains(token)).SelectMany(static group => group).FirstOrDefault(names.Contains)
+                ?? names.FirstOrDefault(name => token.Length > 2 && name.StartsWith(token, StringComparison.OrdinalIgnoreCase));
     }
 
     private static IEnumerable<Option> Above(Command command) =>

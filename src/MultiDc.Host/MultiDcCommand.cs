@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
 using MultiDc.Backup;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
@@ -8,8 +9,10 @@ using MultiDc.CommandLine.Loading;
 using MultiDc.Host.Backups;
 using MultiDc.Host.Consul;
 using MultiDc.Host.Doctor;
+using MultiDc.Host.Locking;
 using MultiDc.Host.Running;
 using MultiDc.Host.Salvage;
+using MultiDc.Host.Shell;
 using MultiDc.Host.Stores;
 using MultiDc.Trials.Bench;
 using MultiDc.Trials.Demo;
@@ -32,6 +35,7 @@ internal static class MultiDcCommand
           multidc run                       runs a silo for development, with its data in ./data
           multidc put greeting hello        in another terminal
           multidc get greeting
+          multidc help put                  the options and examples of a command
 
         Exit codes:
           0    success
@@ -40,7 +44,7 @@ internal static class MultiDcCommand
           2    the command line is wrong
           3    rejected: it did not happen and never will. For example, cas found another value, a
                condition of batch does not hold, the keyspace does not exist, or watch asks for
-               changes that are no longer in memory
+               changes that are no longer in memory; lock: it stays taken
           4    unknown: the write may have happened. Read the key to find out, or repeat the write
           5    unavailable: nothing happened, because no answer came in time. Try again
           6    demo, drill: clients saw a violation of what MultiDc promises; drill: or the trial was
@@ -48,26 +52,35 @@ internal static class MultiDcCommand
           7    store, backup: the store or the backup is damaged
           8    doctor: something should be mended before the next incident;
                access revoke: other roles keep the access
+          9    lock: the lock was lost while the command ran
           65   load, demo, batch: the file cannot be read or has bad lines; export: some keys or
                values are not text
           69   run: a port is in use, or a service that the silo needs does not answer
           70   a bug in multidc
           73   run, demo, store, certs, backup: the folder cannot be used; demo: --history cannot be
                written
+          74   the output cannot be written, as on a full disk. A write may have happened
           75   run: the silo's cluster has declared it dead. Start it again
           78   the configuration is missing or wrong
+          127  lock: the command cannot be started
           130  interrupted. watch ends with 0 instead, because it runs until it is interrupted
         """;
 
     /// <summary>The width of the help if no terminal determines it.</summary>
     private const int HelpWidth = 100;
 
+    /// <summary>These commands only print, and may have much to print. So they end when their reader has gone.</summary>
+    private static readonly string[] Streaming = ["multidc scan", "multidc watch", "multidc export", "multidc store export"];
+
+    /// <summary>Keys and values may begin with '@' or look like several short options in one. So the parser expands neither.</summary>
+    public static ParserConfiguration Parsing => new() { EnablePosixBundling = false, ResponseFileTokenReplacer = null };
+
     public static RootCommand Create(Surroundings surroundings)
     {
         var root = CreateTree(surroundings);
         foreach (var option in root.Options.OfType<HelpOption>())
         {
-            option.Action = new FilledHelp(new() { MaxWidth = surroundings.OutWidth ?? HelpWidth });
+            option.Action = new FilledHelp(new() { MaxWidth = surroundings.OutWidth ?? HelpWidth }, CommandExamples.Of);
         }
 
         return root;
@@ -90,6 +103,7 @@ internal static class MultiDcCommand
         BatchCommand.Create(surroundings),
         ScanCommand.Create(surroundings),
         WatchCommand.Create(surroundings),
+        LockCommand.Create(surroundings),
         LoadCommand.Create(surroundings),
         ExportCommand.Create(surroundings),
         BenchCommand.Create(surroundings),
@@ -106,77 +120,98 @@ internal static class MultiDcCommand
         WhoAmICommand.Create(surroundings),
         StoreCommand.Create(surroundings),
         CertsCommand.Create(surroundings),
+        CompletionCommand.Create(surroundings),
+        CompletionCommand.CreateSuggest(surroundings),
+        HelpCommand.Create(),
     };
 
     /// <summary>Parses and runs the command line. Every failure ends with an exit code and a short message on standard error.</summary>
     public static async Task<int> InvokeAsync(RootCommand root, IReadOnlyList<string> arguments, Surroundings surroundings, CancellationToken cancellationToken = default)
     {
-        // Keys and values may begin with '@' or look like several short options in one. So do not expand either.
-        var parsing = new ParserConfiguration { EnablePosixBundling = false, ResponseFileTokenReplacer = null };
         var invocation = new InvocationConfiguration
         {
             Output = surroundings.Out,
             Error = surroundings.Error,
             EnableDefaultExceptionHandler = false,
-            ProcessTerminationTimeout = StopTimeout,
         };
-        if (arguments.Count == 0)
-        {
-            await root.Parse(["--help"], parsing).InvokeAsync(invocation, cancellationToken).ConfigureAwait(false);
-            return (int)ExitCode.WrongUsage;
-        }
-
         if (ArgumentText.DescribeProblem(arguments, surroundings.TypedArguments) is { } noText)
         {
-            await surroundings.Error.WriteLineAsync($"multidc: {noText}").ConfigureAwait(false);
+            Tell(surroundings, $"multidc: {noText}");
             return (int)ExitCode.WrongUsage;
         }
 
-        var parsed = root.Parse(arguments, parsing);
+        var parsed = root.Parse(arguments.Count == 0 ? ["--help"] : arguments, Parsing);
         var wantsHelp = parsed.Action is not (null or ParseErrorAction) && !ReferenceEquals(parsed.Action, parsed.CommandResult.Command.Action);
         if (!wantsHelp && UsageProblems.Describe(parsed).ToArray() is { Length: > 0 } problems)
         {
             foreach (var problem in problems)
             {
-                await surroundings.Error.WriteLineAsync($"multidc: {problem}").ConfigureAwait(false);
+                Tell(surroundings, $"multidc: {problem}");
             }
 
-            await surroundings.Error.WriteLineAsync($"See '{HelpCommandOf(parsed.CommandResult.Command)} --help'.").ConfigureAwait(false);
+            Tell(surroundings, $"See '{HelpCommandOf(parsed.CommandResult.Command)} --help'.");
             return (int)ExitCode.WrongUsage;
         }
 
+        // 'lock' passes signals on to its command, and waits for that without a limit.
+        var path = HelpCommandOf(parsed.CommandResult.Command);
+        var passesSignals = path == $"multidc {LockCommand.Name}";
+        invocation.ProcessTerminationTimeout = passesSignals ? null : StopTimeout;
+        using var hangUp = passesSignals ? null : ProcessEvents.TreatHangUpAsTermination();
+        var unread = Streaming.Contains(path) && parsed.CommandResult.Children.OfType<OptionResult>().All(IsNoFile)
+            ? surroundings.WatchReader() : CancellationToken.None;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, unread);
         try
         {
             using var telemetry = Telemetry.Start(surroundings.Error);
-            return await parsed.InvokeAsync(invocation, cancellationToken).ConfigureAwait(false);
+            var exitCode = await parsed.InvokeAsync(invocation, stop.Token).ConfigureAwait(false);
+            return arguments.Count == 0 ? (int)ExitCode.WrongUsage : exitCode;
+        }
+        catch (OperationCanceledException) when (unread.IsCancellationRequested)
+        {
+            return (int)ExitCode.Done;
         }
         catch (CommandException exception)
         {
-            await surroundings.Error.WriteLineAsync($"multidc: {exception.Message}").ConfigureAwait(false);
+            Tell(surroundings, $"multidc: {exception.Message}");
             return (int)exception.ExitCode;
         }
         catch (BackupException exception)
         {
-            await surroundings.Error.WriteLineAsync($"multidc: {exception.Message}").ConfigureAwait(false);
+            Tell(surroundings, $"multidc: {exception.Message}");
             return (int)BackupCommand.ExitCodeOf(exception.Error);
         }
         catch (RowFileException exception)
         {
-            await surroundings.Error.WriteLineAsync($"multidc: {exception.Message}").ConfigureAwait(false);
+            Tell(surroundings, $"multidc: {exception.Message}");
             return (int)ExitCode.BadInputFile;
         }
         catch (OperationCanceledException)
         {
-            await surroundings.Error.WriteLineAsync("multidc: interrupted").ConfigureAwait(false);
+            Tell(surroundings, "multidc: interrupted");
             return (int)ExitCode.Cancelled;
         }
         catch (Exception exception)
         {
             var verbose = parsed.GetValue<bool>("--verbose");
-            await surroundings.Error.WriteLineAsync(verbose
+            Tell(surroundings, verbose
                 ? $"multidc: unexpected error: {exception}"
-                : $"multidc: unexpected error: {exception.GetType().Name}: {FirstLineOf(exception.Message)} (--verbose tells more)").ConfigureAwait(false);
+                : $"multidc: unexpected error: {exception.GetType().Name}: {FirstLineOf(exception.Message)} (--verbose tells more)");
             return (int)ExitCode.InternalError;
+        }
+    }
+
+    private static bool IsNoFile(OptionResult given) => given.Option.Name != "--out";
+
+    private static void Tell(Surroundings surroundings, string line)
+    {
+        try
+        {
+            surroundings.Error.WriteLine(line);
+        }
+        catch (IOException)
+        {
+            // Standard error is on the full disk too, or its terminal is gone. Only the exit code can tell it now.
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using MultiDc.Host.Shell;
 
 namespace MultiDc.Host;
 
@@ -13,7 +14,7 @@ internal static class PipedText
         // Not Console.OutputEncoding: on Windows, that changes the console for other programs too.
         if (Console.IsOutputRedirected)
         {
-            Console.SetOut(WriterOf(Console.OpenStandardOutput()));
+            Console.SetOut(WriterOf(OutputStream.OpenStandard()));
         }
 
         if (Console.IsErrorRedirected)

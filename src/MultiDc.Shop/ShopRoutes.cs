@@ -40,7 +40,7 @@ internal static class ShopRoutes
             return Answer(outcome, () => bought);
         });
 
-        app.MapGet("/health", static (IDatacenterLinks links) =>
+        app.MapMethods("/health", [HttpMethods.Get, HttpMethods.Head], static (IDatacenterLinks links) =>
         {
             var health = ShopHealth.Of(links);
             return Results.Json(health, statusCode: health.TalksTo is null ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status200OK);

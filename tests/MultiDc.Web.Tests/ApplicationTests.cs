@@ -44,6 +44,12 @@ public sealed class ApplicationTests
             await app.StartAsync();
             using var http = NewClient(app);
             Assert.Equal("live\n", await http.GetStringAsync("health/live"));
+            foreach (var route in new[] { "health/live", "health/ready", "health/safe" })
+            {
+                using var head = await http.SendAsync(new(HttpMethod.Head, route));
+                Assert.Contains(head.StatusCode, new[] { HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable });
+            }
+
             Assert.Contains("multidc_replica_running", await http.GetStringAsync("metrics"), StringComparison.Ordinal);
 
             // The page names its files relative to itself.

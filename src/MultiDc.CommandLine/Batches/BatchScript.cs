@@ -130,10 +130,12 @@ internal sealed class BatchScript
         : throw new BatchStatementException($"'{word.Text}' is no whole number from {long.MinValue} to {long.MaxValue}");
 
     private static TimeSpan TimeOf(Word word) =>
-        double.TryParse(word.Text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
+        (double.TryParse(word.Text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var bare)
+            ? bare : (double?)Duration.Parse(word.Text, TimeUnit.Seconds.Length)) is { } seconds
             && seconds >= TimeToLive.MinLength.TotalSeconds && seconds <= TimeToLive.MaxLength.TotalSeconds
             ? TimeSpan.FromSeconds(seconds)
-            : throw new BatchStatementException($"'{word.Text}' is no time to live: 1 to {TimeToLive.MaxLength.TotalSeconds} seconds");
+            : throw new BatchStatementException(
+                $"'{word.Text}' is no time to live: 1 to {TimeToLive.MaxLength.TotalSeconds} seconds, or a time such as 20m");
 
     private static byte[] Bytes(Word word) => Encoding.UTF8.GetBytes(word.Text);
 

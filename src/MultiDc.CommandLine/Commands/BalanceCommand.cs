@@ -101,18 +101,18 @@ internal static class BalanceCommand
         }
     }
 
-    private static Argument<string[]> DatacentersArgument() => new("DATACENTER")
+    public static Argument<string[]> DatacentersArgument() => new("DATACENTER")
     {
         Description = "The datacenters. Default: all.",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    private static DatacenterId[] DatacentersOf(string[]? names) =>
+    public static DatacenterId[] DatacentersOf(string[]? names) =>
         names?.FirstOrDefault(static name => !Names.IsDatacenter(name)) is { } wrong
             ? throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(wrong)} is no datacenter, as in east")
             : [.. (names ?? []).Distinct().Select(static name => new DatacenterId(name))];
 
-    private static async Task<(DatacenterId Datacenter, TReply Reply)[]> AskAllAsync<TReply>(
+    public static async Task<(DatacenterId Datacenter, TReply Reply)[]> AskAllAsync<TReply>(
         ClientWork work, DatacenterId[] named, Func<DatacenterId, OperatorRequest<TReply>> request, CancellationToken cancellationToken)
         where TReply : class
     {
@@ -122,7 +122,7 @@ internal static class BalanceCommand
     }
 
     // What may have happened says more than what has not.
-    private static ExitCode ExitCodeOf(IEnumerable<WriteResult?> failures) =>
+    public static ExitCode ExitCodeOf(IEnumerable<WriteResult?> failures) =>
         failures.OfType<WriteResult>().OrderBy(static failure => failure is Unknown ? 0 : 1).FirstOrDefault() is { } failure
             ? Outcomes.ExitCodeOf(failure)
             : ExitCode.Done;

@@ -23,7 +23,7 @@ internal static class BatchCommand
 
         Conditions: exists KEY, absent KEY, value KEY = VALUE; version KEY, created KEY or modified KEY with =, < or > and a number.
         Operations: get KEY, put KEY VALUE, delete KEY, add KEY NUMBER, append KEY VALUE, max KEY NUMBER.
-        After a put or an add, 'ttl SECONDS' sets a time to live. An add sets it only if it creates the key.
+        After a put or an add, 'ttl 90' (seconds) or 'ttl 20m' sets a time to live. An add sets it only if it creates the key.
         In a file, each line is if, then or else, followed by one of these. A comment begins with #. Put words with spaces in double quotes.
         """;
 

@@ -79,7 +79,8 @@ internal static class CertsCommand
             HelpName = "folder",
             DefaultValueFactory = static _ => "certs",
         };
-        var days = NumberOption.Number("--days", "How long the certificates of silos and clients are valid.", 365, 1, 3650, "days");
+        var days = DurationOption.Create(
+            "--days", "How long the certificates of silos and clients are valid.", TimeUnit.Days, 365, 1, 3650);
         command.Add(folder);
         if (issues)
         {

@@ -42,7 +42,7 @@ internal static class ClientCommand
     /// </param>
     public static Command Connected(
         this Command command, Surroundings surroundings, Func<ParseResult, Func<ClientWork, CancellationToken, Task<ExitCode>>?> prepare) =>
-        command.Connected(surroundings, new(), prepare);
+        command.Connected(surroundings, new(surroundings), prepare);
 
     /// <summary>Adds options of a connection that the command has created, and an action that connects, works and disconnects.</summary>
     public static Command Connected(

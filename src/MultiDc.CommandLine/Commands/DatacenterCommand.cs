@@ -30,6 +30,7 @@ internal static class DatacenterCommand
             HelpName = "id",
         };
         var connecting = new ConnectOptions(
+            surroundings,
             "The gateways of the new datacenter, as host:port, with commas between them. "
             + "With a datacenter's name, as in dc1=host:port, it is "
             + "instead where to send the request. Default for that: dc1=" + ConnectOptions.DefaultGateway);

@@ -13,6 +13,8 @@ internal static class DeleteCommand
         first prints their number and asks whether to go on. Anywhere else it needs --yes.
         """;
 
+    private static readonly TimeSpan ProgressPeriod = TimeSpan.FromMilliseconds(250);
+
     public static Command Create(Surroundings surroundings)
     {
         var key = new Argument<string?>("KEY")
@@ -57,9 +59,9 @@ internal static class DeleteCommand
             return async (work, cancellationToken) =>
             {
                 var client = work.ClientIn(own);
+                long? count = null;
                 if (!isConfirmed)
                 {
-                    long count;
                     try
                     {
                         count = await client.CountAsync(space, range, work.Timeout, cancellationToken).ConfigureAwait(false);
@@ -73,7 +75,7 @@ internal static class DeleteCommand
 
                     if (count > 0)
                     {
-                        var question = $"This deletes {Counted.Of(count, "key")}{what}, for good. Type yes to go on: ";
+                        var question = $"This deletes {Counted.Of(count.Value, "key")}{what}, for good. Type yes to go on: ";
                         var answer = await Task.Run(() => Confirmation.Ask(surroundings, question), CancellationToken.None)
                             .WaitAsync(cancellationToken)
                             .ConfigureAwait(false);
@@ -84,7 +86,19 @@ internal static class DeleteCommand
                     }
                 }
 
-                var deleted = await client.DeleteRangeAsync(space, range, work.Timeout, cancellationToken).ConfigureAwait(false);
+                var progress = new LoadProgress(surroundings, ProgressPeriod, "keys");
+                DeletedKeys deleted;
+                try
+                {
+                    deleted = await RangeDeletion.DeleteAsync(
+                        client, space, range, work.Timeout, done => progress.Show(done, count, "deleted"), cancellationToken)
+                        .ConfigureAwait(false);
+                }
+                finally
+                {
+                    progress.End();
+                }
+
                 work.Results.Deleted(deleted, own?.Token);
                 return deleted.Failure is { } failure ? Outcomes.ExitCodeOf(failure.Result)
                     : deleted.Refusal is { } refused ? Outcomes.ExitCodeOf(refused.Reason)

@@ -34,7 +34,7 @@ internal static class ExportCommand
         format.AcceptOnlyFromAmong("csv", "jsonl");
         var keyspace = ClientCommand.KeyspaceOption();
         var command = new Command("export", Description) { prefix, format, keyspace };
-        var connecting = new ConnectOptions();
+        var connecting = new ConnectOptions(surroundings);
         return command.Connected(surroundings, connecting, parsed => async (work, cancellationToken) =>
         {
             using var output = new StreamWriter(surroundings.OpenOut(), new UTF8Encoding(false), 64 * 1024, leaveOpen: true);

@@ -409,7 +409,7 @@ internal static class KeyspaceCommand
             HelpName = "level",
             CustomParser = static result =>
             {
-                if (ReadDefault.TryParse(result.Tokens[0].Value, out var level))
+                if (ReadLevelOption.TryParseDefault(result.Tokens[0].Value, out var level))
                 {
                     return level;
                 }

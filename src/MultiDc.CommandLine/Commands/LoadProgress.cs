@@ -1,12 +1,10 @@
-using System.Diagnostics;
-
 namespace MultiDc.CommandLine.Commands;
 
-/// <summary>One line on a terminal that tells how far a load is; silent elsewhere.</summary>
-internal sealed class LoadProgress(Surroundings surroundings, TimeSpan period)
+/// <summary>One line on a terminal that tells how far a load or a deletion is; silent elsewhere.</summary>
+internal sealed class LoadProgress(Surroundings surroundings, TimeSpan period, string things = "rows")
 {
     private readonly Lock writing = new();
-    private long shownAt = Stopwatch.GetTimestamp();
+    private long shownAt = surroundings.Time.GetTimestamp();
     private bool shown;
 
     /// <summary>Tells it, unless something was told a moment ago.</summary>
@@ -22,11 +20,11 @@ internal sealed class LoadProgress(Surroundings surroundings, TimeSpan period)
 
         lock (writing)
         {
-            if (Stopwatch.GetElapsedTime(shownAt) >= period)
+            if (surroundings.Time.GetElapsedTime(shownAt) >= period)
             {
-                shownAt = Stopwatch.GetTimestamp();
+                shownAt = surroundings.Time.GetTimestamp();
                 shown = true;
-                surroundings.Error.Write(total is null ? $"\r{count} rows {done}" : $"\r{count} of {total} rows {done}");
+                surroundings.Error.Write(total is null ? $"\r{count} {things} {done}" : $"\r{count} of {total} {things} {done}");
             }
         }
     }

@@ -14,13 +14,11 @@ internal static class PutCommand
         var value = new Argument<string>("VALUE") { Description = "The value, or '-' to read it from standard input, byte for byte." };
         var keyspace = ClientCommand.KeyspaceOption();
         var session = ReadLevelOption.CreateSession();
-        var timeToLive = new Option<double?>("--ttl")
-        {
-            Description = "The time to live: the key is removed after so many seconds, from 1 second to 366 days. It is never removed "
-                + "earlier, and often up to a hundredth of the time later.",
-            HelpName = "seconds",
-        };
-        timeToLive.RequireRange(TimeToLive.MinLength.TotalSeconds, TimeToLive.MaxLength.TotalSeconds);
+        var timeToLive = DurationOption.Optional(
+            "--ttl",
+            "The time to live: the key is removed after this time, from 1 second to 366 days. It is never removed earlier, and often up "
+                + "to a hundredth of the time later.",
+            TimeToLive.MinLength.TotalSeconds, TimeToLive.MaxLength.TotalSeconds);
         return new Command("put", "Set the value of a key.") { key, value, keyspace, session, timeToLive }
             .Connected(surroundings, parsed =>
             {

@@ -47,10 +47,16 @@ internal static class ReadLevelOption
         },
     };
 
+    /// <summary>Also takes a bound in the units that only the command line knows, such as <c>bounded:1m</c>.</summary>
+    public static bool TryParseDefault(string text, out ReadDefault level) => ReadDefault.TryParse(
+        text.Split(':', 2) is ["bounded", var bound] && Duration.Parse(bound, TimeUnit.Seconds.Length) is { } seconds
+            ? FormattableString.Invariant($"bounded:{seconds}s") : text,
+        out level);
+
     public static bool TryParse(string text, out ReadLevel level, out string problem)
     {
         (level, problem) = (default, $"'{text}' is none of {Forms}");
-        if (ReadDefault.TryParse(text, out var simple))
+        if (TryParseDefault(text, out var simple))
         {
             level = simple.ReadLevel;
             return true;

@@ -3,11 +3,12 @@ using MultiDc.CommandLine.Output;
 
 namespace MultiDc.CommandLine.Commands;
 
-/// <summary><c>multidc silo drain|remove|forget</c></summary>
+/// <summary><c>multidc silo list|drain|remove|forget</c></summary>
 internal static class SiloCommand
 {
-    public static Command Create(Surroundings surroundings) => new("silo", "Take silos away.")
+    public static Command Create(Surroundings surroundings) => new("silo", "List silos, and take them away.")
     {
+        SiloListCommand.Create(surroundings),
         DrainCommand(surroundings),
         RemoveCommand(surroundings),
         ForgetCommand(surroundings),

@@ -51,6 +51,7 @@ internal static class ClientConnector
             options.ClusterId = topology.ClusterId;
             options.Datacenter = topology.Datacenter;
             options.DefaultTimeout = request.Timeout;
+            options.Links.PingTimeout = topology.Links.PingTimeout;
             topology.Tls.CopyTo(options.Tls);
             foreach (var datacenter in topology.Datacenters)
             {
@@ -122,6 +123,7 @@ internal static class ClientConnector
     private static string AdviceFor(List<(DatacenterOptions Datacenter, IDatacenterLink Link)> reached) =>
         reached.TrueForAll(static one => one.Link.Trouble == LinkTrouble.ClosedAtOnce.Text)
             ? $"Is {string.Join(", ", reached.Select(static one => $"'{one.Datacenter.Name}'"))} the name that the silo there has in MultiDc:Datacenter?"
+                + " Give its own, as in --gateway NAME=host:port"
             : "Does it run, and is the datacenter's name its own?";
 
     private static string Describe(IEnumerable<(DatacenterOptions Datacenter, IDatacenterLink Link)> reached) =>

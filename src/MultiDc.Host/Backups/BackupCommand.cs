@@ -47,7 +47,7 @@ internal static class BackupCommand
         var folder = FolderArgument("The folder. Backups in the same folder share what has not changed.");
         var keyspaces = KeyspacesOption("The keyspaces. Default: all.");
         var rate = RateOption("How many bytes to read per second, such as 20MB. Changes meanwhile come on top. Default: no limit.");
-        var connecting = new ConnectOptions();
+        var connecting = new ConnectOptions(surroundings);
         var command = new Command(
             "create",
             "Back up keyspaces while they are used. If the command is ended before it is done, the same command goes on from there.")
@@ -141,7 +141,7 @@ internal static class BackupCommand
             Description = "Restore no keys, but add the roles of users that the backup has and the system lacks.",
         };
         var rate = RateOption("How many bytes to write per second, such as 20MB. Default: no limit.");
-        var connecting = new ConnectOptions();
+        var connecting = new ConnectOptions(surroundings);
         var command = new Command(
             "restore",
             "Write keyspaces of a backup to a running system. Keyspaces that do not exist are created with their settings. The backup is "

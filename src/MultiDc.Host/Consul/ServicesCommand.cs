@@ -25,7 +25,7 @@ internal static class ServicesCommand
         };
         var keyspace = ClientCommand.KeyspaceOption();
         keyspace.DefaultValueFactory = static _ => ConsulApiOptions.DefaultKeyspace;
-        var connecting = new ConnectOptions();
+        var connecting = new ConnectOptions(surroundings);
         var command = new Command("services", "Print the registered services of all datacenters, and their health.") { service, keyspace };
         return command.Connected(surroundings, connecting, parsed => async (work, cancellationToken) =>
         {

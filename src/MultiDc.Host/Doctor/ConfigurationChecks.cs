@@ -21,7 +21,7 @@ internal static class ConfigurationChecks
             yield return new(
                 Severity.Critical, Check.Settings,
                 $"A silo with this configuration does not start: {string.Join("; ", facts.WrongSettings)}",
-                "Correct the file of --config before the silo is restarted");
+                "Correct the file of --config before the silo is restarted. If the silo gets more by --set, give doctor the same");
         }
 
         foreach (var silent in facts.SilentGateways.Where(static one => one.NameProblem is not null))

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using MultiDc.CommandLine;
+using MultiDc.Host.Running;
 using MultiDc.Routing.Links;
 
 namespace MultiDc.Host.Doctor;
@@ -23,18 +24,28 @@ internal static class DoctorCommand
             Description = "The folder where 'multidc backup create' stores backups. The newest one is checked.",
             HelpName = "folder",
         };
-        var age = NumberOption.Number("--backup-age", "How old the newest backup may be.", 24, 1, 100_000, "hours");
-        var connecting = new ConnectOptions();
-        var command = new Command("doctor", Description) { backups, age };
+        var age = DurationOption.Create("--backup-age", "How old the newest backup may be.", TimeUnit.Hours, 24, 1, 100_000);
+        var set = RunCommand.SetOption(
+            "A setting that the silo gets by 'run --set'. It counts for the check of --config, and not for where doctor connects.");
+        var connecting = new ConnectOptions(surroundings);
+        var command = new Command("doctor", Description) { backups, age, set };
         connecting.AddTo(command);
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var topology = connecting.TopologyOf(parsed);
             var finder = new FactFinder(
-                surroundings, topology, connecting.TimeoutOf(parsed), parsed.GetValue<bool>("--verbose"), MachineNameResolver.Instance);
+                surroundings, topology, connecting.TimeoutOf(parsed), parsed.GetValue<bool>("--verbose"), MachineNameResolver.Instance)
+            {
+                Settings = [.. (parsed.GetValue(set) ?? []).Select(RunCommand.ParseSetting)],
+            };
+            var config = connecting.ConfigOf(parsed)?.FullName;
+            if (config is null && finder.Settings.Count > 0)
+            {
+                throw new CommandException(ExitCode.WrongUsage, "--set goes with the --config of a silo");
+            }
+
             var facts = await finder.FindAsync(
-                parsed.GetValue<FileInfo?>("--config")?.FullName, parsed.GetValue(backups), TimeSpan.FromHours(parsed.GetValue(age)),
-                cancellationToken).ConfigureAwait(false);
+                config, parsed.GetValue(backups), TimeSpan.FromHours(parsed.GetValue(age)), cancellationToken).ConfigureAwait(false);
             var diagnosis = Examination.Of(facts with { Connection = connecting.Repeat(parsed) });
             if (connecting.IsJson(parsed))
             {

@@ -39,6 +39,9 @@ internal sealed class FactFinder(
 
     private readonly ConcurrentQueue<Unchecked> unknown = new();
 
+    /// <summary>What the silo gets by <c>--set</c>, besides its file.</summary>
+    public IReadOnlyList<KeyValuePair<string, string?>> Settings { get; init; } = [];
+
     private TimeProvider Time => surroundings.Time;
 
     /// <param name="config">The file of <c>--config</c>. Null if there is none.</param>
@@ -74,7 +77,7 @@ internal sealed class FactFinder(
     {
         const string advice = "run this with the --config of a silo, once in each datacenter";
         var file = config is null ? null : ConfigurationFile.Read(config);
-        if (file is null || !file.GetSection("Silo").Exists())
+        if (file is null || (!file.GetSection("Silo").Exists() && Settings.Count == 0))
         {
             unknown.Enqueue(new(Check.Redis, advice));
             return (null, file is null ? [] : FindIdleSecurity(file));
@@ -83,8 +86,7 @@ internal sealed class FactFinder(
         try
         {
             // Passwords are often in the environment.
-            var (_, silo) = SiloConfiguration.Read(
-                new ConfigurationBuilder().AddConfiguration(file).AddEnvironmentVariables(RunConfiguration.EnvironmentPrefix).Build());
+            var (_, silo) = SiloConfiguration.Read(RunConfiguration.Override(new ConfigurationBuilder().AddConfiguration(file), Settings));
             if (silo.Clustering != SiloClustering.Redis)
             {
                 return (null, []);

@@ -13,7 +13,7 @@ namespace MultiDc.Host.Running;
 internal static class RunCommand
 {
     private const string Description = """
-        Run one silo until Ctrl-C or SIGTERM.
+        Run one silo until Ctrl-C, SIGTERM or SIGHUP.
 
         Without a configuration, this is a silo for development: one datacenter, which only this machine can reach, with its
         data in ./data/dc1.
@@ -30,12 +30,7 @@ internal static class RunCommand
     public static Command Create(Surroundings surroundings)
     {
         var config = new Option<FileInfo?>("--config", "-c") { Description = "A JSON file with the sections MultiDc, Silo and Logging.", HelpName = "file" };
-        var set = new Option<string[]>("--set", "-s")
-        {
-            Description = "A setting, such as Silo:GatewayPort=30001. Repeat the option for more.",
-            HelpName = "Section:Key=Value",
-            Arity = ArgumentArity.OneOrMore,
-        };
+        var set = SetOption("A setting, such as Silo:GatewayPort=30001. An empty value clears that of a file.");
         var web = new Option<string?>("--web")
         {
             Description = $"Serve the console, metrics and health over HTTP. Without an address: on {WebOptions.DefaultAddress}.",
@@ -83,6 +78,13 @@ internal static class RunCommand
         });
         return command;
     }
+
+    public static Option<string[]> SetOption(string description) => new("--set", "-s")
+    {
+        Description = $"{description} Repeat the option for more.",
+        HelpName = "Section:Key=Value",
+        Arity = ArgumentArity.OneOrMore,
+    };
 
     private static async Task RunAsync(RunConfiguration configuration, MultiDcOptions multiDc, SiloOptions silo, Surroundings surroundings, CancellationToken cancellationToken)
     {
@@ -143,7 +145,7 @@ internal static class RunCommand
         await output.WriteLineAsync($"silo {name} has stopped").ConfigureAwait(false);
     }
 
-    private static KeyValuePair<string, string?> ParseSetting(string text) => text.Split('=', 2) is [{ Length: > 0 } key, var value]
+    public static KeyValuePair<string, string?> ParseSetting(string text) => text.Split('=', 2) is [{ Length: > 0 } key, var value]
         ? new(key, value)
         : throw new CommandException(ExitCode.WrongUsage, $"--set '{text}' is not of the form Section:Key=Value");
 }

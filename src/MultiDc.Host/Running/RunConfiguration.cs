@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using MultiDc.CommandLine;
+using MultiDc.Routing.Settings;
 
 namespace MultiDc.Host.Running;
 
@@ -29,7 +30,8 @@ internal sealed record RunConfiguration(IConfiguration Values, IReadOnlyList<str
 
     /// <summary>
     /// Reads <c>appsettings.json</c> in the working folder if it exists, then the given file, the environment, and the settings of the
-    /// command line. If there are no files and nothing lists datacenters, it uses the development configuration next to the executable.
+    /// command line. If no file is meant for a silo and nothing lists datacenters, it uses the development configuration next to the
+    /// executable.
     /// </summary>
     /// <param name="workingFolder">The working folder.</param>
     /// <param name="file">The file of <c>--config</c>. Null if none.</param>
@@ -48,14 +50,13 @@ internal sealed record RunConfiguration(IConfiguration Values, IReadOnlyList<str
             files.Add(file);
         }
 
-        // If a setting is given several times, the last one counts, as with other options.
-        var last = settings.GroupBy(static s => s.Key, StringComparer.OrdinalIgnoreCase).Select(static same => same.Last());
-        var overrides = new ConfigurationBuilder().AddEnvironmentVariables(EnvironmentPrefix).AddInMemoryCollection(last).Build();
         var sources = files.ToList();
-        if (files.Count == 0 && !overrides.GetSection("MultiDc:Datacenters").Exists())
+        if (file is null && !Override(new ConfigurationBuilder(), settings).GetSection("MultiDc:Datacenters").Exists()
+            && !files.Exists(IsMeantForSilo))
         {
-            files.Add(Path.Combine(AppContext.BaseDirectory, FileName));
-            sources.Add($"{files[0]} (for development; use --config for your own)");
+            var ignored = files.Count > 0 ? $"; {files[0]} has no section MultiDc" : "";
+            files = [Path.Combine(AppContext.BaseDirectory, FileName)];
+            sources = [$"{files[0]} (for development{ignored}; use --config for your own)"];
         }
 
         if (new ConfigurationBuilder().AddEnvironmentVariables(EnvironmentPrefix).Build().GetChildren().Any())
@@ -74,6 +75,22 @@ internal sealed record RunConfiguration(IConfiguration Values, IReadOnlyList<str
             builder.AddConfiguration(ConfigurationFile.Read(path));
         }
 
-        return new(builder.AddConfiguration(overrides).Build(), sources);
+        return new(Override(builder, settings), sources);
     }
+
+    /// <summary>Adds the environment, and then the settings of <c>--set</c>.</summary>
+    public static IConfiguration Override(IConfigurationBuilder files, IEnumerable<KeyValuePair<string, string?>> settings)
+    {
+        // AddConfiguration takes an empty value for none. So a variable that is empty by mistake turns nothing off, but --set can.
+        files.AddConfiguration(new ConfigurationBuilder().AddEnvironmentVariables(EnvironmentPrefix).Build());
+
+        // If a setting is given several times, the last one counts, as with other options.
+        var last = settings.GroupBy(static s => s.Key, StringComparer.OrdinalIgnoreCase).Select(static same => same.Last());
+        return files.AddInMemoryCollection(last).Build();
+    }
+
+    // A web app has a file of the same name. But a silo's file with a misspelled section must not start a silo for development.
+    private static bool IsMeantForSilo(string path) => ConfigurationFile.Read(path).GetChildren()
+        .Select(static section => section.Key.ToUpperInvariant())
+        .Any(static name => name is "SILO" or "CONSULAPI" || Spelling.DistanceOf(name, "MULTIDC") <= 2);
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;
+using MultiDc.Host.Shell;
 using MultiDc.Storage;
 
 namespace MultiDc.Host.Stores;
@@ -59,7 +60,9 @@ internal static class StoreExportCommand
     {
         try
         {
-            return new(new FileStream(path, FileMode.CreateNew, FileAccess.Write));
+            return new(
+                new OutputStream(new FileStream(path, FileMode.CreateNew, FileAccess.Write, FileShare.Read, bufferSize: 0), path),
+                bufferSize: 64 * 1024);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

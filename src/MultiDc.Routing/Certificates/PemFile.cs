@@ -13,6 +13,8 @@ internal static class PemFile
     private const string CertificateStart = "-----BEGIN CERTIFICATE-----";
     private const string EncryptedKeyMark = "ENCRYPTED";
     private const string KeyEnd = "PRIVATE KEY";
+    private const string Rsa = "1.2.840.113549.1.1.1";
+    private const string EllipticCurve = "1.2.840.10045.2.1";
 
     /// <exception cref="CertificateFileException">The file cannot be read.</exception>
     public static string Read(string path)
@@ -30,7 +32,8 @@ internal static class PemFile
                 }
             }
 
-            return text.ToString();
+            // Files that were joined may lack the line break at their end, or have a byte-order mark. .NET would skip both neighbours.
+            return text.Replace("\uFEFF", "").Replace("----------BEGIN ", "-----\n-----BEGIN ").ToString();
         }
         catch (Exception exception)
             when (exception is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
@@ -100,6 +103,21 @@ internal static class PemFile
             {
                 cause ??= exception;
             }
+        }
+
+        if (certificates.FirstOrDefault(static one => one.GetKeyAlgorithm() is not (Rsa or EllipticCurve)) is { } unusable)
+        {
+            var kind = unusable.GetKeyAlgorithm() switch
+            {
+                "1.3.101.112" => "Ed25519",
+                "1.3.101.113" => "Ed448",
+                var other => unusable.PublicKey.Oid.FriendlyName ?? other,
+            };
+            throw new CertificateFileException(
+                CertificateFault.Unreadable,
+                $"the certificate {ForeignText.Quoted(unusable.Subject)} in {path} has a key of the type {kind}, which .NET cannot use "
+                    + "for TLS. Get a certificate with an RSA or ECDSA key",
+                cause);
         }
 
         throw new CertificateFileException(

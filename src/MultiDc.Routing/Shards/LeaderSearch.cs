@@ -33,6 +33,9 @@ internal sealed class LeaderSearch
     /// <summary>The replica to try now.</summary>
     public ReplicaPlace Current => replicas[position];
 
+    /// <summary>The datacenters of the replicas whose connections are down.</summary>
+    public IEnumerable<DatacenterId> Down => replicas.Select(static replica => replica.Datacenter).Where(datacenter => !isUp(datacenter));
+
     /// <summary>Another replica that could say who leads, if possible in another datacenter. Null if none is up.</summary>
     public ReplicaPlace? Other =>
         (Next(static (search, replica) => replica.Datacenter == search.local && search.IsUpElsewhere(replica))

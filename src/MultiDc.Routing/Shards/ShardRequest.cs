@@ -160,8 +160,20 @@ internal sealed partial class ShardRequest(
     }
 
     /// <summary>Replaces a rejection by the reason in <see cref="Missing"/>, if there is one.</summary>
-    public WriteResult Explain(WriteResult outcome) =>
-        Missing is { } missing && outcome is Rejected ? new Rejected(UnservedReason, missing) : outcome;
+    public WriteResult Explain(WriteResult outcome) => outcome switch
+    {
+        Rejected when Missing is { } missing => new Rejected(UnservedReason, missing),
+        Rejected { Reason: RejectionReason.NotLeader or RejectionReason.NotReady or RejectionReason.Unavailable } rejected =>
+            rejected with { Detail = Explain(rejected.Detail) },
+        Unknown unknown => unknown with { Detail = Explain(unknown.Detail) },
+        _ => outcome,
+    };
+
+    /// <summary>The last attempt names one datacenter. If several are down, that is the more likely cause.</summary>
+    public string Explain(string lastProblem) => search.Down.Distinct().Order().ToArray() is [_, _, ..] down
+        ? $"datacenters {string.Join(", ", down[..^1])} and {down[^1]} cannot be reached, and shard {shard} needs a majority of its "
+            + $"replicas. The last attempt: {lastProblem}"
+        : lastProblem;
 
     /// <summary>Remembers that the current replica has served the request, so that the next request of this kind begins there.</summary>
     public void Served() => firstReplicas.Set(shard, search.Current);

@@ -67,7 +67,7 @@ public sealed partial class ShardRouter
                         {
                             return span.Tell(refuse(new(
                                 request.UnservedReason,
-                                request.Missing ?? $"no leader answered within the time limit: {rejection.Detail}")));
+                                request.Missing ?? $"no leader answered within the time limit: {request.Explain(rejection.Detail)}")));
                         }
 
                         break;

@@ -105,7 +105,9 @@ public sealed partial class ShardRouter
             {
                 return request.Explain(outcome) is Rejected rejected
                     ? AttemptDecision.Conclude(rejected, mayHaveHappened: false)
-                    : new Rejected(RejectionReason.Unavailable, $"cannot open a session with shard {request.Shard} within the time limit");
+                    : new Rejected(
+                        RejectionReason.Unavailable,
+                        request.Explain($"cannot open a session with shard {request.Shard} within the time limit"));
             }
         }
     }

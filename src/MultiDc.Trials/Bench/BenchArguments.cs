@@ -47,8 +47,10 @@ internal sealed class BenchArguments
         HelpName = "uniform|zipfian",
     };
 
-    private readonly Option<double> warmUp = Number("--warm-up", "How long the workload runs before the measurement.", 5.0, 0, 3600, "seconds");
-    private readonly Option<double> seconds = Number("--seconds", "The length of the measurement.", 20, 0.1, 86_400, "seconds");
+    private readonly Option<double> warmUp = DurationOption.Create(
+        "--warm-up", "How long the workload runs before the measurement.", TimeUnit.Seconds, 5.0, 0, 3600);
+    private readonly Option<double> seconds = DurationOption.Create(
+        "--seconds", "The length of the measurement.", TimeUnit.Seconds, 20, 0.1, 86_400);
     private readonly Option<ulong> seed = Number("--seed", "The seed of all random choices.", 1UL, "number");
 
     private readonly Option<bool> noLoad = new("--no-load")

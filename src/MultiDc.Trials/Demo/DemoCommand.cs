@@ -30,7 +30,8 @@ internal static class DemoCommand
         };
         var history = new Option<FileInfo?>("--history") { Description = "Write the history to this file, as NDJSON with one operation per line." };
         var kills = Number("--kills", "How often to kill and restart a datacenter, always the one that leads most shards.", 1, 0, 1_000);
-        var seconds = Number("--seconds", "The minimum time that readers and writers run.", 45, 1, 86_400);
+        var seconds = DurationOption.Create(
+            "--seconds", "The minimum time that readers and writers run.", TimeUnit.Seconds, 45, 1, 86_400);
         var shards = Number("--shards", "The number of shards.", 8, 1, 1_024);
         var workers = Number("--workers", "The number of readers in each datacenter, and also of writers.", 6, 1, 1_000);
         var increments = Number("--increments", "How often all datacenters together increment one counter.", 1000, 1, 10_000_000);

@@ -26,11 +26,10 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
     private readonly Option<int> rounds = Number(
         "--rounds", "How often the fault happens. Not for flapping, rolling-restart, grow, new-ca, chaos and quiet.", 1, 1, 1_000);
 
-    private readonly Option<double?> seconds = new("--seconds")
-    {
-        Description = "How long each fault lasts. For flapping, chaos and quiet: how long the drill lasts. "
-            + "Default: 10 to 600, depending on the drill.",
-    };
+    private readonly Option<double?> seconds = DurationOption.Optional(
+        "--seconds",
+        "How long each fault lasts. For flapping, chaos and quiet: how long the drill lasts. Default: 10 to 600, depending on the drill.",
+        0, 1_000_000);
 
     private readonly Option<bool> forget = new("--forget")
     {

@@ -13,15 +13,19 @@ namespace MultiDc.Web.Health;
 /// <summary>Tells load balancers and supervisors whether this process lives, whether it is ready, and whether it may stop.</summary>
 internal static class HealthEndpoints
 {
+    // Many load balancers ask with HEAD.
+    private static readonly string[] Methods = [HttpMethods.Get, HttpMethods.Head];
+
     public static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string prefix, IServiceProvider services)
     {
         var group = endpoints.MapGroup(prefix);
-        group.MapGet("/live", context => AnswerAsync(context, "live", FindReasonToRestart(services)));
-        group.MapGet(
-            "/ready", async context => await AnswerAsync(context, "ready", await FindObstacleAsync(services, context.RequestAborted)));
+        group.MapMethods("/live", Methods, context => AnswerAsync(context, "live", FindReasonToRestart(services)));
+        group.MapMethods(
+            "/ready", Methods,
+            async context => await AnswerAsync(context, "ready", await FindObstacleAsync(services, context.RequestAborted)));
         if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(StopSafety)) == true)
         {
-            group.MapGet("/safe", async context => await AnswerAsync(
+            group.MapMethods("/safe", Methods, async context => await AnswerAsync(
                 context, "safe", await services.GetRequiredService<StopSafety>().FindObstacleAsync(context.RequestAborted)));
         }
 

@@ -217,6 +217,28 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
         Expect(CertificateFault.Unreadable, $"{paths.Authorities} has 2 certificates, but only 1 of them are whole");
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("\n\uFEFF")]
+    public void Files_may_be_joined_without_a_line_break_or_with_their_byte_order_marks(string between)
+    {
+        var next = CertificateIssuer.Create("next", Start, Year);
+        File.WriteAllText(paths.Authorities, issuer.Authority.ExportCertificatePem() + between + next.Authority.ExportCertificatePem());
+        File.WriteAllText(paths.Certificate, File.ReadAllText(paths.Certificate).Replace("-\n-", $"-{between}-", StringComparison.Ordinal));
+        Assert.Equal("'CN=test', 'CN=next'", CertificateSet.Read(paths, OfSilo, time.GetUtcNow()).Authorities.Names);
+    }
+
+    [Fact]
+    public void A_key_of_a_type_that_cannot_be_used_is_named()
+    {
+        var key = new PublicKey(new("1.3.101.112"), null, new(new byte[32]));
+        using var signer = System.Security.Cryptography.ECDsa.Create();
+        var own = new CertificateRequest(new("CN=ed"), key, System.Security.Cryptography.HashAlgorithmName.SHA256)
+            .Create(issuer.Authority.SubjectName, X509SignatureGenerator.CreateForECDsa(signer), Start, Start + Year, new byte[] { 1 });
+        File.WriteAllText(paths.Certificate, $"{own.ExportCertificatePem()}\n{signer.ExportPkcs8PrivateKeyPem()}");
+        Expect(CertificateFault.Unreadable, $"the certificate 'CN=ed' in {paths.Certificate} has a key of the type Ed25519");
+    }
+
     [Fact]
     public void Each_reason_of_a_refusal_is_logged_once()
     {

@@ -34,6 +34,18 @@ public sealed class ShardRouterWriteTests : IDisposable
     }
 
     [Fact]
+    public async Task Without_a_majority_all_datacenters_that_are_down_are_named()
+    {
+        const string Cause = "datacenters b and c cannot be reached, and shard orders/3 needs a majority";
+        await WriteAsync();
+        world.Down.UnionWith([B, C]);
+        world.Write = static (_, _) => Task.FromResult<WriteResult>(new Rejected(RejectionReason.NotLeader, "no leader"));
+        Assert.Contains(Cause, Assert.IsType<Rejected>((await WriteAsync()).Result).Detail);
+        world.Write = static (_, _) => Task.FromException<WriteResult>(new TimeoutException());
+        Assert.Contains(Cause, Assert.IsType<Unknown>((await WriteAsync()).Result).Detail);
+    }
+
+    [Fact]
     public async Task A_retry_carries_the_same_session_and_number()
     {
         world.Write = (at, request) => world.Writes.Count < 4

@@ -62,6 +62,9 @@ internal sealed class Newcomer : IAsyncDisposable
         {
             ("DOTNET_CLI_TELEMETRY_OPTOUT", "1"), ("DOTNET_NOLOGO", "1"), ("DOTNET_GENERATE_ASPNET_CERTIFICATE", "false"),
 
+            // The pages' commands must not reach the caller's own system.
+            ("MULTIDC_CONFIG", ""), ("MULTIDC_CONNECTION", ""),
+
             // What a build leaves running would hold on to this home.
             ("MSBUILDDISABLENODEREUSE", "1"), ("UseSharedCompilation", "false"),
         })

@@ -39,6 +39,21 @@ public sealed class BalanceCommandTests
     }
 
     [Fact]
+    public async Task Silos_are_listed_also_if_a_datacenter_does_not_tell_its_own()
+    {
+        operators.Answers[West] = static () => Quiet with { Failure = new Rejected(RejectionReason.InvalidArgument, "no"), Silos = [] };
+        Assert.Equal(
+            (3, """
+            SILO         STATE             REPLICAS  WEIGHT
+            east/silo-1  running, leaving  11        1
+            east/silo-2  down              7         1
+            east/silo-3  running           3         2
+
+            """.ReplaceLineEndings(), $"datacenter west: rejected: no (invalidArgument){Environment.NewLine}"),
+            await command.RunAsync("silo", "list"));
+    }
+
+    [Fact]
     public async Task One_screen_shows_all_datacenters()
     {
         var (exitCode, output, error) = await command.RunAsync("balance");

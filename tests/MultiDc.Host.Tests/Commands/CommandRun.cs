@@ -19,6 +19,9 @@ internal sealed class CommandRun(FakeClient client)
 
     public Exception? ConnectFailure { get; set; }
 
+    /// <summary>The environment that the commands see.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
+
     public string Input { get; set; } = "";
 
     /// <summary>Whether <see cref="Input"/> can be read only once.</summary>
@@ -49,6 +52,7 @@ internal sealed class CommandRun(FakeClient client)
             Error = TextWriter.Synchronized(error),
             ErrorIsTerminal = ErrorIsTerminal,
             Time = Time,
+            Variable = Variables.GetValueOrDefault,
             WorkingFolder = Path.GetTempPath(),
             Connect = (topology, _, _) =>
             {

@@ -43,8 +43,9 @@ public sealed class DatacenterCommandTests
         await command.RunAsync("datacenter", "add", "west", "--gateway", "w1:30000", "--gateway", "east=e1:30000");
         Assert.Equal(["east=e1:30000"], Connected());
 
-        // Other commands still need the name.
-        Assert.Equal(2, (await command.RunAsync("datacenter", "remove", "west", "--gateway", "e1:30000")).ExitCode);
+        // For other commands, an address without a name is where to send the request.
+        await command.RunAsync("datacenter", "remove", "west", "--gateway", "e1:30000");
+        Assert.Equal(["dc1=e1:30000"], Connected());
 
         IEnumerable<string> Connected() =>
             command.Topology!.Datacenters.Select(static one => $"{one.Name}={string.Join(',', one.Gateways)}");

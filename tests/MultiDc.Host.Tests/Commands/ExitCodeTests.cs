@@ -123,7 +123,7 @@ public sealed class ExitCodeTests
     [InlineData("get", "k", "--timeout", "0")]
     [InlineData("get", "k", "--timeout", "soon")]
     [InlineData("get", "k", "--nonsense")]
-    [InlineData("get", "k", "--gateway", "127.0.0.1:30000")]
+    [InlineData("get", "k", "--gateway", "nowhere")]
     [InlineData("get", "k", "--gateway", "dc1=nowhere")]
     [InlineData("get", "k", "--gateway", "dc1=a:1", "--config", "b.json")]
     [InlineData("get", "k", "--datacenter", "dc9")]
@@ -156,7 +156,7 @@ public sealed class ExitCodeTests
     }
 
     [Theory]
-    [InlineData("--timeout: 'soon' is no number", "get", "k", "--timeout", "soon")]
+    [InlineData("--timeout: 'soon' is neither a number of seconds nor a time such as 30s, 20m or 1h30m", "get", "k", "--timeout", "soon")]
     [InlineData("--kills: 'many' is no whole number that is allowed here", "demo", "--kills", "many")]
     [InlineData("add: '1.5' is no whole number that is allowed here", "add", "k", "1.5")]
     [InlineData("--survives: 'x' is none of datacenter, silo", "keyspace", "create", "a", "--survives", "x")]

@@ -76,7 +76,10 @@ public sealed class PlainOutputTests
         Assert.DoesNotContain(command.Client.Asked, static asked => asked.StartsWith("delete", StringComparison.Ordinal));
 
         command.Input = "yes\n";
-        Assert.Equal("1500 keys deleted\n", (await command.RunAsync("delete", "--prefix", "p")).Out);
+        command.Time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromSeconds(1) };
+        var done = await command.RunAsync("delete", "--prefix", "p");
+        Assert.Equal("1500 keys deleted\n", done.Out);
+        Assert.Matches(@"\r[0-9]+ of 1500 keys deleted\r?\n$", done.Error);
         Assert.Equal(1500, command.Client.Asked.Distinct().Count(static asked => asked.StartsWith("delete", StringComparison.Ordinal)));
 
         command.ErrorIsTerminal = false;

@@ -176,7 +176,20 @@ public sealed class DoctorCommandTests : IDisposable
         Assert.Contains("    multidc certs renew-ca    # ", output);
     }
 
+    [Fact]
+    public async Task What_the_silo_gets_by_set_counts()
+    {
+        var file = folder.File("silo.json", """
+            { "MultiDc": { "Datacenter": "east", "Datacenters": [{ "Name": "east" }] }, "Silo": { "Clustering": "Localhost" } }
+            """);
+        Assert.Contains("MultiDc:DataFolder is empty", (await command.RunAsync("doctor", "--config", file)).Out);
+
+        command.Variables["MULTIDC_CONFIG"] = file;
+        Assert.StartsWith("nothing to mend", (await command.RunAsync("doctor", "--set", "MultiDc:DataFolder=data")).Out);
+    }
+
     [Theory]
+    [InlineData(2, "--set goes with the --config of a silo", "--set", "Silo:Name=a")]
     [InlineData(2, "--backup-age must be 1 to 100000", "--backup-age", "0")]
     [InlineData(2, "--gateway 'east' is not of the form datacenter=host:port", "--gateway", "east")]
     [InlineData(78, "configuration file /none.json does not exist", "--config", "/none.json")]

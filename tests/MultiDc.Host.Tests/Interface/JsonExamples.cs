@@ -162,9 +162,11 @@ internal static class JsonExamples
             BytesPerSecond = 65_536,
         };
         await AddAsync("balance");
+        await AddAsync("silo", "list");
         operators.Answers[new("dc1")] = static () =>
             new BalanceReport(new Rejected(RejectionReason.Unavailable, "no majority"), false, 0, [], [], 0, []);
         await AddAsync("balance");
+        await AddAsync("silo", "list");
 
         await AddAsync("doctor");
         await AddAsync("load", rows, "--key", "id");

@@ -14,8 +14,10 @@ public sealed class ProcessTests : IDisposable
 
     public void Dispose() => folder.Dispose();
 
-    [Fact]
-    public async Task A_silo_process_holds_its_folder_and_stops_cleanly_on_sigterm()
+    [Theory]
+    [InlineData("-TERM")]
+    [InlineData("-HUP")]
+    public async Task A_silo_process_holds_its_folder_and_stops_cleanly_on_a_signal(string signal)
     {
         var data = Path.Combine(folder.Path, "data");
         using var process = Start(["run", .. RunningSilo.Settings(FreePorts.Find(), data)]);
@@ -29,7 +31,7 @@ public sealed class ProcessTests : IDisposable
         Assert.Equal(73, exitCode);
         Assert.StartsWith($"multidc: data folder {data} is in use by another process: stop that one, or name another folder", error, StringComparison.Ordinal);
 
-        using (var kill = Process.Start("kill", ["-TERM", process.Id.ToString()]))
+        using (var kill = Process.Start("kill", [signal, process.Id.ToString()]))
         {
             await kill.WaitForExitAsync();
         }
@@ -138,7 +140,9 @@ public sealed class ProcessTests : IDisposable
         }
     }
 
-    private Process Start(string[] arguments) => Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "multidc.dll"), .. arguments])
+    // Under nohup, the child would inherit that SIGHUP is ignored.
+    private Process Start(string[] arguments) => Process.Start(new ProcessStartInfo(
+        "env", ["--default-signal=HUP", "dotnet", Path.Combine(AppContext.BaseDirectory, "multidc.dll"), .. arguments])
     {
         WorkingDirectory = folder.Path,
         RedirectStandardOutput = true,

@@ -48,6 +48,25 @@ public sealed class RunConfigurationTests : IDisposable
     public void A_setting_given_twice_has_its_last_value() =>
         Assert.Equal("2", RunConfiguration.Read(folder.Path, null, [new("Silo:SiloPort", "1"), new("silo:siloport", "2")]).Values["Silo:SiloPort"]);
 
+    [Theory]
+    [InlineData("""{ "Logging": { "LogLevel": { "Default": "Information" } }, "AllowedHosts": "*" }""", true)]
+    [InlineData("""{ "MutliDc": { "Datacenter": "east" } }""", false)]
+    [InlineData("""{ "Silo": { "Name": "a" } }""", false)]
+    public void The_file_of_a_web_app_is_not_that_of_a_silo(string content, bool isForDevelopment)
+    {
+        folder.File("appsettings.json", content);
+        var values = RunConfiguration.Read(folder.Path, null, []).Values;
+
+        Assert.Equal((isForDevelopment ? "dc1" : null, "Warning"), (values["MultiDc:Datacenter"], values["Logging:LogLevel:Default"]));
+    }
+
+    [Fact]
+    public void An_empty_setting_clears_that_of_a_file()
+    {
+        var file = folder.File("given.json", """{ "Web": { "Address": "127.0.0.1:8090" } }""");
+        Assert.Equal("", RunConfiguration.Read(folder.Path, file, [new("Web:Address", "")]).Values["Web:Address"]);
+    }
+
     [Fact]
     public void The_later_source_wins()
     {

@@ -18,7 +18,8 @@ internal static class JourneyDrill
 
     public static Command Create(Surroundings surroundings)
     {
-        var seconds = Number<double>("--seconds", "How long clients work after each stage.", 10, 0, 3_600);
+        var seconds = DurationOption.Create<double>(
+            "--seconds", "How long clients work after each stage.", TimeUnit.Seconds, 10, 0, 3_600);
         var workers = Number("--workers", "The number of readers in each datacenter with clients, and also of writers.", 2, 1, 1_000);
         var seed = Number("--seed", "The seed of all random choices.", 1UL);
         var earlier = new Option<FileInfo?>("--earlier-client")

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using MultiDc.CommandLine;
 using static MultiDc.CommandLine.NumberOption;
 
 namespace MultiDc.Trials.Drills.Overload;
@@ -29,7 +30,8 @@ internal sealed class OverloadDrill() : Drill<OverloadOptions>(
     private const int NormalSeconds = 20;
     private static readonly TimeSpan SamplePeriod = TimeSpan.FromSeconds(1);
 
-    private readonly Option<double> minutes = Number("--minutes", "How long the overload lasts.", 5, 0.1, 1_440);
+    private readonly Option<double> minutes = DurationOption.Create(
+        "--minutes", "How long the overload lasts.", TimeUnit.Minutes, 5, 0.1, 1_440);
     private readonly Option<double> times = Number("--times", "The load, as a multiple of what the system can serve.", 3, 0.1, 100);
 
     private readonly Option<int> clients = Number(

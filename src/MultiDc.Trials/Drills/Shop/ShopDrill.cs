@@ -1,4 +1,5 @@
 using System.CommandLine;
+using MultiDc.CommandLine;
 using static MultiDc.CommandLine.NumberOption;
 
 namespace MultiDc.Trials.Drills.Shop;
@@ -22,7 +23,8 @@ internal sealed class ShopDrill() : Drill<ShopDrillOptions>(
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(200);
 
     private readonly Option<int> rounds = Number("--rounds", "How often to kill a datacenter. Those with a shop take turns.", 1, 1, 1_000);
-    private readonly Option<double> seconds = Number<double>("--seconds", "How long the datacenter stays down each time.", 10, 0, 3_600);
+    private readonly Option<double> seconds = DurationOption.Create<double>(
+        "--seconds", "How long the datacenter stays down each time.", TimeUnit.Seconds, 10, 0, 3_600);
     private readonly Option<int> customers = Number("--customers", "The number of customers of each shop.", 4, 1, 1_000);
     private readonly Option<ulong> seed = Number("--seed", "The seed of all random choices.", 1UL);
 

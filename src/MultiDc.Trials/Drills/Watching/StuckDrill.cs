@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Text.Json;
+using MultiDc.CommandLine;
 using static MultiDc.CommandLine.NumberOption;
 
 namespace MultiDc.Trials.Drills.Watching;
@@ -29,7 +30,8 @@ internal sealed class StuckDrill() : Drill<StuckOptions>(
     private readonly Option<int> turns = Number(
         "--turns", "How often to measure with the stuck watcher, and how often without it.", 5, 1, 100);
 
-    private readonly Option<double> seconds = Number<double>("--seconds", "The length of each measurement.", 10, 1, 3_600);
+    private readonly Option<double> seconds = DurationOption.Create<double>(
+        "--seconds", "The length of each measurement.", TimeUnit.Seconds, 10, 1, 3_600);
     private readonly Option<int> rate = Number("--rate", "Writes per second, over all datacenters.", 40, 1, 100_000);
 
     private readonly Option<double> ratio = Number(

@@ -1,0 +1,113 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using MultiDc.Client;
+using MultiDc.Client.Locks;
+using MultiDc.CommandLine;
+using MultiDc.CommandLine.Commands;
+using MultiDc.CommandLine.Output;
+using MultiDc.Grains;
+
+namespace MultiDc.Host.Locking;
+
+/// <summary><c>multidc lock NAME -- COMMAND</c></summary>
+internal static class LockCommand
+{
+    public const string Name = "lock";
+
+    private const string TokenVariable = "MULTIDC_LOCK_TOKEN";
+
+    private const string Description = $"""
+        Run a command while holding a lock. The command stands after '--', and no shell reads it. It finds the fencing token in
+        {TokenVariable}, and gets the signals that would end multidc. If the lock is lost, the command and its children are killed at once,
+        because the next holder may already run.
+
+        Ends with the command's exit code. Otherwise with 3 if the lock stays taken, 9 if it was lost, and 127 if the command cannot be
+        started.
+        """;
+
+    public static Command Create(Surroundings surroundings)
+    {
+        var name = new Argument<string>("NAME") { Description = "The name of the lock, as in IMultiDcLocks." };
+        var words = new Argument<string[]>("COMMAND") { Description = "The program and its arguments.", Arity = ArgumentArity.ZeroOrMore };
+        var keyspace = ClientCommand.KeyspaceOption();
+        var wait = DurationOption.Optional(
+            "--wait", "How long to wait for the lock. 0: try once. Default: no limit.", 0, TimeSpan.FromDays(30).TotalSeconds);
+        var timeToLive = DurationOption.Create(
+            "--ttl", "How long the lock stays taken if multidc dies or is cut off.", TimeUnit.Seconds, 10,
+            LeaseLimits.MinTtl.TotalSeconds, LeaseLimits.MaxTtl.TotalSeconds);
+        var command = new Command(Name, Description) { name, words, keyspace, wait, timeToLive };
+        return command.Connected(surroundings, parsed =>
+        {
+            // Before '--', an option of the command could pass as one of ours.
+            var given = parsed.GetValue(words) ?? [];
+            if (given.Length == 0 || parsed.Tokens.SkipWhile(static token => token.Type != TokenType.DoubleDash).Count() <= given.Length)
+            {
+                throw new CommandException(ExitCode.WrongUsage, "the command stands after '--', as in: multidc lock NAME -- ls -l");
+            }
+
+            var program = ChildProcess.Find(given[0], surroundings);
+            var options = new LockOptions
+            {
+                Keyspace = parsed.GetRequiredValue(keyspace),
+                TimeToLive = TimeSpan.FromSeconds(parsed.GetValue(timeToLive)),
+                Holder = $"{Environment.MachineName}, process {Environment.ProcessId}",
+            };
+            var patience = parsed.GetValue(wait) is { } seconds ? TimeSpan.FromSeconds(seconds) : Timeout.InfiniteTimeSpan;
+            return async (work, cancellationToken) =>
+            {
+                using var child = new ChildProcess(surroundings, cancellationToken);
+                using var locks = new MultiDcLocks(work.Client, surroundings.Time, Random.Shared.NextDouble);
+                var held = await AcquireAsync(
+                    locks.WithoutGuards(options), parsed.GetRequiredValue(name), patience, surroundings, child.Stop).ConfigureAwait(false);
+                try
+                {
+                    child.Start(program, given[1..], (TokenVariable, $"{held.Token.Value}"));
+                    return await child.WaitOrKillAsync(held.Lost).ConfigureAwait(false) is { } exitCode ? (ExitCode)exitCode
+                        : throw new CommandException(
+                            ExitCode.LockLost, $"lock {Shown.Quoted(held.Name)} was lost while the command ran. The command is ended");
+                }
+                finally
+                {
+                    await ReleaseAsync(held, surroundings).ConfigureAwait(false);
+                }
+            };
+        });
+    }
+
+    private static async Task<IHeldLock> AcquireAsync(
+        IMultiDcLocks locks, string name, TimeSpan patience, Surroundings surroundings, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (surroundings.ErrorIsTerminal && patience != TimeSpan.Zero
+                && await locks.GetHolderAsync(name, cancellationToken).ConfigureAwait(false) is { } holder)
+            {
+                surroundings.Error.WriteLine($"waiting for lock {Shown.Quoted(name)}, which is held by {Shown.Quoted(holder.Holder)}");
+            }
+
+            return await locks.TryAcquireAsync(name, patience, cancellationToken).ConfigureAwait(false)
+                ?? throw new CommandException(ExitCode.Rejected, $"lock {Shown.Quoted(name)} is taken, so the command did not run");
+        }
+        catch (MultiDcUnavailableException exception)
+        {
+            throw new CommandException(
+                Outcomes.ExitCodeOf(exception.Reason), Outcomes.Describe(exception.Reason, exception.Message), exception);
+        }
+        catch (ArgumentException exception)
+        {
+            throw new CommandException(ExitCode.WrongUsage, exception.Message, exception);
+        }
+    }
+
+    private static async Task ReleaseAsync(IHeldLock held, Surroundings surroundings)
+    {
+        var wasLost = held.Lost.IsCancellationRequested;
+        await using (held.ConfigureAwait(false))
+        {
+            if (await held.ReleaseAsync().ConfigureAwait(false) is not Applied and var failure && !wasLost)
+            {
+                surroundings.Error.WriteLine($"multidc: the lock may stay taken until its --ttl is over: {Outcomes.Describe(failure)}");
+            }
+        }
+    }
+}
