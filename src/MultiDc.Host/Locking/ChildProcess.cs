@@ -8,13 +8,16 @@ using MultiDc.Host.Shell;
 namespace MultiDc.Host.Locking;
 
 /// <summary>
-/// The command of <c>multidc lock</c>. It has our standard streams. Signals cancel <see cref="Stop"/> until it starts, and then go to it:
-/// this process must hold the lock for as long as the command takes to end.
+/// The command of <c>multidc lock</c>. It has our standard streams. Signals cancel <see cref="Stop"/> until it starts, and then go to it
+/// and its descendants. This process must hold the lock until all of these have ended.
 /// </summary>
 internal sealed class ChildProcess : IDisposable
 {
     private static readonly PosixSignal[] Signals = [PosixSignal.SIGHUP, PosixSignal.SIGINT, PosixSignal.SIGQUIT, PosixSignal.SIGTERM];
 
+    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(100);
+
+    private readonly Descendants signalled = new();
     private readonly Surroundings surroundings;
     private readonly CancellationToken cancellationToken;
     private readonly CancellationTokenSource stop;
@@ -90,9 +93,24 @@ internal sealed class ChildProcess : IDisposable
         var running = process ?? throw new InvalidOperationException("the command was not started");
         using var either = CancellationTokenSource.CreateLinkedTokenSource(lost, cancellationToken);
         await running.WaitForExitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!either.IsCancellationRequested)
+        while (!either.IsCancellationRequested)
         {
-            return running.ExitCode;
+            lock (gate)
+            {
+                signalled.Refresh(null);
+                if (signalled.IsEmpty)
+                {
+                    return running.ExitCode;
+                }
+            }
+
+            await Task.Delay(PollPeriod, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        lock (gate)
+        {
+            signalled.Refresh(null);
+            signalled.Kill();
         }
 
         try
@@ -139,10 +157,18 @@ internal sealed class ChildProcess : IDisposable
             if (process is null)
             {
                 _ = stop.CancelAsync();
+                return;
             }
-            else if (!OperatingSystem.IsWindows() && !hasGotIt && !process.HasExited)
+
+            signalled.Refresh(process.HasExited ? null : process.Id);
+            if (!OperatingSystem.IsWindows() && !hasGotIt)
             {
-                Posix.Send(process.Id, context.Signal);
+                if (!process.HasExited)
+                {
+                    Posix.Send(process.Id, context.Signal);
+                }
+
+                signalled.Send(context.Signal);
             }
         }
     }

@@ -30,7 +30,7 @@ internal static class RunCommand
     public static Command Create(Surroundings surroundings)
     {
         var config = new Option<FileInfo?>("--config", "-c") { Description = "A JSON file with the sections MultiDc, Silo and Logging.", HelpName = "file" };
-        var set = SetOption("A setting, such as Silo:GatewayPort=30001. An empty value clears that of a file.");
+        var set = SetOption("A setting, such as Silo:GatewayPort=30001. An empty Web:Address or ConsulApi:Address closes that port.");
         var web = new Option<string?>("--web")
         {
             Description = $"Serve the console, metrics and health over HTTP. Without an address: on {WebOptions.DefaultAddress}.",

@@ -81,12 +81,14 @@ internal sealed record RunConfiguration(IConfiguration Values, IReadOnlyList<str
     /// <summary>Adds the environment, and then the settings of <c>--set</c>.</summary>
     public static IConfiguration Override(IConfigurationBuilder files, IEnumerable<KeyValuePair<string, string?>> settings)
     {
-        // AddConfiguration takes an empty value for none. So a variable that is empty by mistake turns nothing off, but --set can.
-        files.AddConfiguration(new ConfigurationBuilder().AddEnvironmentVariables(EnvironmentPrefix).Build());
-
         // If a setting is given several times, the last one counts, as with other options.
         var last = settings.GroupBy(static s => s.Key, StringComparer.OrdinalIgnoreCase).Select(static same => same.Last());
-        return files.AddInMemoryCollection(last).Build();
+        var overrides = new ConfigurationBuilder().AddEnvironmentVariables(EnvironmentPrefix).AddInMemoryCollection(last).Build();
+
+        // AddConfiguration takes an empty value for none, so a script's unset variable cannot turn security off. It may close a port.
+        return files.AddConfiguration(overrides)
+            .AddInMemoryCollection(last.Where(static one => one.Key.ToUpperInvariant() is "WEB:ADDRESS" or "CONSULAPI:ADDRESS"))
+            .Build();
     }
 
     // A web app has a file of the same name. But a silo's file with a misspelled section must not start a silo for development.

@@ -21,6 +21,9 @@ internal static partial class Posix
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "this signal has no number here"),
     });
 
+    /// <summary>Sends SIGKILL.</summary>
+    public static void Kill(int processId) => _ = Kill(processId, 9);
+
     /// <summary>
     /// .NET ignores SIGPIPE, and children would inherit that: <c>yes | head</c> would fail in them. They do not inherit a handler. So this
     /// sets one that has no effect.

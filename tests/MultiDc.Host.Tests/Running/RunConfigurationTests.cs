@@ -61,10 +61,11 @@ public sealed class RunConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void An_empty_setting_clears_that_of_a_file()
+    public void An_empty_setting_closes_a_port_but_turns_no_security_off()
     {
-        var file = folder.File("given.json", """{ "Web": { "Address": "127.0.0.1:8090" } }""");
-        Assert.Equal("", RunConfiguration.Read(folder.Path, file, [new("Web:Address", "")]).Values["Web:Address"]);
+        var file = folder.File("given.json", """{ "Web": { "Address": "127.0.0.1:8090" }, "MultiDc": { "SiloKey": "kept" } }""");
+        var values = RunConfiguration.Read(folder.Path, file, [new("Web:Address", ""), new("MultiDc:SiloKey", "")]).Values;
+        Assert.Equal(("", "kept"), (values["Web:Address"], values["MultiDc:SiloKey"]));
     }
 
     [Fact]

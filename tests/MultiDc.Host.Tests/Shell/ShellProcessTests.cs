@@ -15,13 +15,14 @@ public sealed class ShellProcessTests(ShellProcessTests.Silo silo) : IClassFixtu
     [Fact]
     public async Task A_command_under_a_lock_gets_arguments_input_token_and_signals_and_gives_its_exit_code()
     {
-        // The token of the first holder is smaller. It holds the lock until it has ended after the signal.
+        // The token of the first holder is smaller. Its shell ends at the signal, but a child goes on, and so does the lock.
         var output = await RunAsync("""
             touch sh && chmod +x sh
-            multidc lock job -- sh -c 'trap "until [ -e leave ]; do sleep 0.05; done; exit 42" TERM
-                echo $MULTIDC_LOCK_TOKEN >first; while [ -e sh ]; do sleep 0.05; done' &
+            multidc lock job -- sh -c 'exec 2>/dev/null; trap "exit 42" TERM
+                (trap "touch told" TERM; echo $MULTIDC_LOCK_TOKEN >first; while [ -e sh -a ! -e leave ]; do sleep 0.05; done) & wait' &
             until [ -s first ]; do sleep 0.05; done
             kill -TERM $!
+            until [ -e told ]; do sleep 0.05; done
             multidc lock job --wait 0 -- echo wrong; echo $?
             touch leave; wait $!; echo $?
             echo input | multidc lock job -- sh -c '[ $MULTIDC_LOCK_TOKEN -gt $(cat first) ] && cat && yes "$1" | head -1' sh '$a  *'
