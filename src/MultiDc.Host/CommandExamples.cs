@@ -8,7 +8,6 @@ internal static class CommandExamples
     public static readonly IReadOnlyList<string> All = """
         multidc demo
         multidc demo --kills 3 --seconds 2m
-        multidc playground
         multidc drill dc-loss --rounds 10
         multidc drill shop --rounds 5 --seconds 5s
         multidc drill overload --minutes 2m

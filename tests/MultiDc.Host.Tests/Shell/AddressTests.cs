@@ -39,7 +39,7 @@ public sealed class AddressTests : IDisposable
 
     [Theory]
     [InlineData("MULTIDC_CONFIG", "none.json", "78 multidc: MULTIDC_CONFIG names a file that does not exist: none.json")]
-    [InlineData("MULTIDC_CONNECTION", "Gateway=a:1", "78 multidc: MultiDc options: MULTIDC_CONNECTION has the unknown keyword 'Gateway'")]
+    [InlineData("MULTIDC_CONNECTION", "Gateway=a:1", "78 multidc: MultiDc options: MULTIDC_CONNECTION has the unknown keyword 'gateway'")]
     public async Task A_wrong_variable_is_named(string name, string value, string problem)
     {
         command.Variables[name] = value;
