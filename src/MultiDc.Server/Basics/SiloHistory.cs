@@ -6,7 +6,7 @@ namespace MultiDc.Server.Basics;
 internal enum NoteKind
 {
     /// <summary>Any change, in words.</summary>
-    Change = 0,
+    Remark = 0,
 
     /// <summary>The silo has started.</summary>
     Start = 1,

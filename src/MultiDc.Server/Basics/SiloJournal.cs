@@ -191,7 +191,7 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
         lock (access)
         {
             var now = NowMs;
-            Put(new(NoteKind.Change, now, now, datacenter.Value) { Text = Shorten(text) });
+            Put(new(NoteKind.Remark, now, now, datacenter.Value) { Text = Shorten(text) });
         }
     }
 

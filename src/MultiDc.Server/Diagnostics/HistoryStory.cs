@@ -42,7 +42,8 @@ internal sealed record HistoryStory(ImmutableArray<SystemIncident> Incidents, Im
     /// <summary>The last events, latest first. Half of the places are kept for those of incidents.</summary>
     public IEnumerable<HistoryEvent> ListEvents(int most)
     {
-        var ofIncidents = Incidents.SelectMany(static one => one.Timeline.Reverse()).OrderByDescending(static one => one.At).ToArray();
+        var ofIncidents = Incidents.SelectMany(static one => one.Timeline.Reverse()).Distinct()
+            .OrderByDescending(static one => one.At).ToArray();
         var kept = Math.Min(most / 2, ofIncidents.Length);
         return ofIncidents[..kept].Concat(ofIncidents[kept..].Concat(Others).OrderByDescending(static one => one.At))
             .Take(most).OrderByDescending(static one => one.At);
@@ -63,7 +64,7 @@ internal sealed record HistoryEvent(long At, HistoryEventKind Kind, string Text,
         var (note, here) = (shelved.Note, shelved.Author.Datacenter);
         return note.Kind switch
         {
-            NoteKind.Change => new(note.FromMs, HistoryEventKind.Change, note.Text ?? "", false, note.Datacenter),
+            NoteKind.Remark => new(note.FromMs, HistoryEventKind.Change, note.Text ?? "", false, note.Datacenter),
             NoteKind.Start => new(note.FromMs, HistoryEventKind.Started, $"{note.Party} has started", false, here),
             NoteKind.Stall => new(
                 note.ToMs ?? note.FromMs, HistoryEventKind.StoodStill,

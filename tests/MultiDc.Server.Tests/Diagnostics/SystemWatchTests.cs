@@ -1,5 +1,12 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using MultiDc.Client;
+using MultiDc.Routing.Links;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Diagnostics;
+using MultiDc.Server.Hosting;
+using MultiDc.Server.Ring;
 using MultiDc.Server.Tests.Cluster;
 
 namespace MultiDc.Server.Tests.Diagnostics;
@@ -34,5 +41,65 @@ public sealed class SystemWatchTests(SharedCluster shared)
         {
             watch.Leave();
         }
+    }
+
+    /// <summary>Each datacenter has a console, and nobody looks at any. The times are only compared with each other.</summary>
+    [Fact]
+    public async Task A_datacenter_that_was_cut_off_is_in_every_consoles_history()
+    {
+        var cluster = shared.Cluster;
+        await cluster.WaitUntilAllRunAsync();
+        var consoles = cluster.Options.Datacenters.ToDictionary(
+            static name => name, name => NewConsole(cluster.Silos.Last(silo => silo.Datacenter.Value == name).Services));
+        try
+        {
+            var startMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+            await UntilAsync("all have heard each other", () => consoles.All(console => consoles.Keys.All(
+                other => other == console.Key || console.Value.History.FindLastHeard(new(other)) >= startMs)));
+            var lost = await cluster.FindLeaderAsync("default", "history");
+            var other = consoles.Keys.First(name => name != lost);
+            cluster.Isolate(lost);
+            Assert.IsType<Applied>(await cluster.ClientIn(other).PutAsync("default", "history", "x", MultiDcTestCluster.Patience));
+            await UntilAsync("both others miss it", () => consoles.Keys.All(name => name == lost || Find(name) is { Back: null }));
+            Assert.IsNotType<Applied>(await cluster.ClientIn(lost).PutAsync("default", "history", "y", TimeSpan.FromMilliseconds(500)));
+            cluster.Heal();
+            await UntilAsync("it has caught up", () => consoles.Keys.All(name => Find(name) is { CaughtUp: not null }));
+
+            var incident = Find(lost)!;
+            long?[] steps = [incident.LastHeard, incident.Elected, incident.FirstCommit, incident.Back, incident.CaughtUp];
+            Assert.DoesNotContain(null, steps);
+            Assert.Equal(steps.Order(), steps);
+            await UntilAsync(
+                "the write and the errors are in the figures",
+                () => consoles[other].History.Archive.ReadFigures().Steps.Where(step => step.Key.AtMs >= FigureStep.StartOf(startMs))
+                    .ToLookup(step => step.Key.Datacenter == lost, static step => step.Value) is var steps
+                    && steps[false].Any(static step => step.Writes.Sum() > 0) && steps[true].Any(static step => step.Errors > 0));
+
+            SystemIncident? Find(string console) => consoles[console].History.Archive.Story.Incidents
+                .FirstOrDefault(one => one.Party == new HistoryParty(lost) && one.LastHeard >= startMs);
+        }
+        finally
+        {
+            cluster.Heal();
+            await Task.WhenAll(consoles.Values.Select(static console => console.Watch.DisposeAsync().AsTask()));
+        }
+
+        await cluster.WaitUntilAllRunAsync();
+
+        Task UntilAsync(string what, Func<bool> holds) => cluster.WaitAsync(
+            what, () => Task.FromResult(holds()), static good => good,
+            _ => string.Join('\n', consoles.SelectMany(static one => one.Value.History.Archive.Story.Incidents)));
+    }
+
+    // The silo's own watch would run until the cluster ends.
+    private static (SystemWatch Watch, HistoryCollector History) NewConsole(IServiceProvider silo)
+    {
+        var history = ActivatorUtilities.CreateInstance<HistoryCollector>(silo);
+        var watch = new SystemWatch(
+            silo.GetRequiredService<IDatacenterLinks>(), silo.GetRequiredService<RingView>(), silo.GetRequiredService<SiloAuthenticator>(),
+            history, silo.GetRequiredService<IOptions<MultiDcOptions>>(), null, TimeProvider.System,
+            silo.GetRequiredService<ILogger<SystemWatch>>());
+        watch.Start();
+        return (watch, history);
     }
 }
