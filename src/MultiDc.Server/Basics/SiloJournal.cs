@@ -234,6 +234,15 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
             Put(new(NoteKind.Stall, nowMs - (long)stall.TotalMilliseconds, nowMs, self.Datacenter, self.Silo));
             TellReturn();
         }
+
+        // If somebody fell silent meanwhile, only the others can tell when.
+        if (stall.TotalMilliseconds >= HistoryNote.LongStallMs)
+        {
+            foreach (var party in heard.Keys.Where(party => SilenceOf(party) is null).ToArray())
+            {
+                heard.Remove(party);
+            }
+        }
     }
 
     private void TellReturn() => Interlocked.Exchange(ref returned, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();

@@ -34,8 +34,14 @@ internal sealed partial class HistoryCollector(
     private IEnumerable<SystemIncident> CatchingUp =>
         Archive.Story.Incidents.Where(incident => incident is { CaughtUp: null, HasLeft: false } && incident.Back > startedMs - 30_000);
 
-    /// <summary>Lets the leaders count the bytes of their shards for a while. Each does that once.</summary>
-    public void WantSizes() => Volatile.Write(ref sizesWantedUntilMs, NowMs + (long)SizesWanted.TotalMilliseconds);
+    /// <summary>Lets the leaders count the bytes of their shards for a while. Each does that once, and not in an outage.</summary>
+    public void WantSizes(SystemPicture picture)
+    {
+        if (picture.Table.IsWhole)
+        {
+            Volatile.Write(ref sizesWantedUntilMs, NowMs + (long)SizesWanted.TotalMilliseconds);
+        }
+    }
 
     /// <summary>When anybody has last heard a datacenter that is silent. Null if that is not known.</summary>
     public long? FindLastHeard(DatacenterId datacenter) =>
@@ -45,6 +51,11 @@ internal sealed partial class HistoryCollector(
     /// <summary>Notes who has caught up, and forgets the silos that nobody needs any more.</summary>
     public void Learn(SystemPicture picture)
     {
+        if (!picture.Table.IsWhole)
+        {
+            Volatile.Write(ref sizesWantedUntilMs, 0);
+        }
+
         var at = picture.At.ToUnixTimeMilliseconds();
         foreach (var incident in CatchingUp.DistinctBy(static one => one.Party).Where(one => one.HasCaughtUp(picture)))
         {

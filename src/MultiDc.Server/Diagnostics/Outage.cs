@@ -6,7 +6,7 @@ namespace MultiDc.Server.Diagnostics;
 /// <param name="first">The note that begins earliest.</param>
 internal sealed class Outage(ShelvedNote first)
 {
-    // Both sides of a cut miss each other at about the same time.
+    // All who miss somebody begin at about the same time. So do both sides of a cut.
     private const long SameCutMs = 10_000;
 
     private readonly List<ShelvedNote> notes = [first];
@@ -38,7 +38,7 @@ internal sealed class Outage(ShelvedNote first)
             Outage? last = null;
             foreach (var note in ofParty)
             {
-                if (last is not null && !(note.Note.FromMs >= last.ToMs))
+                if (last is not null && note.Note.FromMs - last.FromMs < SameCutMs && !(note.Note.FromMs >= last.ToMs))
                 {
                     last.Add(note);
                 }
@@ -51,7 +51,7 @@ internal sealed class Outage(ShelvedNote first)
 
         foreach (var stall in losses.Where(static one => one.Note.Kind == NoteKind.Stall))
         {
-            if (all.Find(outage => outage.Covers(stall.Note)) is not { } noticed)
+            if (all.FindLast(outage => outage.Covers(stall.Note)) is not { } noticed)
             {
                 all.Add(new(stall));
             }

@@ -34,6 +34,9 @@ internal sealed record ShardCondition
     /// <summary>A shard with a majority is not down while it elects a leader, unless that takes longer than this.</summary>
     public static readonly TimeSpan ElectionPatience = TimeSpan.FromSeconds(5);
 
+    // Thousands of new shards take turns.
+    private static readonly TimeSpan CreationPatience = TimeSpan.FromMinutes(5);
+
     public static ShardCondition None { get; } = new();
 
     public ServiceState State { get; private init; }
@@ -60,14 +63,17 @@ internal sealed record ShardCondition
 
     private bool HasServed { get; init; }
 
+    private bool IsNew { get; init; }
+
     private int Voters { get; init; }
 
     /// <param name="shard">The shard now.</param>
     /// <param name="before">The same at the look before.</param>
     /// <param name="picture">The system now.</param>
-    /// <param name="elapsed">The time between the looks.</param>
-    public static ShardCondition Of(ShardPicture shard, ShardPicture? before, SystemPicture picture, TimeSpan elapsed)
+    /// <param name="earlier">The system at the look before.</param>
+    public static ShardCondition Of(ShardPicture shard, ShardPicture? before, SystemPicture picture, SystemPicture? earlier)
     {
+        var elapsed = picture.At - (earlier ?? picture).At;
         var (past, leader, serves) = (before?.Condition ?? None, shard.Leader?.Report, shard.GoesOnWithout(null));
         var now = new ShardCondition
         {
@@ -75,6 +81,7 @@ internal sealed record ShardCondition
                 ? ServiceState.Safe : ServiceState.NoReserve,
             Serves = serves,
             HasServed = serves || past.HasServed,
+            IsNew = before is null ? earlier is not null && earlier.Ring.Version != default : past.IsNew,
             Term = shard.HasRegisters ? 0 : leader?.Term ?? Greatest(past.Term, static report => report.Term),
             Commit = shard.HasRegisters ? 0 : serves ? leader!.Value.Commit : Greatest(past.Commit, static report => report.Commit),
             Voters = leader?.Voters ?? past.Voters,
@@ -92,7 +99,8 @@ internal sealed record ShardCondition
         var isAsleep = leader is null && shard.Replicas.Any(static one => CanLead(one) && one.Is(GroupPart.HasLeader));
         var isBeingCreated = !now.HasServed && now.Lost.All(lost => picture.Answers(new(lost.Datacenter)));
         var stoppedAt = isAsleep ? (DateTimeOffset?)null : past.StoppedAt ?? picture.At;
-        var isDown = (past.State == ServiceState.Down && past.HasServed) || picture.At - stoppedAt >= ElectionPatience
+        var isDown = (past.State == ServiceState.Down && past.HasServed && !isAsleep)
+            || picture.At - stoppedAt >= (isBeingCreated && now.IsNew ? CreationPatience : ElectionPatience)
             || !(now.HasMajority(shard) || isBeingCreated);
         return now with { State = isDown ? ServiceState.Down : ServiceState.NoReserve, StoppedAt = stoppedAt };
 

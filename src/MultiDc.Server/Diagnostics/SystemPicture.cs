@@ -284,7 +284,7 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
         ];
         foreach (var shard in all)
         {
-            shard.Condition = ShardCondition.Of(shard, earlier.GetValueOrDefault(shard.Id), picture, picture.At - (before ?? picture).At);
+            shard.Condition = ShardCondition.Of(shard, earlier.GetValueOrDefault(shard.Id), picture, before);
         }
 
         return all;

@@ -10,7 +10,13 @@ namespace MultiDc.Server.Pump;
 /// </summary>
 internal sealed class StateSize(IReplicaState state, KeyValueStateMachine stateMachine, PumpTurns turns)
 {
+    // At most 20 MiB each second. A small row costs about as much as this many bytes.
+    private const int BytesBetweenPauses = 1 << 20;
+    private const int BytesOfRow = 200;
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
     private volatile Counted? counted;
+    private volatile TimeProvider? pacing;
     private int counting;
 
     /// <summary>The number of bytes without later changes, and how often the state machine had been loaded.</summary>
@@ -20,9 +26,16 @@ internal sealed class StateSize(IReplicaState state, KeyValueStateMachine stateM
     public long? Bytes => counted is { } known && known.Loads == stateMachine.Loads ? known.Bytes + stateMachine.SizeChange : null;
 
     /// <summary>Counts the bytes, unless another call does so. Ends when they are counted, or cannot be counted now.</summary>
-    public async Task CountAsync()
+    /// <param name="pace">The clock, for a caller who can wait: the count makes pauses. Null ends the pauses of another call.</param>
+    public async Task CountAsync(TimeProvider? pace = null)
     {
-        if (Interlocked.Exchange(ref counting, 1) != 0)
+        var isCounting = Interlocked.Exchange(ref counting, 1) != 0;
+        if (!isCounting || pace is null)
+        {
+            pacing = pace;
+        }
+
+        if (isCounting)
         {
             return;
         }
@@ -56,13 +69,19 @@ internal sealed class StateSize(IReplicaState state, KeyValueStateMachine stateM
 
     private (IReplicaStateView View, Counted Since)? Begin() => (state.OpenView(), new(stateMachine.SizeChange, stateMachine.Loads));
 
-    private static async Task<long> CountAsync(IReplicaStateView view)
+    private async Task<long> CountAsync(IReplicaStateView view)
     {
-        var bytes = 0L;
+        var (bytes, sincePause) = (0L, 0L);
         await foreach (var row in view.ScanAsync(StateRows.EntryKey([]), StateRows.AfterEntries))
         {
             var entry = StateRows.DecodeEntry(StateRows.KeyOfEntryRow(row.Key), row.Value);
             bytes += entry.Key.Length + entry.Value.Length;
+            sincePause += entry.Key.Length + entry.Value.Length + BytesOfRow;
+            if (sincePause >= BytesBetweenPauses && pacing is { } time)
+            {
+                sincePause = 0;
+                await Task.Delay(Pause, time);
+            }
         }
 
         return bytes;

@@ -179,7 +179,7 @@ internal sealed partial class RunningReplica(
     {
         if (pump is { Status.Role: RaftRole.Leader, Size.Bytes: null } && !Names.IsAcceptor(self.Replica.Shard.Keyspace))
         {
-            await pump.Size.CountAsync();
+            await pump.Size.CountAsync(time);
             whenReportChanges?.Invoke();
         }
     }

@@ -150,23 +150,22 @@ internal sealed class ConsoleEndpoints
 
     private async Task ListShardsAsync(HttpContext context)
     {
-        history.WantSizes();
-        var page = await watch.LookIfOldAsync(context.RequestAborted) is { } picture
+        var page = (await watch.LookIfOldAsync(context.RequestAborted) ?? watch.Current?.Picture) is { } picture
             ? ShardSearch.List(picture, context.Request.Query["keyspace"], SkipOf(context))
             : new([], 0);
         await AnswerAsync(context, page, ConsoleJson.Default.ShardPage);
     }
 
-    private Task ListKeyspacesAsync(HttpContext context)
-    {
-        history.WantSizes();
-        return ShowAsync(context, picture => KeyspacePage.Of(picture, SkipOf(context)), ConsoleJson.Default.KeyspacePage);
-    }
+    private Task ListKeyspacesAsync(HttpContext context) =>
+        ShowAsync(context, picture => KeyspacePage.Of(WithSizesLater(picture), SkipOf(context)), ConsoleJson.Default.KeyspacePage);
 
-    private Task ShowRingAsync(HttpContext context)
+    private Task ShowRingAsync(HttpContext context) => ShowAsync(
+        context, picture => RingPage.Of(WithSizesLater(picture), $"{context.Request.Query["keyspace"]}"), ConsoleJson.Default.RingPage);
+
+    private SystemPicture WithSizesLater(SystemPicture picture)
     {
-        history.WantSizes();
-        return ShowAsync(context, picture => RingPage.Of(picture, $"{context.Request.Query["keyspace"]}"), ConsoleJson.Default.RingPage);
+        history.WantSizes(picture);
+        return picture;
     }
 
     private async Task ShowAsync<T>(HttpContext context, Func<SystemPicture, T?> show, JsonTypeInfo<T> type)
@@ -213,7 +212,7 @@ internal sealed class ConsoleEndpoints
             return;
         }
 
-        var place = await watch.LookIfOldAsync(context.RequestAborted) is { } picture
+        var place = (await watch.LookIfOldAsync(context.RequestAborted) ?? watch.Current?.Picture) is { } picture
             ? ShardSearch.Find(picture, question)
             : new(null, "this silo knows nothing yet");
         await AnswerAsync(context, place, ConsoleJson.Default.KeyPlace);

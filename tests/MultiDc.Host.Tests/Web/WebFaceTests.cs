@@ -67,7 +67,7 @@ public sealed class WebFaceTests : IDisposable
         Assert.All(
             ["memory_resident_bytes", "heap_limit_bytes", "cpu_time_seconds_total", "files_open", "files_limit", "start_time_seconds"],
             name => Assert.Matches($@"\nmultidc_process_{name} [0-9.]*[1-9]", metrics));
-        Assert.Contains("\nmultidc_replica_requests_refused_total 0\n", metrics, StringComparison.Ordinal);
+        Assert.Contains("\nmultidc_replica_rollbacks_total 0\n", metrics, StringComparison.Ordinal);
         Assert.Matches("\nmultidc_store_disk_free_bytes [1-9]", metrics);
         Assert.Matches("\nmultidc_store_disk_size_bytes [1-9]", metrics);
         Assert.Matches("\nmultidc_shard_unavailable [0-9]", metrics);

@@ -31,15 +31,28 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void Who_died_during_a_pause_is_missed_a_little_later()
+    public void Only_the_others_tell_when_somebody_died_during_a_pause()
     {
         system.Still = ["dc3"];
         system.Run(20);
+        var at = system.NowMs;
         system.Still = ["dc2"];
-        system.Run(9);
-        Assert.DoesNotContain(system.Of["dc3"].Since([]).Notes, static note => note.Kind == NoteKind.Silence);
-        system.Run(2);
-        Assert.Equal("dc2", Assert.Single(system.Of["dc3"].Since([]).Notes, static note => note.Kind == NoteKind.Silence).Datacenter);
+        system.Run(30);
+        Assert.Equal(at, Assert.Single(system.Collect().Incidents, static one => one.Datacenter == "dc2").LastHeard);
+    }
+
+    [Fact]
+    public void A_lasting_cut_does_not_swallow_a_later_outage()
+    {
+        system.IsCut = static (from, to) => (from, to) is ("dc1", "dc3") or ("dc3", "dc1");
+        system.Run(60);
+        system.Still = ["dc3"];
+        system.Run(4);
+        system.Still = [];
+        system.Run(1);
+        Assert.Equal(
+            ["datacenter dc3 did not answer", "dc1 and dc3 do not reach each other"],
+            system.Collect().Incidents.Select(static one => one.Title));
     }
 
     [Fact]

@@ -49,13 +49,19 @@ public sealed class ServiceStateTests
         var idle = new Pictures { Lost = ["dc1"] };
         var later = (idle with { At = Pictures.Noon.AddHours(1) }).Take().After(idle.Take().After(new Pictures().Take()));
         Assert.Equal(ServiceState.NoReserve, later.State);
+
+        // Nor after one look at which a report was late.
+        var late = (idle with { Lost = ["dc1", "dc2"] }).Take().After(later);
+        Assert.Equal((ServiceState.Down, ServiceState.NoReserve), (late.State, idle.Take().After(late).State));
     }
 
     [Fact]
     public void A_keyspace_that_is_being_created_is_not_down()
     {
         var created = new Pictures { Stopped = ["orders/0@dc1", "orders/0@dc2", "orders/0@dc3"] };
-        Assert.Equal(ServiceState.NoReserve, created.Take().After(new Pictures { Keyspaces = [] }.Take()).State);
+        var first = created.Take().After(new Pictures { Keyspaces = [], Leader = null }.Take());
+        Assert.Equal(ServiceState.NoReserve, (created with { At = Pictures.Noon.AddMinutes(1) }).Take().After(first).State);
+        Assert.Equal(ServiceState.Down, (created with { At = Pictures.Noon.AddMinutes(5) }).Take().After(first).State);
     }
 
     [Fact]
