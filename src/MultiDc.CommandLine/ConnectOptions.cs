@@ -129,7 +129,8 @@ internal sealed class ConnectOptions
         var (gateways, file, connection) = AddressOf(parsed);
         var topology = file is not null ? FromFile(file.FullName, parsed.GetValue(datacenter))
             : connection is not null ? FromConnectionString(connection)
-            : FromGateways(gateways.Length > 0 ? gateways : [$"dc1={DefaultGateway}"], parsed.GetValue(datacenter) ?? "dc1");
+            : gateways.Length == 0 ? FromGateways(LocalPlayground.FindSystem().Split('=', 2)[1].Split(','), "dc1")
+            : FromGateways(gateways, parsed.GetValue(datacenter) ?? "dc1");
         topology.ClusterId = parsed.GetValue(clusterId) ?? topology.ClusterId;
         if (parsed.GetValue(datacenter) is { } first)
         {

@@ -6,6 +6,8 @@ namespace MultiDc.Host;
 internal static class CommandExamples
 {
     public static readonly IReadOnlyList<string> All = """
+        multidc playground
+        multidc playground --port 31000
         multidc demo
         multidc demo --kills 3 --seconds 2m
         multidc drill dc-loss --rounds 10

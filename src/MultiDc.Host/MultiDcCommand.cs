@@ -10,6 +10,7 @@ using MultiDc.Host.Backups;
 using MultiDc.Host.Consul;
 using MultiDc.Host.Doctor;
 using MultiDc.Host.Locking;
+using MultiDc.Host.Playground;
 using MultiDc.Host.Running;
 using MultiDc.Host.Salvage;
 using MultiDc.Host.Shell;
@@ -31,6 +32,7 @@ internal static class MultiDcCommand
         MultiDc is a strongly consistent key-value store over several datacenters, built on Orleans.
 
         Try it:
+          multidc playground                runs three datacenters, with a console that can kill them
           multidc demo                      runs three datacenters on this machine, and kills one
           multidc run                       runs a silo for development, with its data in ./data
           multidc put greeting hello        in another terminal
@@ -55,7 +57,7 @@ internal static class MultiDcCommand
           9    lock: the lock was lost while the command ran
           65   load, demo, batch: the file cannot be read or has bad lines; export: some keys or
                values are not text
-          69   run: a port is in use, or a service that the silo needs does not answer
+          69   run, playground: a port is in use, or a service that the silo needs does not answer
           70   a bug in multidc
           73   run, demo, store, certs, backup: the folder cannot be used; demo: --history cannot be
                written
@@ -89,6 +91,9 @@ internal static class MultiDcCommand
     private static RootCommand CreateTree(Surroundings surroundings) => new(Description)
     {
         new Option<bool>("--verbose") { Description = "Show warnings of libraries, and the stack traces of unexpected errors.", Recursive = true },
+        PlaygroundCommand.Create(surroundings),
+        PlaygroundSiloCommand.Create(surroundings),
+        Sweeper.CreateCommand(surroundings),
         DemoCommand.Create(),
         DemoSiloCommand.Create(),
         DrillCommand.Create(surroundings),

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace MultiDc.Trials;
 
-/// <summary>A silo that the demo or a drill runs: a child process of this executable, with its configuration and log.</summary>
+/// <summary>A silo that the demo, a drill or the playground runs: a child process of this executable, with its log.</summary>
 /// <param name="name">The datacenter in a demo, where each has one silo. In a drill, the silo's name.</param>
 /// <param name="configurationFile">The silo's configuration.</param>
 /// <param name="logFile">The file for its output.</param>
@@ -12,8 +12,15 @@ internal sealed class SiloProcess(string name, string configurationFile, string 
     public const string SiloCommand = "demo-silo";
 
     private Process? process;
+    private TextWriter? log;
 
     public string Name => name;
+
+    /// <summary>The hidden command that runs the silo. Its argument is the configuration.</summary>
+    public string Command { get; init; } = SiloCommand;
+
+    /// <summary>The id of its last process.</summary>
+    public int? Id => process?.Id;
 
     public bool IsRunning => process is { HasExited: false };
 
@@ -40,7 +47,7 @@ internal sealed class SiloProcess(string name, string configurationFile, string 
     /// </summary>
     public void Start()
     {
-        var start = new ProcessStartInfo(ThisProgram.Command[0], [.. ThisProgram.Command[1..], SiloCommand, configurationFile])
+        var start = new ProcessStartInfo(ThisProgram.Command[0], [.. ThisProgram.Command[1..], Command, configurationFile])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -49,7 +56,7 @@ internal sealed class SiloProcess(string name, string configurationFile, string 
         };
         process?.Dispose();
         process = Process.Start(start) ?? throw new InvalidOperationException($"{start.FileName} did not start");
-        var log = TextWriter.Synchronized(new StreamWriter(logFile, append: true) { AutoFlush = true });
+        log ??= TextWriter.Synchronized(new StreamWriter(logFile, append: true) { AutoFlush = true });
         process.OutputDataReceived += (_, line) => Write(line.Data);
         process.ErrorDataReceived += (_, line) => Write(line.Data);
         process.BeginOutputReadLine();
@@ -94,9 +101,11 @@ internal sealed class SiloProcess(string name, string configurationFile, string 
         if (process is { HasExited: false } running)
         {
             running.Kill();
-            running.WaitForExit();
         }
 
+        // This also waits for its last lines.
+        process?.WaitForExit();
         process?.Dispose();
+        log?.Dispose();
     }
 }

@@ -7,7 +7,7 @@ namespace MultiDc.EndToEnd.Tests;
 /// <summary>Runs the real executable and keeps what it said.</summary>
 internal sealed record HostProcess(int ExitCode, string Output)
 {
-    private static readonly string HostAssembly = typeof(HostProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+    public static readonly string HostAssembly = typeof(HostProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
         .Single(static a => a.Key == "HostAssembly").Value!.Replace('\\', '/');
 
     public static Task<HostProcess> RunAsync(params string[] arguments) => RunAsync(new Dictionary<string, string>(), arguments);

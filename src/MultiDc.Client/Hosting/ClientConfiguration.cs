@@ -39,7 +39,7 @@ internal static class ClientConfiguration
             options.Ignored = [.. options.Ignored, .. FindNearMisses(configuration)];
             if (options is { Datacenter: "", ClusterId: MultiDcTopologyOptions.DefaultClusterId, Ignored.Count: 0 })
             {
-                ConnectionString.Apply(ConnectionString.LocalSilo, options);
+                ConnectionString.Apply(LocalPlayground.FindSystem(), options);
                 options.IsLocalByDefault = true;
             }
         }

@@ -21,7 +21,7 @@ internal sealed partial class ClientSettings(MultiDcClientOptions options, IRead
         }
         else if (options.IsLocalByDefault && Interlocked.Exchange(ref isLogged, 1) == 0)
         {
-            LogLocal(logger, ConnectionString.LocalSilo);
+            LogLocal(logger, options.Datacenters.Count > 1 ? LocalPlayground.Gateways : ConnectionString.LocalSilo);
         }
     }
 

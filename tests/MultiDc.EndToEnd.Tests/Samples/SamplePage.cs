@@ -1,4 +1,4 @@
-using MultiDc.EndToEnd.Tests.Local;
+using MultiDc.EndToEnd.Tests.Console;
 using MultiDc.EndToEnd.Tests.Walk;
 
 namespace MultiDc.EndToEnd.Tests.Samples;

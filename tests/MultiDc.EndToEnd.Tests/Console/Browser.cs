@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using System.Reflection;
+using Xunit.Abstractions;
 
-namespace MultiDc.EndToEnd.Tests.Local;
+namespace MultiDc.EndToEnd.Tests.Console;
 
-/// <summary>Chromium without a window, driven by <c>Console/console.mjs</c>.</summary>
+/// <summary>Chromium without a window, driven by the scripts beside this file.</summary>
 internal static class Browser
 {
     /// <summary>Where the packages are, and the screenshots.</summary>
@@ -23,14 +24,27 @@ internal static class Browser
         : Find("node") is null || Find("npm") is null ? "no Node.js, which drives the browser: install Debian's packages nodejs and npm"
         : Install();
 
-    /// <summary>Starts to look at a page. It leaves screenshots in the folder with the packages.</summary>
-    public static Process Look(string url) => Start("node", "console.mjs", url, Chromium!, Folder);
+    /// <summary>Runs a script, which must succeed. It leaves screenshots in the folder with the packages.</summary>
+    public static Task LookAsync(string script, string url, ITestOutputHelper output) =>
+        RunAsync(output, script, $"{url}/", Chromium!, Folder);
+
+    public static Task LintAsync(ITestOutputHelper output) => RunAsync(
+        output, ["node_modules/eslint/bin/eslint.js", .. Directory.GetFiles(Script, "*.mjs").Select(static one => Path.GetFileName(one))]);
+
+    private static async Task RunAsync(ITestOutputHelper output, params string[] arguments)
+    {
+        using var node = Start("node", arguments);
+        var said = string.Concat(await Task.WhenAll(node.StandardOutput.ReadToEndAsync(), node.StandardError.ReadToEndAsync()));
+        await node.WaitForExitAsync();
+        Assert.True(node.ExitCode == 0, said);
+        output.WriteLine(said);
+    }
 
     // The packages are kept between runs. Their versions are in package-lock.json.
     private static string? Install()
     {
         Directory.CreateDirectory(Folder);
-        foreach (var file in Directory.GetFiles(Script))
+        foreach (var file in Directory.GetFiles(Script).Where(static file => Path.GetExtension(file) != ".cs"))
         {
             File.Copy(file, Path.Combine(Folder, Path.GetFileName(file)), overwrite: true);
         }

@@ -1,0 +1,34 @@
+using MultiDc.Client;
+using MultiDc.EndToEnd.Tests.Playground;
+using Xunit.Abstractions;
+
+namespace MultiDc.EndToEnd.Tests.Console;
+
+/// <summary>
+/// Chromium looks at the console of a playground. The scripts beside this file do the steps, and print how long they took.
+/// </summary>
+public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper output) : IClassFixture<SharedPlayground>
+{
+    [BrowserFact]
+    public Task The_page_tells_the_loss_of_one_datacenter_of_two_and_their_return() => LookAsync("losses.mjs");
+
+    [BrowserFact]
+    public Task A_pause_that_nobody_has_watched_is_there_afterwards_with_its_true_times() => LookAsync("pause.mjs");
+
+    [BrowserFact]
+    public async Task Every_screen_is_accessible_and_shows_markup_as_text()
+    {
+        const string Markup = """<img src=x onerror="document.body.dataset.ran=1" class=planted><b class=planted>""";
+        var playground = await shared.UseAsync();
+        await using var client = MultiDcConnection.Create(MultiDcClientOptions.Parse(playground.Said("connection string")));
+        await playground.UntilAsync(
+            "the key is written", async () => await client.PutAsync("default", $"{Markup}key", $"{Markup}value") is Applied);
+
+        await LookAsync("screens.mjs");
+    }
+
+    [BrowserFact]
+    public Task The_scripts_keep_to_the_rules_of_ESLint() => Browser.LintAsync(output);
+
+    private async Task LookAsync(string script) => await Browser.LookAsync(script, (await shared.UseAsync()).Console, output);
+}

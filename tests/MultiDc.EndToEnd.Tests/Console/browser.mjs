@@ -1,0 +1,71 @@
+// Chromium with one page of the console.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { AxeBuilder } from '@axe-core/playwright';
+import { chromium } from 'playwright-core';
+import { chromiumPath, folder, patienceMs, url } from './playground.mjs';
+
+const quiet = ['--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'];
+const desk = { width: 1280, height: 1000 };
+
+export const looks = {
+  light: { colorScheme: 'light', viewport: desk },
+  dark: { colorScheme: 'dark', viewport: desk },
+  telephone: { colorScheme: 'light', viewport: { width: 375, height: 800 } },
+};
+
+/** Runs `test` with a page at this address. Errors of its scripts, breaches of its policy and requests to others fail the test. */
+export async function withPage(name, address, test) {
+  const browser = await chromium.launch({ executablePath: chromiumPath, args: quiet, timeout: patienceMs });
+  const page = await (await browser.newContext({ ...looks.light, reducedMotion: 'reduce' })).newPage();
+  page.setDefaultTimeout(patienceMs);
+  const faults = [];
+  page.on('pageerror', error => faults.push(error.stack));
+  page.on('request', request => request.url().startsWith(url) || faults.push(`a request to ${request.url()}`));
+
+  // Requests fail while datacenters do, and the browser reports that as errors too.
+  page.on('console', line => line.type() === 'error' && !/net::ERR|status of 503/.test(line.text())
+    && faults.push(`${line.text()} at ${line.location().url}`));
+  try {
+    await page.goto(url + address);
+    await test(page);
+    assert.deepEqual(faults, []);
+  } catch (error) {
+    console.log(`the page has the faults ${JSON.stringify(faults)}, and says:\n${await page.locator('body').innerText()}`);
+    await page.screenshot({ path: join(folder, `${name}-failed.png`), fullPage: true });
+    throw error;
+  } finally {
+    await browser.close();
+  }
+}
+
+export const button = (page, name) => page.getByRole('button', { name, exact: true });
+
+async function findFaults(page) {
+  // Colours are judged when their transitions are over.
+  await page.waitForFunction(() => !document.getAnimations().some(one => one instanceof CSSTransition && one.playState === 'running'));
+
+  // Without frames there is no need for the second page that axe would open.
+  const { violations } = await new AxeBuilder({ page }).options({ resultTypes: ['violations'] }).setLegacyMode().analyze();
+  const beyond = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
+  return [
+    ...violations.filter(one => ['serious', 'critical'].includes(one.impact)),
+    ...beyond > 0 ? [`the page is ${beyond} pixels wider than the window`] : [],
+  ];
+}
+
+/** axe must find no serious fault in what the page shows now. Leaves a screenshot of each look. */
+export async function checkAccess(page, name, wanted = Object.keys(looks)) {
+  for (const look of wanted) {
+    await page.emulateMedia({ colorScheme: looks[look].colorScheme });
+    await page.setViewportSize(looks[look].viewport);
+
+    // The page is live, and can change while axe reads it. A real fault is there the second time too.
+    const faults = (await findFaults(page)).length > 0 ? await findFaults(page) : [];
+    assert.ok(faults.length === 0, `${name}, ${look}: ${JSON.stringify(faults, null, 2)}`);
+    await page.screenshot({ path: join(folder, `${name}-${look}.png`), fullPage: true });
+  }
+
+  await page.emulateMedia({ colorScheme: 'light' });
+  await page.setViewportSize(desk);
+}
