@@ -50,8 +50,8 @@ public static class MultiDcEndpointRouteBuilderExtensions
     }
 
     /// <summary>
-    /// Shows all keys and values to everybody whom <c>RequireAuthorization</c> or <c>AllowAnonymous</c> lets into the console. Without this
-    /// call they see none. If the silo enforces rights, it changes nothing: each visitor reads with the rights of his certificate.
+    /// Shows all keys and values to everybody who may see the console. Without this call they see none. If the silo enforces rights, it
+    /// changes nothing: each visitor reads with the rights of his certificate.
     /// </summary>
     /// <param name="console">The result of <see cref="MapMultiDcConsole"/>.</param>
     public static IEndpointConventionBuilder ShowMultiDcData(this IEndpointConventionBuilder console) =>

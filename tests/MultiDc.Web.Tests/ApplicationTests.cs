@@ -75,7 +75,7 @@ public sealed class ApplicationTests
                 }
             }
 
-            Assert.StartsWith("200 ", await ReadAsync(http, "multidc/api/data/keyspaces"), StringComparison.Ordinal);
+            Assert.StartsWith("403 ", await ReadAsync(http, "multidc/api/data/keyspaces"), StringComparison.Ordinal);
             Assert.StartsWith("403 ", await ReadAsync(http, "open/multidc/api/data/keyspaces"), StringComparison.Ordinal);
             Assert.Contains("""screens":["system"],""", await ReadAsync(http, "open/multidc/api/me"), StringComparison.Ordinal);
             Assert.StartsWith("200 ", await ReadAsync(http, "shown/multidc/api/data/keyspaces"), StringComparison.Ordinal);
@@ -83,7 +83,7 @@ public sealed class ApplicationTests
             // Only multidc run has the doctor and knows the records of services.
             Assert.Equal(
                 """200 {"at":null,"findings":[],"unchecked":[],"command":"multidc doctor"}""", await ReadAsync(http, "multidc/api/doctor"));
-            using var services = await http.PostAsync("multidc/api/services", new StringContent("{}", null, "application/json"));
+            using var services = await http.PostAsync("shown/multidc/api/services", new StringContent("{}", null, "application/json"));
             Assert.Contains("multidc services", await services.Content.ReadAsStringAsync(), StringComparison.Ordinal);
 
             // It says so before it refuses anything.

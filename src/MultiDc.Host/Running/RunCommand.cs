@@ -89,7 +89,7 @@ internal static class RunCommand
     private static async Task RunAsync(RunConfiguration configuration, MultiDcOptions multiDc, SiloOptions silo, Surroundings surroundings, CancellationToken cancellationToken)
     {
         var output = surroundings.Out;
-        var web = WebFace.ReadOptions(configuration.Values, multiDc);
+        var web = WebFace.ReadOptions(configuration.Values, multiDc, configuration.IsForDevelopment);
         var consul = ConsulSettings.Read(configuration.Values, multiDc);
         var wait = new StartWait(output, surroundings.Time);
         await wait.UntilClockAsync(multiDc, surroundings.Time, cancellationToken).ConfigureAwait(false);

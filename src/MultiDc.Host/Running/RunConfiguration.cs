@@ -12,6 +12,10 @@ internal sealed record RunConfiguration(IConfiguration Values, IReadOnlyList<str
     public const string EnvironmentPrefix = "MULTIDC_";
     private const string FileName = "appsettings.json";
 
+    /// <summary>True if it is the configuration next to the executable, because the user has none.</summary>
+    public bool IsForDevelopment => Sources is [var first, ..]
+        && first.StartsWith($"{Path.Combine(AppContext.BaseDirectory, FileName)} (for development", StringComparison.Ordinal);
+
     // Warnings should mean trouble. At the usual level, these components also warn when all is well: about the type of garbage collector,
     // about the first period of a watchdog, about every retry, and about each connection that another datacenter has closed.
     private static readonly KeyValuePair<string, string?>[] Defaults =

@@ -33,12 +33,16 @@ internal sealed partial class WebFace : IAsyncDisposable
     public string? Address => application?.Urls.First();
 
     /// <summary>Reads the section <c>Web</c>.</summary>
+    /// <param name="configuration">The configuration.</param>
+    /// <param name="multiDc">The options of the silo.</param>
+    /// <param name="isForDevelopment">True if the silo has no configuration of its own. Its console then shows the data.</param>
     /// <returns>The options. Null if the web face is off.</returns>
     /// <exception cref="OptionsValidationException">A setting is not valid. The messages are for operators.</exception>
-    public static WebOptions? ReadOptions(IConfiguration configuration, MultiDcOptions multiDc)
+    public static WebOptions? ReadOptions(IConfiguration configuration, MultiDcOptions multiDc, bool isForDevelopment = false)
     {
         var web = new WebOptions();
         var problems = SettingsSection.Bind(configuration.GetSection("Web"), web);
+        web.ShowData |= isForDevelopment && !web.Open && !multiDc.Tls.IsOn && configuration["Web:ShowData"] is null;
         if (problems.Count == 0 && web.Address.Length > 0
             && (WebAddress.DescribeProblem(web, multiDc) ?? CertificateOf(web).DescribeProblem()) is { } problem)
         {
@@ -89,10 +93,11 @@ internal sealed partial class WebFace : IAsyncDisposable
         foreach (var one in guarded.Where(_ => web.Open))
         {
             one.AllowAnonymous();
-            if (web.ShowData)
-            {
-                one.ShowMultiDcData();
-            }
+        }
+
+        foreach (var one in guarded.Where(_ => web.ShowData))
+        {
+            one.ShowMultiDcData();
         }
 
         HealthEndpoints.Map(application, "/health", silo);

@@ -18,8 +18,8 @@ internal sealed class WebOptions
     public bool Open { get; set; }
 
     /// <summary>
-    /// True if everybody whom <see cref="Open"/> lets in may also read all keys and values. If rights are enforced, each visitor reads with
-    /// his own. Default: false.
+    /// True if everybody who may see the console may also read all keys and values. If rights are enforced, each visitor reads with his
+    /// own. Default: false, but true for a silo without a configuration.
     /// </summary>
     public bool ShowData { get; set; }
 

@@ -64,11 +64,10 @@ internal sealed class WebDoor(AccessGate? gate, TrustedAuthorities? authorities,
             return RequireLogin(CallerOf(context), what);
         }
 
-        // Who has opened the console to others has not opened the data. His visitors can look local, if they come through a proxy.
-        var rules = context.GetEndpoint()?.Metadata;
-        return rules?.GetMetadata<ShownData>() is null && rules?.Any(static rule => rule is IAllowAnonymous or IAuthorizeData) == true
-            ? "this console is open to other machines, so it shows no keys and values. Enforce rights (MultiDc:Access:Mode), or show them "
-                + "to all its visitors: with Web:ShowData, or in an application with ShowMultiDcData()"
+        // Even a visitor who looks local may come through a proxy, or lack the certificate that the gateway would demand.
+        return context.GetEndpoint()?.Metadata.GetMetadata<ShownData>() is null
+            ? "this console shows no keys and values. Enforce rights (MultiDc:Access:Mode), or show them to all its visitors: with "
+                + "Web:ShowData, or in an application with ShowMultiDcData()"
             : FindRefusal(context, what, isForAdministrators: false);
     }
 

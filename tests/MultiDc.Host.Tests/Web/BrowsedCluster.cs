@@ -107,13 +107,14 @@ internal sealed class ConsoleVisitor : IDisposable
     /// <summary>The rows of all pages.</summary>
     public async Task<List<JsonNode>> ListAsync(string path, string field, Func<string?, object> requestAfter)
     {
-        var rows = new List<JsonNode>();
+        var (rows, cursors) = (new List<JsonNode>(), new HashSet<string?>());
         string? next = null;
         do
         {
             var page = await AskAsync(path, requestAfter(next));
             rows.AddRange(page[field]!.AsArray()!);
             next = (string?)page["next"];
+            Assert.True(cursors.Add(next), $"a page comes again: {page}");
         }
         while (next is not null);
         return rows;

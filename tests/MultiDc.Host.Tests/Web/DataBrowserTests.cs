@@ -89,7 +89,7 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
         Assert.Equal(
             """{"user":"shop","screens":["data"],"dataRefusal":null,"datacenter":"dc1"}""", (await user.GetAsync("api/me")).ToJsonString());
         Assert.Equal(
-            """{"keyspaces":[{"name":"default","canList":true,"prefixes":["shop/"]}]}""",
+            """{"keyspaces":[{"name":"default","canList":true,"shardCount":3,"prefixes":["shop/"]}]}""",
             (await user.GetAsync("api/data/keyspaces")).ToJsonString());
         Assert.Equal(["shop/1", "shop/2"], await ListAsync(user, "shop/"));
         var locks = await user.ListAsync("api/data/locks", "locks", after => new { keyspace = "default", prefix = "shop/", after });

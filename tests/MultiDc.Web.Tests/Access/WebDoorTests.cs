@@ -53,9 +53,9 @@ public sealed class WebDoorTests
     [Theory]
     [InlineData("127.0.0.1", "localhost")]
     [InlineData("10.1.0.7", "shop.example")]
-    public void A_console_that_is_open_to_others_shows_no_data_until_it_is_told_to(string from, string host)
+    public void A_console_shows_no_data_until_it_is_told_to(string from, string host)
     {
-        Assert.Equal(host == "localhost", Door.FindDataRefusal(Visit(from, from, host)) is null);
+        Assert.NotNull(Door.FindDataRefusal(Visit(from, from, host)));
         Assert.Equal(host == "localhost", Door.FindDataRefusal(Visit(from, from, host, new ShownData())) is null);
         foreach (var rule in new object[] { new AuthorizeAttribute(), new AllowAnonymousAttribute() })
         {

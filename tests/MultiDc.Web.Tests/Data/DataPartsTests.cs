@@ -101,7 +101,8 @@ public sealed class DataPartsTests
     public async Task Visitors_share_an_examination_until_a_pause_after_its_end()
     {
         var doctor = new SlowDoctor();
-        var endpoint = new DoctorEndpoint(doctor, doctor);
+        var shards = 8;
+        var endpoint = new DoctorEndpoint(doctor, doctor, () => shards);
         var first = endpoint.GetAsync();
         doctor.Now += 2 * DoctorEndpoint.Pause;
         Assert.Same(first, endpoint.GetAsync());
@@ -110,6 +111,9 @@ public sealed class DataPartsTests
         doctor.Now += DoctorEndpoint.Pause / 2;
         Assert.Equal(1, (await endpoint.GetAsync()).At);
         doctor.Now += DoctorEndpoint.Pause / 2;
+        Assert.Equal(2, (await endpoint.GetAsync()).At);
+        shards = 10_000;
+        doctor.Now += TimeSpan.FromMinutes(9);
         Assert.Equal(2, (await endpoint.GetAsync()).At);
     }
 

@@ -55,7 +55,7 @@ internal sealed record Visitor(string? User, IReadOnlyList<string> Screens, stri
 
 internal sealed record ReadableKeyspaces(IReadOnlyList<ReadableKeyspace> Keyspaces);
 
-internal sealed record ReadableKeyspace(string Name, bool CanList, IReadOnlyList<string> Prefixes);
+internal sealed record ReadableKeyspace(string Name, bool CanList, int ShardCount, IReadOnlyList<string> Prefixes);
 
 internal sealed record KeyPage(IReadOnlyList<KeyRow> Rows, byte[]? Next, bool PossiblyOld);
 

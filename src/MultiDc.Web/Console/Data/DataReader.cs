@@ -62,7 +62,8 @@ internal sealed class DataReader : IDisposable
            let prefixes = Narrow(keyspace.Name, [])
            where prefixes.Count > 0 && !Names.IsSystemKeyspace(keyspace.Name)
            select new ReadableKeyspace(
-               keyspace.Name, !keyspace.HasRegisters, [.. prefixes.Take(100).Select(static one => Encoding.UTF8.GetString(one))]),
+               keyspace.Name, !keyspace.HasRegisters, keyspace.ShardCount,
+               [.. prefixes.Take(100).Select(static one => Encoding.UTF8.GetString(one))]),
     ]);
 
     /// <summary>The parts of a prefix that the visitor may read now.</summary>
