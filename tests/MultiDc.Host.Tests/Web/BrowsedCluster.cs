@@ -10,6 +10,7 @@ using MultiDc.Client;
 using MultiDc.Host.Web;
 using MultiDc.Ring;
 using MultiDc.Server.Hosting;
+using Orleans.Configuration;
 
 namespace MultiDc.Host.Tests.Web;
 
@@ -36,6 +37,11 @@ public sealed class BrowsedCluster : IAsyncLifetime
                 options.Keyspaces.Add(new() { Name = "payroll", ShardCount = 1 });
             },
             ConfigureClient = static options => options.DefaultTimeout = TimeSpan.FromMinutes(1),
+
+            // No silo crashes here. One whose TLS handshakes are slow must not be declared dead.
+            ConfigureSilo = static silo => silo.Services
+                .Configure<ClusterMembershipOptions>(static membership => membership.NumMissedProbesLimit = 100)
+                .Configure<ConnectionOptions>(static connection => connection.OpenConnectionTimeout = TimeSpan.FromMinutes(1)),
         });
         var silo = Cluster.Silos[0].Services;
         face = await WebFace.StartAsync(
