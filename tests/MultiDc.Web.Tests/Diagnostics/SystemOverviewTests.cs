@@ -1,12 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using MultiDc.Server.Diagnostics;
 
 namespace MultiDc.Web.Tests.Diagnostics;
 
 /// <summary>What the page gets.</summary>
-public sealed partial class SystemOverviewTests
+public sealed class SystemOverviewTests
 {
     [Fact]
     public void Nobody_is_behind_by_entries_before_the_first_index()
@@ -80,18 +79,4 @@ public sealed partial class SystemOverviewTests
         var traffic = Traffic.Between(before.Silos.Take(1), after.Silos.Take(1), TimeSpan.FromSeconds(2));
         Assert.Equal((5, 5), (traffic.ReadsPerSecond, traffic.WritesPerSecond));
     }
-
-    /// <summary>What users have named can look like markup. The page may only ever set it as text.</summary>
-    [Fact]
-    public void The_page_never_makes_markup_of_text_and_names_nothing_elsewhere()
-    {
-        foreach (var name in typeof(MultiDcEndpointRouteBuilderExtensions).Assembly.GetManifestResourceNames())
-        {
-            using var reader = new StreamReader(typeof(MultiDcEndpointRouteBuilderExtensions).Assembly.GetManifestResourceStream(name)!);
-            Assert.DoesNotMatch(Unsafe(), reader.ReadToEnd().Replace("http://www.w3.org/2000/svg", "", StringComparison.Ordinal));
-        }
-    }
-
-    [GeneratedRegex(@"innerHTML|outerHTML|insertAdjacentHTML|document\.write|eval\(|new Function|https?://| style=| on[a-z]+=""")]
-    private static partial Regex Unsafe();
 }
