@@ -59,6 +59,8 @@ internal static class RequestSpans
         ReadRejected rejected => rejected.Reason.ToString(),
         ScanReply { Rejection: { } rejected } => rejected.Reason.ToString(),
         LeaseReply { Rejection: { } rejected } => rejected.Reason.ToString(),
+        WatchReply { Rejection: { } rejected } => rejected.Reason.ToString(),
+        ReadManyReply many => many.Results.OfType<ReadRejected>().FirstOrDefault()?.Reason.ToString(),
         Unknown => nameof(Unknown),
         _ => null,
     };

@@ -1,6 +1,10 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using MultiDc.Access;
 using MultiDc.Client;
+using MultiDc.Client.Hosting;
 using Orleans.TestingHost;
 
 namespace MultiDc.TestingHost.Tests;
@@ -72,6 +76,47 @@ public sealed class ClusterTests(SharedCluster shared) : IClassFixture<SharedClu
 
     [Fact]
     public Task An_own_host_connects_as_a_user_with_rights_on_one_prefix() => PageClusterExamples.OwnHostAsync(cluster);
+
+    [Fact]
+    public Task Transactions_of_all_datacenters_pass_the_checker() =>
+        TransactionWorkloads.AppendToListsAsync([.. cluster.Options.Datacenters.Select(cluster.ClientIn)], 15);
+
+    [Fact]
+    public Task Sixteen_clients_on_two_accounts_all_make_progress() => TransactionWorkloads.TransferAsync(
+        [.. Enumerable.Range(0, 16).Select(n => cluster.ClientIn(cluster.Options.Datacenters[n % 3]))], 2);
+
+    [Fact]
+    public async Task A_user_who_may_only_read_a_prefix_reads_it_at_one_moment_and_writes_nothing()
+    {
+        var patience = TransactionWorkloads.Patience;
+        var builder = Host.CreateApplicationBuilder();
+        builder.Configuration.AddConfiguration(
+            cluster.SettingsFor("dc2", await cluster.AddUserAsync("auditor", "default", "audit/", AccessRight.Read)));
+        builder.AddMultiDcClient();
+        using var host = builder.Build();
+        var user = host.Services.GetRequiredService<IMultiDcClient>();
+        var (here, there) = await TransactionWorkloads.KeysOfTwoShardsAsync(cluster.Client, "audit/");
+        var data = cluster.Client.Keyspace("default").WithTimeout(patience);
+
+        // Two of these fill more than one reply.
+        await data.PutAsync($"{here}/1", new string('1', 600_000));
+        await data.PutAsync($"{here}/2", new string('2', 600_000));
+        var read = await user.GetManyAsync("default", [$"{here}/1", there, $"{here}/2", here], patience);
+        Assert.Equal(["1", null, "2", null], read.Entries.Select(static entry => entry?.ValueText()[..1]));
+
+        // The shards' histories must show that the absent keys stayed absent.
+        var quiet = await user.TransactAsync("default", async tx =>
+        {
+            await tx.LoadAsync(here, there);
+            return await data.AddAsync($"{here}/other", 1) + await data.AddAsync($"{there}/other", 1);
+        }, patience);
+        Assert.Equal(2 * quiet.Attempts, quiet.EnsureApplied());
+
+        var writing = await user.TransactAsync("default", async tx => tx.Put(here, $"{await tx.GetStringAsync(here)}!"), patience);
+        Assert.Equal(RejectionReason.AccessDenied, Assert.IsType<Rejected>(writing).Reason);
+        var foreign = await user.GetManyAsync("default", [here, $"secret/{here}"], patience);
+        Assert.Equal((RejectionReason.AccessDenied, 0), (foreign.Rejection?.Reason, foreign.Entries.Count));
+    }
 
     [Fact]
     public async Task Orleans_own_kill_is_a_crash_of_that_silo_which_returns_with_its_disk()

@@ -35,6 +35,25 @@ public sealed partial class ShardRouter
             call => call.Grain.ReadLeaseAsync(new(lease, call.Timeout)).WaitAsync(call.Lost),
             static rejection => new(null, rejection));
 
+    /// <summary>Reads several keys of a shard in one request, each linearizably. A large reply has only the first results.</summary>
+    internal Task<ReadManyReply> ReadManyAsync(
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte>[] keys, TimeSpan timeout,
+        CancellationToken cancellationToken) =>
+        ReadFromLeaderAsync<ReadManyReply>(
+            NewRequest(shard, replicas, timeout, cancellationToken),
+            call => call.Grain.ReadManyAsync(new([.. keys.Select(key => new ReadRequest(key, call.Timeout))])).WaitAsync(call.Lost),
+            static rejection => new([rejection]));
+
+    /// <summary>Reads the next changes of a key from the last known leader, which is the first to have them. It waits for none.</summary>
+    internal Task<WatchReply> ReadChangesAsync(
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte> key, Revision after, TimeSpan maxStaleness,
+        TimeSpan timeout, CancellationToken cancellationToken) =>
+        ReadFromLeaderAsync<WatchReply>(
+            NewRequest(shard, replicas, timeout, cancellationToken),
+            call => call.Grain.WatchAsync(new(WatchFilter.Key(key), after, 1, maxStaleness, TimeSpan.Zero, call.Timeout) { Ticket = [] })
+                .WaitAsync(call.Lost),
+            rejection => new([], after, null, rejection));
+
     // "refuse" wraps a rejection in a reply.
     private async Task<TReply> ReadFromLeaderAsync<TReply>(
         ShardRequest request, Func<ReplicaCall, Task<TReply>> send, Func<ReadRejected, TReply> refuse)
@@ -98,6 +117,8 @@ public sealed partial class ShardRouter
         ReadRejected rejected => rejected,
         ScanReply page => page.Rejection,
         LeaseReply lease => lease.Rejection,
+        ReadManyReply many => many.Results.OfType<ReadRejected>().FirstOrDefault(),
+        WatchReply changes => changes.Rejection,
         _ => throw new UnreachableException(),
     };
 }

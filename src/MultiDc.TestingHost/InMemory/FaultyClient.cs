@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using MultiDc.Client;
+using MultiDc.Client.Transactions;
 using MultiDc.Grains;
 using MultiDc.Ring;
 
@@ -9,7 +10,7 @@ namespace MultiDc.TestingHost.InMemory;
 /// Passes calls on to the real client, unless a fault decides otherwise. Faults are above that client, because it would retry until its
 /// time limit. The deletion of a range is the interface's own, so each of its writes can have a fault.
 /// </summary>
-internal class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcClient, IBindableClient
+internal class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcClient, IBindableClient, IHasShardAccess
 {
     /// <summary>For our own tests, which derive from this class to answer single calls in their own way.</summary>
     protected FaultyClient(InMemoryMultiDc multiDc, ClientFaults faults)
@@ -25,6 +26,8 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcC
     public Routing.Links.IDatacenterLinks? Links => null;
 
     public KeyspaceDescriptor? BoundKeyspace => real.BoundKeyspace;
+
+    IShardAccess IHasShardAccess.Shards => new FaultyShardAccess(real.Shards, faults);
 
     public IMultiDcClient BindToFirstKeyspace() => new FaultyClient(real.BindToFirstKeyspace(), faults);
 

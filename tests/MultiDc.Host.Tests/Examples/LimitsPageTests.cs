@@ -18,6 +18,7 @@ public sealed class LimitsPageTests
         ["operations of each branch"] = "BatchOperation.MaxOperations",
         ["keys and values of a batch"] = "BatchOperation.MaxBytes",
         ["results of a batch"] = "BatchOperation.MaxResultBytes",
+        ["keys that a transaction reads, or writes"] = "MultiDcTransaction.MaxKeys",
         ["the key of a register"] = "RegisterLimits.MaxKeyBytes",
         ["the value of a register"] = "RegisterLimits.MaxValueBytes",
         ["requests to registers in progress at a silo"] = "Proposer.MaxPendingBytes",

@@ -1,0 +1,72 @@
+using MultiDc.Client.Transactions;
+using MultiDc.Grains;
+using MultiDc.Ring;
+
+namespace MultiDc.Client;
+
+/// <summary>What transactions need.</summary>
+internal sealed partial class MultiDcClient : IHasShardAccess
+{
+    public IShardAccess Shards => new ShardAccess(this, ring, options, time);
+
+    private async Task<ReadResult[]> ReadOfShardAsync(
+        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var shard = keyspace.ShardOf(keys[0].Span);
+        var noted = session?.Begin(shard);
+
+        // A single read can share its call with those of other callers.
+        ReadResult[] results = keys is [var only]
+            ? [await router.ReadAsync(shard, keyspace.FullPlaces, only, timeout, cancellationToken).ConfigureAwait(false)]
+            : (await router.ReadManyAsync(shard, keyspace.FullPlaces, keys, timeout, cancellationToken).ConfigureAwait(false)).Results;
+        if (results.OfType<ReadServed>().MaxBy(static served => served.Revision.Value) is { } newest)
+        {
+            noted?.Note(newest.Revision);
+        }
+
+        return results;
+    }
+
+    private async Task<bool> ProveUnwrittenAsync(
+        KeyspaceDescriptor keyspace, KeyRead read, Revision upTo, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var reply = await router.ReadChangesAsync(
+            read.Shard, keyspace.FullPlaces, read.Key, read.Revision, options.Watch.MaxStaleness, timeout, cancellationToken)
+            .ConfigureAwait(false);
+        return reply is { Rejection: null, CompactedTo: null } && reply.UpTo.Value >= upTo.Value
+            && reply.Revisions.All(change => change.Revision.Value > upTo.Value);
+    }
+
+    private MultiDcClient BindTo(KeyspaceDescriptor keyspace) =>
+        new(links, ring, router, options, time, jitter, expiringPuts) { session = session, bound = new(keyspace) };
+
+    private sealed class ShardAccess(MultiDcClient client, RingCache ring, MultiDcClientOptions options, TimeProvider time) : IShardAccess
+    {
+        public TimeSpan DefaultTimeout => options.DefaultTimeout;
+
+        public TimeProvider Time => time;
+
+        public ValueTask<(KeyspaceDescriptor? Keyspace, Rejected? Problem)> FindAsync(
+            string keyspace, TimeSpan timeout, CancellationToken cancellationToken) => ring.FindAsync(keyspace, timeout, cancellationToken);
+
+        public Task<KeyspaceDescriptor?> FindSuccessorAsync(
+            KeyspaceDescriptor gone, TimeSpan timeout, CancellationToken cancellationToken) =>
+            ring.FindSuccessorAsync(gone, cancellationToken);
+
+        // No call of this class reaches another keyspace.
+        public Task<Rejected?> ConfirmAsync(KeyspaceDescriptor keyspace, TimeSpan timeout, CancellationToken cancellationToken) =>
+            Task.FromResult<Rejected?>(null);
+
+        public Task<ReadResult[]> ReadAsync(
+            KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, TimeSpan timeout, CancellationToken cancellationToken) =>
+            client.ReadOfShardAsync(keyspace, keys, timeout, cancellationToken);
+
+        public Task<bool> ProveUnwrittenAsync(
+            KeyspaceDescriptor keyspace, KeyRead read, Revision upTo, TimeSpan timeout, CancellationToken cancellationToken) =>
+            client.ProveUnwrittenAsync(keyspace, read, upTo, timeout, cancellationToken);
+
+        public Task<WriteResult> WriteAsync(
+            KeyspaceDescriptor keyspace, BatchOperation batch, TimeSpan timeout, CancellationToken cancellationToken) =>
+            client.BindTo(keyspace).WriteAsync(keyspace.Name, batch, timeout, cancellationToken);
+    }
+}

@@ -1,0 +1,92 @@
+using System.Runtime.ExceptionServices;
+
+namespace MultiDc.Client.Transactions;
+
+/// <summary>Runs a transaction's function until an attempt ends without a conflict, or the time is up.</summary>
+internal static class TransactionLoop
+{
+    private const int MaxDoublings = 5;
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
+
+    // The function always runs in the caller's context, because it may use the state of a grain.
+    public static async Task<TransactionResult<T>> RunAsync<T>(
+        IMultiDcClient client, string name, Func<MultiDcTransaction, Task<T>> function, TimeSpan? timeout,
+        CancellationToken cancellationToken)
+    {
+        var shards = (client as IHasShardAccess)?.Shards ?? new WrapperAccess(client);
+        var deadline = new Deadline(shards.Time, timeout ?? shards.DefaultTimeout);
+        var (keyspace, unknown) = await shards.FindAsync(name, deadline.Remaining, cancellationToken).ConfigureAwait(true);
+        if (keyspace is null)
+        {
+            return new(name, unknown!, default, 0);
+        }
+
+        for (var attempts = 1; ; attempts++)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (keyspace.HasRegisters)
+            {
+                var lack = RegisterLimits.DescribeLack(name, "transactions or reads of several keys at one moment");
+                return new(name, new Rejected(RejectionReason.InvalidArgument, lack), default, attempts - 1);
+            }
+
+            var startedAt = shards.Time.GetTimestamp();
+            var attempt = new Attempt(shards, keyspace, deadline, cancellationToken);
+            var (outcome, value) = await RunOnceAsync(attempt, client.ValueSerializer, function, cancellationToken).ConfigureAwait(true);
+            if (outcome is Rejected { Reason: RejectionReason.UnknownKeyspace }
+                && await shards.FindSuccessorAsync(keyspace, deadline.Remaining, cancellationToken).ConfigureAwait(true) is { } successor)
+            {
+                keyspace = successor;
+                continue;
+            }
+
+            if (outcome is not null)
+            {
+                return new(name, outcome, outcome is Applied ? value : default, attempts);
+            }
+
+            // Rivals need about as long as this attempt did. And a batch that is sent in the last moment would end as Unknown.
+            var took = shards.Time.GetElapsedTime(startedAt);
+            var longest = Math.Min(MaxPause.Ticks, Math.Max(MinPause.Ticks, took.Ticks) << Math.Min(attempts, MaxDoublings));
+            var pause = TimeSpan.FromTicks(Random.Shared.NextInt64(longest));
+            if (deadline.Remaining <= pause + (2 * took))
+            {
+                var detail = $"others changed its keys during each of {attempts} attempts, and the time limit allows no more. "
+                    + "Read fewer keys, or add to counters without reading them";
+                return new(name, new Rejected(RejectionReason.Overloaded, detail) { RetryAfter = pause }, default, attempts);
+            }
+
+            await Task.Delay(pause, shards.Time, cancellationToken).ConfigureAwait(true);
+        }
+    }
+
+    private static async Task<(WriteResult? Outcome, T? Value)> RunOnceAsync<T>(
+        Attempt attempt, IValueSerializer serializer, Func<MultiDcTransaction, Task<T>> function, CancellationToken cancellationToken)
+    {
+        var transaction = new MultiDcTransaction(attempt, serializer);
+        T? value = default;
+        ExceptionDispatchInfo? thrown = null;
+        try
+        {
+            value = await function(transaction).ConfigureAwait(false);
+        }
+        catch (Exception exception)
+        {
+            // Keys of different moments may have caused it.
+            thrown = ExceptionDispatchInfo.Capture(exception);
+        }
+
+        var (reads, writes, failure) = transaction.End();
+        cancellationToken.ThrowIfCancellationRequested();
+        var outcome = failure
+            ?? await (thrown is null && writes.Length > 0 ? attempt.CommitAsync(reads, writes) : attempt.ValidateAsync(reads))
+                .ConfigureAwait(false);
+        if (outcome is Applied)
+        {
+            thrown?.Throw();
+        }
+
+        return (outcome, value);
+    }
+}
