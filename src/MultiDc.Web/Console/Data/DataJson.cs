@@ -6,7 +6,8 @@ using Microsoft.AspNetCore.Http;
 namespace MultiDc.Web.Console.Data;
 
 /// <summary>What the page sends and gets. Arrays of bytes are Base64. The page's types describe each field.</summary>
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+/// <remarks>Only metadata is generated: the generated writers, which take over after ten answers, write a null array as "".</remarks>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(DataRequest))]
 [JsonSerializable(typeof(LocksRequest))]
 [JsonSerializable(typeof(ServicesRequest))]
