@@ -23,7 +23,7 @@ internal sealed class ConnectOptions
     {
         Description = "A datacenter and the address of one of its gateways. Repeat the option for more. One datacenter is enough, because "
             + "it forwards requests to the others. The first one is asked first. Without a name, it is --datacenter, or dc1. "
-            + $"Default: the connection string in {ConnectionVariable}, or dc1={DefaultGateway}",
+            + $"Default: the connection string in {ConnectionVariable}, or a playground on its usual ports, or dc1={DefaultGateway}",
         HelpName = "datacenter=host:port",
         Arity = ArgumentArity.OneOrMore,
     };
