@@ -157,8 +157,9 @@ internal sealed partial class GatewayClient : IAsyncDisposable
             using var soon = new CancellationTokenSource(TimeSpan.FromSeconds(2));
             await ending.StopAsync(soon.Token).ConfigureAwait(false);
         }
-        catch (Exception exception) when (exception is OperationCanceledException or OrleansException)
+        catch (Exception exception)
         {
+            // The next client must start all the same.
             LogStopFailed(logger, Gateway, Datacenter, exception);
         }
 
