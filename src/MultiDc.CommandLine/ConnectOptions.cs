@@ -22,7 +22,7 @@ internal sealed class ConnectOptions
     private readonly Option<string[]> gateway = new("--gateway", "-g")
     {
         Description = "A datacenter and the address of one of its gateways. Repeat the option for more. One datacenter is enough, because "
-            + "it forwards requests to the others. The first one is asked first. Without a name, it is --datacenter, or dc1. "
+            + "it forwards requests to the others. The first one is asked first. Without a name, the gateway tells its own. "
             + $"Default: the connection string in {ConnectionVariable}, or a playground on its usual ports, or dc1={DefaultGateway}",
         HelpName = "datacenter=host:port",
         Arity = ArgumentArity.OneOrMore,
@@ -111,6 +111,10 @@ internal sealed class ConnectOptions
 
     /// <summary>The configuration file that names the system. Null if none does.</summary>
     public FileInfo? ConfigOf(ParseResult parsed) => AddressOf(parsed).File;
+
+    /// <summary>True if the user has given only the addresses of gateways.</summary>
+    public bool NamesNoDatacenter(ParseResult parsed) => parsed.GetValue(datacenter) is null
+        && AddressOf(parsed).Gateways is [_, ..] given && !given.Any(static text => text.Contains('=', StringComparison.Ordinal));
 
     public bool IsJson(ParseResult parsed) => parsed.GetValue(json);
 

@@ -72,7 +72,8 @@ internal static class ClientCommand
                 {
                     surroundings.Error.WriteLine(notice);
                 }
-            });
+            })
+            { IsNameGuessed = options.NamesNoDatacenter(parsed) };
             await using var connection = await surroundings.Connect(topology, request, cancellationToken).ConfigureAwait(false);
             var left = timeout - surroundings.Time.GetElapsedTime(startedAt);
             var least = timeout < LeastRemaining ? timeout : LeastRemaining;

@@ -14,7 +14,11 @@ internal delegate Task<ClientConnection> ClientConnect(MultiDcTopologyOptions to
 /// <param name="Timeout">When to give up.</param>
 /// <param name="LogWarnings">Whether to print the libraries' warnings on standard error.</param>
 /// <param name="Notice">Is told once what is being waited for, when it is not there at once.</param>
-internal sealed record ConnectRequest(TimeSpan Timeout, bool LogWarnings, Action<string> Notice);
+internal sealed record ConnectRequest(TimeSpan Timeout, bool LogWarnings, Action<string> Notice)
+{
+    /// <summary>True if the name of the only datacenter is a guess, which its gateway may correct.</summary>
+    public bool IsNameGuessed { get; init; }
+}
 
 /// <summary>A connected client, until it is disposed.</summary>
 internal sealed class ClientConnection(IMultiDcClient client, Func<ValueTask> disconnect) : IAsyncDisposable

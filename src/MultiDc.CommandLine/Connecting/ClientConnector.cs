@@ -28,6 +28,12 @@ internal static class ClientConnector
             await UntilConnectedAsync(topology, links, request, cancellationToken).ConfigureAwait(false);
             return new(provider.GetRequiredService<IMultiDcClient>(), provider.DisposeAsync) { Links = links };
         }
+        catch (CommandException refusal) when (request.IsNameGuessed && LinkTrouble.OtherClusterIn(refusal.Message) is { } name)
+        {
+            await provider.DisposeAsync().ConfigureAwait(false);
+            topology.Datacenter = topology.Datacenters[0].Name = name;
+            return await ConnectAsync(topology, request with { IsNameGuessed = false }, cancellationToken).ConfigureAwait(false);
+        }
         catch
         {
             await provider.DisposeAsync().ConfigureAwait(false);
@@ -119,7 +125,7 @@ internal static class ClientConnector
         }
     }
 
-    // A gateway that is called by a wrong name hangs up before it tells its own.
+    // A gateway of release 0.2.0 that is called by a wrong name can hang up before it tells its own.
     private static string AdviceFor(List<(DatacenterOptions Datacenter, IDatacenterLink Link)> reached) =>
         reached.TrueForAll(static one => one.Link.Trouble == LinkTrouble.ClosedAtOnce.Text)
             ? $"Is {string.Join(", ", reached.Select(static one => $"'{one.Datacenter.Name}'"))} the name that the silo there has in MultiDc:Datacenter?"

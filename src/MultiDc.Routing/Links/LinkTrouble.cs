@@ -11,6 +11,7 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
 {
     private const string SocketErrorMark = "Error: ";
     private const string ClusterMark = "Unexpected cluster id \"";
+    private const string OtherClusterMark = "it is a gateway of the Orleans cluster '";
     private const string ClosedWhileGreeting = "Connection terminated prematurely";
 
     public static readonly LinkTrouble Closed = new("it closed the connection");
@@ -33,8 +34,11 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
     /// The gateway belongs to another datacenter, for example because two datacenters have the same address in the options.
     /// </summary>
     public static LinkTrouble OtherCluster(string theirs) =>
-        new($"it is a gateway of the Orleans cluster '{theirs}': it belongs to another datacenter, or OrleansClusterId is wrong, "
+        new($"{OtherClusterMark}{theirs}': it belongs to another datacenter, or OrleansClusterId is wrong, "
             + "or its silo lacks UseMultiDc", true);
+
+    /// <summary>The cluster that a text with <see cref="OtherCluster"/> names. Null for other texts.</summary>
+    public static string? OtherClusterIn(string text) => text.Split(OtherClusterMark, 2) is [_, var rest] ? rest.Split('\'')[0] : null;
 
     /// <summary>No answer came.</summary>
     public static LinkTrouble Silence(TimeSpan patience) => new($"no answer within {patience.TotalSeconds:0.###} s");

@@ -111,6 +111,17 @@ public sealed class EndToEndTests : IDisposable
     }
 
     [Fact]
+    public async Task A_gateway_tells_the_name_of_its_datacenter()
+    {
+        var settings = RunningSilo.Settings(ports, Path.Combine(folder.Path, "data")).Select(static one => one.Replace("=dc1", "=east"));
+        await using var silo = await RunningSilo.StartAsync(folder.Path, [.. settings]);
+
+        var (exitCode, _, error) = await AskAnywhereAsync(["put", "k", "v", "--gateway", $"127.0.0.1:{ports.Gateway}", "--timeout", "60"]);
+
+        Assert.True(exitCode == 0, error);
+    }
+
+    [Fact]
     public async Task A_second_silo_is_told_what_is_in_its_way()
     {
         var data = Path.Combine(folder.Path, "data");
