@@ -98,7 +98,7 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
             var doubts = reads.Zip(again).Where(static pair => pair.First.Entry is null && pair.First.Revision != pair.Second.Revision);
             if (!KeyRead.AreOfOneMoment(again) && (await Task.WhenAll(doubts.Select(ProveAsync)).ConfigureAwait(false)).Contains(false))
             {
-                return null;
+                return deadline.Remaining == TimeSpan.Zero ? TooLate : null;
             }
         }
 

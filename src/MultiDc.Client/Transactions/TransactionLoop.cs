@@ -82,6 +82,14 @@ internal static class TransactionLoop
         var outcome = failure
             ?? await (thrown is null && writes.Length > 0 ? attempt.CommitAsync(reads, writes) : attempt.ValidateAsync(reads))
                 .ConfigureAwait(false);
+
+        // Keys of different moments may have led the function past a limit or a right.
+        if (outcome is Rejected { Reason: RejectionReason.InvalidArgument or RejectionReason.AccessDenied }
+            && await attempt.ValidateAsync(reads).ConfigureAwait(false) is null)
+        {
+            return (null, default);
+        }
+
         if (outcome is Applied)
         {
             thrown?.Throw();
