@@ -108,6 +108,7 @@ public sealed class TransactionTests : IDisposable
     [InlineData("throws", false)]
     [InlineData("throws", true)]
     [InlineData("writes", true)]
+    [InlineData("reads too much", true)]
     public async Task What_comes_of_keys_of_different_moments_never_reaches_the_caller(string end, bool isOneShard)
     {
         var (here, there) = await TransactionWorkloads.KeysOfTwoShardsAsync(Client);
@@ -128,6 +129,11 @@ public sealed class TransactionTests : IDisposable
             if (end == "writes")
             {
                 tx.Add($"{here}/lead", lead);
+            }
+
+            if (end == "reads too much" && lead > 0)
+            {
+                await tx.LoadAsync([.. Enumerable.Range(0, 200).Select(i => $"{here}/{i}")]);
             }
 
             return end == "throws" ? lead + (1 / (1 - lead)) - 1 : lead;
