@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Connecting;
+using MultiDc.Grains;
 using MultiDc.Host.Doctor;
 using MultiDc.Routing;
 using MultiDc.Routing.Links;
@@ -34,6 +35,11 @@ internal sealed class ConsoleDoctor(MultiDcTopologyOptions topology, IServicePro
         var facts = await new FactFinder(surroundings, topology, QuestionLimit, verbose: false, MachineNameResolver.Instance)
             .FindAsync(config: null, backups: null, default, silo.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping)
             .ConfigureAwait(false);
+        facts = facts with
+        {
+            Datacenters = await Task.WhenAll(facts.Datacenters.Select(one => AskAgainAsync(one, client.Links, surroundings.Time)))
+                .ConfigureAwait(false),
+        };
         var diagnosis = Examination.Of(facts);
         return new(
             facts.At.ToUnixTimeMilliseconds(),
@@ -42,5 +48,24 @@ internal sealed class ConsoleDoctor(MultiDcTopologyOptions topology, IServicePro
                     new ShownFinding(JsonNamingPolicy.CamelCase.ConvertName($"{one.Severity}"), one.Check, one.Text, one.Remedy)),
             ],
             [.. diagnosis.Unchecked.Take(MaxFindings).Select(static one => new MissedCheck(one.Check, one.Reason))]);
+    }
+
+    // A silo asks a gateway whom it reaches only when it connects. A gateway that had just started reached nobody then.
+    private static async Task<DatacenterFacts> AskAgainAsync(DatacenterFacts datacenter, IDatacenterLinks? links, TimeProvider time)
+    {
+        if (datacenter.System is null || links is null || !links.TryGetLink(datacenter.Name, out var link)
+            || !link.TryGetGrain<ISystemGrain>(datacenter.Name.Value, out var grain))
+        {
+            return datacenter;
+        }
+
+        try
+        {
+            return datacenter with { System = await grain.DescribeAsync().WaitAsync(QuestionLimit, time).ConfigureAwait(false) };
+        }
+        catch (Exception exception) when (exception is TimeoutException or OrleansException)
+        {
+            return new(datacenter.Name, false, exception.Message);
+        }
     }
 }

@@ -14,6 +14,9 @@ internal sealed partial class HistoryRecorder(
     // One late ping is no outage.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
+    // A silo that starts is too busy for its own pings. A silence that lasts is noted afterwards, with its true beginning.
+    private static readonly TimeSpan Starting = TimeSpan.FromSeconds(10);
+
     // A silo that starts learns of the datacenters that were added long ago.
     private static readonly TimeSpan Learning = TimeSpan.FromSeconds(30);
 
@@ -42,7 +45,7 @@ internal sealed partial class HistoryRecorder(
             {
                 journal.Hear(new(datacenter.Value), ago);
             }
-            else
+            else if (time.GetElapsedTime(startedAt) >= Starting)
             {
                 journal.Miss(new(datacenter.Value), Patience, remote.Trouble);
             }

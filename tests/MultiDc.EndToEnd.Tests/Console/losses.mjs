@@ -65,4 +65,7 @@ await withPage('losses', '#/', async page => {
   });
   console.log(JSON.stringify(load));
   assert.equal(load.lost, 0);
+
+  // The doctor must not go by what the silos told while they started.
+  await eventually(async () => assert.deepEqual((await ask('api/doctor')).findings.filter(one => one.severity === 'critical'), []));
 });
