@@ -42,7 +42,9 @@ export function Charts({ history, from, to }: { history: History; from: number; 
         <Chart id="datacenters" title="Requests per second by leader" scene={scenes.datacenters} format={rate} label={brief} />
         <Chart id="errors" title="Errors per second" scene={scenes.errors} format={rate} label={brief} />
       </div>
-      <p class="key"><span><i class="key-outage" />Outage</span><span><i class="key-loss" />Loss</span><span><i />Other event</span></p>
+      <p class="key">
+        <span><i class="key-outage" />Outage</span><span><i class="key-loss" />Fell silent</span><span><i />Other event</span>
+      </p>
     </>
   );
 }

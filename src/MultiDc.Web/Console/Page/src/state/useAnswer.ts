@@ -44,7 +44,7 @@ export function useAnswer<T>(path: string | null, { body, everyMs, isFinal, turn
       // Each refusal is a line in the audit log.
       const isOver = value === undefined ? failure?.kind === 'denied' : isFinal?.(value);
       if (isWanted) later(0);
-      else if (passes) later(retryMs);
+      else if (passes || failure?.kind === 'unknownKeyspace') later(retryMs); // A restore may be creating it.
       else if (everyMs && !isOver) later(everyMs);
       isBusy = isWanted = false;
     };

@@ -60,7 +60,7 @@ export function DataScreen() {
             <Empty title="Nothing to read">
               {named === undefined
                 ? 'There is no keyspace in which you may read.'
-                : <>You may read no keyspace of this name. <a href={addressOf('data')}>Show the others</a></>}
+                : <>There is no such keyspace, or you may not read it. <a href={addressOf('data')}>Show the others</a></>}
             </Empty>
           </div>
         );

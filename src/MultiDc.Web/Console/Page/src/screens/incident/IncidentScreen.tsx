@@ -78,7 +78,7 @@ export function IncidentScreen() {
 
         return (
           <>
-            <Steps incident={incident} />
+            <Steps incident={incident} all={incidents} />
             <div class="columns wide-first">
               <Card title="Timeline"><Events events={incident.timeline} since={incident.lastHeard} /></Card>
               <Others incidents={incidents} chosen={incident} />

@@ -16,17 +16,23 @@ const steps = [
 function Progress({ incident: { lastHeard, back, caughtUp } }: { incident: Incident }) {
   if (back === null) return <LiveBadge tone="bad">Ongoing for {age(siloTime.value - lastHeard)}</LiveBadge>;
   if (caughtUp === null) return <LiveBadge tone="warn">Catching up</LiveBadge>;
-  return <Badge tone="good">Over after {duration(caughtUp - lastHeard)}</Badge>;
+  return <Badge tone="good">Caught up after {duration(caughtUp - lastHeard)}</Badge>;
 }
 
 /** The five steps from the loss to the recovery. */
-export function Steps({ incident }: { incident: Incident }) {
-  const { title, datacenter, lastHeard, caughtUp, shardsElected, cause } = incident;
+export function Steps({ incident, all }: { incident: Incident; all: Incident[] }) {
+  const { title, datacenter, lastHeard, back, caughtUp, shardsElected, cause } = incident;
+
+  // Without a majority, the election comes only after the return.
+  const ordered = steps.every(([step]) => incident[step] !== null)
+    ? [...steps].sort(([one], [other]) => (incident[one] ?? 0) - (incident[other] ?? 0))
+    : steps;
+  const meanwhile = all.filter(one => one !== incident && one.lastHeard < (back ?? Infinity) && lastHeard < (one.back ?? Infinity));
   return (
     <div id="incident" data-datacenter={datacenter}>
       <Card title={capital(title)} note={day(lastHeard)} tools={<Progress incident={incident} />}>
         <ol class="steps">
-          {steps.map(([step, name, tone]) => {
+          {ordered.map(([step, name, tone]) => {
             const [at, Icon] = [incident[step], eventIcons[step]];
             const missing = caughtUp !== null ? 'none' : tone === 'plain' ? 'none so far' : 'not yet';
             return (
@@ -39,9 +45,10 @@ export function Steps({ incident }: { incident: Incident }) {
             );
           })}
         </ol>
-        {(shardsElected > 0 || cause) && (
+        {(shardsElected > 0 || cause !== null || meanwhile.length > 0) && (
           <p class="card-foot">
             {shardsElected > 0 && `${plural(shardsElected, 'shard')} got another leader. `}{cause && `Cause: ${sentence(cause)}`}
+            {meanwhile.length > 0 && ` At the same time: ${sentence(meanwhile.map(one => one.title).join('; '))}`}
           </p>
         )}
       </Card>

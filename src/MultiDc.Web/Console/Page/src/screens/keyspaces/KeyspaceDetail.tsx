@@ -32,7 +32,7 @@ export function KeyspaceDetail({ name, keyspace }: { name: string; keyspace: Key
   return (
     <>
       <div class="columns wide-first">
-        <Card title={`The ring of ${name}`} note="Coloured by the leader's datacenter">
+        <Card title={`The ring of ${name}`} note={keyspace?.kind !== 'registers' && "Coloured by the leader's datacenter"}>
           {keyspace?.kind === 'registers'
             ? <Empty title="Registers have no ring">Each key is agreed on by itself, without a leader.</Empty>
             : (

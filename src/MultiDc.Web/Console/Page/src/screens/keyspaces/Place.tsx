@@ -35,7 +35,7 @@ export function Place({ asked, answer, onAsk }: { asked: string; answer: Answer<
         <div id="place" role="status">
           {asked
             ? <Answered answer={answer}>{place => <Found asked={asked} place={place} />}</Answered>
-            : <p class="quiet">The ring marks the key's shard. The key need not exist.</p>}
+            : <p class="quiet">The key need not exist.</p>}
         </div>
       </div>
     </Card>
