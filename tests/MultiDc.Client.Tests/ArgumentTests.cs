@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Client.Hosting;
 using MultiDc.Client.Locks;
+using MultiDc.Client.Transactions;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Shards;
@@ -158,7 +159,8 @@ public sealed class ArgumentTests : IDisposable
         from method in type.GetMethods(BindingFlags.Public | BindingFlags.Static | BindingFlags.Instance | BindingFlags.DeclaredOnly)
         where !method.IsSpecialName
         select method is { IsGenericMethodDefinition: true, Name: var name }
-            && (name.Contains("Value", StringComparison.Ordinal) || name == nameof(MultiDcKeyspace.UpdateAsync))
+            && (name.Contains("Value", StringComparison.Ordinal) || name is nameof(MultiDcKeyspace.UpdateAsync)
+                or nameof(MultiDcClientTransactionExtensions.TransactAsync))
             ? method.MakeGenericMethod(typeof(int)) : method;
 
     // What it throws, or null.
@@ -176,6 +178,9 @@ public sealed class ArgumentTests : IDisposable
             var type when type == typeof(DistributedLock) || type == typeof(IHeldLock) => NewLock(),
             var type when type == typeof(IMultiDcLocks) => locks.WithoutGuards(new() { Keyspace = "orders" }),
             var type when type == typeof(Leadership) => new Leadership("candidate", NewLock()),
+            var type when type == typeof(MultiDcTransaction) => new MultiDcTransaction(
+                new(((IHasShardAccess)client).Shards, TheRing.Keyspaces.Single(), new(time, TimeSpan.FromSeconds(10)), default),
+                client.ValueSerializer),
             var type => throw new InvalidOperationException($"say here how a {type} is made"),
         };
         try
@@ -237,6 +242,10 @@ public sealed class ArgumentTests : IDisposable
         { ParameterType: var type } when type == typeof(TimeToLive) => new TimeToLive(TimeSpan.FromMinutes(1)),
         { ParameterType: var type } when type == typeof(Func<int, int>) => static (int number) => number,
         { ParameterType: var type } when type == typeof(Func<string, string>) => static (string _) => "text",
+        { ParameterType: var type } when type.IsAssignableFrom(typeof(Func<MultiDcTransaction, Task<int>>)) && type != typeof(object) =>
+            static (MultiDcTransaction _) => Task.FromResult(1),
+        { ParameterType: var type } when type == typeof(IEnumerable<string>) => Array.Empty<string>(),
+        { ParameterType: var type } when type == typeof(IEnumerable<ReadOnlyMemory<byte>>) => Array.Empty<ReadOnlyMemory<byte>>(),
         { ParameterType: var type } when type == typeof(KeyInterval) => KeyInterval.All,
         { ParameterType: var type } when type == typeof(IEnumerable<LeaseId>) => new LeaseId[] { new(1) },
         { ParameterType: var type } when type == typeof(IEnumerable<WriteOperation>) =>

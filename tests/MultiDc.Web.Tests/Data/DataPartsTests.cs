@@ -1,4 +1,6 @@
+using System.Diagnostics.Metrics;
 using System.Text;
+using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Client.Locks;
 using MultiDc.Web.Console.Data;
@@ -77,7 +79,9 @@ public sealed class DataPartsTests
     [Fact]
     public async Task Readers_and_streams_are_bounded()
     {
-        var limits = new DataLimits(null);
+        // A meter without a factory would show in the metrics of all other tests.
+        using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
+        var limits = new DataLimits(services.GetRequiredService<IMeterFactory>());
         var reads = Enumerable.Range(0, DataLimits.MaxReads + DataLimits.MaxWaitingReads).Select(_ => limits.EnterReadAsync(default))
             .ToArray();
         Assert.Equal(DataLimits.MaxReads, reads.Count(static read => read.IsCompleted));
