@@ -66,7 +66,8 @@ internal sealed class ConnectOptions
         HelpName = "pattern",
     };
 
-    private readonly Option<string?> datacenter = new("--datacenter", "-d") { Description = "The datacenter to ask first. Default: the first", HelpName = "name" };
+    private readonly Option<string?> datacenter =
+        new("--datacenter", "-d") { Description = "The datacenter to ask first. Default: the first", HelpName = "name" };
 
     private readonly Option<double> timeoutSeconds = DurationOption.Create(
         "--timeout",
