@@ -70,7 +70,8 @@ public static class OperationLimits
     };
 
     /// <summary>The number of bytes of keys and values in an operation, even if it is not well formed.</summary>
-    public static long BytesOf(WriteOperation operation) => operation is BatchOperation batch ? BytesOfBatch(batch) : BytesOfOne(operation);
+    public static long BytesOf(WriteOperation operation) =>
+        operation?.Content is BatchOperation batch ? BytesOfBatch(batch) : BytesOfOne(operation);
 
     private static long BytesOfBatch(BatchOperation batch)
     {

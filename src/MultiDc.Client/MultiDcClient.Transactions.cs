@@ -9,6 +9,44 @@ internal sealed partial class MultiDcClient : IHasShardAccess
 {
     public IShardAccess Shards => new ShardAccess(this, ring, options, time);
 
+    private async Task<WriteResult> WriteAcrossShardsAsync(
+        KeyspaceDescriptor keyspace, BatchOperation batch, Deadline deadline, CancellationToken cancellationToken)
+    {
+        // An operator may just have turned transactions on.
+        if (!keyspace.HasTransactions && await ring.RefreshAsync(cancellationToken).ConfigureAwait(false) is { } newest
+            && newest.TryGetKeyspace(keyspace.Name, out var found))
+        {
+            if (found.Group != keyspace.Group)
+            {
+                return new Rejected(RejectionReason.UnknownKeyspace, $"keyspace '{keyspace.Name}' was dropped and created again");
+            }
+
+            keyspace = found;
+        }
+
+        var sent = TransactionLimits.Address(keyspace, batch);
+        if (TransactionLimits.DescribeProblem(keyspace, sent) is { } problem)
+        {
+            return new Rejected(RejectionReason.InvalidArgument, problem);
+        }
+
+        var decider = keyspace.ShardOf(sent.Key.Span);
+        var noted = session is null ? []
+            : sent.Keys.Append(sent.Key).Select(key => keyspace.ShardOf(key.Span)).Distinct()
+                .ToDictionary(shard => shard.Number, session.Begin);
+        var result = await router.WriteAsync(decider, keyspace.FullPlaces, sent, deadline.Remaining, cancellationToken)
+            .ConfigureAwait(false);
+
+        // A replica that has reached the revision of a prepare has the intent, so a read waits for it.
+        foreach (var (shard, write) in noted)
+        {
+            write.Note(shard == decider.Number ? (result as Applied)?.Revision ?? (result as Rejected)?.Revision ?? default
+                : (result as AppliedBatch)?.OtherShards?.GetValueOrDefault(shard) ?? default);
+        }
+
+        return result;
+    }
+
     private async Task<ReadResult[]> ReadOfShardAsync(
         KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, TimeSpan timeout, CancellationToken cancellationToken)
     {

@@ -192,9 +192,7 @@ internal sealed partial class MultiDcClient(
         var shard = RingSnapshot.ShardOf(descriptor, operation.Key.Span);
         if (operation is BatchOperation batch && HasKeyOfOtherShard(descriptor, batch, shard))
         {
-            return Task.FromResult<WriteResult>(new Rejected(
-                RejectionReason.InvalidArgument,
-                $"the keys of the batch are in different shards: {(descriptor.Partitioning == Partitioning.Hash ? "give them a common {tag}" : "the keyspace is split between them")}"));
+            return WriteAcrossShardsAsync(descriptor, batch, deadline, cancellationToken);
         }
 
         var noted = session?.Begin(shard);

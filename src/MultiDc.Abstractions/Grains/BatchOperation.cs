@@ -9,8 +9,10 @@ namespace MultiDc.Grains;
 /// counts as written once.
 /// </summary>
 /// <remarks>
-/// All keys must be in one shard, so give them a common <c>{tag}</c> (see <see cref="Ring.HashRange.PartitionOf"/>). Without a tag, keys
-/// share a shard only by chance. A batch has at most <see cref="MaxCompares"/> comparisons, <see cref="MaxOperations"/> operations in each
+/// All keys must be in one shard, so give them a common <c>{tag}</c> (see <see cref="Ring.HashRange.PartitionOf"/>). In a keyspace with
+/// <see cref="Ring.KeyspaceDescriptor.HasTransactions"/> they may be in several, see <see cref="TransactionLimits"/>. Such a batch has no
+/// <c>Else</c>, and each shard changes its keys at a revision of its own.
+/// A batch has at most <see cref="MaxCompares"/> comparisons, <see cref="MaxOperations"/> operations in each
 /// branch, and <see cref="MaxBytes"/> bytes of keys and values. Its results may have <see cref="MaxResultBytes"/>, because the shard keeps
 /// them for a retry.
 /// </remarks>
@@ -50,6 +52,10 @@ public sealed record BatchOperation(
         var batch = new BatchOperation(default, [.. conditions ?? []], [.. then ?? []], [.. otherwise ?? []]);
         return batch with { Key = batch.Keys.FirstOrDefault() };
     }
+
+    /// <summary>True if a client sends it to be committed in several shards. Its key then names the shard that decides.</summary>
+    [Id(3)]
+    internal bool SpansShards { get; init; }
 
     /// <summary>All keys of both branches and of the comparisons.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Keys => If.Select(static c => c.Key).Concat(Then.Concat(Else).Select(static o => o.Key));

@@ -152,6 +152,10 @@ public sealed record ReadManyRequest([property: Id(0)] ReadRequest[] Reads) : IT
     /// <inheritdoc cref="WriteRequest.Ticket"/>
     [Id(1)]
     public byte[]? Ticket { get; init; }
+
+    /// <summary>True if the reads are of one caller, so that all of them may wait for a transaction that holds a key.</summary>
+    [Id(2)]
+    internal bool MayWait { get; init; }
 }
 
 /// <summary>The results of several reads.</summary>
@@ -229,6 +233,10 @@ public sealed record ScanRequest(
     /// <summary>True if any replica may answer from its own state, of any age. Silos up to release 0.2.0 answer only as leaders.</summary>
     [Id(8)]
     internal bool MayBeStale { get; init; }
+
+    /// <summary>Silos up to release 0.2.0 ignore this, and return a page.</summary>
+    [Id(9)]
+    internal CutStep Cut { get; init; }
 }
 
 /// <summary>A page of a scan, or why there is none.</summary>
@@ -244,6 +252,10 @@ public sealed record ScanReply(
     /// <summary>True if the entries are in descending order, as requested by <see cref="ScanRequest.Backwards"/>.</summary>
     [Id(4)]
     public bool IsBackwards { get; init; }
+
+    /// <summary>For a <see cref="CutStep"/>: no key has changed after this revision. Null if an intent may change one.</summary>
+    [Id(5)]
+    internal Revision? UnchangedSince { get; init; }
 }
 
 /// <summary>The status of a replica.</summary>

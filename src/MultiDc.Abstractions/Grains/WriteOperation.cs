@@ -8,6 +8,9 @@ public abstract record WriteOperation([property: Id(0)] ReadOnlyMemory<byte> Key
     /// <summary>A fencing token, which must not be stale. Null if none.</summary>
     [Id(1)]
     public Guard? Guard { get; init; }
+
+    /// <summary>The operation that has the keys and values. The silos' steps of a transaction wrap one.</summary>
+    internal virtual WriteOperation Content => this;
 }
 
 /// <summary>Sets the value.</summary>

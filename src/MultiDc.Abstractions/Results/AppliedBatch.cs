@@ -3,12 +3,18 @@ using System.Collections.Immutable;
 namespace MultiDc;
 
 /// <summary>One branch of a <see cref="Grains.BatchOperation"/> has run, completely and once. A retry gets the same result.</summary>
-/// <param name="Revision">The revision it made, of all keys that it changed.</param>
+/// <param name="Revision">
+/// The revision it made, of all keys that it changed. Over several shards, it is that of the keys in only one of them.
+/// </param>
 /// <param name="Succeeded">True if all comparisons held and <c>Then</c> has run. False if <c>Else</c> has run.</param>
 /// <param name="Results">The results of the branch's operations, in their order.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.AppliedBatch")]
 public sealed record AppliedBatch(Revision Revision, [property: Id(0)] bool Succeeded, [property: Id(1)] ImmutableArray<StepResult> Results) : Applied(Revision)
 {
+    /// <summary>For a batch over several shards: by the number of each other shard, the revision at which it took part.</summary>
+    [Id(2)]
+    internal Dictionary<int, Revision>? OtherShards { get; init; }
+
     /// <inheritdoc/>
     public bool Equals(AppliedBatch? other) => base.Equals(other) && Succeeded == other!.Succeeded && Results.SequenceEqual(other.Results);
 

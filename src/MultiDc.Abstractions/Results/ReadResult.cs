@@ -78,6 +78,10 @@ public sealed record ReadRejected(
     [Id(6), JsonIgnore]
     public int LeaderOrdinal { get; init; }
 
+    /// <inheritdoc cref="Rejected.MustWait"/>
+    [Id(7)]
+    internal bool MustWait { get; init; }
+
     /// <summary>Where the leader was last seen, if known.</summary>
     [JsonIgnore]
     public ReplicaPlace? LeaderPlace => Leader is { } leader ? new(leader, Math.Max(1, LeaderOrdinal)) : null;

@@ -60,7 +60,9 @@ public enum RejectionReason
     /// </summary>
     OutOfRange = 22,
 
-    /// <summary>There is no room for another such thing: a guard, a lease, a key of a lease, a role, or a keyspace.</summary>
+    /// <summary>
+    /// There is no room for another such thing: a guard, a lease, a key of a lease, a transaction, a role, or a keyspace.
+    /// </summary>
     LimitReached = 23,
 
     /// <summary>The lease does not exist in this shard, has expired, or was revoked.</summary>

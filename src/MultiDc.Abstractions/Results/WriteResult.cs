@@ -51,6 +51,10 @@ public sealed record Rejected(
     [Id(6), JsonIgnore]
     public int LeaderOrdinal { get; init; }
 
+    /// <summary>True if the request has to wait, which would delay others in a shared call. The router sends it again, alone.</summary>
+    [Id(7)]
+    internal bool MustWait { get; init; }
+
     /// <summary>Where the leader was last seen, if known.</summary>
     [JsonIgnore]
     public ReplicaPlace? LeaderPlace => Leader is { } leader ? new(leader, Math.Max(1, LeaderOrdinal)) : null;

@@ -28,6 +28,10 @@ public sealed record KeyspaceChange
     [Id(4)]
     public long? MaxShardBytes { get; init; }
 
+    /// <summary>True turns <see cref="KeyspaceDescriptor.HasTransactions"/> on. Nothing turns it off.</summary>
+    [Id(5)]
+    public bool TurnsTransactionsOn { get; init; }
+
     /// <summary>The keyspace with the change.</summary>
     public KeyspaceDescriptor ApplyTo(KeyspaceDescriptor keyspace) => (keyspace ?? throw new ArgumentNullException(nameof(keyspace))) with
     {
@@ -38,5 +42,6 @@ public sealed record KeyspaceChange
         MaxValueBytes = MaxValueBytes is null ? keyspace.MaxValueBytes : MaxValueBytes == KeyLimits.MaxValueBytes ? null : MaxValueBytes,
         MaxShardBytes = MaxShardBytes is null ? keyspace.MaxShardBytes : MaxShardBytes == 0 ? null : MaxShardBytes,
         Survives = Survives ?? keyspace.Survives,
+        HasTransactions = keyspace.HasTransactions || TurnsTransactionsOn,
     };
 }

@@ -126,6 +126,12 @@ public sealed record KeyspaceDescriptor(
     [Id(22)]
     public AcceptorSet? NextAcceptors { get; init; }
 
+    /// <summary>
+    /// True if a batch or transaction may write in several shards, see <see cref="TransactionLimits"/>. It can be turned on, but not off.
+    /// </summary>
+    [Id(23)]
+    public bool HasTransactions { get; init; }
+
     /// <summary>With registers: one hidden group for each of <see cref="Datacenters"/>, with one shard and one replica.</summary>
     internal ImmutableArray<KeyspaceDescriptor> Acceptors
     {
@@ -243,7 +249,8 @@ public sealed record KeyspaceDescriptor(
     public bool HasOneReplicaEach => Replicas.IsDefaultOrEmpty || Replicas.All(static count => count == 1);
 
     /// <summary>True if all options that can be changed have their defaults.</summary>
-    internal bool IsUnaltered => Leaders.IsEmpty && ReadDefault is null && MaxValueBytes is null && MaxShardBytes is null && Survives is null;
+    internal bool IsUnaltered =>
+        Leaders.IsEmpty && ReadDefault is null && MaxValueBytes is null && MaxShardBytes is null && Survives is null && !HasTransactions;
 
     /// <summary>A keyspace whose shards are ranges of keys.</summary>
     /// <param name="name">See <see cref="Names"/>.</param>
@@ -380,7 +387,7 @@ public sealed record KeyspaceDescriptor(
     /// <inheritdoc/>
     public bool Equals(KeyspaceDescriptor? other) => other is not null && Name == other.Name && Incarnation == other.Incarnation && DescribeOther(other) is null
         && Leaders.SequenceEqual(other.Leaders) && ReadDefault == other.ReadDefault && MaxValueBytes == other.MaxValueBytes
-        && MaxShardBytes == other.MaxShardBytes && Survives == other.Survives
+        && MaxShardBytes == other.MaxShardBytes && Survives == other.Survives && HasTransactions == other.HasTransactions
         && AcceptorGeneration == other.AcceptorGeneration && NextAcceptors == other.NextAcceptors
         && ReplicasChange == other.ReplicasChange && (ReplicasAfter.IsDefault ? [] : ReplicasAfter).SequenceEqual(other.ReplicasAfter.IsDefault ? [] : other.ReplicasAfter);
 
@@ -415,6 +422,7 @@ public sealed record KeyspaceDescriptor(
         : !Leaders.IsEmpty ? "which have no leaders"
         : ReadDefault is not null ? "which have no default for reads: all reads are linearizable"
         : MaxShardBytes is not null ? "which have no shards whose size could be limited"
+        : HasTransactions ? "which have no transactions: each key is decided by itself"
         : MaxValueBytes > RegisterLimits.MaxValueBytes ? $"whose values have at most {RegisterLimits.MaxValueBytes} bytes"
         : null;
 

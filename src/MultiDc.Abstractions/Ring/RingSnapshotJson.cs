@@ -10,17 +10,18 @@ namespace MultiDc.Ring;
 /// <c>maxShardBytes</c> and <c>replicas</c>. Format 5 adds <c>replicasAfter</c>, <c>replicasChange</c>, <c>ringShard</c> and
 /// <c>datacenters</c>. Format 6 adds <c>dropped</c>, because a silo that ignored it would erase these keyspaces. Format 7 adds
 /// <c>firstIndex</c> and <c>droppedFirstIndex</c>, because a silo that ignored them would found replicas with another log. Format 8 adds
-/// <c>acceptorGeneration</c>, which marks a keyspace of registers, and <c>nextAcceptors</c>.
+/// <c>acceptorGeneration</c>, which marks a keyspace of registers, and <c>nextAcceptors</c>. Format 9 adds <c>transactions</c>.
 /// A ring is written in the lowest format that can hold it.
 /// Members can have a <c>protocol</c> in any format, and the ring a <c>founding</c>. Silos that do not know them leave them out.
 /// </remarks>
 public static class RingSnapshotJson
 {
     /// <summary>The highest format that this version reads.</summary>
-    public const int Format = 8;
+    public const int Format = 9;
 
     private const string Silo = "silo";
     private const string Datacenter = "datacenter";
+    private const int FormatWithoutTransactions = 8;
     private const int FormatWithoutRegisters = 7;
     private const int FormatWithoutFirstIndexes = 6;
     private const int FormatWithoutDroppedKeyspaces = 5;
@@ -32,7 +33,8 @@ public static class RingSnapshotJson
     /// <summary>Converts a snapshot to bytes.</summary>
     public static byte[] Serialize(RingSnapshot snapshot) => JsonSerializer.SerializeToUtf8Bytes(
         new Stored(
-            snapshot.Keyspaces.Concat(snapshot.DroppedKeyspaces.Select(static d => d.Keyspace)).Any(static k => k.HasRegisters) ? Format
+            KeptKeyspaces(snapshot).Any(static k => k.HasTransactions) ? Format
+                : KeptKeyspaces(snapshot).Any(static k => k.HasRegisters) ? FormatWithoutTransactions
                 : snapshot.DroppedFirstIndex > 0 || snapshot.Keyspaces.Any(static k => k.FirstIndex > 0) ? FormatWithoutRegisters
                 : !snapshot.DroppedKeyspaces.IsEmpty ? FormatWithoutFirstIndexes
                 : !snapshot.AddedDatacenters.IsEmpty || snapshot.RingShard is not null
@@ -110,6 +112,9 @@ public static class RingSnapshotJson
         }
     }
 
+    private static IEnumerable<KeyspaceDescriptor> KeptKeyspaces(RingSnapshot snapshot) =>
+        snapshot.Keyspaces.Concat(snapshot.DroppedKeyspaces.Select(static d => d.Keyspace));
+
     private static StoredKeyspace ToStored(KeyspaceDescriptor k) => new StoredKeyspace(
             k.Name, k.ShardCount, [.. k.Datacenters.Select(static d => d.Value)], k.Witnesses.IsDefaultOrEmpty ? null : [.. k.Witnesses.Select(static d => d.Value)],
             k.Partitioning == Partitioning.Hash ? null : [.. k.SplitPoints.IsDefault ? [] : k.SplitPoints.Select(static split => split.ToArray())],
@@ -124,7 +129,8 @@ public static class RingSnapshotJson
             k.IsChangingReplicas ? k.ReplicasChange : null,
             k.FirstIndex == 0 ? null : k.FirstIndex,
             k.HasRegisters ? k.AcceptorGeneration : null,
-            k.NextAcceptors is { } next ? new(next.Generation, [.. next.Datacenters.Select(static d => d.Value)]) : null);
+            k.NextAcceptors is { } next ? new(next.Generation, [.. next.Datacenters.Select(static d => d.Value)]) : null,
+            k.HasTransactions ? true : null);
 
     private static KeyspaceDescriptor FromStored(StoredKeyspace k) => new KeyspaceDescriptor(
         k.Name, k.ShardCount, [.. k.Datacenters.Select(static d => new DatacenterId(d))], [.. (k.Witnesses ?? []).Select(static d => new DatacenterId(d))])
@@ -141,6 +147,7 @@ public static class RingSnapshotJson
         ReplicasAfter = [.. k.ReplicasAfter ?? []],
         ReplicasChange = k.ReplicasChange ?? 0,
         FirstIndex = k.FirstIndex ?? 0,
+        HasTransactions = k.Transactions ?? false,
         HasRegisters = k.AcceptorGeneration is not null,
         AcceptorGeneration = k.AcceptorGeneration ?? 0,
         NextAcceptors = k.NextAcceptors is { } next
@@ -174,6 +181,7 @@ public static class RingSnapshotJson
             && (k.ReadDefault is null || ReadDefault.TryParse(k.ReadDefault, out _))
             && (k.FirstIndex is null || stored.Format > FormatWithoutFirstIndexes)
             && (k is { AcceptorGeneration: null, NextAcceptors: null } || AreAcceptorsComplete(k, stored))
+            && (k.Transactions is null || (stored.Format > FormatWithoutTransactions && k.AcceptorGeneration is null))
             && (k.Survives is null or Silo or Datacenter));
 
     private static bool AreAcceptorsComplete(StoredKeyspace k, Stored stored) => stored.Format > FormatWithoutRegisters
@@ -207,7 +215,7 @@ public static class RingSnapshotJson
     internal sealed record StoredKeyspace(string Name, int ShardCount, ImmutableArray<string> Datacenters, string[]? Witnesses = null,
         byte[][]? SplitPoints = null, string[]? PreferredLeaders = null, string? ReadDefault = null, int? MaxValueBytes = null, string? Survives = null, ulong? Incarnation = null, long? MaxShardBytes = null,
         int[]? Replicas = null, int[]? ReplicasAfter = null, ulong? ReplicasChange = null, ulong? FirstIndex = null,
-        ulong? AcceptorGeneration = null, StoredAcceptors? NextAcceptors = null);
+        ulong? AcceptorGeneration = null, StoredAcceptors? NextAcceptors = null, bool? Transactions = null);
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

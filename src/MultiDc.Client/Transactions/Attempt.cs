@@ -47,13 +47,8 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
     /// <summary>Sends the writes in one batch, on the condition that all keys are as they were read.</summary>
     public async Task<WriteResult?> CommitAsync(KeyRead[] reads, WriteOperation[] writes)
     {
-        // The conditions and the writes meet in one log entry. So it does not matter what happened to a key in between.
+        // The conditions and the writes meet at one moment. So it does not matter what happened to a key in between.
         var batch = BatchOperation.Of(reads.Select(static read => read.Condition), writes);
-        if (DescribeSeveralShards(batch) is { } several)
-        {
-            return new Rejected(RejectionReason.InvalidArgument, several);
-        }
-
         if (await shards.ConfirmAsync(keyspace, deadline.Remaining, cancellationToken).ConfigureAwait(false) is { } problem)
         {
             return problem;
@@ -107,17 +102,5 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
 
         Task<bool> ProveAsync((KeyRead First, KeyRead Second) pair) =>
             shards.ProveUnwrittenAsync(keyspace, pair.First, pair.Second.Revision, deadline.Remaining, cancellationToken);
-    }
-
-    private string? DescribeSeveralShards(BatchOperation batch)
-    {
-        var shard = keyspace.ShardOf(batch.Key.Span);
-        var remedy = keyspace.Partitioning == Partitioning.Hash
-            ? "Give them a common {tag}"
-            : "The keyspace is split between them, and a {tag} counts only in keyspaces with hashed keys";
-        return batch.Keys.Where(key => keyspace.ShardOf(key.Span) != shard)
-            .Select(other => $"a transaction that writes must stay in one shard, but {ResultText.Of(batch.Key)} and "
-                + $"{ResultText.Of(other)} are in different ones. {remedy}")
-            .FirstOrDefault();
     }
 }

@@ -22,6 +22,10 @@ internal sealed class ReplicaBatchers(ReplicaAddress replica, BundleWay way, Wri
     /// <summary>Linearizable reads that go to this replica alone.</summary>
     public CallBatcher<ReadRequest, ReadResult> Reads { get; } = new(reads.AskOneAsync, reads.AskManyAsync, reads.BytesOf, time);
 
+    public Task<WriteResult> WriteAloneAsync(IReplicaGrain grain, WriteRequest request) => writes.AskOneAsync(grain, request);
+
+    public Task<ReadResult> ReadAloneAsync(IReplicaGrain grain, ReadRequest request) => reads.AskOneAsync(grain, request);
+
     /// <summary>The way that the next request shares with other shards. Null if it must go to this replica alone.</summary>
     public BundleWay? FindWay(IDatacenterLink link) => way.IsOpen(link) && !apart.IsOn ? way : null;
 

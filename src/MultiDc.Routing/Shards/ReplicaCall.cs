@@ -17,11 +17,16 @@ internal readonly record struct ReplicaCall(
 {
     private BundleWay? Way => Link is null ? null : Batchers.FindWay(Link);
 
+    /// <summary>True if the request may wait at the replica, so that it must not share a call.</summary>
+    public bool IsAlone { get; init; }
+
     /// <summary>Writes, together with others.</summary>
-    public Task<WriteResult> WriteAsync(WriteRequest request) =>
-        Way?.Writes.AskAsync(this, request) ?? Batchers.Writes.AskAsync(Grain, request, Timeout, Lost);
+    public Task<WriteResult> WriteAsync(WriteRequest request) => IsAlone
+        ? Batchers.WriteAloneAsync(Grain, request).WaitAsync(Lost)
+        : Way?.Writes.AskAsync(this, request) ?? Batchers.Writes.AskAsync(Grain, request, Timeout, Lost);
 
     /// <summary>Reads one key linearizably, together with others.</summary>
-    public Task<ReadResult> ReadAsync(ReadRequest request) =>
-        Way?.Reads.AskAsync(this, request) ?? Batchers.Reads.AskAsync(Grain, request, Timeout, Lost);
+    public Task<ReadResult> ReadAsync(ReadRequest request) => IsAlone
+        ? Batchers.ReadAloneAsync(Grain, request).WaitAsync(Lost)
+        : Way?.Reads.AskAsync(this, request) ?? Batchers.Reads.AskAsync(Grain, request, Timeout, Lost);
 }

@@ -39,6 +39,9 @@ internal sealed partial class ShardRequest(
     /// <summary>Whether the request is a write. Writes have a limit of their own.</summary>
     public bool IsWrite { get; init; }
 
+    /// <inheritdoc cref="ReplicaCall.IsAlone"/>
+    public bool IsAlone { get; set; }
+
     /// <summary>
     /// Why there are no more attempts although time is left: this process has no connection to the leader's datacenter, or the shard does
     /// not exist any more. Null if that is not the case.
@@ -93,7 +96,7 @@ internal sealed partial class ShardRequest(
         var sentAt = time.GetTimestamp();
         try
         {
-            var call = send(new(grain, batcher, patience, Through is null ? link : null, lost));
+            var call = send(new(grain, batcher, patience, Through is null ? link : null, lost) { IsAlone = IsAlone });
             var (left, late) = (patience + ReplyAllowance, attemptTimeout - (0.75 * options.AttemptTimeout));
             if (Inquiries is not null && late < patience)
             {
@@ -158,6 +161,9 @@ internal sealed partial class ShardRequest(
 
         return null;
     }
+
+    /// <summary>The replica has said that the request must wait. True if it shall be sent again at once, alone.</summary>
+    public bool TryGoAlone() => !IsAlone && Remaining > TimeSpan.Zero && (IsAlone = true);
 
     /// <summary>Replaces a rejection by the reason in <see cref="Missing"/>, if there is one.</summary>
     public WriteResult Explain(WriteResult outcome) => outcome switch

@@ -41,7 +41,8 @@ public sealed partial class ShardRouter
         CancellationToken cancellationToken) =>
         ReadFromLeaderAsync<ReadManyReply>(
             NewRequest(shard, replicas, timeout, cancellationToken),
-            call => call.Grain.ReadManyAsync(new([.. keys.Select(key => new ReadRequest(key, call.Timeout))])).WaitAsync(call.Lost),
+            call => call.Grain.ReadManyAsync(new([.. keys.Select(key => new ReadRequest(key, call.Timeout))]) { MayWait = true })
+                .WaitAsync(call.Lost),
             static rejection => new([rejection]));
 
     /// <summary>Reads the next changes of a key from the last known leader, which is the first to have them. It waits for none.</summary>
@@ -89,6 +90,9 @@ public sealed partial class ShardRouter
                                 request.Missing ?? $"no leader answered within the time limit: {request.Explain(rejection.Detail)}")));
                         }
 
+                        break;
+
+                    case RejectionReason.Overloaded when rejection.MustWait && request.TryGoAlone():
                         break;
 
                     case RejectionReason.Overloaded:

@@ -21,6 +21,7 @@ public sealed partial class ShardRouter
     {
         using var span = RequestSpans.Begin("write", shard);
         var request = NewRequest(shard, replicas, timeout, cancellationToken, isWrite: true);
+        request.IsAlone = operation is BatchOperation { SpansShards: true };
 
         // If this returns a time, the request is refused, and may be tried again after that time.
         if (await request.EnterOrRefuseAsync().ConfigureAwait(false) is { } retryAfter)
@@ -60,6 +61,11 @@ public sealed partial class ShardRouter
                 if (rejection is { Reason: RejectionReason.SessionExpired })
                 {
                     session.Forget();
+                }
+
+                if (rejection is { MustWait: true } && request.TryGoAlone())
+                {
+                    continue;
                 }
 
                 var action = AttemptDecision.Decide(outcome, mayHaveHappened);

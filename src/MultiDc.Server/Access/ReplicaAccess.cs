@@ -70,6 +70,7 @@ internal sealed class ReplicaAccess(
     {
         WriteRequest write => OperationRights.FindMissing(rights, write.Operation),
         OpenSessionRequest => rights.HasSome(AccessRight.Write) ? null : new(AccessRight.Write, null),
+        ScanRequest { Cut: > CutStep.Look } => OperationRights.Find(rights, AccessRight.Write, default),
         LeaseReadRequest => rights.HasSome(AccessRight.Read) ? null : new(AccessRight.Read, null),
 
         // Every user may see how the replicas are.

@@ -32,6 +32,15 @@ internal sealed class ReplicaMetrics : IDisposable
         CallsWaitingForLeader = meter.CreateUpDownCounter<long>(
             "multidc.replica.calls.waiting", "{call}",
             "Calls of clients that wait while their replica gives up or takes over the leadership.");
+        CallsWaitingForTransactions = meter.CreateUpDownCounter<long>(
+            "multidc.transactions.waiting", "{request}",
+            "Requests that wait for a transaction or a backup's pause, and batches over several shards that this silo coordinates.");
+        OpenTransactions = meter.CreateUpDownCounter<long>(
+            "multidc.transactions.open", "{transaction}",
+            "Transactions in shards that this silo leads, by state: prepared ones hold keys, committed ones wait for other shards.");
+        TransactionAttempts = meter.CreateCounter<long>(
+            "multidc.transactions.attempts", "{attempt}",
+            "Attempts at batches over several shards, by outcome: committed, aborted, repeated or unknown.");
         FoundingsWaiting = meter.CreateUpDownCounter<long>("multidc.replica.foundings.waiting", "{replica}", "Replicas of this silo that wait for their turn to be founded.");
         LeadershipsWon = meter.CreateCounter<long>("multidc.raft.leaderships.won", "{leadership}", "Elections won by replicas of this silo.");
         Suspicions = meter.CreateCounter<long>(
@@ -89,6 +98,12 @@ internal sealed class ReplicaMetrics : IDisposable
     public Counter<long> RequestsRefused { get; }
 
     public UpDownCounter<long> CallsWaitingForLeader { get; }
+
+    public UpDownCounter<long> CallsWaitingForTransactions { get; }
+
+    public UpDownCounter<long> OpenTransactions { get; }
+
+    public Counter<long> TransactionAttempts { get; }
 
     public UpDownCounter<long> FoundingsWaiting { get; }
 

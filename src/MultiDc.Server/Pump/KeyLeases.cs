@@ -62,7 +62,7 @@ internal sealed class KeyLeases(
     }
 
     /// <summary>Call this after each round of the pump.</summary>
-    public void Keep()
+    public void Keep(bool mayExpire)
     {
         var (isReset, changes) = stateMachine.TakeLeaseChanges();
         if (isReset || changes.Count > 0)
@@ -84,7 +84,7 @@ internal sealed class KeyLeases(
             AskOthers();
         }
 
-        if (node.Role == RaftRole.Leader)
+        if (node.Role == RaftRole.Leader && mayExpire)
         {
             ProposeExpiries(clock);
         }

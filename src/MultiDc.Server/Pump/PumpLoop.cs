@@ -60,6 +60,7 @@ internal sealed partial class PumpLoop
         placement = new(setup, Node);
         suspicion = new(setup, Node);
         KeyLeases = new(setup, Node, stateMachine, inbox, turns, background, stopping.Token);
+        Pause = new(setup.Time);
         Clock = new(setup.Time, Node, stateMachine, inbox, turns);
         Lease = new(Node, storage, readClock, usesLeases && storage.CanBeReadAnywhere);
         stamp = new(setup.Stamps, setup.Sender.OpeningId, storage);
@@ -94,6 +95,15 @@ internal sealed partial class PumpLoop
     public KeyLeases KeyLeases { get; }
 
     public ShardClock Clock { get; }
+
+    public WritePause Pause { get; }
+
+    public OpenTransactions Open => stateMachine.Open;
+
+    public LogIndex LastChange => stateMachine.LastChange;
+
+    /// <inheritdoc cref="ReplicaPump.WhileTransactionsAreOpen"/>
+    public Action? KeepTransactions { get; set; }
 
     public int OpenProposals => proposals.Count;
 
@@ -149,8 +159,15 @@ internal sealed partial class PumpLoop
             Lease.Publish();
             Status.Publish();
             placement.Follow();
-            KeyLeases.Keep();
-            Clock.Keep();
+            KeyLeases.Keep(mayExpire: !Pause.IsOn);
+            Clock.Keep(mayExpire: !Pause.IsOn);
+            if (!Open.IsEmpty && Node.Role == RaftRole.Leader)
+            {
+                // A silent group would not notice the loss of its leader, and its keys would stay held.
+                Node.Wake();
+                KeepTransactions?.Invoke();
+            }
+
             ExpectTicks();
             refillStreams.Begin();
             compaction.BeginIfLarge();

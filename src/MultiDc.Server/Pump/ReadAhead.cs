@@ -114,12 +114,12 @@ internal sealed class ReadAhead(IReplicaState state, TimeProvider time)
         }
     }
 
-    private static IEnumerable<ReadOnlyMemory<byte>> KeysOf(WriteOperation operation) => operation switch
+    private static IEnumerable<ReadOnlyMemory<byte>> KeysOf(WriteOperation operation) => operation.Content switch
     {
         BatchOperation batch => batch.Keys,
 
         // Their keys only name the shard.
-        GrantLeaseOperation or KeepAliveOperation or RevokeLeaseOperation or ForgetGuardOperation => [],
+        GrantLeaseOperation or KeepAliveOperation or RevokeLeaseOperation or ForgetGuardOperation or TransactionStep => [],
         _ => [operation.Key],
     };
 }

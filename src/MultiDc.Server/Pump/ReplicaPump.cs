@@ -57,6 +57,18 @@ internal sealed class ReplicaPump : IAsyncDisposable
     /// <summary>The bytes of all keys and values.</summary>
     public StateSize Size => loop.Size;
 
+    /// <summary>The intents and decisions of the state.</summary>
+    public OpenTransactions Open => loop.Open;
+
+    /// <inheritdoc cref="KeyValueStateMachine.LastChange"/>
+    public LogIndex LastChange => loop.LastChange;
+
+    /// <inheritdoc cref="WritePause"/>
+    public WritePause Pause => loop.Pause;
+
+    /// <summary>Calls after each round, on the pump's turn, while this replica leads and its state has intents or decisions.</summary>
+    public void WhileTransactionsAreOpen(Action call) => loop.KeepTransactions = call;
+
     /// <summary>How much has arrived of the snapshot that the replica gets now. Null: none is on its way.</summary>
     public ArrivedPart? Arrived => loop.Arrivals.Arrived;
 

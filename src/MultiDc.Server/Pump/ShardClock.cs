@@ -68,7 +68,7 @@ internal sealed class ShardClock(TimeProvider time, RaftNode node, KeyValueState
     }
 
     /// <summary>Call this after each round of the pump.</summary>
-    public void Keep()
+    public void Keep(bool mayExpire)
     {
         Follow();
         if (Due is not { } due)
@@ -78,7 +78,7 @@ internal sealed class ShardClock(TimeProvider time, RaftNode node, KeyValueState
 
         var now = Read();
         var isProposed = proposed.Term == node.Term && proposed.Index > node.Applied;
-        if (node.Role == RaftRole.Leader && now >= due && !isProposed
+        if (node.Role == RaftRole.Leader && now >= due && !isProposed && mayExpire
             && Propose(KeyValueCommandCodec.Encode(new ExpireKeysCommand(now))) is { Accepted: true } accepted)
         {
             proposed = accepted.Id;

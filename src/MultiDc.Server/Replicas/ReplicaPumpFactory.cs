@@ -21,8 +21,11 @@ internal sealed class ReplicaPumpFactory(
     public RunningReplica Start(GroupMember self, Opened opened, GroupMembers members, ILogger owner)
     {
         var peers = new ReplicaPeers(self.Replica, links, gate, time);
-        return new(self, StartPump(self, opened, members, peers), members, judge, peers, time, metrics, owner)
+        var (pump, shard) = (StartPump(self, opened, members, peers), self.Replica.Shard);
+        var calls = new RoutedTransactionCalls(shard.Keyspace, policies, shared.Shards);
+        return new(self, pump, members, judge, peers, time, metrics, owner)
         {
+            Transactions = new(new(shard.Number, pump, calls, shared.Transactions, time, Random.Shared.NextDouble, metrics)),
             FirstRevision = new(opened.Descriptor.FirstIndex),
             UnsafeReadsOfAnyAge = options.Value.UnsafeReadsOfAnyAge,
         };

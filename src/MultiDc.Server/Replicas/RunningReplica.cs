@@ -3,6 +3,7 @@ using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
 using MultiDc.Server.Replicas.Openings;
 using MultiDc.Server.Replicas.Transport;
+using MultiDc.Server.Transactions;
 
 namespace MultiDc.Server.Replicas;
 
@@ -37,6 +38,8 @@ internal sealed partial class RunningReplica(
 
     /// <summary>See <see cref="ShardDescriptor.FirstIndex"/>.</summary>
     public Revision FirstRevision { get; init; }
+
+    public required ShardTransactions Transactions { get; init; }
 
     public LeaderChange LeaderChange { get; } = new(pump, self.Replica.Place, time, metrics);
 

@@ -121,6 +121,9 @@ internal sealed class RingView(IOptions<MultiDcOptions> options, StoredRing? sto
         return new(this, watcher);
     }
 
+    /// <summary>The keyspace of shards with this name. Null if it is not known, or was dropped.</summary>
+    public KeyspaceDescriptor? FindGroup(string group) => known.Policies.GetValueOrDefault(group)?.Keyspace;
+
     /// <summary>The number of replicas in a datacenter of each shard with this name. One if it is not known.</summary>
     public int ReplicasIn(string group, DatacenterId datacenter) => known.Policies.TryGetValue(group, out var policy) ? policy.Keyspace.ReplicasIn(datacenter) : 1;
 

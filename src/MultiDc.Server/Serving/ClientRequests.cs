@@ -4,6 +4,7 @@ using MultiDc.Server.Pump;
 using MultiDc.Server.Replicas;
 using MultiDc.Server.Ring;
 using MultiDc.Server.StateMachine;
+using MultiDc.Server.Transactions;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Serving;
@@ -34,7 +35,8 @@ internal sealed class ClientRequests(
         reason is RejectionReason.Overloaded or RejectionReason.NotReady or RejectionReason.Unavailable
         || (reason == RejectionReason.NotLeader && leader is null);
 
-    private static bool IsFailure(WriteResult result) => result is Unknown || (result is Rejected no && IsFailure(no.Reason, no.Leader));
+    private static bool IsFailure(WriteResult result) =>
+        result is Unknown || (result is Rejected { MustWait: false } no && IsFailure(no.Reason, no.Leader));
 
     private void CountFailures(int count)
     {
@@ -61,19 +63,27 @@ internal sealed class ClientRequests(
         // Wait first: only a leader knows whether the shard is full.
         var startedAt = time.GetTimestamp();
         var left = await WaitForLeaderAsync(request.Timeout, isWrite: true);
-        if (RefusalOf(request) is { } refusal)
+        var refusal = RefusalOf(request);
+        if (refusal is { MustWait: false })
         {
             return refusal;
         }
 
-        var applied = await ProposeAsync(CommandOf(request, request.Ticket), left, TraceOf(request));
-        if (CountsRequests && IsAnswer(applied.Result))
+        var command = CommandOf(request, request.Ticket);
+        var result = refusal ?? (await ProposeAsync(command, left, TraceOf(request))).Result;
+        if (result is Rejected { MustWait: true } && activation.Running is { } replica)
+        {
+            result = await replica.Transactions.WaitAndWriteAsync(
+                command, request.Timeout - time.GetElapsedTime(startedAt), refusal is null ? null : TraceOf(request));
+        }
+
+        if (CountsRequests && IsAnswer(result) && request.Operation is not TransactionStep)
         {
             metrics.AnsweredWrites(1, time.GetElapsedTime(startedAt));
         }
 
-        CountFailures(IsFailure(applied.Result) ? 1 : 0);
-        return applied.Result;
+        CountFailures(IsFailure(result) ? 1 : 0);
+        return result;
     }
 
     public async Task<WriteManyReply> WriteManyAsync(WriteManyRequest request)
@@ -118,7 +128,7 @@ internal sealed class ClientRequests(
         }
 
         WriteResult[] results = [.. writes.Select((write, i) => decisions.Of(i) ?? NotCommittedWithin(write.Timeout))];
-        if (CountsRequests)
+        if (CountsRequests && writes[0].Operation is not TransactionStep)
         {
             metrics.AnsweredWrites(results.Count(IsAnswer), time.GetElapsedTime(startedAt));
         }
@@ -127,15 +137,37 @@ internal sealed class ClientRequests(
         return new([.. results]);
     }
 
-    public Task<ScanReply> ScanAsync(ScanRequest request) => ReadAsync(
-        state => KeyValueReader.ScanAsync(state, request), static rejected => new ScanReply([], false, rejected), request.Timeout);
+    public Task<ScanReply> ScanAsync(ScanRequest request)
+    {
+        if (request.Cut == CutStep.Pause && Pump is { Status.Role: RaftRole.Leader } leader)
+        {
+            leader.Pause.Begin();
+        }
+        else if (request.Cut == CutStep.Resume)
+        {
+            Pump?.Pause.End();
+        }
 
-    public Task<ReadResult> ReadAsync(Grains.ReadRequest request) => DescribeOtherShard(request.Key.Span) is { } other ? Task.FromResult<ReadResult>(other) : ReadAsync<ReadResult>(
-        state => ReadAsync(state, request), static rejected => rejected, request.Timeout, [request]);
+        return ReadAsync(
+            (held, state) => request.Cut == CutStep.None ? held.ScanAsync(state, request) : new(held.Look(state)),
+            static rejected => new ScanReply([], false, rejected),
+            (held, page, left) => page.Rejection is { MustWait: true } ? held.WaitAndScanAsync(request, left) : null,
+            request.Timeout);
+    }
+
+    public Task<ReadResult> ReadAsync(Grains.ReadRequest request) => DescribeOtherShard(request.Key.Span) is { } other
+        ? Task.FromResult<ReadResult>(other)
+        : ReadAsync(
+            (held, state) => GetAsync(held, state, request),
+            static rejected => rejected,
+            (held, result, left) => result is ReadRejected { MustWait: true } ? WaitAndGetAsync(held, request, left) : null,
+            request.Timeout,
+            [request]);
 
     public async Task<ReadManyReply> ReadManyAsync(ReadManyRequest request)
     {
-        var parts = request.Reads.Take(MaxReadsOfCall).Chunk(ReadsOfPart).Select(reads => (reads.Length, Reading: ReadPartAsync(reads))).ToArray();
+        var parts = request.Reads.Take(MaxReadsOfCall).Chunk(ReadsOfPart)
+            .Select(reads => (reads.Length, Reading: ReadPartAsync(reads, request.MayWait))).ToArray();
         var results = new List<ReadResult>(request.Reads.Length);
         foreach (var (length, reading) in parts)
         {
@@ -152,30 +184,53 @@ internal sealed class ClientRequests(
     }
 
     // Reads at least one key, and stops after the entry that reaches MaxReplyBytesOfPart.
-    private Task<ReadResult[]> ReadPartAsync(Grains.ReadRequest[] reads)
+    private Task<ReadResult[]> ReadPartAsync(Grains.ReadRequest[] reads, bool mayWait)
     {
         var misplaced = Array.ConvertAll(reads, read => DescribeOtherShard(read.Key.Span));
         return ReadAsync<ReadResult[]>(
-            async state =>
+            async (held, state) =>
             {
                 var results = new List<ReadResult>(reads.Length);
                 var bytes = 0L;
                 for (var i = 0; i < reads.Length && bytes < MaxReplyBytesOfPart; i++)
                 {
-                    var result = misplaced[i] ?? await ReadAsync(state, reads[i]);
+                    var result = misplaced[i] ?? await GetAsync(held, state, reads[i]);
                     results.Add(result);
-                    bytes += (result as ReadServed)?.Entry is { } entry ? entry.Key.Length + entry.Value.Length : 0;
+                    bytes += BytesOf(result);
                 }
 
                 return [.. results];
             },
             rejected => [.. Enumerable.Repeat(rejected, reads.Length)],
+            mayWait ? (held, results, left) => WaitAndGetAsync(held, reads, results, left) : null,
             reads.Max(static read => read.Timeout),
             reads);
     }
 
-    private async ValueTask<ReadResult> ReadAsync(IReplicaState state, Grains.ReadRequest request) =>
-        new ReadServed(await KeyValueReader.GetAsync(state, request.Key), new(state.Applied.Value), TimeSpan.Zero, address.Datacenter, ReadLevelKind.Linearizable);
+    private static long BytesOf(ReadResult result) =>
+        (result as ReadServed)?.Entry is { } entry ? entry.Key.Length + entry.Value.Length : 0;
+
+    private ValueTask<ReadResult> GetAsync(HeldReads held, IReplicaState state, Grains.ReadRequest request) =>
+        held.GetAsync(state, request.Key, TimeSpan.Zero, address.Datacenter, ReadLevelKind.Linearizable);
+
+    private Task<ReadResult> WaitAndGetAsync(HeldReads held, Grains.ReadRequest request, TimeSpan left) =>
+        held.WaitAndGetAsync(request.Key, TimeSpan.Zero, address.Datacenter, ReadLevelKind.Linearizable, left);
+
+    private async Task<ReadResult[]> WaitAndGetAsync(HeldReads held, Grains.ReadRequest[] reads, ReadResult[] results, TimeSpan left)
+    {
+        var (limit, bytes, count) = (new TimeLimit(time, left), 0L, 0);
+        for (; count < results.Length && bytes < MaxReplyBytesOfPart; count++)
+        {
+            if (results[count] is ReadRejected { MustWait: true })
+            {
+                results[count] = await WaitAndGetAsync(held, reads[count], limit.Left);
+            }
+
+            bytes += BytesOf(results[count]);
+        }
+
+        return results[..count];
+    }
 
     // Returns the rest of the time limit.
     private ValueTask<TimeSpan> WaitForLeaderAsync(TimeSpan timeout, bool isWrite) =>
@@ -186,7 +241,7 @@ internal sealed class ClientRequests(
         request.Operation is GrantLeaseOperation grant ? owners.WithOwner(grant, address.Shard, ticket) : request.Operation)
     {
         // Without the clock the write finds no such lease, on silos of every release.
-        ClockMilliseconds = KeyExpiry.IsUsedBy(request.Operation) && KeyExpiry.IsKnownToAll(policies.Ring) ? 0 : null,
+        ClockMilliseconds = KeyExpiry.IsUsedBy(request.Operation.Content) && KeyExpiry.IsKnownToAll(policies.Ring) ? 0 : null,
     };
 
     private WriteTrace? TraceOf(WriteRequest request) => WriteTrace.Begin(request.TraceParent, address, time);
@@ -194,9 +249,14 @@ internal sealed class ClientRequests(
     private static Unknown NotCommittedWithin(TimeSpan timeout) => new($"not committed within {timeout.TotalMilliseconds:0} ms");
 
     private Rejected? RefusalOf(WriteRequest request) =>
-        (OperationLimits.DescribeProblem(request.Operation) ?? policies.DescribeProblem(address.Shard.Keyspace, request.Operation)) is { } problem ? new(RejectionReason.InvalidArgument, problem)
-        : DescribeOverQuota(request.Operation) is { } full ? new(RejectionReason.QuotaExceeded, full)
-        : KeyExpiry.IsUsedBy(request.Operation) && policies.Ring.Members.IsEmpty
+        (request.Operation is FinishOperation or AskOperation ? null : RefusalOf(request.Operation?.Content!))
+            ?? activation.Running?.Transactions.Screen(request.Operation!);
+
+    private Rejected? RefusalOf(WriteOperation operation) =>
+        (OperationLimits.DescribeProblem(operation) ?? policies.DescribeProblem(address.Shard.Keyspace, operation)) is { } problem
+            ? new(RejectionReason.InvalidArgument, problem)
+        : DescribeOverQuota(operation) is { } full ? new(RejectionReason.QuotaExceeded, full)
+        : KeyExpiry.IsUsedBy(operation) && policies.Ring.Members.IsEmpty
             ? new(RejectionReason.NotReady, "this silo does not know yet whether all silos can keep a time to live")
         : null;
 
@@ -217,12 +277,14 @@ internal sealed class ClientRequests(
         }
     }
 
+    // "wait" completes a reply that has met a transaction, and returns null for any other.
     private async Task<TReply> ReadAsync<TReply>(
-        Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan timeout, Grains.ReadRequest[]? gets = null)
+        Func<HeldReads, IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse,
+        Func<HeldReads, TReply, TimeSpan, Task<TReply>?>? wait, TimeSpan timeout, Grains.ReadRequest[]? gets = null)
     {
         var (startedAt, isRefused) = (time.GetTimestamp(), false);
         var left = await WaitForLeaderAsync(timeout, isWrite: false);
-        if (Pump is not { } target)
+        if (activation.Running is not { Pump: var target, Transactions.Reads: var held })
         {
             return Fail(activation.NotServed);
         }
@@ -241,7 +303,8 @@ internal sealed class ClientRequests(
                 }
             }
 
-            return await target.ReadAsync(read, Refuse, left).WaitAsync(left, time);
+            var reply = await target.ReadAsync(state => read(held, state), Refuse, left).WaitAsync(left, time);
+            return wait?.Invoke(held, reply, timeout - time.GetElapsedTime(startedAt)) is { } waiting ? await waiting : reply;
         }
         catch (TimeoutException)
         {
@@ -306,7 +369,11 @@ internal sealed class ClientRequests(
             return null;
         }
 
-        return DescribeOverQuota(address.Shard, operation, used, max);
+        // Each shard checks its own part.
+        var own = operation is BatchOperation { SpansShards: true } batch
+            ? batch with { Then = batch.Then.RemoveAll(step => !leader.Range.Contains(step.Key.Span)) }
+            : operation;
+        return DescribeOverQuota(address.Shard, own, used, max);
     }
 
     /// <summary>Why a shard that has this many bytes refuses the operation. Null if it does not.</summary>

@@ -5,7 +5,6 @@ using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas;
 using MultiDc.Server.Ring;
 using MultiDc.Server.StateMachine;
-using MultiDc.Storage;
 
 namespace MultiDc.Server.Serving;
 
@@ -88,8 +87,10 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
             }
 
             // The replica may have been opened again since, with an older state.
-            return await replica.Freshness.ReadAsync(null, () => ReadOwnAsync(replica, request.Key, index, ReadLevelKind.Session, null))
-                .WaitAsync(LeftOf(request.Timeout, begunAt), time) ?? Behind(replica, index);
+            var left = LeftOf(request.Timeout, begunAt);
+            return await replica.Freshness.ReadAsync(
+                null, () => ReadOwnAsync(replica, request.Key, index, ReadLevelKind.Session, null, left))
+                .WaitAsync(left, time) ?? Behind(replica, index);
         }
         catch (TimeoutException)
         {
@@ -121,7 +122,9 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
         {
             if (options.Value.UnsafeFollowerReadsWithoutReadIndex || await replica.Freshness.CatchUpAsync().WaitAsync(request.Timeout, time))
             {
-                return (await ReadOwnAsync(replica, request.Key, default, ReadLevelKind.Linearizable, TimeSpan.Zero).WaitAsync(LeftOf(request.Timeout, begunAt), time))!;
+                var left = LeftOf(request.Timeout, begunAt);
+                return (await ReadOwnAsync(replica, request.Key, default, ReadLevelKind.Linearizable, TimeSpan.Zero, left)
+                    .WaitAsync(left, time))!;
             }
         }
         catch (TimeoutException)
@@ -146,12 +149,8 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
 
     private Task<ReadResult?> ReadStaleAsync(RunningReplica replica, StaleReadRequest request, TimeSpan left) => replica.Freshness.ReadAsync(
         request.MaxStaleness,
-        () => ReadOnTurnAsync(
-            replica,
-            request.Key,
-            async state => new ReadServed(
-                await KeyValueReader.GetAsync(state, request.Key), new(state.Applied.Value), null, address.Datacenter,
-                request.MaxStaleness is null ? ReadLevelKind.Local : ReadLevelKind.BoundedStaleness))
+        () => ReadOwnAsync(
+            replica, request.Key, default, request.MaxStaleness is null ? ReadLevelKind.Local : ReadLevelKind.BoundedStaleness, null, left)
             .WaitAsync(left, time));
 
     /// <summary>Reads the ring, if this is a replica of its shard. Null if there is none, or it is not readable.</summary>
@@ -174,22 +173,21 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
     }
 
     // Null if the state is older.
-    private Task<ReadResult?> ReadOwnAsync(RunningReplica replica, ReadOnlyMemory<byte> key, LogIndex atLeast, ReadLevelKind level, TimeSpan? staleness) =>
-        ReadOnTurnAsync(
-            replica,
-            key,
-            async state => state.Applied < atLeast ? null : new ReadServed(
-                await KeyValueReader.GetAsync(state, key), new(state.Applied.Value), staleness, address.Datacenter, level));
-
-    private static async Task<ReadResult?> ReadOnTurnAsync(
-        RunningReplica replica, ReadOnlyMemory<byte> key, Func<IReplicaState, ValueTask<ReadResult?>> read)
+    private async Task<ReadResult?> ReadOwnAsync(
+        RunningReplica replica, ReadOnlyMemory<byte> key, LogIndex atLeast, ReadLevelKind level, TimeSpan? staleness, TimeSpan left)
     {
         if (replica.Pump.ReadsFromDisk)
         {
             await replica.Pump.ReadAheadAsync([key]);
         }
 
-        return await replica.Pump.ReadOwnStateAsync(read, static rejected => rejected);
+        var held = replica.Transactions.Reads;
+        var result = await replica.Pump.ReadOwnStateAsync<ReadResult?>(
+            async state => state.Applied < atLeast ? null : await held.GetAsync(state, key, staleness, address.Datacenter, level),
+            static rejected => rejected);
+        return result is ReadRejected { MustWait: true }
+            ? await held.WaitAndGetAsync(key, staleness, address.Datacenter, level, left)
+            : result;
     }
 
     // A read that accepts any age waits only for the replica, not for the leader.

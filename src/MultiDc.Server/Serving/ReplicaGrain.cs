@@ -223,9 +223,30 @@ internal sealed class ReplicaGrain(
     public async Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request) =>
         access.Prove(await requests.OpenSessionAsync(request), request, address.Shard);
 
-    public Task<WriteResult> WriteAsync(WriteRequest request) => requests.WriteAsync(request);
+    public Task<WriteResult> WriteAsync(WriteRequest request)
+    {
+        RequireSiloForSteps([request]);
+        return requests.WriteAsync(request);
+    }
 
-    public Task<WriteManyReply> WriteManyAsync(WriteManyRequest request) => requests.WriteManyAsync(request);
+    public Task<WriteManyReply> WriteManyAsync(WriteManyRequest request)
+    {
+        RequireSiloForSteps(request.Writes);
+        return requests.WriteManyAsync(request);
+    }
+
+    // Also if rights are off: who can finish an intent can tear a transaction.
+    private void RequireSiloForSteps(ReadOnlySpan<WriteRequest> writes)
+    {
+        foreach (var write in writes)
+        {
+            if (write?.Operation is StateMachine.TransactionStep)
+            {
+                gate.Require(new(RequestContext.Get(SignedReplica.ContextKey) as byte[]));
+                return;
+            }
+        }
+    }
 
     public Task<ReadResult> ReadAsync(Grains.ReadRequest request) => requests.ReadAsync(request);
 

@@ -30,5 +30,8 @@ internal sealed record OpenSessionCommand : KeyValueCommand
 /// <param name="Leases">Each with its last renewal that the leader knew.</param>
 internal sealed record ExpireLeasesCommand(System.Collections.Immutable.ImmutableArray<(LeaseId Lease, LogIndex RenewedAt)> Leases) : KeyValueCommand;
 
+/// <summary>Deletes decisions that all participants have finished.</summary>
+internal sealed record ForgetDecisionsCommand(System.Collections.Immutable.ImmutableArray<AttemptId> Attempts) : KeyValueCommand;
+
 /// <summary>One write of a session.</summary>
 internal sealed record WriteCommand(SessionId Session, SessionSequence Sequence, WriteOperation Operation) : KeyValueCommand;

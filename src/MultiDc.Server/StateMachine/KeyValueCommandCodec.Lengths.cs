@@ -17,6 +17,7 @@ internal static partial class KeyValueCommandCodec
         ExpireKeysCommand => Number,
         WriteCommand { ClockMilliseconds: not null } => Number + LengthOf(command with { ClockMilliseconds = null }),
         ExpireLeasesCommand expire => Length + (expire.Leases.Length * 2 * Number),
+        ForgetDecisionsCommand forget => Length + (forget.Attempts.Length * AttemptBytes),
         WriteCommand write => SessionAndSequence + LengthOf(write.Operation.Guard, write.Operation) + LengthOf(write.Operation),
         _ => 0,
     };
@@ -35,6 +36,7 @@ internal static partial class KeyValueCommandCodec
         AddOperation or MaxOperation or GrantLeaseOperation or RevokeLeaseOperation => Number,
         KeepAliveOperation keep => Length + (keep.Leases.Length * Number),
         FenceOperation fence => Length + Encoding.UTF8.GetByteCount(fence.Name),
+        TransactionStep step => LengthOfStep(step),
         BatchOperation batch => Length + batch.If.Sum(static one => LengthOf(one.Key) + 2 + LengthOf(one.Value) + Number) + LengthOf(batch.Then) + LengthOf(batch.Else),
         _ => 0,
     };

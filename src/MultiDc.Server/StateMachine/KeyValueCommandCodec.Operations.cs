@@ -38,6 +38,10 @@ internal static partial class KeyValueCommandCodec
         KeepAliveOperation => Kind.KeepAlive,
         RevokeLeaseOperation => Kind.RevokeLease,
         FenceOperation => Kind.Fence,
+        PrepareOperation => Kind.Prepare,
+        FinishOperation => Kind.Finish,
+        AskOperation => Kind.Ask,
+        DecideOperation => Kind.Decide,
         _ => throw new System.Diagnostics.UnreachableException(),
     };
 
@@ -102,6 +106,9 @@ internal static partial class KeyValueCommandCodec
             case MaxOperation max:
                 writer.WriteUInt64((ulong)max.Number);
                 break;
+            case TransactionStep step:
+                WriteStep(writer, step);
+                break;
             case BatchOperation batch:
                 writer.WriteInt32(batch.If.Length);
                 foreach (var compare in batch.If)
@@ -149,6 +156,7 @@ internal static partial class KeyValueCommandCodec
             Kind.KeepAlive => new KeepAliveOperation(key, ReadLeases(ref rest)),
             Kind.RevokeLease => new RevokeLeaseOperation(key, new(FieldBytes.ReadUInt64(ref rest))),
             Kind.Fence => new FenceOperation(key, Encoding.UTF8.GetString(FieldBytes.ReadPresentBytes(ref rest, "the name of a fence").Span)),
+            >= Kind.Prepare and <= Kind.Decide when key.IsEmpty => ReadStep(kind, ref rest),
             _ => throw new FormatException($"a command of unknown kind {(byte)kind}"),
         };
 

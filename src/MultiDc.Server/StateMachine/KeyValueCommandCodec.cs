@@ -57,6 +57,11 @@ internal static partial class KeyValueCommandCodec
         GrantOwnedLease = 17,
         WriteWithClock = 18,
         ExpireKeys = 19,
+        Prepare = 20,
+        Finish = 21,
+        Ask = 22,
+        Decide = 23,
+        ForgetDecisions = 24,
     }
 
     /// <summary>True if the command writes one key, and has neither a lease nor a time to live.</summary>
@@ -129,6 +134,12 @@ internal static partial class KeyValueCommandCodec
             return;
         }
 
+        if (command is ForgetDecisionsCommand forget)
+        {
+            WriteForgetting(writer, forget);
+            return;
+        }
+
         if (command is not WriteCommand write)
         {
             writer.WriteByte(FirstVersion);
@@ -170,6 +181,11 @@ internal static partial class KeyValueCommandCodec
         if (kind == Kind.ExpireLeases && version > FirstVersion)
         {
             return ReadExpiry(ref rest);
+        }
+
+        if (kind == Kind.ForgetDecisions && version > FirstVersion)
+        {
+            return ReadForgetting(ref rest);
         }
 
         if (HasClock(payload.Span))

@@ -53,6 +53,7 @@ internal sealed partial class KeyValueStateMachine
             rows.FreedBytes += Math.Max(0, SizeOf(key, before) - SizeOf(key, after));
             if (before is not null || after is not null)
             {
+                LastChange = new(revision.Value);
                 changes.Add(new(revision, key, after is null ? (ReadOnlyMemory<byte>?)null : value, after?.CreateRevision ?? default, after?.Version ?? 0, before?.ModifyRevision, after?.Lease ?? default));
             }
         }

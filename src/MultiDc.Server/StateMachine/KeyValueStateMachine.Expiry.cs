@@ -26,7 +26,10 @@ internal sealed partial class KeyValueStateMachine
     /// <summary>That entry. Default if none was applied since the rows were loaded.</summary>
     public EntryId ClockEntry { get; private set; }
 
-    /// <summary>No key has an earlier deadline. Null: no key has one. Replicas may differ in it, because it need not be exact.</summary>
+    /// <summary>
+    /// No key has an earlier deadline, unless a transaction holds it. Null: no such key has one. Replicas may differ in it, because it need
+    /// not be exact.
+    /// </summary>
     public ulong? FirstDeadline { get; private set; }
 
     private static ulong DeadlineAfter(ulong clock, ulong length)
@@ -86,14 +89,15 @@ internal sealed partial class KeyValueStateMachine
         if (first <= ClockMilliseconds)
         {
             var after = StateRows.DeadlineRows(ClockMilliseconds + 1);
-            await DeleteBoundKeysAsync(await RowsOfBoundKeysAsync(StateRows.DeadlineRows(first), after, MaxExpiredKeysOfEntry));
+            await DeleteBoundKeysAsync(
+                await RowsOfBoundKeysAsync(StateRows.DeadlineRows(first), after, MaxExpiredKeysOfEntry, SkipsHeldKey));
         }
 
         FirstDeadline = await FindDeadlineAsync(first);
     }
 
     private async ValueTask<ulong?> FindDeadlineAsync(ulong from) =>
-        await RowsOfBoundKeysAsync(StateRows.DeadlineRows(from), StateRows.AfterDeadlines, 1) is [var row]
+        await RowsOfBoundKeysAsync(StateRows.DeadlineRows(from), StateRows.AfterDeadlines, 1, SkipsHeldKey) is [var row]
             ? KeyExpiry.MillisecondsOf(StateRows.BoundKeyOfRow(row).Lease)
             : null;
 }

@@ -80,7 +80,7 @@ internal sealed partial class KeyValueStateMachine
         var lost = new List<LeaseId>();
         foreach (var lease in keep.Leases)
         {
-            if (await LeaseAsync(lease) is { } record)
+            if (await LeaseAsync(lease) is { IsOverdue: false } record)
             {
                 Renew(lease, record with { RenewedAt = index });
             }
@@ -104,13 +104,23 @@ internal sealed partial class KeyValueStateMachine
             return false;
         }
 
-        await DeleteBoundKeysAsync(
-            await RowsOfBoundKeysAsync(StateRows.BoundKey(lease, default), StateRows.AfterBoundKeys(lease), LeaseLimits.MaxKeysOfLease));
+        var bound = await RowsOfLeaseAsync(lease);
+        if (FindHolders(bound).Length > 0)
+        {
+            // Only an expiry comes here. The leader proposes it again.
+            Renew(lease, record with { TtlMilliseconds = 0 });
+            return false;
+        }
+
+        await DeleteBoundKeysAsync(bound);
         changed[StateRows.LeaseKey(lease)] = null;
         leaseChanges.Add(new(lease, null));
         CountLease(record.Owner, -1);
         return true;
     }
+
+    private ValueTask<ReadOnlyMemory<byte>[]> RowsOfLeaseAsync(LeaseId lease) =>
+        RowsOfBoundKeysAsync(StateRows.BoundKey(lease, default), StateRows.AfterBoundKeys(lease), LeaseLimits.MaxKeysOfLease);
 
     private async ValueTask DeleteBoundKeysAsync(ReadOnlyMemory<byte>[] bound)
     {
@@ -173,13 +183,14 @@ internal sealed partial class KeyValueStateMachine
         await CurrentAsync(StateRows.LeaseKey(lease)) is { } row ? StateRows.DecodeLease(row.Span) : null;
 
     /// <summary>The first rows from one key up to another. They do not depend on which entries are applied together.</summary>
-    private async ValueTask<ReadOnlyMemory<byte>[]> RowsOfBoundKeysAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> after, int max)
+    private async ValueTask<ReadOnlyMemory<byte>[]> RowsOfBoundKeysAsync(
+        ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> after, int max, Predicate<ReadOnlyMemory<byte>>? skips = null)
     {
         var rows = new List<ReadOnlyMemory<byte>>();
         using var view = state.OpenView();
         await foreach (var row in view.ScanFirstAsync(first, after, isBackwards: false, max))
         {
-            if (!changed.ContainsKey(row.Key))
+            if (!changed.ContainsKey(row.Key) && skips?.Invoke(row.Key) != true)
             {
                 rows.Add(row.Key);
             }
@@ -193,7 +204,8 @@ internal sealed partial class KeyValueStateMachine
         // The store does not contain the changes of the current batch of entries yet.
         foreach (var (row, value) in changed)
         {
-            if (value is not null && row.Span.SequenceCompareTo(first.Span) >= 0 && row.Span.SequenceCompareTo(after.Span) < 0)
+            if (value is not null && row.Span.SequenceCompareTo(first.Span) >= 0 && row.Span.SequenceCompareTo(after.Span) < 0
+                && skips?.Invoke(row) != true)
             {
                 rows.Add(row);
             }

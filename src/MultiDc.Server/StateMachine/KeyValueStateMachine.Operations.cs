@@ -33,6 +33,8 @@ internal sealed partial class KeyValueStateMachine
         {
             case BatchOperation several:
                 return await ApplyBatchAsync(index, several);
+            case TransactionStep step:
+                return await ApplyStepAsync(index, step);
             case GrantLeaseOperation grant:
                 return Grant(index, grant);
             case KeepAliveOperation keep:
@@ -48,6 +50,11 @@ internal sealed partial class KeyValueStateMachine
 
     private bool IsInRange(WriteOperation operation)
     {
+        if (operation is TransactionStep)
+        {
+            return operation.Content is not BatchOperation part || IsInRange(part);
+        }
+
         if (!range.Contains(operation.Key.Span))
         {
             return false;
@@ -56,7 +63,9 @@ internal sealed partial class KeyValueStateMachine
         return operation is not BatchOperation several || several.Keys.All(key => range.Contains(key.Span));
     }
 
-    private async ValueTask<Verdict> ApplyBatchAsync(LogIndex index, BatchOperation operation)
+    // A trial changes nothing. What is carried comes after the batch's own results.
+    private async ValueTask<Verdict> ApplyBatchAsync(
+        LogIndex index, BatchOperation operation, bool isTrial = false, ImmutableArray<StepResult>? carried = null)
     {
         var succeeded = true;
         foreach (var compare in operation.If)
@@ -80,12 +89,18 @@ internal sealed partial class KeyValueStateMachine
                 results.Add(result);
             }
 
-            var answer = new WriteAnswer(succeeded, results.MoveToImmutable());
+            var answer = new WriteAnswer(succeeded, results.MoveToImmutable().AddRange(carried ?? []));
             var answerBytes = answer.Encode();
             if (answerBytes.Length > BatchOperation.MaxResultBytes)
             {
                 written.Clear();
                 return SessionOutcome.OutOfRange;
+            }
+
+            if (isTrial)
+            {
+                written.Clear();
+                return new(SessionOutcome.Applied, answer, answerBytes);
             }
 
             foreach (var (row, value) in batch)

@@ -7,7 +7,8 @@ namespace MultiDc.Server.StateMachine;
 /// <summary>The result of applying one command.</summary>
 /// <param name="Result">The result for the caller.</param>
 /// <param name="Session">The session that the command has opened, if any.</param>
-internal readonly record struct ApplyResult(WriteResult Result, SessionId? Session = null);
+/// <param name="Holders">The intents for which the write has to wait. Null if it need not wait.</param>
+internal readonly record struct ApplyResult(WriteResult Result, SessionId? Session = null, Intent[]? Holders = null);
 
 /// <summary>
 /// The keys and sessions of one shard. The result of applying depends only on the entry and the state, so all replicas agree. Entries are
@@ -34,14 +35,22 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         (SizeChange, Loads) = (0, Loads + 1);
         var known = new List<(SessionId, SessionRecord)>();
         using var view = state.OpenView();
+        isMarked = false;
         await foreach (var row in view.ScanAsync(StateRows.FirstSession, StateRows.AfterSessions))
         {
+            if (StateRows.IsTransactionMark(row))
+            {
+                isMarked = true;
+                continue;
+            }
+
             known.Add((StateRows.SessionOfRow(row.Key.Span), StateRows.DecodeSession(row.Value.Span)));
         }
 
         sessions.Load(known);
         await LoadGuardsAsync(view);
         await LoadLeasesAsync(view);
+        await LoadTransactionsAsync(view);
         await LoadClockAsync();
     }
 
@@ -96,6 +105,10 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
                 await ExpireKeysAsync();
                 return new(new Applied(new(index.Value)));
 
+            case ForgetDecisionsCommand forget:
+                Forget(forget);
+                return new(new Applied(new(index.Value)));
+
             case WriteCommand write:
                 if (!sessions.TryGet(write.Session, out var record))
                 {
@@ -107,6 +120,12 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
                     // A delayed copy of a write; its caller has already made later ones. The write may have been applied, but its result is
                     // forgotten.
                     return new(new Unknown("the session has already made later writes"));
+                }
+
+                if (write.Sequence.Value > record.LastSequence.Value && (Open.HasIntents || write.Operation is DecideOperation)
+                    && await FindHoldersAsync(entry, write.Operation) is { } holders)
+                {
+                    return new(Held, Holders: holders);
                 }
 
                 if (write.Sequence.Value > record.LastSequence.Value)
@@ -148,6 +167,11 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
                 + $"or the lease has its maximum number of keys ({LeaseLimits.MaxKeysOfLease}). "
                 + "A user with rights on prefixes gets half of the leases that others leave"),
         SessionOutcome.LeaseNotFound => new Rejected(RejectionReason.LeaseNotFound, "the lease does not exist, or has expired"),
+        SessionOutcome.TooManyTransactions => new Rejected(
+            RejectionReason.LimitReached,
+            $"a shard has its maximum of open transactions: {TransactionLimits.MaxOpenOfShard}, or as many as hold "
+                + $"{TransactionLimits.MaxHeldKeyBytesOfShard} bytes of keys or fill its silo's memory for them, "
+                + $"or {TransactionLimits.MaxUnfinishedOfShard} that other shards have not finished. Try again later"),
 
         // Writes are numbered from 1. If a faulty client sends number 0, the entry is in the log all the same. So every replica must give
         // it a result, and must not fail.

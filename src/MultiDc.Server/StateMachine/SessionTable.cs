@@ -29,6 +29,9 @@ internal enum SessionOutcome : byte
 
     /// <summary>The lease did not exist.</summary>
     LeaseNotFound = 8,
+
+    /// <summary>A shard had no room for another transaction.</summary>
+    TooManyTransactions = 9,
 }
 
 /// <summary>What a shard remembers of a session.</summary>

@@ -13,6 +13,9 @@ namespace MultiDc.Server.StateMachine;
 internal readonly record struct LeaseRecord(ulong TtlMilliseconds, LogIndex RenewedAt, int Keys, string? Owner = null)
 {
     public TimeSpan Ttl => TimeSpan.FromMilliseconds(TtlMilliseconds);
+
+    /// <summary>True if it has expired, but a transaction has held one of its keys. It cannot be renewed.</summary>
+    public bool IsOverdue => TtlMilliseconds == 0;
 }
 
 /// <summary>The rows of leases, and of the keys that are bound to them.</summary>

@@ -11,6 +11,7 @@ namespace MultiDc.Server.StateMachine;
 /// 0x40 lease (8)    lease: version (1), time to live in milliseconds (8), index of the last renewal (8), number of keys (4)
 /// 0x41 lease (8) key  the key is bound to the lease: version (1)
 /// 0x42              the shard's clock: version (1), milliseconds (8)
+/// 0x50, 0x51        intents and decisions, see StateRows.Transactions.cs
 /// </code>
 /// A deadline is a lease without a row of its own, see <see cref="KeyExpiry"/>.
 /// Numbers are big-endian in row keys, and little-endian in rows.
@@ -115,7 +116,8 @@ internal static partial class StateRows
     {
         var hasAnswers = row is [SessionVersionWithAnswers, ..];
         CheckVersion(row, SessionBytes, hasAnswers ? SessionVersionWithAnswers : Version);
-        if ((row.Length != SessionBytes && !hasAnswers) || row[17] > (byte)(hasAnswers ? SessionOutcome.LeaseNotFound : SessionOutcome.WrongShard))
+        if ((row.Length != SessionBytes && !hasAnswers)
+            || row[17] > (byte)(hasAnswers ? SessionOutcome.TooManyTransactions : SessionOutcome.WrongShard))
         {
             throw new FormatException($"a session row of {row.Length} bytes with outcome {row[17]}");
         }

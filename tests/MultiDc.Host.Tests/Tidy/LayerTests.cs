@@ -12,7 +12,10 @@ public sealed partial class LayerTests
 
     /// <summary>A folder of MultiDc.Server uses only itself and the folders before it.</summary>
     private static readonly string[] Layers =
-        ["Basics", "StateMachine", "Pump", "Ring", "Replicas", "Registers", "Access", "Serving", "Control", "Diagnostics", "Hosting"];
+        [
+            "Basics", "StateMachine", "Pump", "Transactions", "Ring", "Replicas", "Registers", "Access", "Serving", "Control",
+            "Diagnostics", "Hosting",
+        ];
 
     /// <summary>Files whose namespace is not that of their folder, because it was released.</summary>
     private static readonly Dictionary<string, string> ReleasedNamespaces = new()

@@ -160,7 +160,10 @@ public sealed class LeaderChangeTests
             replica.Address, static () => { }, null!, null!, null!, null!, null!, null!, replica.Time,
             NullLogger<ReplicaActivation>.Instance);
         var self = new GroupMember(replica.Address, replica.Id);
-        activation.Run(new(self, replica.Pump!, new(Places, []), null!, null!, replica.Time, group.Metrics, NullLogger.Instance));
+        activation.Run(new(self, replica.Pump!, new(Places, []), null!, null!, replica.Time, group.Metrics, NullLogger.Instance)
+        {
+            Transactions = new(new(0, replica.Pump!, null!, new(), replica.Time, static () => 0, group.Metrics)),
+        });
         return activation;
     }
 

@@ -1,0 +1,60 @@
+using MultiDc.Grains;
+using MultiDc.Ring;
+
+namespace MultiDc;
+
+/// <summary>The limits of batches over several shards. Those of a <see cref="BatchOperation"/> hold too.</summary>
+public static class TransactionLimits
+{
+    /// <summary>The greatest number of shards of one batch.</summary>
+    public const int MaxShards = 16;
+
+    /// <summary>The greatest number of transactions that hold keys in one shard. Part of the replicated contract.</summary>
+    public const int MaxOpenOfShard = 1024;
+
+    /// <summary>The greatest size of the keys that they hold together, in bytes: 1 MiB. Part of the replicated contract.</summary>
+    public const int MaxHeldKeyBytesOfShard = 1024 * 1024;
+
+    /// <summary>
+    /// The greatest number of transactions that one shard has committed, and others have not finished yet. Part of the replicated contract.
+    /// </summary>
+    public const int MaxUnfinishedOfShard = 4096;
+
+    /// <summary>
+    /// The batch as it is sent. Its key names the shard that decides: that of its guard or lease, else the lowest written.
+    /// </summary>
+    internal static BatchOperation Address(KeyspaceDescriptor keyspace, BatchOperation batch) => batch with
+    {
+        SpansShards = true,
+        Key = batch.Guard is not null ? batch.Key
+            : batch.Then.OrderBy(static step => NeedsDecider(step) ? 0 : step is GetOperation ? 2 : 1)
+                .ThenBy(step => keyspace.ShardOf(step.Key.Span).Number).FirstOrDefault()?.Key ?? batch.Key,
+    };
+
+    /// <summary>
+    /// Why the keyspace does not run a well-formed batch over several shards, after <see cref="Address"/>. Null if it does.
+    /// </summary>
+    internal static string? DescribeProblem(KeyspaceDescriptor keyspace, BatchOperation batch)
+    {
+        var decider = keyspace.ShardOf(batch.Key.Span);
+        if (!keyspace.HasTransactions)
+        {
+            var other = batch.Keys.FirstOrDefault(key => keyspace.ShardOf(key.Span) != decider);
+            return $"the keys {ResultText.Of(batch.Key)} and {ResultText.Of(other)} are in different shards: "
+                + (keyspace.Partitioning == Partitioning.Hash ? "give them a common {tag}" : "the keyspace is split between them")
+                + $". Or allow that: multidc keyspace alter {keyspace.Name} --transactions on";
+        }
+
+        var shards = batch.Keys.Append(batch.Key).Select(key => keyspace.ShardOf(key.Span).Number).Distinct().Count();
+        return shards > MaxShards ? $"the keys are in {shards} shards; at most {MaxShards} are allowed"
+            : !batch.Else.IsEmpty ? "a batch over several shards cannot have an else branch"
+            : batch.Then.FirstOrDefault(step => NeedsDecider(step) && keyspace.ShardOf(step.Key.Span) != decider) is { } stray
+                ? "the guard, leases and fences of a batch must be in one shard, "
+                    + $"but {ResultText.Of(batch.Key)} and {ResultText.Of(stray.Key)} are in different ones"
+            : null;
+    }
+
+    // These steps can fail although their keys are held. A time to live cannot.
+    private static bool NeedsDecider(WriteOperation step) =>
+        step is FenceOperation || (step is PutOperation { Lease.IsNone: false } put && !KeyExpiry.IsLength(put.Lease));
+}

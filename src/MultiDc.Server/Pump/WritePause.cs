@@ -1,0 +1,47 @@
+using MultiDc.Grains;
+
+namespace MultiDc.Server.Pump;
+
+/// <summary>
+/// A short time in which a leader begins no change of keys, so that a backup finds a <see cref="Cut"/>. It is only in memory, and nothing
+/// relies on it: the looks are the proof. Any thread may use it.
+/// </summary>
+internal sealed class WritePause(TimeProvider time)
+{
+    private readonly Lock access = new();
+    private volatile Span? last;
+
+    public bool IsOn => Left > TimeSpan.Zero;
+
+    /// <summary>The time after which it ends by itself. Zero or less if it is not on.</summary>
+    public TimeSpan Left => last is { } span && !span.Ended.Task.IsCompleted ? span.Length - time.GetElapsedTime(span.BegunAt) : default;
+
+    /// <summary>Completes if it is ended early.</summary>
+    public Task Ended => last?.Ended.Task ?? Task.CompletedTask;
+
+    /// <summary>Begins a pause, unless one is on or has just ended.</summary>
+    public void Begin()
+    {
+        lock (access)
+        {
+            if (last is not { } span || time.GetElapsedTime(span.BegunAt) >= span.Length * (1 + Cut.RestsOfPause))
+            {
+                last = new(time.GetTimestamp(), Cut.MaxPause, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            }
+        }
+    }
+
+    public void End()
+    {
+        lock (access)
+        {
+            if (IsOn && last is { } span)
+            {
+                last = span with { Length = time.GetElapsedTime(span.BegunAt) };
+                span.Ended.SetResult();
+            }
+        }
+    }
+
+    private sealed record Span(long BegunAt, TimeSpan Length, TaskCompletionSource Ended);
+}

@@ -1,0 +1,38 @@
+namespace MultiDc.Server.Transactions;
+
+/// <summary>A time limit that runs from its creation.</summary>
+internal sealed class TimeLimit(TimeProvider time, TimeSpan length)
+{
+    private readonly long begunAt = time.GetTimestamp();
+
+    public TimeSpan Left => length - time.GetElapsedTime(begunAt) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
+
+    /// <summary>
+    /// What is left for waiting. The last quarter is kept for a log entry, so that a refusal need not be an unknown outcome.
+    /// </summary>
+    public TimeSpan LeftToWait => Left - (length / 4) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
+
+    /// <summary>Waits for a task that does not fail. False if it takes longer.</summary>
+    /// <remarks>Not <see cref="Task.WaitAsync(TimeSpan)"/>, which needs the thread pool. The simulator has none.</remarks>
+    public async Task<bool> WaitAsync(Task task, TimeSpan longest)
+    {
+        if (!task.IsCompleted && longest > TimeSpan.Zero)
+        {
+            // Timers count whole milliseconds, and would end a shorter wait at once.
+            var ended = new TaskCompletionSource();
+            using var timer = time.CreateTimer(
+                _ => ended.TrySetResult(), null, TimeSpan.FromMilliseconds(Math.Ceiling(longest.TotalMilliseconds)),
+                Timeout.InfiniteTimeSpan);
+            _ = EndAfterAsync(ended);
+            await ended.Task;
+        }
+
+        return task.IsCompleted;
+
+        async Task EndAfterAsync(TaskCompletionSource ended)
+        {
+            await task;
+            ended.TrySetResult();
+        }
+    }
+}

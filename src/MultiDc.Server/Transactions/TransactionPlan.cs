@@ -1,0 +1,110 @@
+using System.Collections.Immutable;
+using MultiDc.Grains;
+using MultiDc.Ring;
+using MultiDc.Server.StateMachine;
+
+namespace MultiDc.Server.Transactions;
+
+/// <summary>Splits a batch by shards, judges the votes, and puts the results together again. Pure.</summary>
+internal sealed class TransactionPlan
+{
+    private readonly KeyspaceDescriptor keyspace;
+    private readonly BatchOperation batch;
+
+    /// <param name="keyspace">The keyspace.</param>
+    /// <param name="batch">A batch within <see cref="TransactionLimits"/>. Its key names the decider.</param>
+    public TransactionPlan(KeyspaceDescriptor keyspace, BatchOperation batch)
+    {
+        (this.keyspace, this.batch) = (keyspace, batch);
+        Decider = ShardOf(batch.Key);
+        Participants = [.. batch.Keys.Select(ShardOf).Where(shard => shard != Decider).Distinct().Order()];
+        Own = PartOf(Decider) with { Key = batch.Key };
+    }
+
+    public int Decider { get; }
+
+    /// <summary>The other shards, in ascending order.</summary>
+    public ImmutableArray<int> Participants { get; }
+
+    /// <summary>The decider's part.</summary>
+    public BatchOperation Own { get; }
+
+    /// <summary>True if a participant has said yes, or may still do so.</summary>
+    public static bool MayHold(WriteResult vote) => vote is Unknown or AppliedBatch { Succeeded: true };
+
+    /// <summary>A participant's refusal that is not of its state. Another attempt would get it too. Null if there is none.</summary>
+    public static Rejected? FindRefusal(WriteResult[] votes) => votes.OfType<Rejected>().FirstOrDefault(static vote =>
+        vote.Reason is RejectionReason.QuotaExceeded or RejectionReason.InvalidArgument or RejectionReason.UnknownKeyspace);
+
+    public BatchOperation PartOf(int shard) =>
+        BatchOperation.Of(batch.If.Where(compare => ShardOf(compare.Key) == shard), batch.Then.Where(step => ShardOf(step.Key) == shard));
+
+    /// <summary>
+    /// What the decider logs after these votes. Null if they decide nothing: a participant was busy, or has not answered.
+    /// </summary>
+    /// <param name="attempt">The attempt.</param>
+    /// <param name="votes">The results of the prepares, in the order of <see cref="Participants"/>.</param>
+    public DecideOperation? Decide(AttemptId attempt, WriteResult[] votes)
+    {
+        var revisions = votes.Select(static vote => new StepResult(Number: (long)((vote as Applied)?.Revision.Value ?? 0)));
+        if (votes.Any(static vote => vote is AppliedBatch { Succeeded: false }))
+        {
+            return Refuse(attempt, SessionOutcome.PreconditionFailed) with { Carried = [.. revisions] };
+        }
+
+        if (votes.Select(RefusalOf).FirstOrDefault(static refusal => refusal is not null) is { } refused)
+        {
+            return Refuse(attempt, refused);
+        }
+
+        if (!votes.All(static vote => vote is AppliedBatch))
+        {
+            return null;
+        }
+
+        ImmutableArray<StepResult> carried = [.. votes.SelectMany(static vote => ((AppliedBatch)vote).Results), .. revisions];
+        return new WriteAnswer(true, carried).Encode().Length > BatchOperation.MaxResultBytes
+            ? Refuse(attempt, SessionOutcome.OutOfRange)
+            : new(attempt, Own, Participants, SessionOutcome.Applied, carried) { Guard = batch.Guard };
+    }
+
+    /// <summary>
+    /// The entry that ends the batch without a change. A refusal must be logged, because an earlier copy of the request may have been
+    /// committed, or may still be.
+    /// </summary>
+    public DecideOperation Refuse(AttemptId attempt, SessionOutcome vote) =>
+        new(attempt, new(batch.Key, [], [], []), [], vote, []) { Guard = batch.Guard };
+
+    /// <summary>The caller's result, from that of the decider's entry.</summary>
+    public WriteResult ResultOf(WriteResult decided)
+    {
+        // The counts differ only if a client has used a sequence for two batches.
+        if (decided is not AppliedBatch applied
+            || applied.Results.Length != (applied.Succeeded ? batch.Then.Length : 0) + Participants.Length)
+        {
+            return decided;
+        }
+
+        // The stored results are sorted by shard, with the decider first.
+        var results = new StepResult[applied.Results.Length - Participants.Length];
+        var places = Enumerable.Range(0, results.Length).OrderBy(at => Participants.IndexOf(ShardOf(batch.Then[at].Key)));
+        foreach (var (at, result) in places.Zip(applied.Results))
+        {
+            results[at] = result;
+        }
+
+        var revisions = applied.Results.Skip(results.Length).Select(static result => new Revision((ulong)(result.Number ?? 0)));
+        return applied with { Results = [.. results], OtherShards = Participants.Zip(revisions).ToDictionary() };
+    }
+
+    private static SessionOutcome? RefusalOf(WriteResult vote) => (vote as Rejected)?.Reason switch
+    {
+        RejectionReason.NotAnInteger => SessionOutcome.NotAnInteger,
+        RejectionReason.OutOfRange => SessionOutcome.OutOfRange,
+        RejectionReason.LimitReached => SessionOutcome.TooManyTransactions,
+        RejectionReason.LeaseNotFound => SessionOutcome.LeaseNotFound,
+        _ => null,
+    };
+
+    private int ShardOf(ReadOnlyMemory<byte> key) => keyspace.ShardOf(key.Span).Number;
+}

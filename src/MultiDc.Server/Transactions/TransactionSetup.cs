@@ -1,0 +1,16 @@
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
+
+namespace MultiDc.Server.Transactions;
+
+/// <summary>What the transactions of one opening of a replica work with.</summary>
+/// <param name="Shard">The number of its shard.</param>
+/// <param name="Pump">Its pump.</param>
+/// <param name="Calls">Reaches the other shards.</param>
+/// <param name="Budget">What the replicas of the silo share.</param>
+/// <param name="Time">The clock. It decides only when to ask and when to give up.</param>
+/// <param name="Jitter">Returns random numbers in [0, 1).</param>
+/// <param name="Metrics">Counts attempts, waits and intents.</param>
+internal sealed record TransactionSetup(
+    int Shard, ReplicaPump Pump, ITransactionCalls Calls, TransactionBudget Budget, TimeProvider Time, Func<double> Jitter,
+    ReplicaMetrics Metrics);
