@@ -26,12 +26,35 @@ internal sealed partial class MultiDcClient
             : keyspace;
         return descriptor.DescribeProblem() is { } problem ? new Rejected(RejectionReason.InvalidArgument, problem)
             : descriptor.HasRegisters ? await CreateRegistersAsync(keyspace, cancellationToken).ConfigureAwait(false)
+            : descriptor.HasTransactions ? await ChangeWithoutEarlierSilosAsync(
+                keyspace.Name, grain => grain.DefineKeyspaceAsync(descriptor), earlier => EarlierSilos.RefuseCreation(keyspace, earlier),
+                FindLackOfTransactions, cancellationToken).ConfigureAwait(false)
             : descriptor.HasNoPolicy ? await ChangeRingAsync(grain => grain.CreateKeyspaceAsync(descriptor), cancellationToken).ConfigureAwait(false)
             : await ChangeRingAsync(grain => grain.DefineKeyspaceAsync(descriptor), cancellationToken).ConfigureAwait(false);
     }
 
-    // A silo of release 0.2.0 or earlier would overlook that it has registers, and create Raft shards.
-    private async Task<WriteResult> CreateRegistersAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    private Task<WriteResult> CreateRegistersAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
+        // Only silos know the witnesses, so they choose the default datacenters.
+        var wanted = keyspace.Datacenters.IsDefault ? keyspace with { Datacenters = [] } : keyspace;
+        return ChangeWithoutEarlierSilosAsync(
+            keyspace.Name,
+            grain => grain.DefineKeyspaceAsync(wanted),
+            earlier => EarlierSilos.RefuseCreation(keyspace, earlier),
+            static created => created.HasRegisters ? null : new Unknown(
+                $"keyspace '{created.Name}' has Raft shards, not registers: a silo of an earlier release has taken the request. "
+                + "Upgrade all silos, drop the keyspace, and create it again"),
+            cancellationToken);
+    }
+
+    private static Unknown? FindLackOfTransactions(KeyspaceDescriptor keyspace) => keyspace.HasTransactions ? null : new(
+        $"keyspace '{keyspace.Name}' has no transactions, as far as this client sees: a silo of an earlier release may have taken the "
+        + "request. Upgrade all silos, and turn them on again");
+
+    // A silo of release 0.2.0 or earlier would overlook registers and transactions in a request, and answer that it is applied.
+    private async Task<WriteResult> ChangeWithoutEarlierSilosAsync(
+        string keyspace, Func<IRingGrain, Task<WriteResult>> change, Func<string, Rejected> refuse,
+        Func<KeyspaceDescriptor, Unknown?> findLack, CancellationToken cancellationToken)
     {
         var (known, problem) = await ring.GetAsync(options.DefaultTimeout, cancellationToken).ConfigureAwait(false);
         if (known is null)
@@ -40,23 +63,14 @@ internal sealed partial class MultiDcClient
         }
 
         known = await ring.RefreshAsync(cancellationToken).ConfigureAwait(false) ?? known;
-        if (known.Members.FirstOrDefault(static member => member.Protocol < RingMember.FirstProtocolWithRegisters) is { } earlier)
+        if (EarlierSilos.Find(known) is { } earlier && !(known.TryGetKeyspace(keyspace, out var present) && findLack(present) is null))
         {
-            return new Rejected(
-                RejectionReason.PreconditionFailed,
-                $"keyspace '{keyspace.Name}' is not created: silo {earlier.Silo} of datacenter {earlier.Datacenter} is of an earlier "
-                + "release, which has no registers. Upgrade all silos first");
+            return refuse(earlier);
         }
 
-        // Only silos know the witnesses, so they choose the default datacenters.
-        var wanted = keyspace.Datacenters.IsDefault ? keyspace with { Datacenters = [] } : keyspace;
-        var result = await ChangeRingAsync(grain => grain.DefineKeyspaceAsync(wanted), cancellationToken).ConfigureAwait(false);
+        var result = await ChangeRingAsync(change, cancellationToken).ConfigureAwait(false);
         return result is Applied && await ring.RefreshAsync(cancellationToken).ConfigureAwait(false) is { } after
-            && after.TryGetKeyspace(keyspace.Name, out var created) && !created.HasRegisters
-            ? new Unknown(
-                $"keyspace '{keyspace.Name}' has Raft shards, not registers: a silo of an earlier release has taken the request. "
-                + "Upgrade all silos, drop the keyspace, and create it again")
-            : result;
+            && after.TryGetKeyspace(keyspace, out var changed) && findLack(changed) is { } lack ? lack : result;
     }
 
     // Connected datacenters also report datacenters that are missing in this client's options. Silos of release 0.1.0 do not, but then the
@@ -71,7 +85,11 @@ internal sealed partial class MultiDcClient
     public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(change);
-        return ChangeRingAsync(grain => grain.AlterKeyspaceAsync(keyspace, change), cancellationToken);
+        return change.TurnsTransactionsOn
+            ? ChangeWithoutEarlierSilosAsync(
+                keyspace, grain => grain.AlterKeyspaceAsync(keyspace, change),
+                earlier => EarlierSilos.RefuseTransactions(keyspace, earlier), FindLackOfTransactions, cancellationToken)
+            : ChangeRingAsync(grain => grain.AlterKeyspaceAsync(keyspace, change), cancellationToken);
     }
 
     public async Task<WriteResult> DropKeyspaceAsync(string keyspace, CancellationToken cancellationToken)

@@ -15,9 +15,6 @@ public readonly record struct RingVersion([property: Id(0)] ulong Value);
 [GenerateSerializer, Immutable, Alias("MultiDc.RingMember")]
 public sealed record RingMember([property: Id(0)] string Silo, [property: Id(1)] DatacenterId Datacenter, [property: Id(2)] int Weight)
 {
-    /// <summary>Silos with a lower <see cref="Protocol"/> know no registers.</summary>
-    internal const int FirstProtocolWithRegisters = 3;
-
     /// <summary>Grows with the abilities of silos. 0: release 0.1.0, or not known yet.</summary>
     [Id(3)]
     public int Protocol { get; init; }
@@ -115,7 +112,10 @@ public sealed partial record RingSnapshot(
                     Incarnation = present.Incarnation,
                     AcceptorGeneration = present.AcceptorGeneration,
                     NextAcceptors = present.NextAcceptors,
+                    HasTransactions = keyspace.HasTransactions || present.HasTransactions,
                 }) ? this
+                : keyspace.HasTransactions && !present.HasTransactions ? throw new ArgumentException(
+                    $"keyspace '{keyspace.Name}' exists without transactions. Turn them on with 'keyspace alter'")
                 : throw new ArgumentException(
                     $"keyspace '{keyspace.Name}' exists with other leaders, reads or limits, or another survival goal. "
                     + "Change them with 'keyspace alter'");

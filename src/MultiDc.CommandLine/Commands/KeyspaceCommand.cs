@@ -64,7 +64,7 @@ internal static class KeyspaceCommand
                 keyspace = keyspace with { Datacenters = [.. counts.Select(static at => at.Datacenter)], Replicas = [.. counts.Select(static at => at.Count)] };
             }
 
-            var result = Advise(
+            var result = await policy.FindRefusalAsync(parsed, keyspace.Name, work, cancellationToken).ConfigureAwait(false) ?? Advise(
                 await work.Client.CreateKeyspaceAsync(policy.ChangeOf(parsed).ApplyTo(keyspace), cancellationToken).ConfigureAwait(false),
                 Outcomes.RepeatAdvice);
             work.Results.KeyspaceChanged(keyspace.Name, result);
@@ -170,7 +170,7 @@ internal static class KeyspaceCommand
             var change = policy.ChangeOf(parsed);
             if (parsed.GetResult(replicas) is { Implicit: false })
             {
-                return change == new KeyspaceChange()
+                return change == new KeyspaceChange() && !policy.SaysTransactionsOff(parsed)
                     ? (work, cancellationToken) => AlterReplicasAsync(
                         work, parsed.GetValue(all) ? null : parsed.GetRequiredValue(name), parsed.GetValue(replicas) ?? [], cancellationToken)
                     : throw new CommandException(ExitCode.WrongUsage, "--replicas cannot be combined with other settings. Change them one after the other");
@@ -178,10 +178,11 @@ internal static class KeyspaceCommand
 
             return async (work, cancellationToken) =>
             {
-                var result = Advise(
-                    await work.Client.AlterKeyspaceAsync(parsed.GetRequiredValue(name), change, cancellationToken).ConfigureAwait(false),
+                var keyspace = parsed.GetRequiredValue(name);
+                var result = await policy.FindRefusalAsync(parsed, keyspace, work, cancellationToken).ConfigureAwait(false) ?? Advise(
+                    await work.Client.AlterKeyspaceAsync(keyspace, change, cancellationToken).ConfigureAwait(false),
                     Outcomes.RepeatAdvice);
-                work.Results.KeyspaceChanged(parsed.GetRequiredValue(name), result);
+                work.Results.KeyspaceChanged(keyspace, result);
                 return Outcomes.ExitCodeOf(result);
             };
         });
@@ -438,6 +439,12 @@ internal static class KeyspaceCommand
             HelpName = "what",
         };
 
+        private readonly Option<string?> transactions = new("--transactions")
+        {
+            Description = $"on: a batch or transaction may write in up to {TransactionLimits.MaxShards} shards. A new keyspace has off. "
+                + "You can turn it on later, but never off again.",
+        };
+
         public void AddTo(Command command)
         {
             maxValue.RequireRange(1, KeyLimits.MaxValueBytes);
@@ -447,7 +454,23 @@ internal static class KeyspaceCommand
             command.Add(maxValue);
             command.Add(maxShard);
             command.Add(survives);
+            transactions.AcceptOnlyFromAmong("on", "off");
+            command.Add(transactions);
         }
+
+        public bool SaysTransactionsOff(ParseResult parsed) => parsed.GetValue(transactions) == "off";
+
+        /// <summary>No request can turn transactions off. So silos would answer 'applied', and leave them on.</summary>
+        public async Task<WriteResult?> FindRefusalAsync(
+            ParseResult parsed, string keyspace, ClientWork work, CancellationToken cancellationToken) =>
+            !SaysTransactionsOff(parsed) ? null
+            : await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false) is not { } keyspaces
+                ? new Rejected(RejectionReason.Unavailable, "no datacenter tells its keyspaces")
+            : keyspaces.Any(one => one.Name == keyspace && one.HasTransactions) ? new Rejected(
+                RejectionReason.InvalidArgument,
+                $"keyspace '{keyspace}' has transactions, and they cannot be turned off: its shards may hold parts of them. "
+                + "Copy its keys to another keyspace, with 'multidc export' and 'multidc load'")
+            : null;
 
         public KeyspaceChange ChangeOf(ParseResult parsed) => new()
         {
@@ -458,6 +481,7 @@ internal static class KeyspaceCommand
             MaxValueBytes = parsed.GetValue(maxValue),
             MaxShardBytes = parsed.GetValue(maxShard),
             Survives = parsed.GetValue(survives),
+            TurnsTransactionsOn = parsed.GetValue(transactions) == "on",
         };
     }
 }

@@ -183,9 +183,10 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
     public void Keyspaces(IReadOnlyList<KeyspaceDescriptor> keyspaces) => TextTable.Write(
         output,
         width,
-        ["KEYSPACE", "SHARDS", "BY", "DATACENTERS", "LEADERS", "READ", "MAX VALUE", "MAX SHARD", "SURVIVES", "SPLIT AT"],
-        [.. keyspaces.Select(static k => new[]
-        {
+        ["KEYSPACE", "SHARDS", "BY", "DATACENTERS", "LEADERS", "READ", "MAX VALUE", "MAX SHARD", "SURVIVES",
+            .. IfAnyHasTransactions(keyspaces, "TRANSACTIONS"), "SPLIT AT"],
+        [.. keyspaces.Select(string[] (k) =>
+        [
             k.Name,
             k.HasRegisters ? "-" : k.ShardCount.ToString(),
             k.HasRegisters ? "registers" : k.Partitioning == Partitioning.Hash ? "hash" : "range",
@@ -196,8 +197,13 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
             (k.MaxValueBytes ?? (k.HasRegisters ? RegisterLimits.MaxValueBytes : KeyLimits.MaxValueBytes)).ToString(),
             k.MaxShardBytes?.ToString() ?? "-",
             k.Survives is { } goal ? JsonNamingPolicy.CamelCase.ConvertName(goal.ToString()) : "-",
+            .. IfAnyHasTransactions(keyspaces, k.HasTransactions ? "on" : "off"),
             k.SplitPoints.IsDefaultOrEmpty ? "" : string.Join(", ", k.SplitPoints.Select(static split => Shown.Of(split.Span))),
-        })]);
+        ])]);
+
+    // The table is wide already, and scripts may count its columns.
+    private static string[] IfAnyHasTransactions(IReadOnlyList<KeyspaceDescriptor> keyspaces, string cell) =>
+        keyspaces.Any(static keyspace => keyspace.HasTransactions) ? [cell] : [];
 
     private static string DescribeRebuild(KeyspaceDescriptor keyspace) =>
         keyspace.NextAcceptors is { } next ? $" (being rebuilt in {string.Join(", ", next.Datacenters)})" : "";

@@ -135,6 +135,11 @@ internal static class RingJson
             json.WriteString("survives", OutcomeJson.NameOf(goal.ToString()));
         }
 
+        if (keyspace.HasTransactions)
+        {
+            json.WriteBoolean("transactions", true);
+        }
+
         void WriteCounts(string name, IEnumerable<int> counts)
         {
             json.WriteStartArray(name);

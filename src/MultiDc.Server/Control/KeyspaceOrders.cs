@@ -106,10 +106,8 @@ internal sealed partial class KeyspaceOrders(
 
     private Rejected? FindRefusal(RingSnapshot ring, KeyspaceDescriptor keyspace) => ring.TryGetKeyspace(keyspace.Name, out _)
         ? null
-        : keyspace.HasRegisters && FirstNumbers.FindEarlier(ring, links, topology) is { } earlier ? new(
-            RejectionReason.PreconditionFailed,
-            $"keyspace '{keyspace.Name}' is not created: {earlier} is of an earlier release, which has no registers. "
-            + "Upgrade all silos first")
+        : (keyspace.HasRegisters || keyspace.HasTransactions) && FirstNumbers.FindEarlier(ring, links, topology) is { } earlier
+            ? EarlierSilos.RefuseCreation(keyspace, earlier)
         : KeyspaceAdmission.FindExcess(ring, keyspace) ?? KeyspaceAdmission.FindAbsence(keyspace, IsUp);
 
     // A link within this silo's own Orleans cluster is always up. There the membership table tells.
@@ -136,11 +134,20 @@ internal sealed partial class KeyspaceOrders(
         });
 
     /// <summary>Changes the options of a keyspace.</summary>
-    public static async Task<WriteResult> AlterAsync(string keyspace, KeyspaceChange altered, RingChange change)
+    public async Task<WriteResult> AlterAsync(string keyspace, KeyspaceChange altered, RingChange change)
     {
         try
         {
-            return await change(ring => ring.WithChange(keyspace, altered));
+            Rejected? refusal = null;
+            var written = await change(ring =>
+            {
+                var next = ring.WithChange(keyspace, altered);
+                refusal = altered.TurnsTransactionsOn && ring.TryGetKeyspace(keyspace, out var present) && !present.HasTransactions
+                    && FirstNumbers.FindEarlier(ring, links, topology) is { } earlier
+                    ? EarlierSilos.RefuseTransactions(keyspace, earlier) : null;
+                return refusal is null ? next : ring;
+            });
+            return refusal ?? written;
         }
         catch (KeyNotFoundException exception)
         {

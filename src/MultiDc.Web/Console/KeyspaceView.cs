@@ -51,6 +51,7 @@ internal sealed record KeyspaceView(
         }),
         new("largest value", DescribeBytes(keyspace.MaxValueBytes)),
         new("largest shard", DescribeBytes(keyspace.MaxShardBytes)),
+        new("transactions", keyspace.HasTransactions ? "on" : null),
     ];
 
     private static string? DescribeBytes(long? bytes) =>

@@ -71,7 +71,7 @@ public sealed class KeyspaceCreationTests : IDatacenterLinks, ISiloTopology, IDi
         Assert.Equal(RejectionReason.LimitReached, refusal.Reason);
         Assert.Same(before, orders.WithConfigured(ring));
         Assert.IsType<Applied>(await orders.CreateAsync(Old, ChangeAsync));
-        Assert.IsType<Applied>(await KeyspaceOrders.AlterAsync("old", new() { MaxValueBytes = 10 }, ChangeAsync));
+        Assert.IsType<Applied>(await orders.AlterAsync("old", new() { MaxValueBytes = 10 }, ChangeAsync));
         ring = ring.WithDropped("old", null, DateTimeOffset.UnixEpoch);
         Assert.Null((await orders.RestoreAsync("old", null, ChangeAsync)).Failure);
     }

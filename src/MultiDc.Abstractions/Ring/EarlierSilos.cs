@@ -1,0 +1,23 @@
+namespace MultiDc.Ring;
+
+/// <summary>
+/// Silos of release 0.2.0 and earlier have neither registers nor transactions. Silos and clients both refuse these while one runs.
+/// </summary>
+internal static class EarlierSilos
+{
+    private const int FirstProtocolWithRegistersAndTransactions = 3;
+
+    /// <summary>Names such a silo of the ring. Null if there is none.</summary>
+    public static string? Find(RingSnapshot ring) =>
+        ring.Members.FirstOrDefault(static member => member.Protocol < FirstProtocolWithRegistersAndTransactions) is { } earlier
+            ? $"silo {earlier.Silo} of datacenter {earlier.Datacenter}" : null;
+
+    public static Rejected RefuseCreation(KeyspaceDescriptor keyspace, string silo) =>
+        Refuse($"keyspace '{keyspace.Name}' is not created", silo, keyspace.HasRegisters ? "registers" : "transactions");
+
+    public static Rejected RefuseTransactions(string keyspace, string silo) =>
+        Refuse($"keyspace '{keyspace}' is not changed", silo, "transactions");
+
+    private static Rejected Refuse(string what, string silo, string lack) =>
+        new(RejectionReason.PreconditionFailed, $"{what}: {silo} is of an earlier release, which has no {lack}. Upgrade all silos first");
+}
