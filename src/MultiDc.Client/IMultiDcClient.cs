@@ -93,7 +93,7 @@ public interface IMultiDcClient
     /// retries until the time limit, also when the leader changes.
     /// </summary>
     /// <param name="keyspace">The keyspace.</param>
-    /// <param name="operation">The operation. All keys of a batch must be in one shard.</param>
+    /// <param name="operation">The operation. The keys of a batch may be in several shards only in a keyspace with transactions.</param>
     /// <param name="timeout">The time limit. Null: <see cref="MultiDcClientOptions.DefaultTimeout"/>.</param>
     /// <param name="cancellationToken">
     /// Cancels the call, which then throws <see cref="OperationCanceledException"/>. The outcome of the write is unknown.

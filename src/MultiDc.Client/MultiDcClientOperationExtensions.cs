@@ -53,8 +53,8 @@ public static class MultiDcClientOperationExtensions
         client.MaxAsync(keyspace, Bytes(key), number, guard, timeout, cancellationToken);
 
     /// <summary>
-    /// Runs several operations of one shard atomically, with conditions. See <see cref="BatchOperation"/>, <see cref="When"/> and
-    /// <see cref="Do"/>.
+    /// Runs several operations atomically, with conditions. Their keys may be in several shards only in a keyspace with transactions. See
+    /// <see cref="BatchOperation"/>, <see cref="When"/> and <see cref="Do"/>.
     /// </summary>
     /// <returns>
     /// <see cref="AppliedBatch"/> with the branch that has run, and its results. <see cref="Rejected"/>; nothing has changed then.

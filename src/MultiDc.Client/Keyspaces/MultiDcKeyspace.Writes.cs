@@ -87,13 +87,16 @@ public sealed partial class MultiDcKeyspace
     public Task<long> MaxAsync(string key, long number, CancellationToken cancellationToken = default) =>
         WriteNumberAsync(Do.Max(key, number), cancellationToken);
 
-    /// <summary>Runs operations of <see cref="Do"/> atomically. All keys must be in one shard: give them a common <c>{tag}</c>.</summary>
+    /// <summary>
+    /// Runs operations of <see cref="Do"/> atomically. Unless the keyspace has transactions, give all keys a common <c>{tag}</c>.
+    /// </summary>
     public Task<AppliedBatch> BatchAsync(IEnumerable<WriteOperation> then, CancellationToken cancellationToken = default) =>
         BatchAsync(null, then, null, cancellationToken);
 
     /// <summary>
     /// Runs operations of <see cref="Do"/> atomically if all conditions of <see cref="When"/> hold. If one does not hold, that is no
-    /// exception: <see cref="AppliedBatch.Succeeded"/> is false. All keys must be in one shard: give them a common <c>{tag}</c>.
+    /// exception: <see cref="AppliedBatch.Succeeded"/> is false. Unless the keyspace has transactions, give all keys a common
+    /// <c>{tag}</c>.
     /// </summary>
     public Task<AppliedBatch> BatchAsync(
         IEnumerable<Compare>? conditions, IEnumerable<WriteOperation> then, CancellationToken cancellationToken = default) =>
@@ -101,7 +104,8 @@ public sealed partial class MultiDcKeyspace
 
     /// <summary>
     /// Runs <paramref name="then"/> atomically if all conditions hold, and else <paramref name="otherwise"/>.
-    /// <see cref="AppliedBatch.Succeeded"/> says which has run. All keys must be in one shard: give them a common <c>{tag}</c>.
+    /// <see cref="AppliedBatch.Succeeded"/> says which has run. A batch with <paramref name="otherwise"/> must have all its keys in one
+    /// shard, also in a keyspace with transactions: give them a common <c>{tag}</c>.
     /// </summary>
     public async Task<AppliedBatch> BatchAsync(
         IEnumerable<Compare>? conditions, IEnumerable<WriteOperation>? then, IEnumerable<WriteOperation>? otherwise,

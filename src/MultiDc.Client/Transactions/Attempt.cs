@@ -8,10 +8,111 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
 {
     private static readonly Rejected TooLate = new(RejectionReason.Unavailable, "the time limit of the transaction has passed");
 
+    // The reads of one batch. They are of one moment.
+    private KeyRead[] held = [];
+
     public string Keyspace => keyspace.Name;
 
-    /// <summary>Reads keys in one round, with one request for each shard. The reads are in the order of the keys.</summary>
-    public async Task<(KeyRead[] Reads, Rejected? Problem)> ReadAsync(ReadOnlyMemory<byte>[] keys)
+    /// <summary>The guard of the writes.</summary>
+    public Guard? Guard { get; init; }
+
+    /// <summary>
+    /// Reads keys ahead with one batch of gets, which holds them for a moment. So no change can spoil it. If it fails, the keys are read as
+    /// usual. Returns false if it would fail again: the caller may not write, or the keys are past a limit of batches.
+    /// </summary>
+    public async Task<bool> HoldAsync(KeyRead[] earlier)
+    {
+        var batch = BatchOperation.Of(null, earlier.Select(static read => new GetOperation(read.Key)));
+        var result = await shards.WriteAsync(keyspace, batch, deadline.Remaining, cancellationToken).ConfigureAwait(false);
+
+        // Each shard has revisions of its own. A wrapper that makes its own results does not pass those of the others on.
+        if (result is AppliedBatch { Succeeded: true } applied && (applied.OtherShards ?? []) is var others
+            && others.Count == earlier.DistinctBy(static read => read.Shard).Count() - 1)
+        {
+            held = [.. earlier.Zip(applied.Results, (read, got) =>
+                read with { Entry = got.Entry, Revision = others.GetValueOrDefault(read.Shard.Number, applied.Revision) })];
+            return true;
+        }
+
+        return result is not (Applied
+            or Rejected { Reason: RejectionReason.AccessDenied or RejectionReason.InvalidArgument or RejectionReason.OutOfRange });
+    }
+
+    /// <summary>Reads keys, unless <see cref="HoldAsync"/> has them all. The reads are in the order of the keys.</summary>
+    public Task<(KeyRead[] Reads, Rejected? Problem)> ReadAsync(ReadOnlyMemory<byte>[] keys)
+    {
+        KeyRead[] known = [.. keys.SelectMany(key => held.Where(read => read.Key.Span.SequenceEqual(key.Span)))];
+        return known.Length == keys.Length ? Task.FromResult<(KeyRead[], Rejected?)>((known, null)) : ReadAnewAsync(keys);
+    }
+
+    /// <summary>Sends the writes in one batch, on the condition that all keys are as they were read.</summary>
+    public async Task<WriteResult?> CommitAsync(KeyRead[] reads, WriteOperation[] writes)
+    {
+        // The conditions and the writes meet at one moment. So it does not matter what happened to a key in between.
+        var batch = BatchOperation.Of(reads.Select(static read => read.Condition), writes);
+        if (Guard is not null)
+        {
+            // A shard checks the guard, and each shard knows only the tokens that it has seen. It is that of the first written key.
+            batch = batch with { Guard = Guard, Key = writes[0].Key };
+        }
+
+        if (await shards.ConfirmAsync(keyspace, deadline.Remaining, cancellationToken).ConfigureAwait(false) is { } problem)
+        {
+            return problem;
+        }
+
+        cancellationToken.ThrowIfCancellationRequested();
+        var result = deadline.Remaining == TimeSpan.Zero
+            ? TooLate
+            : await shards.WriteAsync(keyspace, batch, deadline.Remaining, cancellationToken).ConfigureAwait(false);
+        return result is AppliedBatch applied ? (applied.Succeeded ? new Applied(applied.Revision) : null) : result;
+    }
+
+    /// <summary>Proves that all reads held together at one moment of the call. It writes nothing, so the right to read is enough.</summary>
+    /// <remarks>
+    /// Take a moment after the last read, and before the second round begins. All reads are linearizable, so each shard's revision at that
+    /// moment lies between those of a key's two reads. It is enough that no key changed between these revisions:
+    /// <list type="bullet">
+    /// <item>A key that exists has the same ModifyRevision twice. Every write, also one after a deletion, gives it a greater one.</item>
+    /// <item>
+    /// A key that is absent twice may have existed in between. It has not if its shard's revision is the same, or if the shard's history
+    /// has no change of it in between. A history that is forgotten, or does not reach the second read, proves nothing.
+    /// </item>
+    /// </list>
+    /// Keys that expire need no more: a key ends by a log entry, which has a revision like any deletion, and no read looks at a clock.
+    /// </remarks>
+    public async Task<WriteResult?> ValidateAsync(KeyRead[] reads)
+    {
+        if (!KeyRead.AreOfOneMoment(reads) && !reads.All(read => held.Contains(read, ReferenceEqualityComparer.Instance)))
+        {
+            var (again, problem) = await ReadAnewAsync([.. reads.Select(static read => read.Key)]).ConfigureAwait(false);
+            if (problem is not null)
+            {
+                return problem;
+            }
+
+            if (!reads.Zip(again).All(static pair => pair.First.Condition.HoldsOf(pair.Second.Entry)))
+            {
+                return null;
+            }
+
+            // If the second round has the same entries and is of one moment itself, it is the proof.
+            var doubts = reads.Zip(again).Where(static pair => pair.First.Entry is null && pair.First.Revision != pair.Second.Revision);
+            if (!KeyRead.AreOfOneMoment(again) && (await Task.WhenAll(doubts.Select(ProveAsync)).ConfigureAwait(false)).Contains(false))
+            {
+                return deadline.Remaining == TimeSpan.Zero ? TooLate : null;
+            }
+        }
+
+        return (WriteResult?)await shards.ConfirmAsync(keyspace, deadline.Remaining, cancellationToken).ConfigureAwait(false)
+            ?? new Applied(default(Revision));
+
+        Task<bool> ProveAsync((KeyRead First, KeyRead Second) pair) =>
+            shards.ProveUnwrittenAsync(keyspace, pair.First, pair.Second.Revision, deadline.Remaining, cancellationToken);
+    }
+
+    // One round, with one request for each shard.
+    private async Task<(KeyRead[] Reads, Rejected? Problem)> ReadAnewAsync(ReadOnlyMemory<byte>[] keys)
     {
         var reads = new KeyRead[keys.Length];
         var groups = Enumerable.Range(0, keys.Length).GroupBy(at => keyspace.ShardOf(keys[at].Span));
@@ -42,65 +143,5 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
 
             return null;
         }
-    }
-
-    /// <summary>Sends the writes in one batch, on the condition that all keys are as they were read.</summary>
-    public async Task<WriteResult?> CommitAsync(KeyRead[] reads, WriteOperation[] writes)
-    {
-        // The conditions and the writes meet at one moment. So it does not matter what happened to a key in between.
-        var batch = BatchOperation.Of(reads.Select(static read => read.Condition), writes);
-        if (await shards.ConfirmAsync(keyspace, deadline.Remaining, cancellationToken).ConfigureAwait(false) is { } problem)
-        {
-            return problem;
-        }
-
-        cancellationToken.ThrowIfCancellationRequested();
-        var result = deadline.Remaining == TimeSpan.Zero
-            ? TooLate
-            : await shards.WriteAsync(keyspace, batch, deadline.Remaining, cancellationToken).ConfigureAwait(false);
-        return result is AppliedBatch applied ? (applied.Succeeded ? new Applied(applied.Revision) : null) : result;
-    }
-
-    /// <summary>Proves that all reads held together at one moment of the call. It writes nothing, so the right to read is enough.</summary>
-    /// <remarks>
-    /// Take a moment after the last read, and before the second round begins. All reads are linearizable, so each shard's revision at that
-    /// moment lies between those of a key's two reads. It is enough that no key changed between these revisions:
-    /// <list type="bullet">
-    /// <item>A key that exists has the same ModifyRevision twice. Every write, also one after a deletion, gives it a greater one.</item>
-    /// <item>
-    /// A key that is absent twice may have existed in between. It has not if its shard's revision is the same, or if the shard's history
-    /// has no change of it in between. A history that is forgotten, or does not reach the second read, proves nothing.
-    /// </item>
-    /// </list>
-    /// Keys that expire need no more: a key ends by a log entry, which has a revision like any deletion, and no read looks at a clock.
-    /// </remarks>
-    public async Task<WriteResult?> ValidateAsync(KeyRead[] reads)
-    {
-        if (!KeyRead.AreOfOneMoment(reads))
-        {
-            var (again, problem) = await ReadAsync([.. reads.Select(static read => read.Key)]).ConfigureAwait(false);
-            if (problem is not null)
-            {
-                return problem;
-            }
-
-            if (!reads.Zip(again).All(static pair => pair.First.Condition.HoldsOf(pair.Second.Entry)))
-            {
-                return null;
-            }
-
-            // If the second round has the same entries and is of one moment itself, it is the proof.
-            var doubts = reads.Zip(again).Where(static pair => pair.First.Entry is null && pair.First.Revision != pair.Second.Revision);
-            if (!KeyRead.AreOfOneMoment(again) && (await Task.WhenAll(doubts.Select(ProveAsync)).ConfigureAwait(false)).Contains(false))
-            {
-                return deadline.Remaining == TimeSpan.Zero ? TooLate : null;
-            }
-        }
-
-        return (WriteResult?)await shards.ConfirmAsync(keyspace, deadline.Remaining, cancellationToken).ConfigureAwait(false)
-            ?? new Applied(default(Revision));
-
-        Task<bool> ProveAsync((KeyRead First, KeyRead Second) pair) =>
-            shards.ProveUnwrittenAsync(keyspace, pair.First, pair.Second.Revision, deadline.Remaining, cancellationToken);
     }
 }

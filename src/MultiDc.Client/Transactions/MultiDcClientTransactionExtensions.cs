@@ -7,8 +7,9 @@ public static class MultiDcClientTransactionExtensions
 {
     /// <summary>
     /// Runs a function that reads and writes keys, as if nothing else ran meanwhile. If others change what it has read, it runs again after
-    /// a random pause. It never runs again after <see cref="Unknown"/>. A transaction that writes must have all its keys in one shard: give
-    /// them a common <c>{tag}</c>. One that only reads may use any shards.
+    /// a random pause. It never runs again after <see cref="Unknown"/>. A transaction that writes may use several shards only in a
+    /// keyspace with <see cref="Ring.KeyspaceDescriptor.HasTransactions"/>. Elsewhere give its keys a common <c>{tag}</c>. One that only
+    /// reads may use any shards.
     /// </summary>
     /// <param name="client">The client.</param>
     /// <param name="keyspace">The keyspace. It must have Raft shards.</param>
@@ -30,7 +31,7 @@ public static class MultiDcClientTransactionExtensions
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(keyspace);
         ArgumentNullException.ThrowIfNull(function);
-        return TransactionLoop.RunAsync(client, keyspace, function, timeout, cancellationToken);
+        return TransactionLoop.RunAsync(client, keyspace, function, timeout, guard: null, cancellationToken);
     }
 
     /// <summary>Like <see cref="TransactAsync{T}"/>, for a function without a result.</summary>
@@ -51,7 +52,8 @@ public static class MultiDcClientTransactionExtensions
 
     /// <summary>
     /// Reads keys of any shards as they were at one moment between the call and its result, whatever the keyspace's default level is. Keys
-    /// of one shard cost one request. Keys of several shards are read twice, and again if one of them has changed in between.
+    /// of one shard cost one request. Keys of several shards are read twice, and again if one of them has changed in between. In a
+    /// keyspace with transactions, a caller who may write them then reads them with a batch of gets, which no change can spoil.
     /// </summary>
     /// <param name="client">The client.</param>
     /// <param name="keyspace">The keyspace. It must have Raft shards.</param>

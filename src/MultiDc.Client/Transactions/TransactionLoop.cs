@@ -1,17 +1,18 @@
 using System.Runtime.ExceptionServices;
+using MultiDc.Grains;
 
 namespace MultiDc.Client.Transactions;
 
 /// <summary>Runs a transaction's function until an attempt ends without a conflict, or the time is up.</summary>
 internal static class TransactionLoop
 {
-    private const int MaxDoublings = 5;
-    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(1);
+    private const int MaxDoublings = 4;
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
     // The function always runs in the caller's context, because it may use the state of a grain.
     public static async Task<TransactionResult<T>> RunAsync<T>(
-        IMultiDcClient client, string name, Func<MultiDcTransaction, Task<T>> function, TimeSpan? timeout,
+        IMultiDcClient client, string name, Func<MultiDcTransaction, Task<T>> function, TimeSpan? timeout, Guard? guard,
         CancellationToken cancellationToken)
     {
         var shards = (client as IHasShardAccess)?.Shards ?? new WrapperAccess(client);
@@ -22,6 +23,9 @@ internal static class TransactionLoop
             return new(name, unknown!, default, 0);
         }
 
+        // A run that only reads would starve while its keys never rest. So the next run gets these keys from a batch.
+        KeyRead[] restless = [];
+        var mayHold = true;
         for (var attempts = 1; ; attempts++)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -32,12 +36,18 @@ internal static class TransactionLoop
             }
 
             var startedAt = shards.Time.GetTimestamp();
-            var attempt = new Attempt(shards, keyspace, deadline, cancellationToken);
-            var (outcome, value) = await RunOnceAsync(attempt, client.ValueSerializer, function, cancellationToken).ConfigureAwait(true);
+            var attempt = new Attempt(shards, keyspace, deadline, cancellationToken) { Guard = guard };
+            if (restless.Length > 0)
+            {
+                mayHold = await attempt.HoldAsync(restless).ConfigureAwait(true);
+            }
+
+            var (outcome, value, onlyRead) =
+                await RunOnceAsync(attempt, client.ValueSerializer, function, cancellationToken).ConfigureAwait(true);
             if (outcome is Rejected { Reason: RejectionReason.UnknownKeyspace }
                 && await shards.FindSuccessorAsync(keyspace, deadline.Remaining, cancellationToken).ConfigureAwait(true) is { } successor)
             {
-                keyspace = successor;
+                (keyspace, restless) = (successor, []);
                 continue;
             }
 
@@ -46,10 +56,12 @@ internal static class TransactionLoop
                 return new(name, outcome, outcome is Applied ? value : default, attempts);
             }
 
+            restless = mayHold && keyspace.HasTransactions ? onlyRead : [];
+
             // Rivals need about as long as this attempt did. And a batch that is sent in the last moment would end as Unknown.
             var took = shards.Time.GetElapsedTime(startedAt);
-            var longest = Math.Min(MaxPause.Ticks, Math.Max(MinPause.Ticks, took.Ticks) << Math.Min(attempts, MaxDoublings));
-            var pause = TimeSpan.FromTicks(Random.Shared.NextInt64(longest));
+            var longest = LongestPause(attempts, took).Ticks;
+            var pause = TimeSpan.FromTicks(restless.Length > 0 && attempts == 1 ? 0 : Random.Shared.NextInt64(longest));
             if (deadline.Remaining <= pause + (2 * took))
             {
                 var detail = $"others changed its keys during each of {attempts} attempts, and the time limit allows no more. "
@@ -61,7 +73,17 @@ internal static class TransactionLoop
         }
     }
 
-    private static async Task<(WriteResult? Outcome, T? Value)> RunOnceAsync<T>(
+    /// <summary>
+    /// The pause grows at first, which thins out the rivals. Then it shrinks again, so that those who have waited longest try most often.
+    /// If it only grew, the clients next to the leader would win almost always.
+    /// </summary>
+    public static TimeSpan LongestPause(int conflicts, TimeSpan attempt)
+    {
+        var doublings = Math.Max(0, MaxDoublings - Math.Abs(conflicts - MaxDoublings));
+        return TimeSpan.FromTicks(Math.Min(MaxPause.Ticks, Math.Max(MinPause.Ticks, attempt.Ticks) << doublings));
+    }
+
+    private static async Task<(WriteResult? Outcome, T? Value, KeyRead[] OnlyRead)> RunOnceAsync<T>(
         Attempt attempt, IValueSerializer serializer, Func<MultiDcTransaction, Task<T>> function, CancellationToken cancellationToken)
     {
         var transaction = new MultiDcTransaction(attempt, serializer);
@@ -79,15 +101,15 @@ internal static class TransactionLoop
 
         var (reads, writes, failure) = transaction.End();
         cancellationToken.ThrowIfCancellationRequested();
+        var isWriting = thrown is null && writes.Length > 0;
         var outcome = failure
-            ?? await (thrown is null && writes.Length > 0 ? attempt.CommitAsync(reads, writes) : attempt.ValidateAsync(reads))
-                .ConfigureAwait(false);
+            ?? await (isWriting ? attempt.CommitAsync(reads, writes) : attempt.ValidateAsync(reads)).ConfigureAwait(false);
 
         // Keys of different moments may have led the function past a limit or a right.
         if (outcome is Rejected { Reason: RejectionReason.InvalidArgument or RejectionReason.AccessDenied }
             && await attempt.ValidateAsync(reads).ConfigureAwait(false) is null)
         {
-            return (null, default);
+            return (null, default, reads);
         }
 
         if (outcome is Applied)
@@ -95,6 +117,6 @@ internal static class TransactionLoop
             thrown?.Throw();
         }
 
-        return (outcome, value);
+        return (outcome, value, isWriting ? [] : reads);
     }
 }
