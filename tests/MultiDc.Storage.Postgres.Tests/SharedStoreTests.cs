@@ -33,6 +33,11 @@ public sealed class SharedStoreTests(ITestOutputHelper output)
         var before = await cluster.WaitUntilAllRunAsync();
         await PutAsync(cluster, "before", "1");
 
+        // Intents and decisions are rows like all others.
+        var allowed = await cluster.SettledAsync(() => cluster.Client.AlterKeyspaceAsync("default", new() { TurnsTransactionsOn = true }));
+        Assert.IsType<Applied>(allowed);
+        await PutEverywhereAsync(cluster, "1");
+
         // All replicas leave a silo that is drained, and come back afterwards.
         var operators = cluster.Grains.GetGrain<IOperatorGrain>("dc1");
         foreach (var isLeaving in new[] { true, false })
@@ -62,6 +67,7 @@ public sealed class SharedStoreTests(ITestOutputHelper output)
             "the replicas of the lost database stand still, the others lead",
             static all => all.All(s => s.Replica.EndsWith("@dc1", StringComparison.Ordinal) ? s.State == "stopped" : s is { State: "running", Leader: not null }));
         await PutAsync(cluster, "during", "2");
+        await PutEverywhereAsync(cluster, "2");
 
         await server.RestartAsync();
         await cluster.WaitForReplicasAsync(
@@ -74,6 +80,18 @@ public sealed class SharedStoreTests(ITestOutputHelper output)
 
     private static async Task PutAsync(MultiDcTestCluster cluster, string key, string value) => await cluster.WaitAsync(
         $"'{key}' is written", () => cluster.Client.PutAsync("default", key, value), static result => result is Applied, static result => result.ToString());
+
+    private static async Task PutEverywhereAsync(MultiDcTestCluster cluster, string value)
+    {
+        string[] keys = [.. Enumerable.Range(0, 16).Select(static number => $"spread/{number}")];
+        await cluster.WaitAsync(
+            "a batch over all shards is written", () => cluster.Client.BatchAsync("default", null, keys.Select(key => Do.Put(key, value))),
+            static result => result is AppliedBatch { Succeeded: true }, static result => result.ToString());
+        foreach (var key in keys)
+        {
+            Assert.Equal(value, ValueOf(await cluster.Client.GetAsync("default", key, MultiDcTestCluster.Patience)));
+        }
+    }
 
     private static string ValueOf(ReadResult read) =>
         read is ReadServed { Entry: { } entry } ? System.Text.Encoding.UTF8.GetString(entry.Value.Span) : throw new InvalidOperationException(read.ToString());

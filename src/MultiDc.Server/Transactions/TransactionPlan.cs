@@ -78,22 +78,22 @@ internal sealed class TransactionPlan
     /// <summary>The caller's result, from that of the decider's entry.</summary>
     public WriteResult ResultOf(WriteResult decided)
     {
-        // The counts differ only if a client has used a sequence for two batches.
-        if (decided is not AppliedBatch applied
-            || applied.Results.Length != (applied.Succeeded ? batch.Then.Length : 0) + Participants.Length)
+        // Results are missing only if a client has used a sequence for two batches.
+        var results = new StepResult[decided is AppliedBatch { Succeeded: true } ? batch.Then.Length : 0];
+        if (decided is not AppliedBatch applied || applied.Results.Length < results.Length + Participants.Length)
         {
             return decided;
         }
 
-        // The stored results are sorted by shard, with the decider first.
-        var results = new StepResult[applied.Results.Length - Participants.Length];
+        // The stored results are sorted by shard, with the decider first. The revisions are last.
         var places = Enumerable.Range(0, results.Length).OrderBy(at => Participants.IndexOf(ShardOf(batch.Then[at].Key)));
         foreach (var (at, result) in places.Zip(applied.Results))
         {
             results[at] = result;
         }
 
-        var revisions = applied.Results.Skip(results.Length).Select(static result => new Revision((ulong)(result.Number ?? 0)));
+        var revisions = applied.Results.TakeLast(Participants.Length)
+            .Select(static result => new Revision((ulong)(result.Number ?? 0)));
         return applied with { Results = [.. results], OtherShards = Participants.Zip(revisions).ToDictionary() };
     }
 

@@ -6,7 +6,7 @@ using MultiDc.Storage;
 namespace MultiDc.Server.Tests.StateMachine;
 
 /// <summary>A state machine over a memory disk, with the log that a store wants to see behind what is applied.</summary>
-internal sealed class Machine(HashRange range)
+internal sealed class Machine(KeyRange range)
 {
     private static readonly ReplicaName Name = new("kv/0@a");
     private readonly MemoryDisk disk = new(new("test", Guid.Empty));
@@ -38,6 +38,11 @@ internal sealed class Machine(HashRange range)
     }
 
     public ApplyResult Apply(KeyValueCommand command) => Apply([command])[0];
+
+    /// <summary>The intents and decisions, after something was applied.</summary>
+    public OpenTransactions Open => machine!.Open;
+
+    public ulong? FirstDeadline => machine!.FirstDeadline;
 
     /// <summary>What was applied last has changed.</summary>
     public IReadOnlyList<Change> Changes => machine!.Changes;
