@@ -39,10 +39,17 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
         {
             var moment = await CopyAsync(keyspaces, cancellationToken).ConfigureAwait(false);
             var completed = new List<KeyspaceBackup>();
-            foreach (var (name, hasRegisters) in keyspaces.Select(static keyspace => (keyspace.Name, keyspace.HasRegisters)))
+            foreach (var keyspace in keyspaces)
             {
-                completed.Add(hasRegisters ? registers[name]
-                    : await CompleteAsync(copies[name], moment.Revisions[name], cancellationToken).ConfigureAwait(false));
+                completed.Add(keyspace.HasRegisters ? registers[keyspace.Name]
+                    : await CompleteAsync(keyspace, moment.Revisions[keyspace.Name], cancellationToken).ConfigureAwait(false));
+            }
+
+            if (moment is { IsExact: false, CutAt: { } cutAt })
+            {
+                work.Progress.Notice(
+                    $"{string.Join(", ", keyspaces.Where(static one => one.HasTransactions).Select(static one => one.Name))}: "
+                    + $"all shards are as they were at {BackupManifest.Precisely(cutAt)}, so no transaction is torn");
             }
 
             var manifest = new BackupManifest(NewId(moment.To), clusterId, startedAt, moment.From, moment.To, moment.IsExact, completed)
@@ -183,7 +190,7 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
                 }
 
                 // A keyspace that still exists now is the one that was read, because a new one of the same name has another group.
-                if (!await ReplaceDroppedAsync(keyspaces, cancellationToken).ConfigureAwait(false))
+                if (!await ReplaceChangedAsync(keyspaces, cancellationToken).ConfigureAwait(false))
                 {
                     return moment;
                 }
@@ -207,7 +214,7 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
             {
                 var problem = exception is MultiDcUnavailableException unavailable
                     ? BackupProblem.Of(current.Name, unavailable.Reason, unavailable.Message) : (BackupException)exception;
-                if (problem.Error != BackupError.Rejected || !await ReplaceDroppedAsync(keyspaces, cancellationToken).ConfigureAwait(false))
+                if (problem.Error != BackupError.Rejected || !await ReplaceChangedAsync(keyspaces, cancellationToken).ConfigureAwait(false))
                 {
                     throw problem;
                 }
@@ -215,9 +222,12 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
         }
     }
 
-    /// <summary>Replaces keyspaces that were dropped since they were listed by those that have their names now.</summary>
+    /// <summary>
+    /// Replaces keyspaces that were dropped since they were listed by those that have their names now. Also replaces those that have got
+    /// transactions: their keys need not be read again, but their revisions must be a cut.
+    /// </summary>
     /// <returns>True if there were any.</returns>
-    private async Task<bool> ReplaceDroppedAsync(List<KeyspaceDescriptor> keyspaces, CancellationToken cancellationToken)
+    private async Task<bool> ReplaceChangedAsync(List<KeyspaceDescriptor> keyspaces, CancellationToken cancellationToken)
     {
         var present = await ListAsync(cancellationToken).ConfigureAwait(false);
         var dropped = keyspaces.Where(keyspace => present.All(one => one.Group != keyspace.Group)).ToArray();
@@ -236,7 +246,14 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
                 : $"{keyspace.Name}: it was dropped and created again meanwhile, so it is read anew");
         }
 
-        return keyspaces.Count > 0 ? dropped.Length > 0
+        var turnedOn = present.Where(one => one.HasTransactions && keyspaces.Any(old => old.Group == one.Group && !old.HasTransactions))
+            .ToArray();
+        foreach (var keyspace in turnedOn)
+        {
+            keyspaces[keyspaces.FindIndex(old => old.Group == keyspace.Group)] = keyspace;
+        }
+
+        return keyspaces.Count > 0 ? dropped.Length + turnedOn.Length > 0
             : throw new BackupException(BackupError.Rejected, "all keyspaces of the backup were dropped meanwhile");
     }
 
@@ -261,15 +278,15 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
     private bool MayBeginAgain(KeyspaceDescriptor keyspace) =>
         (beginnings[keyspace.Group] = beginnings.GetValueOrDefault(keyspace.Group, 1) + 1) <= MostBeginnings;
 
-    private async Task<KeyspaceBackup> CompleteAsync(KeyspaceCopy copy, WatchToken revisions, CancellationToken cancellationToken)
+    private async Task<KeyspaceBackup> CompleteAsync(KeyspaceDescriptor keyspace, WatchToken revisions, CancellationToken cancellationToken)
     {
-        work.Progress.Report(BackupStep.Completing, copy.Keyspace.Name, 0, 0);
-        var parts = await copy.CompleteAsync(revisions).ConfigureAwait(false);
+        work.Progress.Report(BackupStep.Completing, keyspace.Name, 0, 0);
+        var parts = await copies[keyspace.Name].CompleteAsync(revisions).ConfigureAwait(false);
         return new(
-            copy.Keyspace,
+            keyspace,
             revisions,
             parts.Sum(static part => (long)part.Keys),
-            await ReadLeasesAsync(copy.Keyspace, parts, cancellationToken).ConfigureAwait(false),
+            await ReadLeasesAsync(keyspace, parts, cancellationToken).ConfigureAwait(false),
             parts);
     }
 

@@ -8,7 +8,9 @@ namespace MultiDc.Backup;
 /// <param name="Bytes">The size of its files, including those that it shares with other backups.</param>
 /// <param name="From">It has all writes that were acknowledged before this. The year 1970: it was salvaged, and nobody knows.</param>
 /// <param name="To">It has no write that began after this.</param>
-/// <param name="IsExact">True if no shard has changed between the two. Then all keys are as they were at one moment.</param>
+/// <param name="IsExact">
+/// True if all keys are as they were at one moment. Unless it was salvaged, that always holds among the keyspaces with transactions.
+/// </param>
 public sealed record BackupInfo(
     string Id, string ClusterId, IReadOnlyList<string> Keyspaces, long Keys, long Bytes, DateTimeOffset From, DateTimeOffset To,
     bool IsExact);

@@ -47,8 +47,8 @@ internal sealed record BackupManifest(
     // The same lines, with a time to live of more than a day. Release 0.2.0 must refuse these: it would cut the time to 22 hours.
     private const int FormatWithLongTimes = 2;
 
-    // The same lines, with a keyspace of registers. Release 0.2.0 must refuse these: it has only Raft shards.
-    private const int FormatWithRegisters = 3;
+    // The same lines, with a keyspace of registers or with transactions. Release 0.2.0 must refuse these: it has neither.
+    private const int FormatWithNewKinds = 3;
 
     private static readonly TimeSpan LongestTimeOfFirstFormat = TimeSpan.FromHours(25);
 
@@ -92,7 +92,7 @@ internal sealed record BackupManifest(
     {
         using var content = new MemoryStream();
         var limit = (To > StartedAt ? To : StartedAt) + LongestTimeOfFirstFormat;
-        var format = Keyspaces.Any(static keyspace => keyspace.Settings.HasRegisters) ? FormatWithRegisters
+        var format = Keyspaces.Any(static one => one.Settings.HasRegisters || one.Settings.HasTransactions) ? FormatWithNewKinds
             : Keyspaces.Any(keyspace => keyspace.Leases.Values.Any(end => end > limit)) ? FormatWithLongTimes : Format;
         Line(new BackupLine("backup", format, Id, ClusterId, StartedAt, From, To, IsExact, Access));
         foreach (var keyspace in Keyspaces)
@@ -129,10 +129,10 @@ internal sealed record BackupManifest(
             var lines = Encoding.UTF8.GetString(content).Split('\n');
             line = 1;
             var head = Parse<BackupLine>(lines[0], "backup");
-            if (head.Format is < Format or > FormatWithRegisters)
+            if (head.Format is < Format or > FormatWithNewKinds)
             {
                 throw new BackupDamagedException(
-                    $"{file} has format {head.Format}, and this version of multidc reads formats {Format} to {FormatWithRegisters}");
+                    $"{file} has format {head.Format}, and this version of multidc reads formats {Format} to {FormatWithNewKinds}");
             }
 
             if (lines is not [.., var last, ""] || !last.StartsWith("""{"type":"end",""", StringComparison.Ordinal))

@@ -18,28 +18,38 @@ internal sealed record CommonMoment(
     // Each round is a read of every shard. More rounds find a shorter time, or one without writes.
     private const int Rounds = 12;
 
-    /// <summary>Reads the revisions of all shards several times, and returns the best result.</summary>
-    /// <exception cref="BackupException">A shard did not answer.</exception>
+    /// <summary>The moment of the keyspaces with transactions. They are exact together, whatever the others are. Null: none has.</summary>
+    public DateTimeOffset? CutAt { get; init; }
+
+    /// <summary>
+    /// Finds an exact cut of the keyspaces with transactions. Reads the revisions of all others several times, and takes the best result.
+    /// </summary>
+    /// <exception cref="BackupException">A shard did not answer, or there is no exact cut.</exception>
     public static async Task<CommonMoment> FindAsync(
         IMultiDcClient client, IReadOnlyList<KeyspaceDescriptor> keyspaces, TimeSpan timeout, TimeProvider time,
         CancellationToken cancellationToken)
     {
-        var keys = keyspaces.Select(static keyspace => (keyspace, KeyOfEachShard(keyspace))).ToArray();
-        CommonMoment? best = null;
-        CommonMoment? previous = null;
-        for (var round = 0; round < Rounds; round++)
+        var keys = keyspaces.Where(static keyspace => !keyspace.HasTransactions)
+            .Select(static keyspace => (keyspace, KeyOfEachShard(keyspace))).ToArray();
+        var previous = await ReadAsync(client, keys, timeout, time, cancellationToken).ConfigureAwait(false);
+        var best = previous;
+        var cut = await FindCutAsync(client, [.. keyspaces.Where(static one => one.HasTransactions)], timeout, cancellationToken)
+            .ConfigureAwait(false);
+        for (var round = 1; round < Rounds; round++)
         {
             var next = await ReadAsync(client, keys, timeout, time, cancellationToken).ConfigureAwait(false);
-            if (previous is not null && next.Revisions.All(pair => pair.Value.Equals(previous.Revisions[pair.Key])))
+            if (next.Revisions.All(pair => pair.Value.Equals(previous.Revisions[pair.Key])))
             {
-                return new(previous.To, next.From, true, next.Revisions);
+                // If the others have not changed around the cut, its moment is theirs too.
+                return cut is not null && round == 1 ? cut with { Revisions = cut.Revisions.Concat(next.Revisions).ToDictionary() }
+                    : new CommonMoment(previous.To, next.From, true, next.Revisions).With(cut);
             }
 
             previous = next;
-            best = best is null || next.To - next.From < best.To - best.From ? next : best;
+            best = next.To - next.From < best.To - best.From ? next : best;
         }
 
-        return best!;
+        return best.With(cut);
     }
 
     /// <summary>Reads the revisions of one keyspace's shards, once.</summary>
@@ -74,6 +84,35 @@ internal sealed record CommonMoment(
         }
 
         return keys;
+    }
+
+    private CommonMoment With(CommonMoment? cut) => cut is null ? this : cut with
+    {
+        From = From < cut.From ? From : cut.From, To = To > cut.To ? To : cut.To, IsExact = false,
+        Revisions = Revisions.Concat(cut.Revisions).ToDictionary(),
+    };
+
+    private static async Task<CommonMoment?> FindCutAsync(
+        IMultiDcClient client, KeyspaceDescriptor[] keyspaces, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        if (keyspaces.Length == 0)
+        {
+            return null;
+        }
+
+        var names = Array.ConvertAll(keyspaces, static keyspace => keyspace.Name);
+        var cut = await client.FindCutAsync(names, timeout, cancellationToken).ConfigureAwait(false);
+        if (cut.Rejection is { } rejection)
+        {
+            throw new BackupException(
+                BackupProblem.ErrorOf(rejection.Reason),
+                $"the backup of {string.Join(", ", names)} must be exact, because of transactions: "
+                    + Outcomes.Describe(rejection.Reason, rejection.Detail));
+        }
+
+        return keyspaces.Where((keyspace, at) => cut.Revisions[at].Keyspace != keyspace.Group).FirstOrDefault() is { } gone
+            ? throw BackupProblem.Of(gone.Name, RejectionReason.UnknownKeyspace, "it was dropped and created again")
+            : new(cut.At, cut.At, true, names.Zip(cut.Revisions).ToDictionary()) { CutAt = cut.At };
     }
 
     private static async Task<CommonMoment> ReadAsync(

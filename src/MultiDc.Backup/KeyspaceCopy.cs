@@ -51,8 +51,6 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
         watching = Task.Run(WatchAsync, CancellationToken.None);
     }
 
-    public KeyspaceDescriptor Keyspace => keyspace;
-
     /// <summary>The number of keys that an earlier process has read.</summary>
     public long KeysFound { get; }
 

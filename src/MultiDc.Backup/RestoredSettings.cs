@@ -23,6 +23,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
         {
             PreferredLeaders = backup.PreferredLeaders.IsDefault ? [] : [.. backup.PreferredLeaders.Intersect(keyspace.FullDatacenters)],
             Survives = (keyspace with { Survives = backup.Survives }).DescribeProblem() is null ? backup.Survives : null,
+            HasTransactions = backup.HasTransactions && !keyspace.HasRegisters,
         };
         var wanted = PolicyOf(possible);
         if (PolicyOf(backup).Except(wanted).ToArray() is { Length: > 0 } impossible)
@@ -42,7 +43,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
             var change = new KeyspaceChange
             {
                 PreferredLeaders = possible.PreferredLeaders, ReadDefault = backup.ReadDefault, Survives = possible.Survives,
-                MaxValueBytes = backup.MaxValueBytes, MaxShardBytes = backup.MaxShardBytes,
+                MaxValueBytes = backup.MaxValueBytes, MaxShardBytes = backup.MaxShardBytes, TurnsTransactionsOn = possible.HasTransactions,
             };
             var altered = await client.AlterKeyspaceAsync(keyspace.Name, change, cancellationToken).ConfigureAwait(false);
             if (altered is Applied)
@@ -67,5 +68,6 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
         keyspace.MaxValueBytes is { } valueBytes ? $"--max-value {valueBytes}" : null,
         keyspace.MaxShardBytes is { } shardBytes ? $"--max-shard-bytes {shardBytes}" : null,
         keyspace.Survives is { } goal ? $"--survives {goal.ToString().ToLowerInvariant()}" : null,
+        keyspace.HasTransactions ? "--transactions on" : null,
     }.OfType<string>()];
 }

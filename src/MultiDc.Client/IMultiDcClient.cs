@@ -240,6 +240,20 @@ public interface IMultiDcClient
     IAsyncEnumerable<WatchBatch> WatchAsync(
         string keyspace, WatchFilter filter, WatchStart start = default, TimeSpan? timeout = null, CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// Finds an exact cut: one revision for each shard, such that all keys are as they were at one moment during the call. Each transaction
+    /// is in it completely or not at all. Backups use it. If keys keep changing, writes wait meanwhile, for at most two seconds at a time.
+    /// That needs the right to write the keyspaces. A class that wraps a client must pass this call on, or it is rejected.
+    /// </summary>
+    /// <param name="keyspaces">Keyspaces with <see cref="KeyspaceDescriptor.HasTransactions"/>.</param>
+    /// <param name="timeout">The time limit for each request. Null: <see cref="MultiDcClientOptions.DefaultTimeout"/>.</param>
+    /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
+    Task<KeyspaceCut> FindCutAsync(
+        IEnumerable<string> keyspaces, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
+        Task.FromResult(KeyspaceCut.Refused(
+            RejectionReason.InvalidArgument,
+            $"{GetType().Name} cannot find an exact cut. Let it pass {nameof(FindCutAsync)} on, or use the client that it wraps"));
+
     /// <summary>Creates a keyspace.</summary>
     /// <param name="keyspace">The name, see <see cref="Names"/>.</param>
     /// <param name="shardCount">

@@ -104,6 +104,14 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcC
             keyspace, filter, Inner.WatchAsync(keyspace, filter, start, timeout, cancellationToken),
             isPatient: timeout is null || timeout == Timeout.InfiniteTimeSpan, cancellationToken);
 
+    public Task<KeyspaceCut> FindCutAsync(IEnumerable<string> keyspaces, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        string[] names = [.. keyspaces];
+        return names.Select(name => faults.RejectRead(name, default)).FirstOrDefault(static found => found is not null) is { } rejected
+            ? Task.FromResult(new KeyspaceCut([], default, rejected))
+            : Inner.FindCutAsync(names, timeout, cancellationToken);
+    }
+
     public Task<WriteResult> CreateKeyspaceAsync(string keyspace, int shardCount, CancellationToken cancellationToken) =>
         ChangeRingAsync(() => Inner.CreateKeyspaceAsync(keyspace, shardCount, cancellationToken));
 

@@ -34,7 +34,9 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
     public Task<ReadResult> ReadByFollowerAsync(Grains.ReadRequest request) => ReadAsync(request);
 
     public Task<ScanReply> ScanAsync(ScanRequest request) => Task.FromResult(
-        system.Find(address.Shard)?.Shard.Read(state => KeyValueReader.ScanAsync(state, request)) ?? new([], false, NotServed));
+        system.Find(address.Shard) is not (_, var shard) ? new([], false, NotServed)
+        : request.Cut == CutStep.None ? shard.Read(state => KeyValueReader.ScanAsync(state, request))
+        : shard.Look());
 
     public Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request) =>
         Task.FromResult(system.Find(address.Shard)?.Shard.ReadLease(request.Lease) ?? new(null, NotServed));

@@ -64,6 +64,12 @@ internal sealed class MemoryShard : IDisposable
 
     public TReply Read<TReply>(Func<IReplicaState, ValueTask<TReply>> read) => Run(() => ResultOf(read(state)));
 
+    /// <summary>One look of a <see cref="Cut"/>. Writes are never paused: looks follow each other too closely to need that.</summary>
+    public ScanReply Look() => Run(() => new ScanReply([], false, null, new(state.Applied.Value))
+    {
+        UnchangedSince = machine.Open.ListWritten().Length == 0 ? new(machine.LastChange.Value) : null,
+    });
+
     public LeaseReply ReadLease(LeaseId lease) => Run(() =>
     {
         var status = ShardClock.Describe(lease, ClockMilliseconds) ?? ResultOf(KeyLeases.ReadAsync(state, lease, leases, time));

@@ -1,0 +1,127 @@
+using MultiDc.Grains;
+using MultiDc.Ring;
+
+namespace MultiDc.Client;
+
+/// <summary>Looks at all shards of some keyspaces until <see cref="Cut.IsExact"/> holds. It pauses their writes only if it must.</summary>
+internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, CutSearch.Ask ask, TimeProvider time, Func<double> jitter)
+{
+    public const int RoundsWithoutPause = 5;
+
+    // A pause is in vain if a leader changes, or still rests from the pause of another backup.
+    public const int MostPauses = 5;
+
+    private readonly (KeyspaceDescriptor Keyspace, int Number)[] shards =
+        [.. keyspaces.SelectMany(static keyspace => Enumerable.Range(0, keyspace.ShardCount).Select(number => (keyspace, number)))];
+
+    /// <summary>Sends a step to the leader of a shard.</summary>
+    public delegate Task<ScanReply> Ask(
+        KeyspaceDescriptor keyspace, int number, CutStep step, TimeSpan timeout, CancellationToken cancellationToken);
+
+    /// <summary>Returns a cut, or why there is none. The time limit is for each request.</summary>
+    public async Task<KeyspaceCut> RunAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        for (var pauses = 0; ; pauses++)
+        {
+            // These rounds also find all leaders, so that no shard is paused while another one cannot answer.
+            ScanReply[]? looks = null;
+            for (var round = 0; round < RoundsWithoutPause; round++)
+            {
+                (var cut, looks) = await LookAgainAsync(looks, timeout, cancellationToken).ConfigureAwait(false);
+                if ((cut ?? FindRefusal(looks)) is { } result)
+                {
+                    return result;
+                }
+            }
+
+            if (pauses == MostPauses)
+            {
+                return GiveUp(looks!);
+            }
+
+            var pause = new Deadline(time, Cut.MaxPause);
+            if (await LookInPauseAsync(pause, cancellationToken).ConfigureAwait(false) is { } found)
+            {
+                return found;
+            }
+
+            // The random part keeps two backups from ending each other's pauses again.
+            await Task.Delay((Cut.MaxPause - pause.Remaining) * (Cut.RestsOfPause + jitter()), time, cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
+
+    // Null if another pause may do better.
+    private async Task<KeyspaceCut?> LookInPauseAsync(Deadline pause, CancellationToken cancellationToken)
+    {
+        ScanReply[]? paused = null;
+        try
+        {
+            var looks = paused = await AskAllAsync(CutStep.Pause, pause.Remaining, cancellationToken).ConfigureAwait(false);
+            if (Array.FindIndex(paused, IsDenied) is var denied and >= 0)
+            {
+                return KeyspaceCut.Refused(
+                    RejectionReason.AccessDenied,
+                    "keys keep changing, so an exact cut must pause writes for a moment. That needs the right 'write' on all of "
+                        + $"keyspace '{shards[denied].Keyspace.Name}'. Grant it, or try again when nobody writes");
+            }
+
+            while (pause.Remaining is { Ticks: > 0 } left && looks.All(static look => look.Rejection is null))
+            {
+                (var cut, looks) = await LookAgainAsync(looks, left, cancellationToken).ConfigureAwait(false);
+                if (cut is not null)
+                {
+                    return cut;
+                }
+            }
+
+            return null;
+        }
+        finally
+        {
+            // Also after a cancellation. The replies do not matter, because a pause ends by itself.
+            await Task.WhenAll(shards.Where((_, at) => paused is null || !IsDenied(paused[at]))
+                .Select(shard => ask(shard.Keyspace, shard.Number, CutStep.Resume, Cut.MaxPause, CancellationToken.None)))
+                .ConfigureAwait(false);
+        }
+    }
+
+    private static bool IsDenied(ScanReply reply) => reply.Rejection is { Reason: RejectionReason.AccessDenied };
+
+    private async Task<(KeyspaceCut? Cut, ScanReply[] Looks)> LookAgainAsync(
+        ScanReply[]? earlier, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var between = time.GetUtcNow();
+        var looks = await AskAllAsync(CutStep.Look, timeout, cancellationToken).ConfigureAwait(false);
+        return (earlier is not null && Cut.IsExact(earlier, looks) ? new(TokensOf(earlier), between) : null, looks);
+    }
+
+    private Task<ScanReply[]> AskAllAsync(CutStep step, TimeSpan timeout, CancellationToken cancellationToken) =>
+        Task.WhenAll(shards.Select(shard => ask(shard.Keyspace, shard.Number, step, timeout, cancellationToken)));
+
+    private WatchToken[] TokensOf(ScanReply[] looks)
+    {
+        var (tokens, next) = (new WatchToken[keyspaces.Count], 0);
+        for (var i = 0; i < tokens.Length; next += keyspaces[i++].ShardCount)
+        {
+            tokens[i] = WatchToken.OfAllShards(
+                keyspaces[i].Group, looks.Skip(next).Take(keyspaces[i].ShardCount).Select(static look => look.Revision));
+        }
+
+        return tokens;
+    }
+
+    private KeyspaceCut? FindRefusal(ScanReply[] looks) =>
+        Array.FindIndex(looks, static look => look.Rejection is not null) is var at and >= 0
+            ? KeyspaceCut.Refused(looks[at].Rejection!.Reason, $"shard {ShardAt(at)}: {looks[at].Rejection!.Detail}")
+            : null;
+
+    private KeyspaceCut GiveUp(ScanReply[] looks) => KeyspaceCut.Refused(
+        RejectionReason.Unavailable,
+        $"{MostPauses} pauses of writes gave no exact cut: "
+            + (Array.FindIndex(looks, static look => look.UnchangedSince is null) is var at and >= 0
+                ? $"shard {ShardAt(at)} has unfinished transactions" : "keys have changed in each")
+            + ". 'multidc status' shows whether all shards have steady leaders. Let only one backup run at a time, near the leaders");
+
+    private ShardId ShardAt(int at) => shards[at].Keyspace.ShardAt(shards[at].Number);
+}

@@ -1,0 +1,51 @@
+using MultiDc.Grains;
+using MultiDc.Ring;
+
+namespace MultiDc.Client;
+
+/// <summary>Exact cuts.</summary>
+internal sealed partial class MultiDcClient
+{
+    public async Task<KeyspaceCut> FindCutAsync(IEnumerable<string> keyspaces, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(keyspaces);
+        var patience = new Deadline(time, timeout ?? options.DefaultTimeout).Remaining;
+        var descriptors = new List<KeyspaceDescriptor>();
+        foreach (var name in keyspaces)
+        {
+            var (found, unknown) = await ring.FindAsync(name, patience, cancellationToken).ConfigureAwait(false);
+
+            // An operator may just have turned transactions on.
+            if (found is { HasTransactions: false } && await ring.RefreshAsync(cancellationToken).ConfigureAwait(false) is not null)
+            {
+                (found, unknown) = await ring.FindAsync(name, patience, cancellationToken).ConfigureAwait(false);
+            }
+
+            if (found is not { HasTransactions: true })
+            {
+                return found is null ? KeyspaceCut.Refused(unknown!.Reason, unknown.Detail)
+                    : KeyspaceCut.Refused(RejectionReason.InvalidArgument, $"keyspace '{name}' has no transactions, so it has no cuts");
+            }
+
+            descriptors.Add(found);
+        }
+
+        var search = new CutSearch(descriptors, AskAsync, time, jitter);
+        var cut = await Disposal.OrEndedAsync(stop => search.RunAsync(patience, stop), router.Ended, cancellationToken)
+            .ConfigureAwait(false);
+        if (cut.Rejection is { Reason: RejectionReason.UnknownKeyspace })
+        {
+            // The next call then finds the keyspace that has the name now.
+            await ring.RefreshAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        return cut;
+
+        Task<ScanReply> AskAsync(KeyspaceDescriptor keyspace, int number, CutStep step, TimeSpan limit, CancellationToken stop)
+        {
+            var shard = keyspace.ShardAt(number);
+            var places = ring.FindPlaces(shard) is { Count: > 0 } now ? now : keyspace.FullPlaces;
+            return router.ScanAsync(shard, places, new(default, null, 1, default) { Cut = step }, limit, stop);
+        }
+    }
+}
