@@ -56,7 +56,8 @@ usage() {
 usage: compare.sh [OPTION...]      measures MultiDc, etcd and others by turns; prints a table, writes raw results and plots
 
   --networks "loopback wan"        loopback: no delay; wan: 10, 25 and 40 ms through infra/local's WAN (as root); default: both
-  --workloads "put get ycsb-b"     as "multidc bench --help" lists them; also "activate", for the systems of grains: gets that activate their grain
+  --workloads "put get ycsb-b"     as "multidc bench --help" lists them; also "activate", for the systems of grains: gets that activate their grain.
+                                   Only today's multidc and its variants, etcd and postgres take turns in "transfer"
   --clients "1 64 256"             logical clients, in one process
   --systems "multidc etcd"         also: grain (Orleans grains with their state in one PostgreSQL), postgres (with two synchronous standbys),
                                    dotnext (the Raft of DotNext.Net.Cluster), ping (the no-op Orleans call of MultiDc's silos, the ceiling),
@@ -109,7 +110,7 @@ take_option() {
         --networks) require_words "$1" "$2" loopback wan ;;
         --leaders) is_one_of "$2" spread together || die $wrong_usage "$1 '$2' is neither spread nor together" ;;
         --systems) require_words "$1" "$2" multidc multidc-0.2.0 etcd grain grain-redis grain-multidc postgres dotnext ping ;;
-        --workloads) require_words "$1" "$2" put get activate ycsb-a ycsb-b ycsb-c ycsb-e ycsb-f ;;
+        --workloads) require_words "$1" "$2" put get activate ycsb-a ycsb-b ycsb-c ycsb-e ycsb-f transfer ;;
         --clients) [[ $2 =~ ^\ *[1-9][0-9]*(\ +[1-9][0-9]*)*\ *$ ]] || die $wrong_usage "--clients '$2' is no list of positive whole numbers" ;;
     esac
     case $1 in

@@ -13,6 +13,9 @@ bring_up() {
         [ "$system" != ping ] || continue
         # Variants share their silos, which need to warm up only once.
         load_keys "$system" "${is_warm[${system%%+*}]:-$load_seconds}"
+        if is_one_of transfer "${workloads[@]}" && has_transactions "$system"; then
+            open_accounts "$system" "${is_warm[${system%%+*}]:-$load_seconds}"
+        fi
         is_warm[${system%%+*}]=1
     done
 
@@ -47,6 +50,16 @@ load_keys() {
     say "$network $1: loaded $(keys_of "$1") keys and warmed up in $((SECONDS - began)) s"
 }
 
+has_transactions() { is_one_of "${1%%+*}" multidc etcd postgres; }
+
+# Transfers run other code than puts, so they warm up too.
+open_accounts() {
+    ! is_multidc "$1" || ask_multidc "$1" keyspace alter "$(keyspace_of "$1")" --transactions on --timeout 60 >>"$results/progress.log" 2>&1 ||
+        die $broken "transactions could not be turned on in $1; see $results/progress.log"
+    bench "$1" transfer --keys "$(keys_of "$1")" --clients 64 --warm-up 0 --seconds "$2" >/dev/null ||
+        die $broken "accounts could not be opened in $1; see $results/progress.log"
+}
+
 take_turns() {
     local round workload clients system order
     for round in $(seq "$rounds"); do
@@ -66,6 +79,7 @@ take_turn() {
     [ "$system" != ping ] || [ "$workload" = "${workloads[0]}" ] || return 0
     [[ $workload != activate || $system = grain* ]] || return 0
     [[ $workload != ycsb-e || ! $system =~ ^(grain|dotnext) ]] || return 0
+    [ "$workload" != transfer ] || [ "$system" = ping ] || has_transactions "$system" || return 0
     local name=$workload file idle pattern
     for pattern in "${skipped[@]}"; do
         # shellcheck disable=SC2053 # it is a pattern

@@ -18,6 +18,7 @@ internal sealed class BenchArguments
             ycsb-c: gets
             ycsb-e: 95 % scans of up to 100 keys, 5 % inserts
             ycsb-f: 50 % gets, 50 % gets followed by a put
+            transfer: transactions that read two accounts and write both
             ping: calls to a silo that does nothing, as an upper limit
             """,
     };

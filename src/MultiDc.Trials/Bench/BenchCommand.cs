@@ -13,7 +13,7 @@ internal static class BenchCommand
         var keyspace = ClientCommand.KeyspaceOption();
         var inBatches = new Option<bool>("--load-in-batches")
         {
-            Description = "Write the keys in batches, which is quicker for many keys. Not for registers.",
+            Description = "Write the keys in batches, which is quicker for many keys. Not for registers, or for transfers.",
         };
         var leaders = new Option<string?>("--place-leaders")
         {
@@ -24,7 +24,8 @@ internal static class BenchCommand
         var command = new Command(
             "bench",
             "Measure throughput, latency, and the resources that servers and client use. It writes keys that begin with "
-            + $"'{BenchData.Prefix}', and does not delete them. Ends with 5 if no operation succeeds.");
+            + $"'{BenchData.Prefix}', and does not delete them. Ends with 5 if no operation succeeds, "
+            + "and with 6 if transfers change the sum.");
         arguments.AddTo(command);
         command.Add(inBatches);
         command.Add(leaders);
@@ -41,7 +42,14 @@ internal static class BenchCommand
                     cancellationToken).ConfigureAwait(false);
             }
 
-            if (options.Load && parsed.GetValue(inBatches))
+            var isTransfer = options.Workload.Other == OperationKind.Transfer;
+            if (isTransfer)
+            {
+                await BenchKeyspace.RequireTransactionsAsync(work.Client, parsed.GetRequiredValue(keyspace), cancellationToken)
+                    .ConfigureAwait(false);
+            }
+
+            if (options.Load && !isTransfer && parsed.GetValue(inBatches))
             {
                 surroundings.Error.WriteLine($"loading {options.Keys:n0} keys with values of {options.ValueBytes:n0} bytes in batches");
                 await new BatchLoader(work.Client, parsed.GetRequiredValue(keyspace), options).LoadAsync(cancellationToken)

@@ -15,4 +15,15 @@ internal static class BenchKeyspace
         return keyspaces.FirstOrDefault(each => each.Name == keyspace)
             ?? throw new CommandException(ExitCode.Rejected, $"there is no keyspace '{keyspace}'");
     }
+
+    /// <summary>Otherwise only the transfers within one shard would succeed, and their rate would look like a result.</summary>
+    /// <exception cref="CommandException">The keyspace refuses transactions over its shards.</exception>
+    public static async Task RequireTransactionsAsync(IMultiDcClient client, string keyspace, CancellationToken stop)
+    {
+        if (await FindAsync(client, keyspace, stop).ConfigureAwait(false) is { ShardCount: > 1, HasTransactions: false })
+        {
+            throw new CommandException(
+                ExitCode.Rejected, $"transfers between shards need transactions: multidc keyspace alter {keyspace} --transactions on");
+        }
+    }
 }

@@ -31,7 +31,8 @@ internal sealed class BenchReport
     public void Write(TextWriter output)
     {
         output.WriteLine($"workload     {Options.Workload.Name} on {Target}: {Options.Clients:n0} clients, {LoopText}, "
-            + $"{Options.Keys:n0} keys {Name(Options.Distribution)}, values of {Options.ValueBytes:n0} bytes, "
+            + $"{Options.Keys:n0} keys {Name(Options.Distribution)}, "
+            + (Options.Workload.Other == OperationKind.Transfer ? "" : $"values of {Options.ValueBytes:n0} bytes, ")
             + $"{Options.WarmUp.TotalSeconds:0.###} s warm-up, {Options.Duration.TotalSeconds:0.###} s measured, seed {Options.Seed}");
         output.WriteLine($"throughput   {OperationsPerSecond:n0} operations/s; {Measured.DoneWithin:n0} done");
         output.WriteLine($"latency      {LatencyText(Measured.AllLatencies)}");

@@ -1,3 +1,4 @@
+using System.Text;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;
 using MultiDc.Raft;
@@ -25,15 +26,22 @@ internal sealed class BenchRun(BenchOptions options, IBenchTarget target, TimePr
     private readonly long[] inserted = new long[options.Clients];
     private readonly BenchData data = new(options.Keys, options.ValueBytes, options.Seed);
 
-    /// <exception cref="CommandException">The keys could not be loaded.</exception>
+    private readonly Accounts? accounts = options.Workload.Other != OperationKind.Transfer ? null
+        : target is not ITransferTarget bank ? throw new CommandException(ExitCode.WrongUsage, $"{target.Name} has no transactions")
+        : options.Keys < 2 ? throw new CommandException(ExitCode.WrongUsage, "a transfer needs two accounts: give --keys 2 or more")
+        : new(bank, options.Keys, progress);
+
+    /// <exception cref="CommandException">The keys could not be loaded, or transfers have changed the sum.</exception>
     public async Task<BenchReport> RunAsync(CancellationToken stop)
     {
         if (options.Load && options.Workload.Other != OperationKind.Ping)
         {
-            progress($"loading {options.Keys:n0} keys with values of {options.ValueBytes:n0} bytes");
+            var what = accounts is null ? $"keys with values of {options.ValueBytes:n0} bytes" : "accounts";
+            progress($"loading {options.Keys:n0} {what}");
             await LoadAsync(stop).ConfigureAwait(false);
         }
 
+        var sum = accounts is null ? 0 : await accounts.SumAsync(stop).ConfigureAwait(false);
         progress($"{options.Workload.Name}: warming up for {options.WarmUp.TotalSeconds:0.###} s, measuring for {options.Duration.TotalSeconds:0.###} s");
         var origin = time.GetTimestamp();
         var measurements = new Measurements(time, options.Clients, After(origin, options.WarmUp), After(origin, options.WarmUp + options.Duration));
@@ -47,6 +55,7 @@ internal sealed class BenchRun(BenchOptions options, IBenchTarget target, TimePr
         var measured = measurements.Merge();
         await giveUp.CancelAsync().ConfigureAwait(false);
         stop.ThrowIfCancellationRequested();
+        await (accounts?.RequireSumAsync(sum, stop) ?? Task.CompletedTask).ConfigureAwait(false);
         return new()
         {
             Target = target.Name,
@@ -141,6 +150,11 @@ internal sealed class BenchRun(BenchOptions options, IBenchTarget target, TimePr
             {
                 case OperationKind.Get:
                     return await target.GetAsync(client, data.Key(key), giveUp).ConfigureAwait(false);
+                case OperationKind.Transfer:
+                    return await accounts!.TransferAsync(client, key, random, giveUp).ConfigureAwait(false);
+                case OperationKind.Put when accounts is not null:
+                    var account = Encoding.ASCII.GetBytes(Accounts.NameOf(key));
+                    return await target.PutAsync(client, account, Accounts.OpeningBalance, giveUp).ConfigureAwait(false);
                 case OperationKind.Put:
                     return await target.PutAsync(client, data.Key(key), data.Value(random), giveUp).ConfigureAwait(false);
                 case OperationKind.Scan:

@@ -9,19 +9,33 @@ namespace MultiDc.Trials.Bench;
 /// <param name="links">Its connections to the datacenters. Null: pings are not possible, and servers do not report their resources.</param>
 /// <param name="keyspace">The keyspace for the keys.</param>
 /// <param name="timeout">The time limit of an operation.</param>
-internal sealed class MultiDcTarget(IMultiDcClient client, IDatacenterLinks? links, string keyspace, TimeSpan timeout) : IBenchTarget
+internal sealed class MultiDcTarget(IMultiDcClient client, IDatacenterLinks? links, string keyspace, TimeSpan timeout)
+    : IBenchTarget, ITransferTarget
 {
     private static readonly TimeSpan UsageTimeout = TimeSpan.FromSeconds(3);
 
     public string Name => "multidc";
 
     public async ValueTask<OperationOutcome> PutAsync(int number, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken) =>
-        await client.PutAsync(keyspace, key, value, timeout, cancellationToken).ConfigureAwait(false) switch
+        OutcomeOf(await client.PutAsync(keyspace, key, value, timeout, cancellationToken).ConfigureAwait(false));
+
+    public async ValueTask<OperationOutcome> TransferAsync(
+        int number, string from, string to, int amount, CancellationToken cancellationToken)
+    {
+        return OutcomeOf(await client.TransactAsync(keyspace, MoveAsync, timeout, cancellationToken).ConfigureAwait(false));
+
+        async Task MoveAsync(MultiDcTransaction transaction)
         {
-            Applied => OperationOutcome.Done,
-            Rejected rejected => Rejected(rejected.Reason) with { Refusal = rejected },
-            _ => OperationOutcome.Unknown,
-        };
+            await transaction.LoadAsync(from, to).ConfigureAwait(false);
+            transaction.PutBytes(from, Accounts.ToBytes(await transaction.GetNumberAsync(from).ConfigureAwait(false) - amount));
+            transaction.PutBytes(to, Accounts.ToBytes(await transaction.GetNumberAsync(to).ConfigureAwait(false) + amount));
+        }
+    }
+
+    public async ValueTask<long?> GetBalanceAsync(string account, CancellationToken cancellationToken) =>
+        await client.GetAsync(keyspace, account, timeout, cancellationToken).ConfigureAwait(false) is ReadServed { Entry: { } entry }
+            ? Accounts.ToBalance(entry.Value.Span)
+            : null;
 
     public async ValueTask<OperationOutcome> GetAsync(int number, ReadOnlyMemory<byte> key, CancellationToken cancellationToken) =>
         await client.GetAsync(keyspace, key, timeout, cancellationToken).ConfigureAwait(false) switch
@@ -70,6 +84,13 @@ internal sealed class MultiDcTarget(IMultiDcClient client, IDatacenterLinks? lin
             }
         }
     }
+
+    private static OperationOutcome OutcomeOf(WriteResult result) => result switch
+    {
+        Applied => OperationOutcome.Done,
+        Rejected rejected => Rejected(rejected.Reason) with { Refusal = rejected },
+        _ => OperationOutcome.Unknown,
+    };
 
     private static OperationOutcome Rejected(RejectionReason reason) => new($"rejected: {System.Text.Json.JsonNamingPolicy.KebabCaseLower.ConvertName(reason.ToString())}");
 }

@@ -22,6 +22,9 @@ internal enum OperationKind
 
     /// <summary>Calls a server that does nothing.</summary>
     Ping,
+
+    /// <summary>Reads two accounts and writes both, in a transaction.</summary>
+    Transfer,
 }
 
 /// <summary>A mix of operations. The letters are those of YCSB (Cooper et al., SoCC 2010).</summary>
@@ -42,6 +45,7 @@ internal sealed record Workload(string Name, double ReadShare, OperationKind Oth
         new("ycsb-c", 1, OperationKind.Put, KeyDistribution.Zipfian),
         new("ycsb-e", 0.95, OperationKind.Insert, KeyDistribution.Zipfian, OperationKind.Scan),
         new("ycsb-f", 0.5, OperationKind.ReadModifyWrite, KeyDistribution.Zipfian),
+        new("transfer", 0, OperationKind.Transfer, KeyDistribution.Uniform),
         new("ping", 0, OperationKind.Ping, KeyDistribution.Uniform),
     ];
 

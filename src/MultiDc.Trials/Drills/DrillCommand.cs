@@ -1,5 +1,6 @@
 using System.CommandLine;
 using MultiDc.CommandLine;
+using MultiDc.Trials.Drills.Bank;
 using MultiDc.Trials.Drills.Journey;
 using MultiDc.Trials.Drills.Overload;
 using MultiDc.Trials.Drills.Retrying;
@@ -25,6 +26,7 @@ internal static class DrillCommand
         command.Add(new ChurnDrill().Create(surroundings, script));
         command.Add(new StuckDrill().Create(surroundings, script));
         command.Add(new StormDrill().Create(surroundings, script));
+        command.Add(new BankDrill().Create(surroundings, script));
         command.Add(JourneyDrill.Create(surroundings));
         return command;
     }

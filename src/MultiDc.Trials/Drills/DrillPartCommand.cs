@@ -9,6 +9,7 @@ using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
 using MultiDc.CommandLine.Output;
 using MultiDc.Routing.Links;
+using MultiDc.Trials.Drills.Bank;
 using MultiDc.Trials.Drills.Journey;
 using MultiDc.Trials.Drills.Overload;
 using MultiDc.Trials.Drills.Retrying;
@@ -53,6 +54,7 @@ internal static class DrillPartCommand
         [CrowdPart.Name] = static surroundings => new CrowdPart(surroundings),
         [JourneyPart.Name] = static surroundings => new JourneyPart(surroundings),
         [StormPart.Name] = static surroundings => new StormPart(surroundings),
+        [BankPart.Name] = static surroundings => new BankPart(surroundings),
     };
 
     public static Command Create()

@@ -69,14 +69,19 @@ internal sealed class DrillProcess : IDisposable
         }
     }
 
-    public void Dispose()
+    /// <summary>Ends the process at once, as kill -9 does.</summary>
+    public void Kill()
     {
         if (!process.HasExited)
         {
             process.Kill(entireProcessTree: true);
             process.WaitForExit();
         }
+    }
 
+    public void Dispose()
+    {
+        Kill();
         process.Dispose();
     }
 }

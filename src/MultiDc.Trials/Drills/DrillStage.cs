@@ -67,6 +67,9 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     /// <summary>If the load is on registers: the generation of their acceptors. These must run too before a fault begins.</summary>
     public ulong? AcceptorGeneration { get; set; }
 
+    /// <summary>The keyspace whose replicas the views show.</summary>
+    public string Keyspace { get; set; } = DrillWorkload.Keyspace;
+
     public CancellationToken Stop => stop;
 
     /// <summary>Prints a message with the time.</summary>
@@ -112,9 +115,11 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     public Task WaitAsync(TimeSpan length) => Task.Delay(length, time, stop);
 
     /// <summary>Returns the status of all replicas, as a datacenter sees it.</summary>
-    public async Task<ReplicaView> ViewAsync(string from) => ReplicaView.Parse(Observers.TryGetValue(from, out var observer)
-        ? (await observer.OrderAsync("status", stop)).Replace('\t', '\n')
-        : await system.AskAsync(stop, "multidc", from, "status", "--json", "--timeout", "30"));
+    public async Task<ReplicaView> ViewAsync(string from) => ReplicaView.Parse(
+        Observers.TryGetValue(from, out var observer)
+            ? (await observer.OrderAsync("status", stop)).Replace('\t', '\n')
+            : await system.AskAsync(stop, "multidc", from, "status", "--json", "--timeout", "30"),
+        Keyspace);
 
     /// <summary>Resumes a paused silo. If its cluster has declared it dead meanwhile, it ends itself. Then this starts it again.</summary>
     public async Task ResumeAsync(string silo)

@@ -71,7 +71,7 @@ internal sealed class ReplicaView(string keyspace, int shards, IReadOnlyList<Rep
     }
 
     /// <summary>Reads the output of <c>multidc status --json</c>.</summary>
-    public static ReplicaView Parse(string lines)
+    public static ReplicaView Parse(string lines, string name = DrillKeyspace)
     {
         var (shards, told) = (0, new List<ReplicaStatus>());
         foreach (var line in lines.Split('\n', StringSplitOptions.RemoveEmptyEntries))
@@ -81,7 +81,7 @@ internal sealed class ReplicaView(string keyspace, int shards, IReadOnlyList<Rep
             if (root.GetProperty("type").ValueEquals("ring"))
             {
                 shards = root.GetProperty("keyspaces").EnumerateArray()
-                    .Single(static keyspace => keyspace.GetProperty("name").ValueEquals(DrillKeyspace))
+                    .Single(keyspace => keyspace.GetProperty("name").ValueEquals(name))
                     .GetProperty("shardCount")
                     .GetInt32();
                 continue;
@@ -92,12 +92,12 @@ internal sealed class ReplicaView(string keyspace, int shards, IReadOnlyList<Rep
                 root.GetProperty("leader").GetString() is { } leader ? new DatacenterId(leader) : null,
                 Number("commitIndex"), Number("appliedIndex"), Number("lastIndex"), Number("epoch")));
 
-            string Text(string name) => root.GetProperty(name).GetString()!;
+            string Text(string member) => root.GetProperty(member).GetString()!;
 
-            ulong Number(string name) => root.GetProperty(name).GetUInt64();
+            ulong Number(string member) => root.GetProperty(member).GetUInt64();
         }
 
-        return new(DrillKeyspace, shards, told);
+        return new(name, shards, told);
     }
 
     // What could not be parsed has no keyspace.

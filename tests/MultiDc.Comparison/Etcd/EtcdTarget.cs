@@ -8,7 +8,7 @@ using MultiDc.Trials.Bench;
 namespace MultiDc.Comparison.Etcd;
 
 /// <summary>etcd through gRPC: connections that all logical clients share, by turns.</summary>
-internal sealed class EtcdTarget : IBenchTarget, IAsyncDisposable
+internal sealed class EtcdTarget : IBenchTarget, ITransferTarget, IAsyncDisposable
 {
     private readonly IReadOnlyList<EtcdServer> servers;
     private readonly GrpcChannel[] channels;
@@ -59,11 +59,54 @@ internal sealed class EtcdTarget : IBenchTarget, IAsyncDisposable
         }
         catch (RpcException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            return exception.StatusCode is StatusCode.InvalidArgument or StatusCode.ResourceExhausted or StatusCode.PermissionDenied or StatusCode.Unauthenticated
-                ? new($"rejected: {NameOf(exception.StatusCode)}")
-                : new($"unknown: {NameOf(exception.StatusCode)}");
+            return OutcomeOfWrite(exception.StatusCode);
         }
     }
+
+    /// <summary>One call reads both accounts, and one writes them if they are unchanged. Otherwise that call reads them again.</summary>
+    public async ValueTask<OperationOutcome> TransferAsync(
+        int client, string from, string to, int amount, CancellationToken cancellationToken)
+    {
+        var (etcd, options) = (clients[client % clients.Length], Options(cancellationToken));
+        RequestOp[] reads = [Read(from), Read(to)];
+        try
+        {
+            var reply = await etcd.TxnAsync(new() { Success = { reads } }, options).ConfigureAwait(false);
+            do
+            {
+                if (reply.Responses is not [{ ResponseRange.Kvs: [var giver] }, { ResponseRange.Kvs: [var taker] }])
+                {
+                    return OperationOutcome.Absent;
+                }
+
+                var request = new TxnRequest
+                {
+                    Compare = { Unchanged(giver), Unchanged(taker) },
+                    Success = { Add(giver, -amount), Add(taker, amount) },
+                    Failure = { reads },
+                };
+                reply = await etcd.TxnAsync(request, options).ConfigureAwait(false);
+            }
+            while (!reply.Succeeded);
+            return OperationOutcome.Done;
+        }
+        catch (RpcException exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            return OutcomeOfWrite(exception.StatusCode);
+        }
+
+        static RequestOp Read(string account) => new() { RequestRange = new() { Key = ByteString.CopyFromUtf8(account) } };
+
+        static Compare Unchanged(KeyValue read) =>
+            new() { Key = read.Key, Target = Compare.Types.CompareTarget.Mod, ModRevision = read.ModRevision };
+
+        static RequestOp Add(KeyValue read, int amount) =>
+            new() { RequestPut = new() { Key = read.Key, Value = Wrap(Accounts.ToBytes(Accounts.ToBalance(read.Value.Span) + amount)) } };
+    }
+
+    public async ValueTask<long?> GetBalanceAsync(string account, CancellationToken cancellationToken) =>
+        await clients[0].RangeAsync(new() { Key = ByteString.CopyFromUtf8(account) }, Options(cancellationToken)).ConfigureAwait(false)
+            is { Kvs: [var found] } ? Accounts.ToBalance(found.Value.Span) : null;
 
     public async ValueTask<OperationOutcome> GetAsync(int client, ReadOnlyMemory<byte> key, CancellationToken cancellationToken)
     {
@@ -122,6 +165,11 @@ internal sealed class EtcdTarget : IBenchTarget, IAsyncDisposable
 
     // The benchmark does not change what it has handed over.
     private static ByteString Wrap(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
+
+    private static OperationOutcome OutcomeOfWrite(StatusCode code) =>
+        code is StatusCode.InvalidArgument or StatusCode.ResourceExhausted or StatusCode.PermissionDenied or StatusCode.Unauthenticated
+            ? new($"rejected: {NameOf(code)}")
+            : new($"unknown: {NameOf(code)}");
 
     private static string NameOf(StatusCode code) => JsonNamingPolicy.KebabCaseLower.ConvertName(code.ToString());
 

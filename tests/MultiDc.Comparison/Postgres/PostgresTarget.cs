@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Text;
 using MultiDc.Trials.Bench;
 using Npgsql;
 
@@ -7,18 +9,21 @@ namespace MultiDc.Comparison.Postgres;
 /// A table in PostgreSQL, read and written on the primary, through a bounded pool of connections that logical clients take by turns: a connection has one statement
 /// under way.
 /// </summary>
-internal sealed class PostgresTarget : IBenchTarget, IAsyncDisposable
+internal sealed class PostgresTarget : IBenchTarget, ITransferTarget, IAsyncDisposable
 {
     // Updates find room on the row's page, which spares the index.
     private const string CreateTable = "CREATE TABLE IF NOT EXISTS entry (key bytea PRIMARY KEY, value bytea NOT NULL) WITH (fillfactor = 70)";
     private const string Upsert = "INSERT INTO entry (key, value) VALUES ($1, $2) ON CONFLICT (key) DO UPDATE SET value = excluded.value";
     private const string Select = "SELECT value FROM entry WHERE key = $1";
+    private const string Update = "UPDATE entry SET value = $2 WHERE key = $1";
     private const string SelectFrom = "SELECT key, value FROM entry WHERE key > $1 ORDER BY key LIMIT $2";
 
     private readonly IReadOnlyList<PostgresServer> servers;
     private readonly NpgsqlDataSource source;
+    private readonly TimeSpan timeout;
 
-    private PostgresTarget(IReadOnlyList<PostgresServer> servers, NpgsqlDataSource source) => (this.servers, this.source) = (servers, source);
+    private PostgresTarget(IReadOnlyList<PostgresServer> servers, NpgsqlDataSource source, TimeSpan timeout) =>
+        (this.servers, this.source, this.timeout) = (servers, source, timeout);
 
     public string Name => "postgres";
 
@@ -46,7 +51,7 @@ internal sealed class PostgresTarget : IBenchTarget, IAsyncDisposable
         });
         await using var command = source.CreateCommand(CreateTable);
         await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
-        return new(servers, source);
+        return new(servers, source, timeout);
     }
 
     public async ValueTask<OperationOutcome> PutAsync(int client, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken)
@@ -62,6 +67,34 @@ internal sealed class PostgresTarget : IBenchTarget, IAsyncDisposable
         {
             return OutcomeOf(exception);
         }
+    }
+
+    public async ValueTask<OperationOutcome> TransferAsync(
+        int client, string from, string to, int amount, CancellationToken cancellationToken)
+    {
+        // Rows are locked in key order, because PostgreSQL needs a second to find a deadlock.
+        var (low, high, gain) = string.CompareOrdinal(from, to) < 0 ? (from, to, -amount) : (to, from, amount);
+        for (var startedAt = Stopwatch.GetTimestamp(); ;)
+        {
+            try
+            {
+                return await TryTransferAsync(Encoding.ASCII.GetBytes(low), Encoding.ASCII.GetBytes(high), gain, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (NpgsqlException exception) when (!cancellationToken.IsCancellationRequested)
+            {
+                if (exception.SqlState != PostgresErrorCodes.SerializationFailure || Stopwatch.GetElapsedTime(startedAt) > timeout)
+                {
+                    return OutcomeOf(exception);
+                }
+            }
+        }
+    }
+
+    public async ValueTask<long?> GetBalanceAsync(string account, CancellationToken cancellationToken)
+    {
+        await using var command = Command(Select, Encoding.ASCII.GetBytes(account));
+        return await command.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false) is byte[] text ? Accounts.ToBalance(text) : null;
     }
 
     public async ValueTask<OperationOutcome> GetAsync(int client, ReadOnlyMemory<byte> key, CancellationToken cancellationToken)
@@ -130,6 +163,52 @@ internal sealed class PostgresTarget : IBenchTarget, IAsyncDisposable
         { InnerException: TimeoutException } => "timeout",
         _ => "connection",
     };
+
+    private static NpgsqlBatchCommand Statement(string sql, params ReadOnlySpan<byte[]> values)
+    {
+        var statement = new NpgsqlBatchCommand(sql);
+        foreach (var value in values)
+        {
+            statement.Parameters.Add(new NpgsqlParameter<byte[]> { TypedValue = value });
+        }
+
+        return statement;
+    }
+
+    // Two round trips. The pool rolls back what a connection leaves open.
+    private async Task<OperationOutcome> TryTransferAsync(byte[] first, byte[] second, int gain, CancellationToken cancellationToken)
+    {
+        await using var connection = await source.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+        await using var reads = new NpgsqlBatch(connection)
+        {
+            BatchCommands = { Statement("BEGIN ISOLATION LEVEL SERIALIZABLE"), Statement(Select, first), Statement(Select, second) },
+        };
+        var balances = new List<long>(2);
+        await using (var reader = await reads.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false))
+        {
+            while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
+            {
+                balances.Add(Accounts.ToBalance(reader.GetFieldValue<byte[]>(0)));
+                await reader.NextResultAsync(cancellationToken).ConfigureAwait(false);
+            }
+        }
+
+        if (balances is not [var ofFirst, var ofSecond])
+        {
+            return OperationOutcome.Absent;
+        }
+
+        await using var writes = new NpgsqlBatch(connection)
+        {
+            BatchCommands =
+            {
+                Statement(Update, first, Accounts.ToBytes(ofFirst + gain)), Statement(Update, second, Accounts.ToBytes(ofSecond - gain)),
+                Statement("COMMIT"),
+            },
+        };
+        await writes.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
+        return OperationOutcome.Done;
+    }
 
     private NpgsqlCommand Command(string sql, ReadOnlyMemory<byte> key)
     {

@@ -3,7 +3,8 @@ namespace MultiDc.Comparison.Results;
 /// <summary>The turns of all systems in one cell.</summary>
 internal sealed record ComparedCell(Cell Cell, IReadOnlyDictionary<string, IReadOnlyList<TurnFigures>> Systems)
 {
-    private static readonly string[] Workloads = ["put", "get", "activate", "ycsb-a", "ycsb-b", "ycsb-c", "ycsb-e", "ycsb-f", "ping"];
+    private static readonly string[] Workloads =
+        ["put", "get", "activate", "ycsb-a", "ycsb-b", "ycsb-c", "ycsb-e", "ycsb-f", "transfer", "ping"];
     private static readonly string[] Order = ["etcd", "multidc"];
 
     /// <summary>What others are compared with. Without etcd, that is Orleans' own grain storage, or else MultiDc.</summary>

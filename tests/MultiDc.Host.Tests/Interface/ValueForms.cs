@@ -8,7 +8,7 @@ internal static class ValueForms
     /// <summary>The beginning of a call, and what may follow it.</summary>
     private static readonly (string Call, string[] Values)[] Forms =
     [
-        ("bench", ["put", "get", "ycsb-a", "ycsb-b", "ycsb-c", "ycsb-e", "ycsb-f", "ping"]),
+        ("bench", ["put", "get", "ycsb-a", "ycsb-b", "ycsb-c", "ycsb-e", "ycsb-f", "transfer", "ping"]),
         ("get k --level", ["linearizable", "follower", "bounded:2s", "bounded:500ms", "session", "session:s1.AM9lsD4", "local"]),
         ("put k v --session", ["new", "s1.AM9lsD4"]),
         ("batch --if", ["exists k", "absent k", "value k = v", "version k > 1", "created k < 1", "modified k = 1"]),

@@ -1,0 +1,182 @@
+using System.Globalization;
+
+namespace MultiDc.Trials.Drills.Bank;
+
+/// <summary>Opens the bank, causes the faults, takes a backup during each, and collects the evidence.</summary>
+internal sealed class BankRun(BankOptions options, DrillStage stage)
+{
+    private static readonly TimeSpan MovePatience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(500);
+
+    private readonly string keyspace = DrillSurroundings.PrefixOf(stage.StartedAt);
+    private readonly IReadOnlyList<string> datacenters = stage.System.FullDatacenters;
+    private readonly List<string> journals = [];
+    private readonly List<string?> backups = [];
+    private DrillProcess[] parts = [];
+    private int kills;
+
+    public async Task<DrillReport> PlayAsync()
+    {
+        // The clerk makes no load, and is never killed.
+        var clerk = StartPart(datacenters[0]);
+        stage.Observers = datacenters.ToDictionary(static datacenter => datacenter, _ => clerk);
+        await stage.UntilWholeAsync();
+        if (await clerk.OrderAsync("open", stage.Stop) is { Length: > 0 } problem)
+        {
+            throw new DrillFailedException(problem);
+        }
+
+        stage.Keyspace = keyspace;
+        parts = await Task.WhenAll(datacenters.Select((_, place) => StartClientsAsync(place)));
+        stage.Tell($"keyspace '{keyspace}' has {BankOptions.Shards} shards, and clients work in {string.Join(", ", datacenters)}");
+        await Task.WhenAll(stage.WaitAsync(options.FaultLength), BackUpAsync(datacenters[0]));
+        for (var round = 0; round < options.Rounds; round++)
+        {
+            await PlayRoundAsync();
+        }
+
+        await stage.UntilWholeAsync();
+        await BackUpAsync(datacenters[^1]);
+        await stage.OrderAllAsync(parts, static _ => "rest");
+        stage.Tell("all quiet; writing and reading every key, and restoring the backups");
+        var held = await clerk.OrderAsync("touch", stage.Stop);
+        var sums = new List<long?>();
+        foreach (var folder in backups)
+        {
+            sums.Add(folder is null ? null : await SumOfBackupAsync(clerk, folder, $"{keyspace}-{sums.Count + 1}"));
+        }
+
+        var report = new BankReport(options, [.. journals.SelectMany(BankJournal.Read)])
+        {
+            Faults = [.. stage.Faults.Select(static fault => fault.What)],
+            Kills = kills,
+            Backups = sums,
+            LastSum = await SumAsync(clerk, keyspace),
+            Held = held.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            Restarted = stage.Restarted,
+        };
+        if (options.HistoryFile is { } file)
+        {
+            using var journal = new BankJournal(file);
+            report.History.ForEach(note => journal.Add(note));
+        }
+
+        await (report.Problems().Count == 0 ? DropAsync(clerk, keyspace) : Task.CompletedTask);
+        return report;
+    }
+
+    private async Task PlayRoundAsync()
+    {
+        await BreakAsync((victim, view) => stage.KillDatacenterAsync(victim, view.LedBy(victim), options.FaultLength));
+        if (stage.System.NearestRoundTripMs.Count > 0)
+        {
+            await BreakAsync((victim, view) => stage.FaultAsync(
+                $"{victim} is cut off", victim, view.LedBy(victim), () => stage.DoAsync("cut", victim), options.FaultLength,
+                () => stage.DoAsync("heal")));
+        }
+
+        if (datacenters.All(datacenter => stage.System.Silos[datacenter].Count > 1))
+        {
+            await BreakAsync(MoveAsync);
+        }
+    }
+
+    private async Task BreakAsync(Func<string, ReplicaView, Task> fault)
+    {
+        var view = await stage.UntilWholeAsync();
+        var victim = view.Leading(datacenters);
+        await Task.WhenAll(fault(victim, view), BackUpAsync(datacenters.First(other => other != victim)), KillClientsAsync());
+    }
+
+    private async Task KillClientsAsync()
+    {
+        var place = kills++ % parts.Length;
+        stage.Tell($"kill -9 of the clients in {datacenters[place]}");
+        parts[place].Kill();
+        parts[place] = await StartClientsAsync(place);
+    }
+
+    private Task MoveAsync(string datacenter, ReplicaView view)
+    {
+        var (from, shards) = view.LeadingSilo(datacenter);
+        var to = stage.System.Silos[datacenter].First(silo => silo != from);
+        return stage.FaultAsync($"leaders move from {from} to {to}", datacenter, shards, OrderAsync, TimeSpan.Zero, UntilMovedAsync);
+
+        async Task OrderAsync()
+        {
+            foreach (var shard in shards)
+            {
+                await OperateAsync(datacenter, "replica", "move", $"{keyspace}/{shard}@{datacenter}", $"{datacenter}/{to}");
+            }
+        }
+
+        async Task UntilMovedAsync()
+        {
+            var startedAt = stage.Time.GetTimestamp();
+            while ((await stage.ViewAsync(datacenter)).On(from).Intersect(shards).Any())
+            {
+                await (stage.Time.GetElapsedTime(startedAt) < MovePatience
+                    ? stage.WaitAsync(LookPause)
+                    : throw new DrillFailedException($"replicas still move after {MovePatience.TotalMinutes:0} minutes"));
+            }
+        }
+    }
+
+    private DrillProcess StartPart(string datacenter)
+    {
+        journals.Add(stage.FileOf($"{journals.Count}.ndjson"));
+        return stage.StartPart(datacenter, BankPart.Name, $"{journals.Count}", journals[^1], options.IsHot ? "hot" : "spread");
+    }
+
+    private async Task<DrillProcess> StartClientsAsync(int place)
+    {
+        var part = StartPart(datacenters[place]);
+        string[] tellers = [.. Enumerable.Range(1, options.Tellers).Where(one => one % datacenters.Count == place).Select(one => $"{one}")];
+        await part.OrderAsync(string.Join(' ', ["work", $"{options.Seed + (ulong)journals.Count}", .. tellers]), stage.Stop);
+        return part;
+    }
+
+    private async Task BackUpAsync(string datacenter)
+    {
+        var folder = stage.FileOf($"backup-{backups.Count + 1}");
+        backups.Add(await TryAsync(datacenter, "backup", "create", folder, "--keyspace", keyspace) ? folder : null);
+    }
+
+    // A copy with a wrong sum stays, so that somebody can look at it.
+    private async Task<long?> SumOfBackupAsync(DrillProcess clerk, string folder, string copy)
+    {
+        var isRestored = await TryAsync(datacenters[0], "backup", "restore", folder, "--keyspace", keyspace, "--as", copy);
+        var sum = isRestored ? await SumAsync(clerk, copy) : null;
+        await (sum is null || sum == options.Sum ? DropAsync(clerk, copy) : Task.CompletedTask);
+        return sum;
+    }
+
+    private async Task<long?> SumAsync(DrillProcess clerk, string of) =>
+        long.TryParse(await clerk.OrderAsync($"sum {of}", stage.Stop), CultureInfo.InvariantCulture, out var sum) ? sum : null;
+
+    private async Task DropAsync(DrillProcess clerk, string name)
+    {
+        if (await clerk.OrderAsync($"drop {name}", stage.Stop) is { Length: > 0 } problem)
+        {
+            stage.Tell(problem);
+        }
+    }
+
+    private Task<string> OperateAsync(string datacenter, params string[] command) =>
+        stage.System.AskAsync(stage.Stop, ["multidc", datacenter, .. command, "--timeout", "30"]);
+
+    // A command may fail during a fault. The report counts that.
+    private async Task<bool> TryAsync(string datacenter, params string[] command)
+    {
+        try
+        {
+            await OperateAsync(datacenter, command);
+            return true;
+        }
+        catch (DrillFailedException exception)
+        {
+            stage.Tell(exception.Message.ReplaceLineEndings(" "));
+            return false;
+        }
+    }
+}
