@@ -67,7 +67,7 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     /// <summary>If the load is on registers: the generation of their acceptors. These must run too before a fault begins.</summary>
     public ulong? AcceptorGeneration { get; set; }
 
-    /// <summary>The keyspace whose replicas the views show.</summary>
+    /// <summary>The keyspace whose replicas the views show, as the names of its shards have it.</summary>
     public string Keyspace { get; set; } = DrillWorkload.Keyspace;
 
     public CancellationToken Stop => stop;

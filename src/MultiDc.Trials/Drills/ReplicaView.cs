@@ -71,7 +71,7 @@ internal sealed class ReplicaView(string keyspace, int shards, IReadOnlyList<Rep
     }
 
     /// <summary>Reads the output of <c>multidc status --json</c>.</summary>
-    public static ReplicaView Parse(string lines, string name = DrillKeyspace)
+    public static ReplicaView Parse(string lines, string group = DrillKeyspace)
     {
         var (shards, told) = (0, new List<ReplicaStatus>());
         foreach (var line in lines.Split('\n', StringSplitOptions.RemoveEmptyEntries))
@@ -81,7 +81,7 @@ internal sealed class ReplicaView(string keyspace, int shards, IReadOnlyList<Rep
             if (root.GetProperty("type").ValueEquals("ring"))
             {
                 shards = root.GetProperty("keyspaces").EnumerateArray()
-                    .Single(keyspace => keyspace.GetProperty("name").ValueEquals(name))
+                    .Single(keyspace => keyspace.GetProperty("name").ValueEquals(group.Split('~')[0]))
                     .GetProperty("shardCount")
                     .GetInt32();
                 continue;
@@ -92,12 +92,12 @@ internal sealed class ReplicaView(string keyspace, int shards, IReadOnlyList<Rep
                 root.GetProperty("leader").GetString() is { } leader ? new DatacenterId(leader) : null,
                 Number("commitIndex"), Number("appliedIndex"), Number("lastIndex"), Number("epoch")));
 
-            string Text(string member) => root.GetProperty(member).GetString()!;
+            string Text(string name) => root.GetProperty(name).GetString()!;
 
-            ulong Number(string member) => root.GetProperty(member).GetUInt64();
+            ulong Number(string name) => root.GetProperty(name).GetUInt64();
         }
 
-        return new(name, shards, told);
+        return new(group, shards, told);
     }
 
     // What could not be parsed has no keyspace.

@@ -30,6 +30,15 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
+    public async Task Transfers_are_refused_in_several_shards_without_transactions()
+    {
+        var client = new FakeClient { Keyspaces = [new("default", 3, [], [])] };
+        var (exitCode, _, error) = await new CommandRun(client).RunAsync(["bench", "transfer", .. Short]);
+        Assert.Equal((int)ExitCode.Rejected, exitCode);
+        Assert.Contains("multidc keyspace alter default --transactions on", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Keys_are_loaded_in_batches_of_one_shard_each()
     {
         var keyspace = new Ring.KeyspaceDescriptor("default", 3, [], []);

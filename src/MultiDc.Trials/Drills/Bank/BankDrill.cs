@@ -13,7 +13,7 @@ internal sealed class BankDrill() : Drill<BankOptions>(
     private readonly Option<int> rounds = Number("--rounds", "How often each fault happens. 0: none does.", 1, 0, 100);
 
     private readonly Option<double> seconds = DurationOption.Create(
-        "--seconds", "How long each fault lasts, and the time before the first.", TimeUnit.Seconds, 10, 0, 600);
+        "--seconds", "How long each fault lasts, and the time before the first.", TimeUnit.Seconds, 10.0, 0, 600);
 
     private readonly Option<bool> hot = new("--hot")
     {

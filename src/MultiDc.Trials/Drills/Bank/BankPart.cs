@@ -40,6 +40,8 @@ internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
         {
             case ["open"]:
                 return await OpenAsync(stop);
+            case ["group"]:
+                return await client.GetRingAsync(stop) is { } ring && ring.TryGetKeyspace(keyspace, out var found) ? found.Group : keyspace;
             case ["work", var seed, .. var tellers]:
                 var first = 100 * (int)(1 + ToNumber(surroundings.Arguments[0]));
                 var random = ulong.Parse(seed, CultureInfo.InvariantCulture);

@@ -26,7 +26,7 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
             throw new DrillFailedException(problem);
         }
 
-        stage.Keyspace = keyspace;
+        stage.Keyspace = await clerk.OrderAsync("group", stage.Stop);
         parts = await Task.WhenAll(datacenters.Select((_, place) => StartClientsAsync(place)));
         stage.Tell($"keyspace '{keyspace}' has {BankOptions.Shards} shards, and clients work in {string.Join(", ", datacenters)}");
         await Task.WhenAll(stage.WaitAsync(options.FaultLength), BackUpAsync(datacenters[0]));
@@ -106,7 +106,7 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
         {
             foreach (var shard in shards)
             {
-                await OperateAsync(datacenter, "replica", "move", $"{keyspace}/{shard}@{datacenter}", $"{datacenter}/{to}");
+                await OperateAsync(datacenter, "replica", "move", $"{stage.Keyspace}/{shard}@{datacenter}", $"{datacenter}/{to}");
             }
         }
 

@@ -1,0 +1,21 @@
+using System.Text.Json;
+using Xunit.Abstractions;
+
+namespace MultiDc.EndToEnd.Tests.Local;
+
+/// <summary>Transactions with real processes, while a datacenter and a process of clients are killed.</summary>
+[Collection(SmallSystemTests.Name)]
+public sealed class BankTests(SmallSystem system, ITestOutputHelper output)
+{
+    [Fact]
+    public async Task Histories_sums_and_backups_are_right_and_no_key_stays_held()
+    {
+        var local = await system.UseAsync(output);
+        var drill = await local.DrillAsync("bank", "--seconds", "3", "--json");
+        Assert.True(drill.ExitCode is 0 or 6, drill.Output);
+        var report = JsonSerializer.Deserialize<JsonElement>(drill.Output.Split('\n').Single(static line => line.StartsWith('{')));
+        Assert.Empty(report.GetProperty("problems").EnumerateArray());
+        Assert.True(drill.ExitCode == 0, $"{report.GetProperty("weakness")}");
+        Assert.Equal((1, 1), (report.GetProperty("faults").GetArrayLength(), report.GetProperty("killedProcesses").GetInt32()));
+    }
+}
