@@ -56,8 +56,8 @@ usage() {
 usage: compare.sh [OPTION...]      measures MultiDc, etcd and others by turns; prints a table, writes raw results and plots
 
   --networks "loopback wan"        loopback: no delay; wan: 10, 25 and 40 ms through infra/local's WAN (as root); default: both
-  --workloads "put get ycsb-b"     as "multidc bench --help" lists them; also "activate", for the systems of grains: gets that activate their grain.
-                                   Only today's multidc and its variants, etcd and postgres take turns in "transfer"
+  --workloads "put get ycsb-b"     as "multidc bench --help" lists them; also "activate", for the systems of grains: gets that activate their grain
+                                   ("transfer" is for today's multidc and its variants, etcd and postgres)
   --clients "1 64 256"             logical clients, in one process
   --systems "multidc etcd"         also: grain (Orleans grains with their state in one PostgreSQL), postgres (with two synchronous standbys),
                                    dotnext (the Raft of DotNext.Net.Cluster), ping (the no-op Orleans call of MultiDc's silos, the ceiling),

@@ -54,7 +54,8 @@ has_transactions() { is_one_of "${1%%+*}" multidc etcd postgres; }
 
 # Transfers run other code than puts, so they warm up too.
 open_accounts() {
-    ! is_multidc "$1" || ask_multidc "$1" keyspace alter "$(keyspace_of "$1")" --transactions on --timeout 60 >>"$results/progress.log" 2>&1 ||
+    ! is_multidc "$1" ||
+        ask_multidc "$1" keyspace alter "$(keyspace_of "$1")" --transactions on --timeout 60 >>"$results/progress.log" 2>&1 ||
         die $broken "transactions could not be turned on in $1; see $results/progress.log"
     bench "$1" transfer --keys "$(keys_of "$1")" --clients 64 --warm-up 0 --seconds "$2" >/dev/null ||
         die $broken "accounts could not be opened in $1; see $results/progress.log"

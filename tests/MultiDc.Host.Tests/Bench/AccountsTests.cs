@@ -38,7 +38,8 @@ public sealed class AccountsTests
     {
         private readonly Dictionary<string, long> balances = Enumerable.Range(0, 3).ToDictionary(Accounts.NameOf, static _ => 10L);
 
-        public ValueTask<OperationOutcome> TransferAsync(int client, string from, string to, int amount, CancellationToken cancellationToken)
+        public ValueTask<OperationOutcome> TransferAsync(
+            int client, string from, string to, int amount, CancellationToken cancellationToken)
         {
             Assert.NotEqual(from, to);
             balances[from] -= amount + fee;

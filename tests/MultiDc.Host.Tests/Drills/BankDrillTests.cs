@@ -21,7 +21,8 @@ public sealed class BankDrillTests
     [Fact]
     public void A_plain_get_that_sees_a_failed_attempt_is_a_violation()
     {
-        var report = Report([Killed with { End = 901, Result = OperationResult.Fail }, Done(BankWork.Plain, 910, new BankStep("a", Read: [1]))]);
+        var failed = Killed with { End = 901, Result = OperationResult.Fail };
+        var report = Report([failed, Done(BankWork.Plain, 910, new BankStep("a", Read: [1]))]);
         Assert.StartsWith("G1a", Assert.Single(report.Problems()), StringComparison.Ordinal);
     }
 

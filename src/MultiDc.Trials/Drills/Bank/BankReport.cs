@@ -51,7 +51,8 @@ internal sealed class BankReport(BankOptions options, IReadOnlyList<BankNote> no
         .. Backups.SelectMany((sum, at) => Wrong($"in backup {at + 1}", sum)),
         .. Commits.Index().Where(teller => options.IsHot && teller.Item == 0).Select(static t => $"client {t.Index + 1} made no transfer"),
         .. Anomalies.Select(static anomaly => anomaly.ToString()),
-        .. notes.Where(static note => note.Sum is not null).SelectMany(note => Wrong($"in the audit at {note.Start / 1e9:0.000} s", note.Sum)),
+        .. notes.Where(static note => note.Sum is not null)
+            .SelectMany(note => Wrong($"in the audit at {note.Start / 1e9:0.000} s", note.Sum)),
     ];
 
     protected override IEnumerable<string> Describe() =>
