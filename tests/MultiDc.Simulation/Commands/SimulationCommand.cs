@@ -1,5 +1,6 @@
 using System.CommandLine;
 using MultiDc.Simulation.Registers;
+using MultiDc.Simulation.Transactions;
 
 namespace MultiDc.Simulation;
 
@@ -16,12 +17,15 @@ internal static class SimulationCommand
           replay --seed 7                       the same run, with everything that happens written to a file
           sweep --seeds 1000 --minutes 10       many runs; ends after ten minutes at the latest
           registers sweep --seeds 10000         the same for keyspaces of registers, which Paxos decides
+          transactions sweep --seeds 10000      the same for transactions over three shards
 
         Exit codes: 0 no violation, 1 a violation was found.
         """;
 
-    public static RootCommand Create() =>
-        new(Description) { RunCommand.Create(), ReplayCommand.Create(), SweepCommand.Create(), RegistersCommand.Create() };
+    public static RootCommand Create() => new(Description)
+    {
+        RunCommand.Create(), ReplayCommand.Create(), SweepCommand.Create(), RegistersCommand.Create(), TransactionsCommand.Create(),
+    };
 
     public static Option<ulong> SeedOption() => new("--seed") { Description = "Which run.", Required = true };
 }

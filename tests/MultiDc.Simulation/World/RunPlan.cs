@@ -191,7 +191,7 @@ internal sealed record RunPlan
     };
 
     // The bound that the product is told is on the difference of two clocks, which is what it is when one runs fast and the other slow.
-    private static LeaseOptions DrawLease(RunRandom random, TimeSpan tick, int drift) => new()
+    public static LeaseOptions DrawLease(RunRandom random, TimeSpan tick, int drift) => new()
     {
         TickNanoseconds = (tick.Ticks - 10) * TimeSpan.NanosecondsPerTick,
         MaxDriftPpm = (int)(2_000_000L * drift / (1_000_000 - drift)) + 2,

@@ -1,0 +1,122 @@
+using MultiDc.Client.Transactions;
+using MultiDc.Grains;
+using MultiDc.Ring;
+using static MultiDc.Simulation.Transactions.TransactionRunPlan;
+
+namespace MultiDc.Simulation.Transactions;
+
+/// <summary>A client's gets and writes, each checked against the ledger, and its read session. The product's attempts run on it.</summary>
+internal sealed class ClientAccess(TransactionWorld world, SimulatedRouter router) : IShardAccess
+{
+    private const int DiesOneIn = 30;
+
+    // The session's revision of each shard, and the position of the latest value of each key that it has seen.
+    private readonly ulong[] revisions = new ulong[Shards];
+    private readonly Dictionary<KeyRecord, int> seen = [];
+
+    public TimeSpan DefaultTimeout => 2 * world.Plan.AttemptTimeout;
+
+    public TimeProvider Time => world.Clock;
+
+    public ValueTask<(KeyspaceDescriptor? Keyspace, Rejected? Problem)> FindAsync(
+        string keyspace, TimeSpan timeout, CancellationToken cancellationToken) => new((world.Keyspace, null));
+
+    // The keyspace is never dropped.
+    public Task<KeyspaceDescriptor?> FindSuccessorAsync(KeyspaceDescriptor gone, TimeSpan timeout, CancellationToken cancellationToken) =>
+        Task.FromResult<KeyspaceDescriptor?>(null);
+
+    public Task<Rejected?> ConfirmAsync(KeyspaceDescriptor keyspace, TimeSpan timeout, CancellationToken cancellationToken) =>
+        Task.FromResult<Rejected?>(null);
+
+    public async Task<ReadResult[]> ReadAsync(
+        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, TimeSpan timeout, CancellationToken cancellationToken) =>
+        [await GetAsync(world.Ledger[keys[0]], timeout) ?? (ReadResult)new ReadRejected(RejectionReason.Unavailable, "not read in time")];
+
+    // The other simulation proves the history of changes. So the ledger answers for it.
+    public Task<bool> ProveUnwrittenAsync(
+        KeyspaceDescriptor keyspace, KeyRead read, Revision upTo, TimeSpan timeout, CancellationToken cancellationToken) =>
+        Task.FromResult(!world.Ledger[read.Key].Entries.Exists(one => one.Since > read.Revision.Value && one.Since <= upTo.Value));
+
+    public Task<WriteResult> WriteAsync(
+        KeyspaceDescriptor keyspace, BatchOperation batch, TimeSpan timeout, CancellationToken cancellationToken) =>
+        WriteAsync(batch, timeout);
+
+    public async Task<WriteResult> WriteAsync(WriteOperation operation, TimeSpan timeout)
+    {
+        if (operation is BatchOperation batch && batch.Keys.DistinctBy(key => world.Ledger[key].Shard).Count() > 1)
+        {
+            operation = TransactionLimits.Address(world.Keyspace, batch);
+        }
+
+        var (shard, write) = (world.Ledger[operation.Key].Shard, new ClientWrite(operation, world.Events.Now));
+        var dies = !world.Network.IsCalm && world.Random.OneIn(DiesOneIn);
+        var result = write.Told = await router.WriteAsync(
+            shard, operation, timeout, command => world.Ledger.Shards[shard].Expect(command, write), dies);
+        world.Ledger.CheckOutcome(write);
+        world.Counts.HitIf(result is Unknown, dies ? TransactionEvent.ClientDied : TransactionEvent.OutcomeUnknown);
+        world.Counts.HitIf(result is AppliedBatch { Succeeded: false }, TransactionEvent.ConditionFailed);
+        world.Counts.HitIf(result is Rejected { Reason: RejectionReason.LimitReached }, TransactionEvent.RefusedForLackOfRoom);
+        if (ClientWrite.IsSuccess(result))
+        {
+            Note(shard, ((Applied)result).Revision);
+            (result as AppliedBatch)?.OtherShards?.ToList().ForEach(other => Note(other.Key, other.Value));
+            write.Written.ToList().ForEach(written => seen[written.Key] = written.Value);
+        }
+
+        return result;
+    }
+
+    /// <summary>Reads at the leader. Null if that is not served.</summary>
+    public async Task<ReadServed?> GetAsync(KeyRecord key, TimeSpan timeout) =>
+        Check(key, key.Latest, await router.ReadAsync(key.Shard, key.Name, (to, left) => to.GetAsync(key.Bytes, left), timeout), "a get");
+
+    public async Task<ReadServed?> GetByFollowerAsync(KeyRecord key)
+    {
+        var served = Check(key, key.Latest, await AskAnyAsync(key, (to, left) => to.GetByFollowerAsync(key.Bytes, left)), "a follower's get");
+        world.Counts.HitIf(served is not null, TransactionEvent.FollowerRead);
+        return served;
+    }
+
+    public async Task GetInSessionAsync(KeyRecord key)
+    {
+        var atLeast = new LogIndex(revisions[key.Shard]);
+        var result = await AskAnyAsync(key, (to, left) => to.GetAtLeastAsync(key.Bytes, atLeast, left));
+        world.Counts.HitIf(Check(key, seen.GetValueOrDefault(key), result, "a session's get") is not null, TransactionEvent.SessionRead);
+    }
+
+    // The age counts from the moment of the answer, so the check runs at the replica.
+    public Task GetBoundedAsync(KeyRecord key, TimeSpan maxStaleness) => AskAnyAsync(key, async (to, left) =>
+    {
+        var result = await to.GetBoundedAsync(key.Bytes, maxStaleness, left);
+        if (result is ReadServed { Staleness: { } age } served)
+        {
+            var freshAt = world.Events.Now - world.Plan.AtMost(age) - TimeSpan.FromMicroseconds(1);
+            world.Ledger.CheckRead(key, Math.Max(0, key.Values.FindLastIndex(value => value.Since < freshAt)), served.Entry, "a bounded get");
+            world.Counts.Hit(TransactionEvent.BoundedRead);
+        }
+
+        return result;
+    });
+
+    private Task<ReadResult?> AskAnyAsync(KeyRecord key, Func<ShardProcess, TimeSpan, Task<ReadResult>> read) =>
+        router.SendAsync(key.Shard, world.Random.Next(Datacenters), key.Name, read, world.Events.Now + DefaultTimeout);
+
+    private ReadServed? Check(KeyRecord key, int atLeast, ReadResult? result, string how)
+    {
+        if (result is not ReadServed served)
+        {
+            return null;
+        }
+
+        seen[key] = Math.Max(seen.GetValueOrDefault(key), world.Ledger.CheckRead(key, atLeast, served.Entry, how));
+        if (key.EntryAt(served.Revision)?.ModifyRevision != served.Entry?.ModifyRevision)
+        {
+            world.Violations.Report(nameof(FreshReads), $"{how} of {key} tells a revision at which it was otherwise: {served}");
+        }
+
+        Note(key.Shard, served.Revision);
+        return served;
+    }
+
+    private void Note(int shard, Revision revision) => revisions[shard] = Math.Max(revisions[shard], revision.Value);
+}

@@ -1,0 +1,159 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
+using MultiDc.Server.StateMachine;
+using MultiDc.Server.Transactions;
+
+namespace MultiDc.Simulation.Transactions;
+
+/// <summary>One life of a replica: the product's pump and transactions, on a scheduler of their own. Nothing runs after a kill.</summary>
+internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTransport
+{
+    private static readonly TimeSpan PeerPatience = TimeSpan.FromSeconds(1);
+
+    private readonly TransactionWorld world;
+    private readonly ProcessScheduler scheduler;
+    private ReplicaPump? pump;
+    private ShardTransactions? transactions;
+    private StateFreshness? freshness;
+    private Action? tick;
+    private bool isKilled;
+
+    public ShardProcess(TransactionWorld world, ShardReplica replica)
+    {
+        (this.world, Replica) = (world, replica);
+        Router = new(world, replica.Endpoint);
+        scheduler = new(world.Events, world.Random, world.Plan.Turns, world.Violations, AfterTurn);
+        Run(OpenAsync);
+        world.Events.After(world.Random.Between(TimeSpan.Zero, TransactionRunPlan.Tick), this);
+    }
+
+    public ShardReplica Replica { get; }
+
+    public SimulatedRouter Router { get; }
+
+    public bool IsOpen => pump is not null;
+
+    public bool IsLeader => pump is { Status.Role: RaftRole.Leader };
+
+    public ReplicaPump Pump => pump!;
+
+    public void Run(Func<Task> work) =>
+        _ = Task.Factory.StartNew(() => world.WatchAsync(work), CancellationToken.None, TaskCreationOptions.DenyChildAttach, scheduler);
+
+    public void Pause() => scheduler.Pause();
+
+    public void Resume() => scheduler.Resume();
+
+    public void Kill()
+    {
+        isKilled = true;
+        scheduler.End();
+    }
+
+    public IDisposable Register(Action onTick)
+    {
+        tick = onTick;
+        return new Ticks(this);
+    }
+
+    /// <summary>A tick of its machine.</summary>
+    public void Happen()
+    {
+        if (!isKilled)
+        {
+            tick?.Invoke();
+            world.Events.After(Replica.Clock.TrueTimeOf(TransactionRunPlan.Tick), this);
+        }
+    }
+
+    public void Send(ReplicaSender sender, IReadOnlyList<RaftMessage> messages)
+    {
+        foreach (var message in messages)
+        {
+            var to = PeerWith(message.To);
+            world.Network.Send(Replica.Endpoint, to.Endpoint, new RaftParcel(to, message));
+        }
+    }
+
+    public async Task<SnapshotChunkReply> SendChunkAsync(ReplicaSender sender, ReplicaId to, SnapshotChunk chunk, TimeSpan timeout)
+    {
+        var request = (SnapshotRequest)FrameMessages.Decode(chunk.Frame.Messages).Single();
+        return await CallPeerAsync(PeerWith(to), "a chunk", peer => peer.TakeChunkAsync(request, chunk), timeout);
+    }
+
+    private ShardReplica PeerWith(ReplicaId id) => world.ReplicaAt(Replica.Shard, Array.IndexOf(Ids, id));
+
+    private static ReplicaId[] Ids { get; } = Array.ConvertAll(TransactionWorld.Places, static place => GroupMembers.IdOf(place));
+
+    private async Task<T> CallPeerAsync<T>(ShardReplica peer, string what, Func<ReplicaPump, Task<T>> ask, TimeSpan timeout) =>
+        await world.CallAsync(Replica.Endpoint, peer, what, async other => new StrongBox<T>(await ask(other.Pump)), timeout) is { } answer
+            ? answer.Value!
+            : throw new TimeoutException($"no answer to {what}");
+
+    private Task<ImmutableArray<RemainingLease>> AskAboutLeasesAsync(ReplicaPlace place, CancellationToken stop) => CallPeerAsync(
+        world.ReplicaAt(Replica.Shard, place), "a question about leases", static peer => peer.GetRemainingLeasesAsync(), PeerPatience);
+
+    private async Task<LogIndex?> AskLeaderAsync(CancellationToken stop) => Pump.Status.Leader is { } leader
+        ? await CallPeerAsync(world.ReplicaAt(Replica.Shard, leader), "a read index", static peer => peer.TellReadIndexAsync(), PeerPatience)
+        : null;
+
+    private async Task OpenAsync()
+    {
+        var (plan, members, store) = (world.Plan, new GroupMembers(TransactionWorld.Places), new SimulatedStore(Replica.Disk));
+        var storage = (await store.OpenAsync(new($"{Replica}"), new(members.Configuration)))!;
+        pump = new(new()
+        {
+            Sender = new(new(world.Keyspace.ShardAt(Replica.Shard), Replica.Datacenter), store.Identity.StoreId, storage.Epoch, Guid.Empty),
+            Members = members,
+            Range = world.Keyspace.RangeOf(Replica.Shard),
+            Node = plan.Node with { Id = Replica.Id },
+            Options = plan.Pump,
+            Storage = storage,
+            Transport = this,
+            Random = world.Random,
+            Time = Replica.Clock,
+            Metrics = world.Metrics,
+            Logger = world.Logger,
+            RefillBudget = new(1024 * 1024, world.Metrics),
+            RefillRate = new(long.MaxValue, Replica.Clock, world.Metrics),
+            AskAboutLeases = AskAboutLeasesAsync,
+        });
+        transactions = new(new(Replica.Shard, pump, Router, new(plan.BudgetBytes), Replica.Clock, world.Random.NextFraction, world.Metrics));
+
+        // The pump's own task would end a WaitAsync on the thread pool.
+        freshness = new(AskLeaderAsync, async index => await Pump.WaitUntilAppliedAsync(index, 2 * PeerPatience), Replica.Clock);
+        pump.Start(scheduler, this);
+        var rows = ((SimulatedStorage)storage).Image.State;
+        world.Counts.HitIf(
+            rows.LowerBound(StateRows.FirstIntent.Span) < rows.LowerBound(StateRows.AfterDecisions.Span),
+            TransactionEvent.RestartWithOpenTransactions);
+    }
+
+    private void AfterTurn()
+    {
+        if (!isKilled && pump is { Completion.IsCompleted: true })
+        {
+            world.Violations.Report("Invariant", $"{Replica} has stopped: {pump.Completion.Result}");
+        }
+    }
+
+    private sealed class Ticks(ShardProcess process) : IDisposable
+    {
+        public void Dispose()
+        {
+            process.tick = null;
+            process.world.Counts.Hit(TransactionEvent.FellSilent);
+        }
+    }
+
+    private sealed class RaftParcel(ShardReplica to, RaftMessage message) : Parcel
+    {
+        public override ulong Fingerprint => message.Term.Value;
+
+        public override void Arrive() => to.Process?.pump?.TryDeliver(message);
+
+        public override string Describe() => MessageText.Of(message);
+    }
+}

@@ -1,0 +1,173 @@
+using System.Globalization;
+using System.Text;
+using MultiDc.Client;
+using MultiDc.Client.Transactions;
+using MultiDc.Grains;
+using MultiDc.Linearizability;
+using static MultiDc.Simulation.Transactions.TransactionRunPlan;
+using static MultiDc.Simulation.Transactions.TransactionText;
+
+namespace MultiDc.Simulation.Transactions;
+
+/// <summary>
+/// Does one thing after the other. Lists only grow, and go into the history for the checker. Items are put and deleted, and expire.
+/// A client has no scheduler: it goes on in the event that brings its answer.
+/// </summary>
+internal sealed class TransactionClient
+{
+    private const int NumbersOfClient = 10_000;
+
+    private readonly TransactionWorld world;
+    private readonly int number;
+    private readonly RunRandom random;
+    private readonly ClientAccess access;
+    private readonly Scanner scanner;
+    private readonly KeyRecord[] lists;
+    private readonly KeyRecord[] items;
+    private (KeyRecord Key, LeaseId Id)? lease;
+    private int lastNumber;
+
+    public TransactionClient(TransactionWorld world, int number)
+    {
+        (this.world, this.number, random) = (world, number, world.Random.Branch((ulong)number));
+        var router = new SimulatedRouter(world, (Shards * Datacenters) + (number % Datacenters));
+        (access, scanner, lastNumber) = (new(world, router), new(world, router), number * NumbersOfClient);
+        lists = Array.FindAll(world.Ledger.Keys, static key => key.IsList);
+        items = Array.FindAll(world.Ledger.Keys, static key => !key.IsList);
+    }
+
+    private TimeSpan Now => world.Events.Now;
+
+    private TimeSpan Timeout => access.DefaultTimeout;
+
+    public async Task WorkAsync()
+    {
+        while (Now < Length)
+        {
+            // Where groups can fall silent, all clients rest for a while.
+            var rests = world.Plan.Node.QuiesceAfterTicks > 0 && Now > 0.4 * Length && Now < 0.6 * Length;
+            await world.DelayAsync(rests ? (0.6 * Length) - Now : random.Around(world.Plan.MeanThinkTime));
+            await (random.Next(40) switch
+            {
+                < 10 => TransactAsync(Some(lists, 1, 3), [.. Some(lists, 0, 3).Select(Append)]),
+                < 15 => WriteAsync(BatchOperation.Of([], Some(lists, 2, 4).Select(AppendOrGet).Prepend(Append(random.Pick(lists)))), Timeout),
+                < 20 => TransactAsync(Some(items, 1, 3), [.. Some(items, 0, 2).Select(Change)]),
+                < 22 => WriteAsync(Append(random.Pick(lists)), Timeout),
+                < 24 => access.WriteAsync(Change(random.Pick(items)), Timeout),
+                < 27 => GetAsync(random.Pick(world.Ledger.Keys), key => access.GetAsync(key, Timeout)),
+                < 29 => GetAsync(random.Pick(world.Ledger.Keys), access.GetByFollowerAsync),
+                < 31 => access.GetBoundedAsync(random.Pick(world.Ledger.Keys), random.BetweenMilliseconds(20, 500)),
+                < 33 => access.GetInSessionAsync(random.Pick(world.Ledger.Keys)),
+                < 35 => scanner.ScanAsync(random.Next(Shards), Timeout),
+                < 39 => UseLeaseAsync(),
+                _ => scanner.CutAsync(pauses: random.OneIn(3), Timeout),
+            });
+        }
+    }
+
+    /// <summary>After the faults: commits in all shards, and reads every key.</summary>
+    public async Task FinishAsync()
+    {
+        for (var tries = 1; !ClientWrite.IsSuccess(await WriteAsync(BatchOperation.Of([], lists.Select(Append)), Length)); tries++)
+        {
+            Require(tries < 3, "a transaction is not committed");
+        }
+
+        foreach (var key in world.Ledger.Keys)
+        {
+            Require(await GetAsync(key, key => access.GetAsync(key, Length)), $"{key} is not read");
+        }
+
+        void Require(bool holds, string otherwise)
+        {
+            if (!holds)
+            {
+                world.Violations.Report("Progress", $"after the faults, {otherwise}");
+            }
+        }
+    }
+
+    private static ListRead ReadOf(ReadOnlyMemory<byte> key, KeyValueEntry? entry) => new(Text(key), NumbersOf(entry?.Value ?? default));
+
+    private static ListAppend AppendOf(AppendOperation append) => new(Text(append.Key), NumbersOf(append.Value)[0]);
+
+    private static long[] NumbersOf(ReadOnlyMemory<byte> value) => Array.ConvertAll(
+        Text(value).Split(' ', StringSplitOptions.RemoveEmptyEntries), static text => long.Parse(text, CultureInfo.InvariantCulture));
+
+    // One attempt of the product's client. Without writes it validates the reads.
+    private async Task TransactAsync(KeyRecord[] keys, WriteOperation[] writes)
+    {
+        var (begunAt, attempt) = (Now, new Attempt(access, world.Keyspace, new(world.Clock, 2 * Timeout), CancellationToken.None));
+        var (reads, problem) = await attempt.ReadAsync([.. keys.Select(static key => key.Bytes)]);
+        if (problem is not null)
+        {
+            return;
+        }
+
+        var outcome = await (writes.Length > 0 ? attempt.CommitAsync(reads, writes) : attempt.ValidateAsync(reads));
+        world.Counts.HitIf(writes.Length == 0 && outcome is Applied, TransactionEvent.ReadsValidated);
+        if (keys[0].IsList)
+        {
+            Record(begunAt, outcome, [.. reads.Select(static read => ReadOf(read.Key, read.Entry)), .. writes.Cast<AppendOperation>().Select(AppendOf)]);
+        }
+    }
+
+    private async Task<WriteResult> WriteAsync(WriteOperation operation, TimeSpan timeout)
+    {
+        var write = new ClientWrite(operation, Now);
+        var outcome = await access.WriteAsync(operation, timeout);
+        var results = (outcome as AppliedBatch)?.Results ?? [];
+        Record(write.BegunAt, outcome, [.. write.Steps.Select(ListStep (step, at) =>
+            step is AppendOperation append ? AppendOf(append) : ReadOf(step.Key, results.ElementAtOrDefault(at)?.Entry))]);
+        return outcome;
+    }
+
+    private async Task<bool> GetAsync(KeyRecord key, Func<KeyRecord, Task<ReadServed?>> get)
+    {
+        var begunAt = Now;
+        var served = await get(key);
+        if (served is not null && key.IsList)
+        {
+            Record(begunAt, new Applied(served.Revision), [ReadOf(key.Bytes, served.Entry)]);
+        }
+
+        return served is not null;
+    }
+
+    // Takes a lease and binds a key to it. Later it renews or revokes the lease, or leaves it to expire.
+    private async Task UseLeaseAsync()
+    {
+        if (lease is var (bound, id) && random.OneIn(2))
+        {
+            await access.WriteAsync(
+                random.OneIn(2) ? new KeepAliveOperation(bound.Bytes, [id]) : new RevokeLeaseOperation(bound.Bytes, id), Timeout);
+            return;
+        }
+
+        var key = random.Pick(items);
+        if (await access.WriteAsync(new GrantLeaseOperation(key.Bytes, NextTimeToLive()), Timeout) is Applied granted)
+        {
+            lease = (key, new(granted.Revision.Value));
+            var put = new PutOperation(key.Bytes, NextValue()) { Lease = lease.Value.Id };
+            await (random.OneIn(2) ? access.WriteAsync(put, Timeout) : TransactAsync(Some(items, 1, 2), [put]));
+        }
+    }
+
+    private void Record(TimeSpan begunAt, WriteResult? outcome, ListStep[] steps) => world.History.Add(new(
+        number, begunAt.Ticks * TimeSpan.NanosecondsPerTick, Now.Ticks * TimeSpan.NanosecondsPerTick,
+        outcome is Unknown ? OperationResult.Unknown : ClientWrite.IsSuccess(outcome) ? OperationResult.Ok : OperationResult.Fail, steps));
+
+    private KeyRecord[] Some(KeyRecord[] among, int least, int most) =>
+        [.. Enumerable.Range(0, random.Next(least, most + 1)).Select(_ => random.Pick(among)).Distinct()];
+
+    private WriteOperation Append(KeyRecord key) => new AppendOperation(key.Bytes, NextValue());
+
+    private WriteOperation AppendOrGet(KeyRecord key) => random.OneIn(3) ? new GetOperation(key.Bytes) : Append(key);
+
+    private WriteOperation Change(KeyRecord key) =>
+        random.OneIn(3) ? new DeleteOperation(key.Bytes) : Do.PutBytes(key.Name, NextValue(), random.OneIn(2) ? NextTimeToLive() : null);
+
+    private TimeSpan NextTimeToLive() => TimeSpan.FromMilliseconds(random.Next(1_000, 2_500));
+
+    private byte[] NextValue() => Encoding.ASCII.GetBytes($"{++lastNumber} ");
+}

@@ -1,0 +1,84 @@
+namespace MultiDc.Simulation.Transactions;
+
+/// <summary>The steps of the protocol. A leader is killed after each of them.</summary>
+internal enum ProtocolStep
+{
+    PrepareSent,
+    PrepareApplied,
+    DecideProposed,
+    DecideApplied,
+    FinishSent,
+    FinishApplied,
+    AskSent,
+    AskApplied,
+    ForgetProposed,
+    ForgetApplied,
+}
+
+/// <summary>What a sweep must reach.</summary>
+internal enum TransactionEvent
+{
+    CommittedInOneShard,
+    CommittedInTwoShards,
+    CommittedInThreeShards,
+    ReadsValidated,
+    ConditionFailed,
+    RefusedForLackOfRoom,
+    OutcomeUnknown,
+    IntentAborted,
+    AskedAndCommitted,
+    AskedAndAborted,
+    DecideInLaterTerm,
+    DecideRepeated,
+    WriteHeldInLog,
+    WriteWaited,
+    GetWaited,
+    ScanWaited,
+    FollowerRead,
+    BoundedRead,
+    SessionRead,
+    LeaseExpired,
+    LeaseOverdue,
+    RevocationHeld,
+    KeyExpired,
+    CutExact,
+    CutExactAfterPause,
+    CutNotExact,
+    CallRepeated,
+    CallLate,
+    ClientDied,
+    SnapshotWithIntent,
+    SnapshotWithDecision,
+    RestartWithOpenTransactions,
+    FellSilent,
+}
+
+/// <summary>Counts events, and the leaders that were killed.</summary>
+internal sealed class TransactionCounts
+{
+    private static readonly int Events = Enum.GetValues<TransactionEvent>().Length;
+
+    private static readonly string[] Names =
+    [
+        .. Enum.GetNames<TransactionEvent>(),
+        .. Enum.GetNames<ProtocolStep>().SelectMany(static step => new[] { $"DeciderKilledAfter{step}", $"ParticipantKilledAfter{step}" }),
+    ];
+
+    private readonly long[] counts = new long[Names.Length];
+
+    public IEnumerable<(string Name, long Count)> All => Names.Zip(counts);
+
+    public void Hit(TransactionEvent kind) => counts[(int)kind]++;
+
+    public void HitIf(bool happened, TransactionEvent kind) => counts[(int)kind] += happened ? 1 : 0;
+
+    public void Killed(ProtocolStep after, bool isDecider) => counts[Events + (2 * (int)after) + (isDecider ? 0 : 1)]++;
+
+    public void Add(TransactionCounts other)
+    {
+        for (var i = 0; i < counts.Length; i++)
+        {
+            counts[i] += other.counts[i];
+        }
+    }
+}

@@ -1,0 +1,38 @@
+using System.CommandLine;
+
+namespace MultiDc.Simulation.Transactions;
+
+/// <summary><c>transactions</c>: the commands for three shards, with transactions over them.</summary>
+internal static class TransactionsCommand
+{
+    public static Command Create() => new("transactions", "Three Raft groups, and the product's transactions over them.") { Run(), Sweep() };
+
+    private static Command Run()
+    {
+        var seed = SimulationCommand.SeedOption();
+        var verbose = new Option<bool>("--verbose") { Description = "Print everything that happens." };
+        var command = new Command("run", "Run one seed.") { seed, verbose };
+        command.SetAction(parsed =>
+        {
+            var result = TransactionRun.Go(parsed.GetValue(seed), parsed.GetValue(verbose) ? Console.Out : null);
+            Console.WriteLine(result.Violation is null ? $"no violation, digest {result.Digest:x16}" : result.DescribeViolation());
+            return result.Violation is null ? SimulationCommand.Clean : SimulationCommand.FoundViolations;
+        });
+        return command;
+    }
+
+    private static Command Sweep()
+    {
+        var first = new Option<ulong>("--first") { Description = "The first seed.", DefaultValueFactory = static _ => 1 };
+        var seeds = new Option<int>("--seeds") { Description = "How many.", DefaultValueFactory = static _ => 1000 };
+        var failures = new Option<int>("--failures") { Description = "End after so many failures.", DefaultValueFactory = static _ => 10 };
+        var command = new Command("sweep", "Run many seeds.") { first, seeds, failures };
+        command.SetAction(parsed =>
+        {
+            var sweep = TransactionSweep.Go(parsed.GetValue(first), parsed.GetValue(seeds), parsed.GetValue(failures));
+            Console.WriteLine(sweep);
+            return sweep.Failures.Count == 0 ? SimulationCommand.Clean : SimulationCommand.FoundViolations;
+        });
+        return command;
+    }
+}
