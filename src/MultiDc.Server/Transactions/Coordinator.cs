@@ -29,7 +29,8 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver)
         var (pump, obstacle) = (setup.Pump, KeysHeld);
         for (var attempts = 0; limit.LeftToWait > TimeSpan.Zero; attempts++)
         {
-            if (pump.IsClosed || pump.Status.Role != RaftRole.Leader)
+            // Role and term are of one moment. An attempt in another leader's term could have the name of one of its attempts.
+            if (pump.IsClosed || pump.Status is not { Role: RaftRole.Leader, Term: var term })
             {
                 return NotLeading;
             }
@@ -47,7 +48,7 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver)
                 continue;
             }
 
-            var (result, votes) = await AttemptAsync(command, plan, limit, trace);
+            var (result, votes) = await AttemptAsync(NextAttempt(term), command, plan, limit, trace);
             Count(result);
             if (result is not null)
             {
@@ -65,16 +66,15 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver)
     /// <summary>Refuses the batch for good, without asking another shard.</summary>
     public async Task<WriteResult> RefuseAsync(WriteCommand command, TransactionPlan plan, TimeLimit limit)
     {
-        var refusal = plan.Refuse(NextAttempt(), SessionOutcome.TooManyTransactions);
+        var refusal = plan.Refuse(NextAttempt(setup.Pump.Status.Term), SessionOutcome.TooManyTransactions);
         var result = await AwaitAsync(Propose(command, refusal, limit, trace: null), limit);
         return result is Rejected { MustWait: true } ? NotLeading : plan.ResultOf(result);
     }
 
     // The result is null if nothing was decided.
     private async Task<(WriteResult? Result, WriteResult[] Votes)> AttemptAsync(
-        WriteCommand command, TransactionPlan plan, TimeLimit limit, WriteTrace? trace)
+        AttemptId attempt, WriteCommand command, TransactionPlan plan, TimeLimit limit, WriteTrace? trace)
     {
-        var attempt = NextAttempt();
         WriteResult[] votes;
         Task<ApplyResult>? deciding;
         preparing[attempt] = 0;
@@ -118,7 +118,7 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver)
         return (null, votes);
     }
 
-    private AttemptId NextAttempt() => new(setup.Shard, setup.Pump.Status.Term.Value, Interlocked.Increment(ref lastNumber));
+    private AttemptId NextAttempt(Term term) => new(setup.Shard, term.Value, Interlocked.Increment(ref lastNumber));
 
     private Task<ApplyResult> Propose(WriteCommand command, DecideOperation decide, TimeLimit limit, WriteTrace? trace) =>
         setup.Pump.ProposeAsync(KeyValueCommandCodec.Encode(command with { Operation = decide }), limit.Left, trace);
