@@ -148,7 +148,11 @@ internal sealed partial class SeatedReplica
     {
         running = new(
             Self, pump, Members, judge, new(Address, links, group.Gate, replica.Clock), replica.Clock, group.World.Metrics,
-            group.World.Logger);
+            group.World.Logger)
+        {
+            // The process serves the clients itself, and they make no transactions.
+            Transactions = null!,
+        };
         var successor = await RunUntilReplacedAsync(running);
         await process.StopPumpAsync();
         running = null;

@@ -72,7 +72,8 @@ internal sealed class ClientAccess(TransactionWorld world, SimulatedRouter route
 
     public async Task<ReadServed?> GetByFollowerAsync(KeyRecord key)
     {
-        var served = Check(key, key.Latest, await AskAnyAsync(key, (to, left) => to.GetByFollowerAsync(key.Bytes, left)), "a follower's get");
+        var atLeast = key.Latest;
+        var served = Check(key, atLeast, await AskAnyAsync(key, (to, left) => to.GetByFollowerAsync(key.Bytes, left)), "a follower's get");
         world.Counts.HitIf(served is not null, TransactionEvent.FollowerRead);
         return served;
     }
@@ -91,7 +92,8 @@ internal sealed class ClientAccess(TransactionWorld world, SimulatedRouter route
         if (result is ReadServed { Staleness: { } age } served)
         {
             var freshAt = world.Events.Now - world.Plan.AtMost(age) - TimeSpan.FromMicroseconds(1);
-            world.Ledger.CheckRead(key, Math.Max(0, key.Values.FindLastIndex(value => value.Since < freshAt)), served.Entry, "a bounded get");
+            var atLeast = Math.Max(0, key.Values.FindLastIndex(value => value.Since < freshAt));
+            world.Ledger.CheckRead(key, atLeast, served.Entry, "a bounded get");
             world.Counts.Hit(TransactionEvent.BoundedRead);
         }
 

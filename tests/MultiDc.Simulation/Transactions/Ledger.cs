@@ -79,7 +79,8 @@ internal sealed class Ledger
         }
 
         if (write.Told is AppliedBatch { Succeeded: true, Results: var results }
-            && (results.Length != write.Steps.Count || write.Steps.Where((step, at) => IsWrong(step, results[at], write.Values![at])).Any()))
+            && (results.Length != write.Steps.Count
+                || write.Steps.Where((step, at) => IsWrong(step, results[at], write.Values![at])).Any()))
         {
             world.Violations.Report(AllOrNothing, $"the results {write.Told} are not those of the commit: {write}");
         }
@@ -95,7 +96,7 @@ internal sealed class Ledger
         var at = key.Values.FindIndex(atLeast, value => value.Text == text);
         if (at < 0)
         {
-            world.Violations.Report(nameof(FreshReads), $"{how} of {key} returned '{text}', but it had '{key.Values[atLeast].Text}' before");
+            world.Violations.Report(nameof(FreshReads), $"{how} of {key} returned '{text}' after it was '{key.Values[atLeast].Text}'");
         }
 
         return at;
@@ -116,7 +117,7 @@ internal sealed class Ledger
 
         if (step is not GetOperation)
         {
-            var value = step switch { PutOperation put => Text(put.Value), AppendOperation more => key.Value + Text(more.Value), _ => null };
+            var value = step is PutOperation put ? Text(put.Value) : step is AppendOperation more ? key.Value + Text(more.Value) : null;
             key.Values.Add((world.Events.Now, value));
             write.Written[key] = key.Latest;
         }

@@ -33,7 +33,8 @@ internal sealed class Scanner(TransactionWorld world, SimulatedRouter router)
                 world.Ledger.CheckRead(key, atLeast[at], page.Entries.FirstOrDefault(entry => world.Ledger[entry.Key] == key), "a scan");
             }
 
-            request = request.Backwards ? request with { Before = left[passed - 1].Bytes } : request with { After = left[passed - 1].Bytes };
+            var edge = left[passed - 1].Bytes;
+            request = request.Backwards ? request with { Before = edge } : request with { After = edge };
             left.RemoveRange(0, passed);
         }
     }
@@ -48,7 +49,8 @@ internal sealed class Scanner(TransactionWorld world, SimulatedRouter router)
             var second = await LookAsync(CutStep.Look, timeout);
             if (Cut.IsExact(first, second))
             {
-                if (world.Ledger.Keys.Where((key, at) => ValueOf(key.EntryAt(first[key.Shard].Revision)) != values[at]).FirstOrDefault() is { } torn)
+                var wrong = world.Ledger.Keys.Where((key, at) => ValueOf(key.EntryAt(first[key.Shard].Revision)) != values[at]);
+                if (wrong.FirstOrDefault() is { } torn)
                 {
                     var cut = string.Join(' ', first.Select(static look => look.Revision));
                     world.Violations.Report("CutIsWhole", $"the cut at {cut} does not have the value that {torn} had then");

@@ -211,7 +211,8 @@ internal sealed class ShardLedger
                 faults.Reached(ProtocolStep.FinishApplied, finish.Attempt.Decider, Number);
                 break;
             case AskOperation when isDone:
-                counts.Hit(applied.Result is AppliedNumber { Number: 1 } ? TransactionEvent.AskedAndCommitted : TransactionEvent.AskedAndAborted);
+                var isCommit = applied.Result is AppliedNumber { Number: 1 };
+                counts.Hit(isCommit ? TransactionEvent.AskedAndCommitted : TransactionEvent.AskedAndAborted);
                 faults.Reached(ProtocolStep.AskApplied, Number);
                 break;
         }

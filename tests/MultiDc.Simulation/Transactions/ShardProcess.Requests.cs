@@ -53,7 +53,8 @@ internal sealed partial class ShardProcess
         var limit = new TimeLimit(Replica.Clock, timeout);
         for (var rounds = 0; rounds < 3; rounds++)
         {
-            if (await freshness!.ReadAsync(maxStaleness, () => ReadOwnAsync(key, default, ReadLevelKind.BoundedStaleness, limit)) is { } read)
+            var read = await freshness!.ReadAsync(maxStaleness, () => ReadOwnAsync(key, default, ReadLevelKind.BoundedStaleness, limit));
+            if (read is not null)
             {
                 return read;
             }

@@ -96,7 +96,7 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
         world.ReplicaAt(Replica.Shard, place), "a question about leases", static peer => peer.GetRemainingLeasesAsync(), PeerPatience);
 
     private async Task<LogIndex?> AskLeaderAsync(CancellationToken stop) => Pump.Status.Leader is { } leader
-        ? await CallPeerAsync(world.ReplicaAt(Replica.Shard, leader), "a read index", static peer => peer.TellReadIndexAsync(), PeerPatience)
+        ? await CallPeerAsync(world.ReplicaAt(Replica.Shard, leader), "a read index", static it => it.TellReadIndexAsync(), PeerPatience)
         : null;
 
     private async Task OpenAsync()
@@ -120,7 +120,8 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
             RefillRate = new(long.MaxValue, Replica.Clock, world.Metrics),
             AskAboutLeases = AskAboutLeasesAsync,
         });
-        transactions = new(new(Replica.Shard, pump, Router, new(plan.BudgetBytes), Replica.Clock, world.Random.NextFraction, world.Metrics));
+        transactions = new(
+            new(Replica.Shard, pump, Router, new(plan.BudgetBytes), Replica.Clock, world.Random.NextFraction, world.Metrics));
 
         // The pump's own task would end a WaitAsync on the thread pool.
         freshness = new(AskLeaderAsync, async index => await Pump.WaitUntilAppliedAsync(index, 2 * PeerPatience), Replica.Clock);

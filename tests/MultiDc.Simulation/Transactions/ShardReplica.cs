@@ -61,7 +61,8 @@ internal sealed class ShardReplica : IDiskWitness
         }
     }
 
-    public void Applied(SimulatedStorage opening, StateTable state) => world.Ledger.Shards[Shard].Applied(this, opening.Image.Accepted, state);
+    public void Applied(SimulatedStorage opening, StateTable state) =>
+        world.Ledger.Shards[Shard].Applied(this, opening.Image.Accepted, state);
 
     public void Installed(SimulatedStorage opening, SnapshotMetadata snapshot, StateTable state)
     {

@@ -7,7 +7,7 @@ using static MultiDc.Simulation.Transactions.TransactionRunPlan;
 
 namespace MultiDc.Simulation.Transactions;
 
-/// <summary>The router of a client or a silo. It keeps sessions, and repeats writes by the product's <see cref="AttemptDecision"/>.</summary>
+/// <summary>The router of a client or a silo. It keeps sessions, and repeats writes by <see cref="AttemptDecision"/>.</summary>
 internal sealed class SimulatedRouter(TransactionWorld world, int endpoint) : ITransactionCalls
 {
     private readonly int[] leaders = [.. Enumerable.Repeat(endpoint % Datacenters, Shards)];
@@ -22,7 +22,8 @@ internal sealed class SimulatedRouter(TransactionWorld world, int endpoint) : IT
 
     public Task<WriteResult> WriteAsync(int shard, TransactionStep step, TimeSpan timeout) => WriteAsync(shard, step, timeout, sent =>
     {
-        var kind = step is PrepareOperation ? ProtocolStep.PrepareSent : step is AskOperation ? ProtocolStep.AskSent : ProtocolStep.FinishSent;
+        var kind = step is PrepareOperation ? ProtocolStep.PrepareSent
+            : step is AskOperation ? ProtocolStep.AskSent : ProtocolStep.FinishSent;
         world.Faults.Reached(kind, step.Attempt.Decider, step is AskOperation ? endpoint / Datacenters : shard);
     });
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using MultiDc.Client;
 using MultiDc.Client.Transactions;
 using MultiDc.Grains;
 using MultiDc.Linearizability;
@@ -50,7 +49,7 @@ internal sealed class TransactionClient
             await (random.Next(40) switch
             {
                 < 10 => TransactAsync(Some(lists, 1, 3), [.. Some(lists, 0, 3).Select(Append)]),
-                < 15 => WriteAsync(BatchOperation.Of([], Some(lists, 2, 4).Select(AppendOrGet).Prepend(Append(random.Pick(lists)))), Timeout),
+                < 15 => WriteAsync(BatchOperation.Of([], [Append(random.Pick(lists)), .. Some(lists, 1, 3).Select(AppendOrGet)]), Timeout),
                 < 20 => TransactAsync(Some(items, 1, 3), [.. Some(items, 0, 2).Select(Change)]),
                 < 22 => WriteAsync(Append(random.Pick(lists)), Timeout),
                 < 24 => access.WriteAsync(Change(random.Pick(items)), Timeout),
@@ -98,6 +97,11 @@ internal sealed class TransactionClient
     private async Task TransactAsync(KeyRecord[] keys, WriteOperation[] writes)
     {
         var (begunAt, attempt) = (Now, new Attempt(access, world.Keyspace, new(world.Clock, 2 * Timeout), CancellationToken.None));
+        if (random.OneIn(6))
+        {
+            await attempt.HoldAsync([.. keys.Select(key => new KeyRead(key.Bytes, world.Keyspace.ShardAt(key.Shard), null, default))]);
+        }
+
         var (reads, problem) = await attempt.ReadAsync([.. keys.Select(static key => key.Bytes)]);
         if (problem is not null)
         {
@@ -108,7 +112,8 @@ internal sealed class TransactionClient
         world.Counts.HitIf(writes.Length == 0 && outcome is Applied, TransactionEvent.ReadsValidated);
         if (keys[0].IsList)
         {
-            Record(begunAt, outcome, [.. reads.Select(static read => ReadOf(read.Key, read.Entry)), .. writes.Cast<AppendOperation>().Select(AppendOf)]);
+            var appends = writes.Cast<AppendOperation>().Select(AppendOf);
+            Record(begunAt, outcome, [.. reads.Select(static read => ReadOf(read.Key, read.Entry)), .. appends]);
         }
     }
 
@@ -164,8 +169,9 @@ internal sealed class TransactionClient
 
     private WriteOperation AppendOrGet(KeyRecord key) => random.OneIn(3) ? new GetOperation(key.Bytes) : Append(key);
 
-    private WriteOperation Change(KeyRecord key) =>
-        random.OneIn(3) ? new DeleteOperation(key.Bytes) : Do.PutBytes(key.Name, NextValue(), random.OneIn(2) ? NextTimeToLive() : null);
+    private WriteOperation Change(KeyRecord key) => random.OneIn(3)
+        ? new DeleteOperation(key.Bytes)
+        : new PutOperation(key.Bytes, NextValue()) { Lease = random.OneIn(2) ? KeyExpiry.OfLength(NextTimeToLive(), false) : default };
 
     private TimeSpan NextTimeToLive() => TimeSpan.FromMilliseconds(random.Next(1_000, 2_500));
 

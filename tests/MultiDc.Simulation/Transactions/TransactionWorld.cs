@@ -91,7 +91,7 @@ internal sealed class TransactionWorld : IDisposable
         }
     }
 
-    /// <summary>Calls a replica once. Null if no answer comes in time. The caller goes on where it ran: in its process, or at once.</summary>
+    /// <summary>Calls a replica once. Null if no answer comes in time.</summary>
     public Task<T?> CallAsync<T>(int from, ShardReplica to, object what, Func<ShardProcess, Task<T>> serve, TimeSpan timeout)
         where T : class
     {

@@ -5,7 +5,8 @@ namespace MultiDc.Simulation.Transactions;
 /// <summary><c>transactions</c>: the commands for three shards, with transactions over them.</summary>
 internal static class TransactionsCommand
 {
-    public static Command Create() => new("transactions", "Three Raft groups, and the product's transactions over them.") { Run(), Sweep() };
+    public static Command Create() =>
+        new("transactions", "Three Raft groups, and the product's transactions over them.") { Run(), Sweep() };
 
     private static Command Run()
     {
