@@ -23,9 +23,11 @@ public sealed class InMemoryMultiDc : IDisposable
     /// <param name="time">The clock by which leases, locks and times to live end. Null: the real one.</param>
     /// <param name="shardCount">The number of shards of keyspace <c>default</c>.</param>
     /// <param name="valueSerializer">Converts values of .NET types. Null: <see cref="JsonValueSerializer.Web"/>.</param>
+    /// <param name="transactions">True if batches and transactions of keyspace <c>default</c> may write several shards.</param>
     /// <exception cref="ArgumentException">A keyspace cannot have this number of shards.</exception>
-    public InMemoryMultiDc(TimeProvider? time = null, int shardCount = 8, IValueSerializer? valueSerializer = null)
-        : this(new MemorySystem(time ?? TimeProvider.System).WithDefaultKeyspace(shardCount), valueSerializer)
+    public InMemoryMultiDc(
+        TimeProvider? time = null, int shardCount = 8, IValueSerializer? valueSerializer = null, bool transactions = false)
+        : this(new MemorySystem(time ?? TimeProvider.System).WithDefaultKeyspace(shardCount, transactions), valueSerializer)
     {
     }
 

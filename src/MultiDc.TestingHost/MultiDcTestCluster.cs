@@ -95,6 +95,11 @@ public sealed partial class MultiDcTestCluster : IAsyncDisposable
         try
         {
             await cluster.DeployAsync();
+            if (cluster.Options.Transactions)
+            {
+                await cluster.TurnTransactionsOnAsync();
+            }
+
             return cluster;
         }
         catch

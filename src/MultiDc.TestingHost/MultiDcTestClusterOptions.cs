@@ -30,6 +30,9 @@ public sealed record MultiDcTestClusterOptions
     /// <summary>The number of shards of the keyspace <c>default</c>. Default: 8.</summary>
     public int ShardCount { get; init; } = 8;
 
+    /// <summary>True if batches and transactions of the keyspace <c>default</c> may write several shards. Default: false.</summary>
+    public bool Transactions { get; init; }
+
     /// <summary>
     /// True to encrypt all connections, and to enforce rights. The cluster makes its own certificates, and its clients are administrators.
     /// <see cref="MultiDcTestCluster.AddUserAsync"/> adds other users. Default: false.

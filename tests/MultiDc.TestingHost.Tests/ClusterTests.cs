@@ -14,7 +14,8 @@ public sealed class SharedCluster : IAsyncLifetime
 {
     public MultiDcTestCluster Cluster { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Cluster = await MultiDcTestCluster.StartAsync(new() { UseTls = true, ShardCount = 2 });
+    public async Task InitializeAsync() =>
+        Cluster = await MultiDcTestCluster.StartAsync(new() { UseTls = true, ShardCount = 2, Transactions = true });
 
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 }
@@ -78,12 +79,19 @@ public sealed class ClusterTests(SharedCluster shared) : IClassFixture<SharedClu
     public Task An_own_host_connects_as_a_user_with_rights_on_one_prefix() => PageClusterExamples.OwnHostAsync(cluster);
 
     [Fact]
-    public Task Transactions_of_all_datacenters_pass_the_checker() =>
-        TransactionWorkloads.AppendToListsAsync([.. cluster.Options.Datacenters.Select(cluster.ClientIn)], 15);
+    public Task Batches_over_several_shards_end_as_in_memory() => BatchesOverShards.TryAsync(cluster.Client);
 
-    [Fact]
-    public Task Sixteen_clients_on_two_accounts_all_make_progress() => TransactionWorkloads.TransferAsync(
-        [.. Enumerable.Range(0, 16).Select(n => cluster.ClientIn(cluster.Options.Datacenters[n % 3]))], 2);
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Transactions_of_all_datacenters_pass_the_checker(bool acrossShards) =>
+        TransactionWorkloads.AppendToListsAsync([.. cluster.Options.Datacenters.Select(cluster.ClientIn)], 15, acrossShards);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Sixteen_clients_on_two_accounts_all_make_progress(bool acrossShards) => TransactionWorkloads.TransferAsync(
+        [.. Enumerable.Range(0, 16).Select(n => cluster.ClientIn(cluster.Options.Datacenters[n % 3]))], 2, acrossShards);
 
     [Fact]
     public async Task A_user_who_may_only_read_a_prefix_reads_it_at_one_moment_and_writes_nothing()
@@ -111,6 +119,15 @@ public sealed class ClusterTests(SharedCluster shared) : IClassFixture<SharedClu
             return await data.AddAsync($"{here}/other", 1) + await data.AddAsync($"{there}/other", 1);
         }, patience);
         Assert.Equal(2 * quiet.Attempts, quiet.EnsureApplied());
+
+        // After a conflict this user gets no batch of gets, and reads twice again.
+        var runs = 0;
+        var disturbed = await user.TransactAsync("default", async tx =>
+        {
+            await tx.LoadAsync($"{here}/other", there);
+            return runs++ < 2 ? await data.AddAsync($"{here}/other", 1) : 0;
+        }, patience);
+        Assert.Equal((0, 3), (disturbed.EnsureApplied(), disturbed.Attempts));
 
         var writing = await user.TransactAsync("default", async tx => tx.Put(here, $"{await tx.GetStringAsync(here)}!"), patience);
         Assert.Equal(RejectionReason.AccessDenied, Assert.IsType<Rejected>(writing).Reason);

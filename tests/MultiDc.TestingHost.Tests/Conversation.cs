@@ -63,7 +63,7 @@ internal static class Conversation
         Is(RejectionReason.InvalidArgument, await client.PutAsync("default", new string('k', KeyLimits.MaxKeyBytes + 1), "v"));
         Is(RejectionReason.InvalidArgument, await client.PutAsync("default", "k", new string('v', KeyLimits.MaxValueBytes + 1)));
         var ofManyShards = Enumerable.Range(0, 20).Select(static i => Do.Delete($"{i}"));
-        Is(RejectionReason.InvalidArgument, await client.BatchAsync("default", [], ofManyShards));
+        Is(RejectionReason.InvalidArgument, await client.BatchAsync("default", [], ofManyShards, [Do.Get("0")]));
         Is(RejectionReason.InvalidArgument, await client.CreateKeyspaceAsync("multidc.mine", 1));
         Is(RejectionReason.UnknownDatacenter, await client.CreateKeyspaceAsync(new KeyspaceDescriptor("far", 1, [new("mars")])));
         Is(RejectionReason.InvalidArgument, await client.CreateKeyspaceAsync("default", 77));

@@ -15,47 +15,11 @@ public sealed class TransactionTests : IDisposable
 
     public TransactionTests() => multiDc = new(time);
 
-    public sealed record Account(long Cents);
-
     private IMultiDcClient Client => multiDc.Client;
 
     private MultiDcKeyspace Data => Client.Keyspace("default");
 
     public void Dispose() => multiDc.Dispose();
-
-    [Fact]
-    public async Task The_examples_of_the_page_do_what_they_say()
-    {
-        var client = Client;
-        await Data.PutValueAsync("{bank}/ada", new Account(100));
-
-        #region transfer
-        var result = await client.TransactAsync("default", async tx =>
-        {
-            var ada = await tx.GetValueAsync<Account>("{bank}/ada");
-            var bob = await tx.GetValueAsync<Account>("{bank}/bob") ?? new Account(Cents: 0);
-            if (ada is not { Cents: >= 31 })
-            {
-                return false;
-            }
-
-            tx.PutValue("{bank}/ada", ada with { Cents = ada.Cents - 31 });   // kept in the client until the function returns
-            tx.PutValue("{bank}/bob", bob with { Cents = bob.Cents + 30 });
-            tx.Add("{bank}/fees", 1);
-            return true;
-        });
-        var paid = result.EnsureApplied();   // or look at result.Outcome: Applied, Rejected or Unknown
-        #endregion
-
-        #region many
-        var read = await client.GetManyAsync("default", ["{bank}/fees", "stock/tea"]);
-        var fees = read.Rejection is null ? read.Entries[0]?.ValueText() : "unknown";   // an absent key has the entry null
-        #endregion
-
-        Assert.Equal((true, "1"), (paid, fees));
-        Assert.Equal(new Account(69), await Data.GetValueAsync<Account>("{bank}/ada"));
-        Assert.Equal(new Applied((await Data.GetEntryAsync("{bank}/bob"))!.ModifyRevision), result.Outcome);
-    }
 
     [Fact]
     public async Task Reads_see_own_writes_and_others_see_them_only_at_the_end()
@@ -287,7 +251,7 @@ public sealed class TransactionTests : IDisposable
         Assert.Equal("read", await RequestsOfAsync(async () =>
         {
             await RefusedAsync(
-                $"\"{here}\" and \"{there}\" are in different ones. Give them a common {{tag}}",
+                "are in different shards: give them a common {tag}. Or allow that: multidc keyspace alter default --transactions on",
                 async tx => tx.Add(there, await tx.GetNumberAsync(here)));
             await RefusedAsync("reads 129 keys; at most 128", tx => tx.LoadAsync(many));
             await RefusedAsync("writes 129 keys; at most 128", tx => Task.Run(() => many.ForEach(tx.Delete)));
@@ -306,13 +270,21 @@ public sealed class TransactionTests : IDisposable
         }
     }
 
-    [Fact]
-    public Task Sixteen_clients_on_two_accounts_all_make_progress() =>
-        TransactionWorkloads.TransferAsync([.. Enumerable.Range(0, 16).Select(_ => multiDc.CreateClient())], 25);
-
-    [Fact]
-    public async Task A_history_with_lost_requests_and_answers_passes_the_checker()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Sixteen_clients_on_two_accounts_all_make_progress(bool acrossShards)
     {
+        await Client.AlterKeyspaceAsync("default", new() { TurnsTransactionsOn = acrossShards });
+        await TransactionWorkloads.TransferAsync([.. Enumerable.Range(0, 16).Select(_ => multiDc.CreateClient())], 25, acrossShards);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_history_with_lost_requests_and_answers_passes_the_checker(bool acrossShards)
+    {
+        await Client.AlterKeyspaceAsync("default", new() { TurnsTransactionsOn = acrossShards });
         var writes = 0;
         multiDc.Faults.OnWrite = (_, _) => (Interlocked.Increment(ref writes) % 12) switch
         {
@@ -323,7 +295,8 @@ public sealed class TransactionTests : IDisposable
             _ => null,
         };
 
-        var history = await TransactionWorkloads.AppendToListsAsync([Client, Client, Client, Client, Client, Wrapper.Of(Client)], 100);
+        var history = await TransactionWorkloads.AppendToListsAsync(
+            [Client, Client, Client, Client, Client, Wrapper.Of(Client)], 100, acrossShards);
         Assert.Contains(history, static one => one.Result == OperationResult.Unknown);
     }
 

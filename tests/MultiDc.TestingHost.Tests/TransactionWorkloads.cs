@@ -18,11 +18,13 @@ internal static class TransactionWorkloads
         return (keys[0], keys[1]);
     }
 
-    public static async Task TransferAsync(IMultiDcClient[] clients, int transfersOfEach)
+    public static async Task TransferAsync(IMultiDcClient[] clients, int transfersOfEach, bool acrossShards)
     {
+        var (a, b) = acrossShards ? await KeysOfTwoShardsAsync(clients[0], "hot/") : ("{hot}/a", "{hot}/b");
+        var count = $"{a}/count";
         await Task.WhenAll(clients.Select((client, n) => Task.Run(async () =>
         {
-            var (from, to) = n % 2 == 0 ? ("{hot}/a", "{hot}/b") : ("{hot}/b", "{hot}/a");
+            var (from, to) = n % 2 == 0 ? (a, b) : (b, a);
             for (var i = 0; i < transfersOfEach; i++)
             {
                 Assert.IsType<Applied>(await client.TransactAsync("default", async tx =>
@@ -32,20 +34,20 @@ internal static class TransactionWorkloads
                     Assert.Equal(0, source + target);
                     tx.PutValue(from, source - n);
                     tx.PutValue(to, target + n);
-                    tx.Add("{hot}/count", 1);
+                    tx.Add(count, 1);
                 }, Patience));
             }
         })));
 
         long moved = transfersOfEach * Enumerable.Range(0, clients.Length).Sum(static n => n % 2 == 0 ? n : -n);
-        var read = await clients[0].GetManyAsync("default", ["{hot}/a", "{hot}/b", "{hot}/count"], Patience);
+        var read = await clients[0].GetManyAsync("default", [a, b, count], Patience);
         Assert.Equal([-moved, moved, clients.Length * transfersOfEach], read.Entries.Select(static e => long.Parse(e!.ValueText())));
     }
 
-    /// <summary>Transactions append within one of two shards, and read both. Returns the history, which has passed the checker.</summary>
-    public static async Task<ListTransaction[]> AppendToListsAsync(IMultiDcClient[] clients, int transactionsOfEach)
+    /// <summary>Transactions read two shards, and append in one or in both. Returns the history, which has passed the checker.</summary>
+    public static async Task<ListTransaction[]> AppendToListsAsync(IMultiDcClient[] clients, int transactionsOfEach, bool acrossShards)
     {
-        var (here, there) = await KeysOfTwoShardsAsync(clients[0], "lists/");
+        var (here, there) = await KeysOfTwoShardsAsync(clients[0], acrossShards ? "lists/across/" : "lists/");
         string[] keys = [$"{here}/0", $"{here}/1", $"{there}/0", $"{there}/1"];
         var history = new ConcurrentQueue<ListTransaction>();
         var (clock, numbers) = (0L, 0L);
@@ -59,7 +61,7 @@ internal static class TransactionWorkloads
                 {
                     0 => GetManyAsync(n),
                     1 => TransactAsync(n, [keys[first], keys[first ^ 2], keys[first ^ 1]], 0),
-                    _ => TransactAsync(n, [keys[first], keys[first ^ 1]], kind - 1),
+                    _ => TransactAsync(n, [keys[first], keys[first ^ (acrossShards ? 2 : 1)]], kind - 1),
                 });
             }
         })));

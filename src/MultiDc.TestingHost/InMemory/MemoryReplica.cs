@@ -87,6 +87,8 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
 
     private WriteResult Write(WriteRequest request) =>
         system.Find(address.Shard) is not var (keyspace, shard) ? new Rejected(RejectionReason.UnknownKeyspace, Dropped)
+        : request.Operation is BatchOperation batch && batch.Keys.Any(key => keyspace.ShardOf(key.Span) != address.Shard)
+            ? new MemoryTransaction(system, keyspace, batch).Commit(request) ?? new Rejected(RejectionReason.UnknownKeyspace, Dropped)
         : ClientRequests.DescribeOverQuota(address.Shard, request.Operation, shard.Bytes, keyspace.MaxShardBytes) is { } full
             ? new Rejected(RejectionReason.QuotaExceeded, full)
         : shard.Apply(new WriteCommand(request.Session, request.Sequence, request.Operation)).Result;

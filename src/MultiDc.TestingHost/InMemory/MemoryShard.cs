@@ -50,12 +50,28 @@ internal sealed class MemoryShard : IDisposable
     /// <summary>The bytes of all keys and values.</summary>
     public long Bytes => Run(() => machine.SizeChange);
 
-    private ulong ClockMilliseconds => (ulong)time.GetElapsedTime(startedAt).TotalMilliseconds;
+    // It stands still during a call.
+    private ulong ClockMilliseconds { get; set; }
+
+    /// <summary>Runs several calls as one: nobody else uses the shard meanwhile, and nothing expires.</summary>
+    public T Hold<T>(Func<T> calls) => Run(calls);
+
+    /// <summary>Forgets that the shard has committed an attempt. False if it has not.</summary>
+    public bool TakeDecision(AttemptId attempt) => Run(() =>
+    {
+        if (machine.Open.FindDecision(attempt) is null)
+        {
+            return false;
+        }
+
+        Commit(new ForgetDecisionsCommand([attempt]));
+        return true;
+    });
 
     public ApplyResult Apply(KeyValueCommand command) =>
         Run(() => Commit(command is Server.StateMachine.WriteCommand ? command with { ClockMilliseconds = ClockMilliseconds } : command));
 
-    /// <summary>Writes without a client, and whatever the keyspace's limits are. Our own tests prepare states with it.</summary>
+    /// <summary>Writes without a client, and whatever the keyspace's limits are, as the leader of another shard does.</summary>
     public WriteResult Write(WriteOperation operation) => Run(() =>
     {
         own = (own.Sequence == 0 ? Commit(OpenSessionCommand.Instance).Session!.Value : own.Id, own.Sequence + 1);
@@ -96,8 +112,14 @@ internal sealed class MemoryShard : IDisposable
     // Expired leases and keys end before every call, so what a test sees does not depend on when the timer runs. The timer is for watchers.
     private T Run<T>(Func<T> act)
     {
+        if (gate.IsHeldByCurrentThread)
+        {
+            return act();
+        }
+
         lock (gate)
         {
+            ClockMilliseconds = (ulong)time.GetElapsedTime(startedAt).TotalMilliseconds;
             while (leases.TakeDue(time.GetTimestamp(), long.MaxValue, 64) is { Count: > 0 } due)
             {
                 Commit(new ExpireLeasesCommand([.. due]));

@@ -39,8 +39,8 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, IDisposable
 
     public static string SiloOf(DatacenterId datacenter) => $"{datacenter}/silo-1";
 
-    public MemorySystem WithDefaultKeyspace(int shardCount) =>
-        Create(new(DefaultKeyspace, shardCount, [.. Datacenters])) is Rejected rejected
+    public MemorySystem WithDefaultKeyspace(int shardCount, bool transactions = false) =>
+        Create(new(DefaultKeyspace, shardCount, [.. Datacenters]) { HasTransactions = transactions }) is Rejected rejected
             ? throw new ArgumentException(rejected.Detail, nameof(shardCount))
             : this;
 

@@ -22,7 +22,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         "tests/MultiDc.Storage.Postgres.Tests/ReadmeExampleTests.cs",
         "tests/MultiDc.OrleansProviders.Tests/Silos/Page.cs",
         "tests/MultiDc.TestingHost.Tests/PageExamples.cs",
-        "tests/MultiDc.TestingHost.Tests/TransactionTests.cs",
+        "tests/MultiDc.TestingHost.Tests/SeveralShardsTests.cs",
         "tests/MultiDc.Web.Tests/ApplicationTests.cs",
     ];
 
