@@ -5,7 +5,8 @@ shop_folder() { echo "$run/$1-shop"; }
 shop_url() { echo "http://$(address_of "$1"):$(shop_port "$1")"; }
 
 start_shops() {
-    local dc
+    local dc first=${datacenters[0]}-a
+    wait_for 60 "$first" "$(silo_folder "$first")/silo.log" "turned transactions on" turn_transactions_on
     for dc in "${shop_datacenters[@]}"; do
         write_shop_configuration "$dc"
         inside "$dc"
@@ -15,6 +16,14 @@ start_shops() {
     for dc in "${shop_datacenters[@]}"; do
         wait_for 60 "$dc-shop" "$(shop_folder "$dc")/shop.log" "reached its datacenter" shop_is_at_home "$dc"
     done
+}
+
+turn_transactions_on() {
+    local identity=()
+    [ "$tls" = off ] || identity=(--identity "$run/certs/admin.pem")
+    inside "${datacenters[0]}"
+    "${prefix[@]}" "$multidc" keyspace alter default --transactions on "${identity[@]}" \
+        --config "$(silo_folder "${datacenters[0]}-a")/appsettings.json" >/dev/null
 }
 
 shop_is_at_home() {

@@ -18,6 +18,7 @@ else
 {
     // For development, the shop's own silo hosts MultiDc.
     builder.UseOrleans(static silo => silo.UseLocalhostClustering().UseMultiDc());
+    builder.Services.AddHostedService<OwnKeyspace>();
 }
 
 builder.Services.AddShop();

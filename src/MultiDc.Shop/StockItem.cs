@@ -4,11 +4,9 @@ using System.Text.Json.Serialization;
 namespace MultiDc.Shop;
 
 /// <summary>
-/// An article with its deliveries, and its quantity in each cart. All this is one value, so one compare-and-set decides who gets the last
-/// one.
+/// An article with its deliveries, and its quantity in each cart. All this is one value, so one write decides who gets the last one.
 /// <para>
-/// Each change leaves a permanent mark: a request id, or that a cart is checked out. So a repeated request changes nothing. A value also
-/// never returns to an earlier one. So a delayed compare-and-set fails after any other change.
+/// Each change leaves a permanent mark: a request id, or that a cart is checked out. So a repeated request changes nothing.
 /// </para>
 /// </summary>
 /// <param name="Deliveries">The quantity of each delivery, by request id.</param>
@@ -47,8 +45,8 @@ internal sealed record StockItem(ImmutableDictionary<string, int> Deliveries, Im
     }
 
     /// <summary>Sells the line of a cart. An empty line is marked too, so that a late request finds it.</summary>
-    public Change<StockItem> WithCheckedOut(string cart) =>
-        new(ShopOutcome.Done, LineOf(cart) is { Bought: false } line ? this with { Lines = Lines.SetItem(cart, line with { Bought = true }) } : this);
+    public StockItem WithCheckedOut(string cart) =>
+        LineOf(cart) is { Bought: false } line ? this with { Lines = Lines.SetItem(cart, line with { Bought = true }) } : this;
 
     private Change<StockItem> Again(int made, int count) => new(made == count ? ShopOutcome.Done : ShopOutcome.OtherRequest, this);
 }

@@ -59,9 +59,9 @@ internal sealed class RunningShop : IAsyncDisposable
 
     /// <summary>Starts a shop. With <paramref name="beside"/>, it has the data of that one, as a shop in another datacenter has.</summary>
     public static async Task<RunningShop> StartAsync(
-        TimeProvider? time = null, string environment = "Production", RunningShop? beside = null)
+        TimeProvider? time = null, string environment = "Production", RunningShop? beside = null, bool transactions = true)
     {
-        var (data, links) = (beside?.data ?? new InMemoryMultiDc(), new FakeLinks());
+        var (data, links) = (beside?.data ?? new InMemoryMultiDc(transactions: transactions), new FakeLinks());
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions { EnvironmentName = environment });
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
