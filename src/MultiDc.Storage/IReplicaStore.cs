@@ -237,7 +237,7 @@ public interface IReplicaStateView : IDisposable
 
     /// <summary>
     /// The rows of <see cref="ScanAsync"/> or <see cref="ScanBackwardsAsync"/>, for a caller that stops after <paramref name="maxRows"/> of
-    /// them. The store need not read more, but may return more.
+    /// them, or a few more. The number is only a hint: the store goes on if the caller does.
     /// </summary>
     IAsyncEnumerable<StateRow> ScanFirstAsync(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, bool isBackwards, int maxRows,

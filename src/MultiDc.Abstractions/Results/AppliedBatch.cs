@@ -29,7 +29,8 @@ public sealed record AppliedBatch(Revision Revision, [property: Id(0)] bool Succ
 
 /// <summary>The result of one operation of a batch.</summary>
 /// <param name="Entry">
-/// For a <see cref="Grains.GetOperation"/>: the entry, with the changes of the operations before it. Null if the key was absent.
+/// For a <see cref="Grains.GetOperation"/>: the entry, with the changes of the operations before it. Null if the key was absent. In a
+/// batch over several shards, a revision that the batch itself makes may be 0, which means that it is not known.
 /// </param>
 /// <param name="Number">For an add, append or max: the same as <see cref="AppliedNumber.Number"/>. Otherwise null.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.StepResult")]

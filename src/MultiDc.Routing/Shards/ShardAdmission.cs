@@ -25,6 +25,7 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
     private double smoothedSeconds;
     private int underWay;
     private int writesUnderWay;
+    private int aside;
     private long lastArrival;
     private long? shrunkAt;
 
@@ -117,6 +118,23 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
             LetIn();
         }
     }
+
+    /// <summary>
+    /// Frees the place of a request that waits for a transaction. It must call <see cref="LeaveAside"/> then. False if too many wait.
+    /// </summary>
+    public bool TryStepAside(bool isWrite)
+    {
+        if (Interlocked.Increment(ref aside) > options.MaxWaitingRequestsPerShard)
+        {
+            LeaveAside();
+            return false;
+        }
+
+        Leave(isWrite);
+        return true;
+    }
+
+    public void LeaveAside() => Interlocked.Decrement(ref aside);
 
     /// <summary>Reports how long a replica took to answer an attempt.</summary>
     /// <param name="took">How long.</param>

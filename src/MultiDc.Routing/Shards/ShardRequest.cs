@@ -24,6 +24,7 @@ internal sealed partial class ShardRequest(
 
     private readonly long startedAt = time.GetTimestamp();
     private bool hasReopened;
+    private bool isAside;
     private bool hasFollowedSuccessor;
     private ReplicaPlace? successor;
     private TimeSpan backoff = options.MinBackoff;
@@ -71,7 +72,17 @@ internal sealed partial class ShardRequest(
     }
 
     /// <summary>Frees the place for the next request.</summary>
-    public void Leave() => Admission?.Leave(IsWrite);
+    public void Leave()
+    {
+        if (isAside)
+        {
+            Admission!.LeaveAside();
+        }
+        else
+        {
+            Admission?.Leave(IsWrite);
+        }
+    }
 
     /// <summary>Sends the request to the current replica, once.</summary>
     /// <param name="send">Makes the call.</param>
@@ -111,7 +122,15 @@ internal sealed partial class ShardRequest(
             }
 
             var reply = await call.WaitAsync(left, time, cancellationToken).ConfigureAwait(false);
-            Admission?.Answered(time.GetElapsedTime(sentAt), prompt: attemptTimeout / 4);
+            if (MustWait(reply))
+            {
+                isAside = isAside || Admission?.TryStepAside(IsWrite) == true;
+            }
+            else if (!isAside)
+            {
+                Admission?.Answered(time.GetElapsedTime(sentAt), prompt: attemptTimeout / 4);
+            }
+
             return new(reply, "", MayHaveArrived: true);
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
@@ -131,6 +150,16 @@ internal sealed partial class ShardRequest(
             return new(null, $"the replica in {replica} did not answer: {reason}", MayHaveArrived: true);
         }
     }
+
+    // A held key says nothing about the shard's load, and must not keep the requests for other keys from their places.
+    private static bool MustWait(object reply) => reply switch
+    {
+        Rejected rejected => rejected.MustWait,
+        ReadRejected rejected => rejected.MustWait,
+        ScanReply page => page.Rejection is { MustWait: true },
+        ReadManyReply many => Array.Exists(many.Results, MustWait),
+        _ => false,
+    };
 
     // The call goes on meanwhile, because a leader that is only slow still answers it. Null if it has ended, or its time has passed.
     private async Task<ReplicaPlace?> FindSuccessorAsync(LeaderInquiries inquiries, Task call, long sentAt, TimeSpan patience)
@@ -208,7 +237,7 @@ internal sealed partial class ShardRequest(
             return false;
         }
 
-        if (action == AttemptAction.BackOff)
+        if (action == AttemptAction.BackOff && !isAside)
         {
             Admission?.Overloaded();
         }

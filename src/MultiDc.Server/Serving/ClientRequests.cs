@@ -82,7 +82,7 @@ internal sealed class ClientRequests(
             metrics.AnsweredWrites(1, time.GetElapsedTime(startedAt));
         }
 
-        CountFailures(IsFailure(result) ? 1 : 0);
+        CountFailures(IsFailure(result) || result is Rejected { MustWait: true } ? 1 : 0);
         return result;
     }
 

@@ -16,6 +16,11 @@ internal readonly record struct KeyUse(ReadOnlyMemory<byte> Key, bool IsWrite)
             [new(operation.Key, true)],
         _ => [],
     };
+
+    /// <summary>The same, with each key once.</summary>
+    public static IEnumerable<KeyUse> DistinctOf(WriteOperation operation) => Of(operation)
+        .GroupBy(static use => use.Key, ByteMemoryComparer.Instance)
+        .Select(static uses => new KeyUse(uses.Key, uses.Any(static use => use.IsWrite)));
 }
 
 /// <summary>A prepared part of a transaction, as far as memory knows it. The values are only in its row.</summary>
@@ -30,11 +35,7 @@ internal sealed class Intent(AttemptId attempt, LogIndex preparedAt, BatchOperat
     /// <summary>
     /// The keys that it holds: alone if it writes them, otherwise shared. They are copies, so they keep no log entry alive.
     /// </summary>
-    public ImmutableArray<KeyUse> Keys { get; } =
-    [
-        .. KeyUse.Of(part).GroupBy(static use => use.Key, ByteMemoryComparer.Instance)
-            .Select(static uses => new KeyUse(uses.Key.ToArray(), uses.Any(static use => use.IsWrite))),
-    ];
+    public ImmutableArray<KeyUse> Keys { get; } = [.. KeyUse.DistinctOf(part).Select(static use => use with { Key = use.Key.ToArray() })];
 
     public int KeyBytes => Keys.Sum(static use => use.Key.Length);
 

@@ -143,12 +143,17 @@ internal sealed partial class KeyValueStateMachine
             return new(SessionOutcome.Applied, failed, failed.Encode());
         }
 
-        if (decide.Vote != SessionOutcome.Applied || !Open.HasRoomForDecision)
+        if (decide.Vote == SessionOutcome.Applied && !Open.HasRoomForDecision)
         {
-            return decide.Vote == SessionOutcome.Applied ? SessionOutcome.TooManyTransactions : decide.Vote;
+            return SessionOutcome.TooManyTransactions;
         }
 
-        var verdict = await ApplyBatchAsync(index, decide.Part, carried: decide.Carried);
+        var verdict = await ApplyBatchAsync(index, decide.Part, isTrial: decide.Vote != SessionOutcome.Applied, decide.Carried);
+        if (decide.Vote != SessionOutcome.Applied)
+        {
+            return verdict.Answer is { Succeeded: false } ? verdict : decide.Vote;
+        }
+
         if (verdict.Answer is { Succeeded: true })
         {
             var decision = new Decision(decide.Attempt, decide.Participants);

@@ -8,7 +8,7 @@ namespace MultiDc.Server.Transactions;
 /// Commits a batch over several shards, as the leader of its decider. It prepares in all other shards, and then logs its own part. That
 /// entry is the commit. Nobody waits while holding keys, so there is no deadlock: an attempt that meets an intent is given up.
 /// </summary>
-internal sealed class Coordinator(TransactionSetup setup, Resolver resolver)
+internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Waiting waiting)
 {
     private const int MaxDoublings = 6;
     private const string KeysHeld = "other transactions held its keys";
@@ -29,7 +29,7 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver)
         var (pump, obstacle) = (setup.Pump, KeysHeld);
         for (var attempts = 0; limit.LeftToWait > TimeSpan.Zero; attempts++)
         {
-            // Role and term are of one moment. An attempt in another leader's term could have the name of one of its attempts.
+            // Role and term must be of one look. Another leader's term would give its attempts' names to ours.
             if (pump.IsClosed || pump.Status is not { Role: RaftRole.Leader, Term: var term })
             {
                 return NotLeading;
@@ -44,6 +44,7 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver)
 
             if (pump.Open.FindHolders(KeyUse.Of(plan.Own)) is [var holder, ..])
             {
+                waiting.Reserve(plan.Own);
                 await limit.WaitAsync(holder.Ended, limit.LeftToWait);
                 continue;
             }
@@ -52,6 +53,7 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver)
             Count(result);
             if (result is not null)
             {
+                waiting.EndReservations(plan.Own);
                 return plan.ResultOf(result);
             }
 
@@ -60,7 +62,7 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver)
             await Task.Delay(pause < limit.LeftToWait ? pause : limit.LeftToWait, setup.Time);
         }
 
-        return new Rejected(RejectionReason.Overloaded, $"the batch was not committed in time: {obstacle}");
+        return new Rejected(RejectionReason.Overloaded, $"the batch was not committed in time: {obstacle}") { MustWait = true };
     }
 
     /// <summary>Refuses the batch for good, without asking another shard.</summary>

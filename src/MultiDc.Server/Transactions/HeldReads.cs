@@ -60,7 +60,7 @@ internal sealed class HeldReads(TransactionSetup setup, Waiting waiting)
             awaited = writer;
             if (!await limit.WaitAsync(writer.Ended, limit.LeftToWait))
             {
-                return new ReadRejected(RejectionReason.Overloaded, DescribeWait(writer));
+                return Held with { Detail = DescribeWait(writer) };
             }
         }
     }
@@ -81,15 +81,16 @@ internal sealed class HeldReads(TransactionSetup setup, Waiting waiting)
                 return new([], false, NotRead);
             }
 
-            var (page, writer) = await reading;
-            if (writer is null)
+            var (page, wait) = await reading;
+            if (wait is null)
             {
                 return page;
             }
 
-            if (!await place.ClaimAndWaitAsync([writer], limit))
+            place.ClaimRange(wait.Range);
+            if (!await limit.WaitAsync(wait.Writer.Ended, limit.LeftToWait) || limit.LeftToWait == TimeSpan.Zero)
             {
-                return new([], false, new(RejectionReason.Overloaded, DescribeWait(writer)));
+                return new([], false, Held with { Detail = DescribeWait(wait.Writer) });
             }
         }
 
@@ -105,7 +106,7 @@ internal sealed class HeldReads(TransactionSetup setup, Waiting waiting)
     private static ReadRejected NotRead => new(RejectionReason.Unavailable, "the replica did not read in time, after a transaction");
 
     // A page ends before the first key that an intent writes. If nothing is left of it, it has to wait for that intent.
-    private async ValueTask<(ScanReply Page, Intent? Writer)> ReadPageAsync(IReplicaState state, ScanRequest request)
+    private async ValueTask<(ScanReply Page, PageWait? Wait)> ReadPageAsync(IReplicaState state, ScanRequest request)
     {
         var page = await KeyValueReader.ScanAsync(state, request);
         var direction = request.Backwards ? -1 : 1;
@@ -124,8 +125,18 @@ internal sealed class HeldReads(TransactionSetup setup, Waiting waiting)
         }
 
         KeyValueEntry[] free = [.. page.Entries.TakeWhile(entry => IsBefore(entry.Key, key))];
-        return free.Length > 0 ? (page with { Entries = free, HasMore = true }, null) : (new([], false, Held), writer);
+        if (free.Length > 0)
+        {
+            return (page with { Entries = free, HasMore = true }, null);
+        }
+
+        // The keys up to the second entry decide whether the page has a first one.
+        var range = page.Entries is not [_, var second, ..] ? request
+            : request.Backwards ? request with { After = second.Key } : request with { Before = second.Key };
+        return (new([], false, Held), new(writer, range));
 
         bool IsBefore(ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other) => direction * one.Span.SequenceCompareTo(other.Span) < 0;
     }
+
+    private sealed record PageWait(Intent Writer, ScanRequest Range);
 }

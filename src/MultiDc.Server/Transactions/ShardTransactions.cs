@@ -24,7 +24,7 @@ internal sealed class ShardTransactions
         (this.setup, pump) = (setup, setup.Pump);
         var resolver = new Resolver(setup);
         waiting = new(setup);
-        coordinator = new(setup, resolver);
+        coordinator = new(setup, resolver, waiting);
         Reads = new(setup, waiting);
         pump.WhileTransactionsAreOpen(resolver.Keep);
     }
@@ -40,8 +40,7 @@ internal sealed class ShardTransactions
 
         // The rest only saves log entries, or is fair to those who wait. The state machine decides.
         _ when !(pump.Open.HasIntents || pump.Pause.IsOn || operation is PrepareOperation) || pump.Status.Role != RaftRole.Leader => null,
-        PrepareOperation prepare => pump.Open.FindIntent(prepare.Attempt) is null
-            && (waiting.IsAnyClaimed(KeyUse.Of(prepare)) || pump.Open.FindHolders(KeyUse.Of(prepare)).Length > 0) ? Busy : null,
+        PrepareOperation prepare => HasItsTurn(prepare) ? null : Busy,
         _ => IsPaused(operation) || pump.Open.FindHolders(KeyUse.Of(operation)).Length > 0 ? KeyValueStateMachine.Held : null,
     };
 
@@ -77,6 +76,24 @@ internal sealed class ShardTransactions
             : await coordinator.CommitAsync(command, plan, limit, trace);
     }
 
+    private bool HasItsTurn(PrepareOperation prepare)
+    {
+        // A repeated prepare gets its first answer.
+        if (pump.Open.FindIntent(prepare.Attempt) is not null)
+        {
+            return true;
+        }
+
+        if (waiting.WouldPass(prepare.Part) || pump.Open.FindHolders(KeyUse.Of(prepare)).Length > 0)
+        {
+            waiting.Reserve(prepare.Part);
+            return false;
+        }
+
+        waiting.EndReservations(prepare.Part);
+        return true;
+    }
+
     // Renewals go on, so that a pause costs nobody his lock.
     private bool IsPaused(WriteOperation operation) =>
         pump.Pause.IsOn && operation is not (TransactionStep or KeepAliveOperation or GrantLeaseOperation);
@@ -90,7 +107,7 @@ internal sealed class ShardTransactions
                 await limit.WaitAsync(pump.Pause.Ended, pump.Pause.Left < limit.LeftToWait ? pump.Pause.Left : limit.LeftToWait);
                 if (limit.LeftToWait == TimeSpan.Zero)
                 {
-                    return new Rejected(RejectionReason.Overloaded, "a backup has paused writes");
+                    return new Rejected(RejectionReason.Overloaded, "a backup has paused writes") { MustWait = true };
                 }
 
                 continue;
@@ -116,7 +133,7 @@ internal sealed class ShardTransactions
 
             if (!await place.ClaimAndWaitAsync(holders, limit))
             {
-                return new Rejected(RejectionReason.Overloaded, HeldReads.DescribeWait(holders[0]));
+                return new Rejected(RejectionReason.Overloaded, HeldReads.DescribeWait(holders[0])) { MustWait = true };
             }
         }
     }

@@ -10,7 +10,7 @@ internal sealed class TimeLimit(TimeProvider time, TimeSpan length)
     /// <summary>
     /// What is left for waiting. The last quarter is kept for a log entry, so that a refusal need not be an unknown outcome.
     /// </summary>
-    public TimeSpan LeftToWait => Left - (length / 4) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
+    public TimeSpan LeftToWait => Left - (length.Duration() / 4) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
 
     /// <summary>Waits for a task that does not fail. False if it takes longer.</summary>
     /// <remarks>Not <see cref="Task.WaitAsync(TimeSpan)"/>, which needs the thread pool. The simulator has none.</remarks>
@@ -23,16 +23,14 @@ internal sealed class TimeLimit(TimeProvider time, TimeSpan length)
             using var timer = time.CreateTimer(
                 _ => ended.TrySetResult(), null, TimeSpan.FromMilliseconds(Math.Ceiling(longest.TotalMilliseconds)),
                 Timeout.InfiniteTimeSpan);
-            _ = EndAfterAsync(ended);
+
+            // The task may outlive many waits. The cancellation takes this one off it.
+            using var over = new CancellationTokenSource();
+            _ = task.ContinueWith(_ => ended.TrySetResult(), over.Token, TaskContinuationOptions.None, TaskScheduler.Current);
             await ended.Task;
+            over.Cancel();
         }
 
         return task.IsCompleted;
-
-        async Task EndAfterAsync(TaskCompletionSource ended)
-        {
-            await task;
-            ended.TrySetResult();
-        }
     }
 }

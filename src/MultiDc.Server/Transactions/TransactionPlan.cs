@@ -46,25 +46,29 @@ internal sealed class TransactionPlan
     /// <param name="votes">The results of the prepares, in the order of <see cref="Participants"/>.</param>
     public DecideOperation? Decide(AttemptId attempt, WriteResult[] votes)
     {
-        var revisions = votes.Select(static vote => new StepResult(Number: (long)((vote as Applied)?.Revision.Value ?? 0)));
+        ImmutableArray<StepResult> revisions =
+            [.. votes.Select(static vote => new StepResult(Number: (long)((vote as Applied)?.Revision.Value ?? 0)))];
+        var refusals = votes.Select(RefusalOf).OfType<SessionOutcome>().ToArray();
         if (votes.Any(static vote => vote is AppliedBatch { Succeeded: false }))
         {
-            return Refuse(attempt, SessionOutcome.PreconditionFailed) with { Carried = [.. revisions] };
+            return Refuse(attempt, SessionOutcome.PreconditionFailed) with { Carried = revisions };
         }
 
-        if (votes.Select(RefusalOf).FirstOrDefault(static refusal => refusal is not null) is { } refused)
+        if (refusals.Contains(SessionOutcome.TooManyTransactions))
         {
-            return Refuse(attempt, refused);
+            return Refuse(attempt, SessionOutcome.TooManyTransactions);
         }
 
-        if (!votes.All(static vote => vote is AppliedBatch))
+        if (refusals.Length + votes.OfType<AppliedBatch>().Count() < votes.Length)
         {
             return null;
         }
 
-        ImmutableArray<StepResult> carried = [.. votes.SelectMany(static vote => ((AppliedBatch)vote).Results), .. revisions];
-        return new WriteAnswer(true, carried).Encode().Length > BatchOperation.MaxResultBytes
-            ? Refuse(attempt, SessionOutcome.OutOfRange)
+        // A step that cannot run counts only if all conditions hold, also the decider's.
+        ImmutableArray<StepResult> carried = [.. votes.OfType<AppliedBatch>().SelectMany(static vote => vote.Results), .. revisions];
+        var refusal = Refuse(attempt, refusals.FirstOrDefault(SessionOutcome.OutOfRange));
+        return refusals.Length > 0 || new WriteAnswer(true, carried).Encode().Length > BatchOperation.MaxResultBytes
+            ? refusal with { Part = Own with { Then = [] }, Carried = revisions }
             : new(attempt, Own, Participants, SessionOutcome.Applied, carried) { Guard = batch.Guard };
     }
 
@@ -86,16 +90,26 @@ internal sealed class TransactionPlan
         }
 
         // The stored results are sorted by shard, with the decider first. The revisions are last.
+        var revisions = Participants
+            .Zip(applied.Results.TakeLast(Participants.Length).Select(static result => new Revision((ulong)(result.Number ?? 0))))
+            .ToDictionary();
         var places = Enumerable.Range(0, results.Length).OrderBy(at => Participants.IndexOf(ShardOf(batch.Then[at].Key)));
         foreach (var (at, result) in places.Zip(applied.Results))
         {
-            results[at] = result;
+            results[at] = result.Entry is { } entry && revisions.TryGetValue(ShardOf(entry.Key), out var prepared)
+                ? new(WithoutRevision(entry, prepared))
+                : result;
         }
 
-        var revisions = applied.Results.TakeLast(Participants.Length)
-            .Select(static result => new Revision((ulong)(result.Number ?? 0)));
-        return applied with { Results = [.. results], OtherShards = Participants.Zip(revisions).ToDictionary() };
+        return applied with { Results = [.. results], OtherShards = revisions };
     }
+
+    // What a participant writes gets the revision of its finish, which nobody knows yet.
+    private static KeyValueEntry WithoutRevision(KeyValueEntry entry, Revision prepared) => entry with
+    {
+        CreateRevision = entry.CreateRevision == prepared ? default : entry.CreateRevision,
+        ModifyRevision = entry.ModifyRevision == prepared ? default : entry.ModifyRevision,
+    };
 
     private static SessionOutcome? RefusalOf(WriteResult vote) => (vote as Rejected)?.Reason switch
     {

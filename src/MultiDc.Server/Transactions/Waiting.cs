@@ -1,15 +1,22 @@
+using MultiDc.Grains;
 using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Transactions;
 
 /// <summary>
-/// The requests that a replica coordinates or keeps waiting. A request can claim the keys of the intents in its way. The leader takes no
-/// new intent on claimed keys, so the request is not passed again and again. Any thread may use this class.
+/// The requests that a replica coordinates or keeps waiting, and what keeps new intents from passing them again and again. A waiting
+/// request claims keys, and the leader takes no new intent on these. A transaction cannot claim, because two would block each other. It
+/// reserves a key for a moment, against those who only read it. Any thread may use this class.
 /// </summary>
 internal sealed class Waiting(TransactionSetup setup)
 {
+    // Long enough for the next attempt to arrive from another continent.
+    private static readonly TimeSpan Reservation = TimeSpan.FromMilliseconds(300);
+
     private readonly Lock access = new();
     private readonly Dictionary<ReadOnlyMemory<byte>, int> claims = new(ByteMemoryComparer.Instance);
+    private readonly List<ScanRequest> claimedRanges = [];
+    private readonly Dictionary<ReadOnlyMemory<byte>, long> reservedAt = new(ByteMemoryComparer.Instance);
     private int count;
 
     /// <summary>Why <see cref="TryEnter"/> has refused.</summary>
@@ -30,11 +37,57 @@ internal sealed class Waiting(TransactionSetup setup)
         return null;
     }
 
-    public bool IsAnyClaimed(IEnumerable<KeyUse> uses)
+    /// <summary>True if a new intent for this part would pass somebody who waits.</summary>
+    public bool WouldPass(BatchOperation part)
     {
         lock (access)
         {
-            return claims.Count > 0 && uses.Any(use => claims.ContainsKey(use.Key));
+            return claims.Count + claimedRanges.Count + reservedAt.Count > 0 && KeyUse.DistinctOf(part).Any(use =>
+                claims.ContainsKey(use.Key) || (use.IsWrite
+                    ? claimedRanges.Exists(range => KeyValueReader.Covers(range, use.Key.Span))
+                    : reservedAt.TryGetValue(use.Key, out var at) && !IsOver(at)));
+        }
+    }
+
+    /// <summary>Reserves the keys that a part writes, and that intents hold shared now.</summary>
+    public void Reserve(BatchOperation part)
+    {
+        var open = setup.Pump.Open;
+        var shared = KeyUse.Of(part).Where(use => open.FindWriter(use.Key) is null && open.FindHolders([use]).Length > 0).ToList();
+        lock (access)
+        {
+            reservedAt.Where(one => IsOver(one.Value)).ToList().ForEach(over => reservedAt.Remove(over.Key));
+            shared.ForEach(use => reservedAt[use.Key.ToArray()] = setup.Time.GetTimestamp());
+        }
+    }
+
+    /// <summary>The part has had its turn.</summary>
+    public void EndReservations(BatchOperation part)
+    {
+        lock (access)
+        {
+            foreach (var use in reservedAt.Count == 0 ? [] : KeyUse.Of(part).Where(static use => use.IsWrite))
+            {
+                reservedAt.Remove(use.Key);
+            }
+        }
+    }
+
+    private bool IsOver(long reserved) => setup.Time.GetElapsedTime(reserved) >= Reservation;
+
+    private void ChangeRange(ScanRequest? from, ScanRequest? to)
+    {
+        lock (access)
+        {
+            if (from is not null)
+            {
+                claimedRanges.Remove(from);
+            }
+
+            if (to is not null)
+            {
+                claimedRanges.Add(to);
+            }
         }
     }
 
@@ -63,6 +116,14 @@ internal sealed class Waiting(TransactionSetup setup)
     public sealed class Place(Waiting all, long requestBytes) : IDisposable
     {
         private readonly List<Intent> claimed = [];
+        private ScanRequest? range;
+
+        /// <summary>Claims the keys of a range against writers, also those that do not exist, instead of the range before.</summary>
+        public void ClaimRange(ScanRequest keys)
+        {
+            all.ChangeRange(range, keys);
+            range = keys;
+        }
 
         /// <summary>Claims the keys of intents until the request ends, and waits for these intents. False if the time is up.</summary>
         public async Task<bool> ClaimAndWaitAsync(Intent[] holders, TimeLimit limit)
@@ -80,6 +141,7 @@ internal sealed class Waiting(TransactionSetup setup)
         public void Dispose()
         {
             all.ChangeClaims(claimed, -1);
+            all.ChangeRange(range, null);
             all.Leave(requestBytes);
         }
     }

@@ -31,7 +31,7 @@ public sealed class TransactionClusterTests(HeldCluster shared, ITestOutputHelpe
     {
         var result = await CommitAsync(Do.Add("z/1", 5), Do.Put("a/1", "text"), Do.Get("z/1"), Do.Put("m/1", "2", TimeSpan.FromHours(1)));
         Assert.Equal([5, null, null, null], result.Results.Select(static step => step.Number));
-        Assert.Equal("5", result.Results[2].Entry!.ValueText());
+        Assert.Equal(("5", default), (result.Results[2].Entry!.ValueText(), result.Results[2].Entry!.ModifyRevision));
         foreach (var key in (string[])["a/1", "m/1", "z/1"])
         {
             var failed = await Client.BatchAsync(Bank, [When.Absent(key)], [Do.Delete("a/1"), Do.Delete("z/1")], timeout: Patience);
@@ -79,10 +79,10 @@ public sealed class TransactionClusterTests(HeldCluster shared, ITestOutputHelpe
         Assert.IsNotType<AppliedNumber>(await Client.AppendAsync(Bank, "z/2/b", "", timeout: Briefly));
         Assert.NotEqual("new", (await Client.GetAsync(Bank, "z/2/c", ReadLevel.Local, Patience) as ReadServed)!.Entry?.ValueText());
 
-        // These share calls. Those that wait delay no other.
-        var waiting = Enumerable.Range(0, 20).Select(_ => ValueAsync("z/2/c")).ToArray();
+        // These share calls, and are more than a client admits. Those that wait delay no other.
+        var waiting = Enumerable.Range(0, 300).Select(_ => ValueAsync("z/2/c")).ToArray();
         var writing = Enumerable.Range(0, 5).Select(_ => Client.AppendAsync(Bank, "z/2/b", "", timeout: Patience)).ToArray();
-        Assert.All(await Task.WhenAll(waiting.Select(_ => ValueAsync("z/2/a"))), static value => Assert.Equal("free", value));
+        Assert.All(await Task.WhenAll(waiting.Take(20).Select(_ => ValueAsync("z/2/a"))), static value => Assert.Equal("free", value));
         var scans =
             Array.ConvertAll([false, true], backwards => Client.ScanRangeAsync(Bank, KeyInterval.OfPrefix("z/2/"), backwards, Patience)
             .Select(static entry => entry.ValueText()).ToArrayAsync().AsTask());
@@ -213,6 +213,42 @@ public sealed class TransactionClusterTests(HeldCluster shared, ITestOutputHelpe
         await transfers;
         Assert.Equal(($"{-16 * Each}", $"{1016 * Each}"), (await ValueAsync("a/hot"), await ValueAsync("z/hot")));
         output.WriteLine($"attempts of a transfer: {attempts.Average():0.0} on average, at most {attempts.Max()}");
+    }
+
+    [Theory]
+    [InlineData("a/other")]
+    [InlineData("z/other")]
+    public async Task A_writer_and_a_scan_of_the_newest_get_through_transactions_that_never_pause(string other)
+    {
+        using var done = new CancellationTokenSource();
+        var (price, orders, count) = ($"m/price/{other}", $"m/orders/{other}/", 0);
+        await CommitAsync(Do.Put(price, "1"), Do.Put(other, "1"));
+        var buying = Task.WhenAll(Enumerable.Range(0, 16).Select(async number =>
+        {
+            while (!done.IsCancellationRequested)
+            {
+                await CommitAsync(Do.Get(price), Do.Put($"{orders}{Interlocked.Increment(ref count):D9}", "1"), Do.Add($"a/{number}/n", 1));
+            }
+        }));
+        for (var round = 1; round <= 3; round++)
+        {
+            await Cluster.WaitAsync("they buy", () => Task.FromResult(count), bought => bought > 32 * round, static bought => $"{bought}");
+            await CommitAsync(Do.Add(price, 1), Do.Add(other, 1));
+            Assert.NotNull(
+                await Client.ScanRangeAsync(Bank, KeyInterval.OfPrefix(orders), backwards: true, Patience).FirstOrDefaultAsync());
+        }
+
+        await done.CancelAsync();
+        await buying;
+        Assert.Equal("4", await ValueAsync(price));
+    }
+
+    [Fact]
+    public async Task A_batch_without_any_time_is_refused()
+    {
+        var batch = TransactionLimits.Address(shared.Keyspace, BatchOperation.Of(null, [Do.Put("a/9", "1"), Do.Put("z/9", "1")]));
+        await Cluster.WhileLedAsync(shared.Keyspace.ShardAt(0), async leader =>
+            Assert.IsType<Rejected>(await Cluster.Replica(leader).WriteAsync(new(new(1), new(1), batch, TimeSpan.FromTicks(-4)))));
     }
 
     [Fact]

@@ -35,9 +35,8 @@ public sealed class TransactionPlanTests
             var isCommit = shards[plan.Decider].Open.FindDecision(attempt) is not null;
             Assert.All(plan.Participants, shard => Write(shards[shard], new FinishOperation(attempt, isCommit)));
 
-            // If a condition fails in one shard and a step in another, either may be told.
-            var (told, wanted) = (Describe(result), Describe(Write(whole, batch)));
-            Assert.True(told == wanted || (result is Rejected && wanted == "False "), $"seed {seed}, batch {number}: {told}, not {wanted}");
+            var told = Describe(result);
+            Assert.Equal($"{number}: {Describe(Write(whole, batch))}", $"{number}: {told}");
             Assert.All(Keys, key => Assert.Equal(Describe(Entry(whole, key)), Describe(Entry(shards[ShardOf(key)], key))));
             kinds.Add(told.Split(' ')[0]);
         }
