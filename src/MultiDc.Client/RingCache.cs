@@ -219,8 +219,7 @@ internal sealed partial class RingCache(IDatacenterLinks links, TimeProvider tim
         Interlocked.Exchange(ref toldAt, time.GetTimestamp());
         lock (adopting)
         {
-            return snapshot is { } known && known.Founding == told.Founding && known.Version.Value >= told.Version.Value
-                ? known : snapshot = told;
+            return snapshot is { } known && known.Founding == told.Founding && !told.Replaces(known) ? known : snapshot = told;
         }
     }
 

@@ -49,6 +49,7 @@ internal static class CommandExamples
         multidc keyspace list
         multidc keyspace show orders
         multidc keyspace alter orders --read bounded:2s
+        multidc keyspace alter orders --transactions on
         multidc keyspace drop orders
         multidc keyspace dropped
         multidc keyspace restore orders

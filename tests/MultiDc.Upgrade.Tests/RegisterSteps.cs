@@ -39,10 +39,6 @@ internal static class RegisterSteps
     private static void RequireRefusal(string reason, (int ExitCode, string Said) ended) =>
         Assert.True(ended.ExitCode != 0 && ended.Said.Contains(reason, StringComparison.Ordinal), $"it ended with {ended}");
 
-    private static async Task<(int ExitCode, string Said)> RunAsync(ThreeDatacenters system, Release release, string command)
-    {
-        using var process =
-            new TalkingProcess(release.Silo, [.. command.Split(' '), "--config", system.ClientConfigurationOf("dc2"), "--timeout", "60"]);
-        return await process.EndAsync();
-    }
+    private static Task<(int ExitCode, string Said)> RunAsync(ThreeDatacenters system, Release release, string command) =>
+        system.RunAsync(release, "dc2", command.Split(' '));
 }

@@ -82,6 +82,17 @@ internal sealed class ThreeDatacenters : IDisposable
         await StartAsync(datacenter, release);
     }
 
+    /// <summary>What the present silo of a datacenter has logged.</summary>
+    public string LogOf(string datacenter) => silos[datacenter].Said;
+
+    /// <summary>Runs the command line of a release, as a client in that datacenter.</summary>
+    public async Task<(int ExitCode, string Said)> RunAsync(Release release, string datacenter, params string[] command)
+    {
+        using var process =
+            new TalkingProcess(release.Silo, [.. command, "--config", ClientConfigurationOf(datacenter), "--timeout", "60"]);
+        return await process.EndAsync();
+    }
+
     public void Dispose()
     {
         foreach (var silo in silos.Values)

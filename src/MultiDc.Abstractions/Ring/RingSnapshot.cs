@@ -81,8 +81,14 @@ public sealed partial record RingSnapshot(
     internal ulong Founding { get; init; }
 
     /// <summary>True if this ring replaces another one that somebody knows.</summary>
-    internal bool Replaces(RingSnapshot known) =>
-        Version.Value > known.Version.Value || (Version == known.Version && KnowsDropped && !known.KnowsDropped);
+    internal bool Replaces(RingSnapshot known) => Rank.CompareTo(known.Rank) > 0;
+
+    /// <summary>
+    /// Orders rings by their versions, and copies of one version by what they know. A copy that a silo of release 0.2.0 or earlier has
+    /// passed on does not say which keyspaces have transactions.
+    /// </summary>
+    internal (ulong Version, int WithTransactions, bool KnowsDropped) Rank => (
+        Version.Value, Keyspaces.Concat(DroppedKeyspaces.Select(static d => d.Keyspace)).Count(static k => k.HasTransactions), KnowsDropped);
 
     /// <summary>The ring before its first change.</summary>
     public static readonly RingSnapshot Empty = new(default, [], []);

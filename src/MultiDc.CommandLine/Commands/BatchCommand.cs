@@ -15,9 +15,12 @@ internal static class BatchCommand
 
     private const int MostTold = 1000;
     private const string Description = """
-        Carry out several operations as one, at one revision. If all conditions hold, these are the operations after 'then', otherwise
-        those after 'else'. All keys must be in one shard, so give them a common {tag}. The first line of the answer names the branch. Each
-        further line is the result of an operation. Ends with 3 if a condition does not hold and there is no 'else'.
+        Carry out several operations as one. If all conditions hold, these are the operations after 'then', otherwise those after 'else'.
+        The first line of the answer names the branch. Each further line is the result of an operation. Ends with 3 if a condition does
+        not hold and there is no 'else'.
+
+        Keys with a common {tag} are in one shard, and change at one revision. Keys in several shards need a keyspace with
+        '--transactions on'. Such a batch has no 'else', and the revision in its answer is that of only one of the shards.
 
           multidc batch --if 'value {o}state = new' --then 'put {o}state paid' --then 'add {o}count 1' --else 'get {o}state'
 

@@ -60,6 +60,8 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
                 Do.PutBytes(connection.Keys.LastTick(entry.GrainId, entry.ReminderName), StoredValue.OfJson(first)),
             ],
             cancellationToken).ConfigureAwait(false);
+
+        // If ranges part the two keys, this is the revision of the lower shard, which has the reminder.
         return result.Revision.ToString();
     }
 

@@ -93,7 +93,7 @@ internal sealed partial class RingMender(
     /// </summary>
     internal static RingSnapshot? FindNewest(IEnumerable<RingSnapshot?> rings) => rings.OfType<RingSnapshot>()
         .Where(static ring => ring.Version.Value > 0)
-        .MaxBy(static ring => (ring.Version.Value, ring.KnowsDropped, ring.DroppedKeyspaces.Length));
+        .MaxBy(static ring => (ring.Rank, ring.DroppedKeyspaces.Length));
 
     // The ring is null if the datacenter does not answer. Its version is zero if the datacenter has seen none.
     private async Task<(DatacenterId Datacenter, RingSnapshot? Ring)> AskAsync(DatacenterId datacenter)

@@ -1,8 +1,10 @@
 namespace MultiDc.Server.Transactions;
 
 /// <summary>Bounds the requests that the replicas of a silo coordinate, or keep waiting. Any thread may use it.</summary>
-internal sealed class TransactionBudget(long maxBytes = 32 * 1024 * 1024)
+internal sealed class TransactionBudget(long maxBytes = TransactionBudget.DefaultMaxBytes)
 {
+    public const int DefaultMaxBytes = 32 * 1024 * 1024;
+
     // Tasks, timers and the request's own objects.
     private const int OverheadBytes = 4096;
 

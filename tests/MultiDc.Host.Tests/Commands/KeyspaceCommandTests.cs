@@ -42,6 +42,10 @@ public sealed class KeyspaceCommandTests
     [InlineData(2, "alter", "a", "--replicas", "dc1=2", "--survives", "silo")]
     [InlineData(2, "alter", "a", "--max-value", "0")]
     [InlineData(2, "alter", "a", "--max-shard-bytes", "-1")]
+    [InlineData(2, "create", "a", "--transactions")]
+    [InlineData(2, "alter", "a", "--transactions", "yes")]
+    [InlineData(2, "alter", "a", "--replicas", "dc1=2", "--transactions", "on")]
+    [InlineData(2, "alter", "a", "--replicas", "dc1=2", "--transactions", "off")]
     [InlineData(3, "alter", "a", "--shards", "4")]
     [InlineData(3, "alter", "a", "--split", "x")]
     public async Task What_cannot_be_is_refused_before_anybody_is_asked(int exitCode, params string[] arguments)
@@ -65,6 +69,36 @@ public sealed class KeyspaceCommandTests
         var (exitCode, output, _) = await command.RunAsync("keyspace", "alter", "a", "--max-value", "5", "--json");
         Assert.Equal(3, exitCode);
         Assert.Equal("""{"outcome":"rejected","keyspace":"a","reason":"invalidArgument","detail":"it cannot"}""", output.Trim());
+    }
+
+    [Fact]
+    public async Task Transactions_are_turned_on_and_shown_but_never_turned_off()
+    {
+        command.Client.Keyspaces = [new("a", 2, [new("dc1")]), new("b", 2, [new("dc1")]) { HasTransactions = true }];
+        foreach (var verb in new[] { "create", "alter" })
+        {
+            Assert.Equal(0, (await command.RunAsync("keyspace", verb, "a", "--transactions", "off")).ExitCode);
+            Assert.Equal(0, (await command.RunAsync("keyspace", verb, "a", "--transactions", "on")).ExitCode);
+            var (exitCode, _, error) = await command.RunAsync("keyspace", verb, "b", "--transactions", "off", "--max-value", "5");
+            Assert.Equal(3, exitCode);
+            Assert.Contains("cannot be turned off", error);
+        }
+
+        Assert.Equal([false, true], command.Client.Created.Select(static keyspace => keyspace.HasTransactions));
+        Assert.Equal([false, true], command.Client.Altered.Select(static altered => altered.Change.TurnsTransactionsOn));
+        Assert.Equal(
+            """
+            KEYSPACE  SHARDS  BY    DATACENTERS  LEADERS  READ          MAX VALUE  MAX SHARD  SURVIVES  TRANSACTIONS  SPLIT AT
+            a         2       hash  dc1          -        linearizable  1048576    -          -         off
+            b         2       hash  dc1          -        linearizable  1048576    -          -         on
+
+            """,
+            (await command.RunAsync("keyspace", "list")).Out.ReplaceLineEndings("\n"));
+        Assert.Equal(
+            """{"name":"b","shardCount":2,"datacenters":["dc1"],"transactions":true}""",
+            (await command.RunAsync("keyspace", "show", "b", "--json")).Out.Trim());
+        command.Client.Keyspaces = null;
+        Assert.Equal(5, (await command.RunAsync("keyspace", "alter", "b", "--transactions", "off")).ExitCode);
     }
 
     [Fact]

@@ -85,6 +85,7 @@ internal static class JsonExamples
                 MaxValueBytes = 100,
                 MaxShardBytes = 1_000,
                 Survives = SurvivalGoal.Silo,
+                HasTransactions = true,
             },
             KeyspaceDescriptor.OfRegisters("r", [new("dc1")]) with { AcceptorGeneration = 2, NextAcceptors = new(3, [new("dc2")]) },
         ];

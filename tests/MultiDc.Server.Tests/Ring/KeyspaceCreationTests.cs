@@ -76,6 +76,32 @@ public sealed class KeyspaceCreationTests : IDatacenterLinks, ISiloTopology, IDi
         Assert.Null((await orders.RestoreAsync("old", null, ChangeAsync)).Failure);
     }
 
+    [Fact]
+    public async Task Transactions_wait_for_the_last_earlier_silo_and_outlast_a_reset()
+    {
+        var (north, turnOn) = (new DatacenterId("north"), new KeyspaceChange { TurnsTransactionsOn = true });
+        var before = ring = ring.WithMembersOf(north, [new("s", north, 1) { Protocol = 2 }]);
+        WriteResult[] refusals =
+        [
+            await orders.AlterAsync("old", turnOn with { MaxValueBytes = 10 }, ChangeAsync),
+            await orders.CreateAsync(turnOn.ApplyTo(Old with { Name = "new" }), ChangeAsync),
+        ];
+        Assert.All(refusals, static result => Assert.Contains(
+            "silo s of datacenter north is of an earlier release, which has no transactions", Assert.IsType<Rejected>(result).Detail));
+        Assert.Same(before, ring);
+
+        ring = ring.WithMembersOf(north, [new("s", north, 1) { Protocol = SiloTopology.Protocol }]);
+        Assert.IsType<Applied>(await orders.AlterAsync("old", turnOn, ChangeAsync));
+
+        // The order would go on to end the former replicas.
+        await orders.ResetAsync("old", new(5), change =>
+        {
+            ring = change(ring);
+            return Task.FromResult<WriteResult>(new Unknown("late"));
+        });
+        Assert.True(Assert.Single(ring.Keyspaces) is { FirstIndex: > 5, HasTransactions: true });
+    }
+
     bool IDatacenterLinks.TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
     {
         link = new Link(datacenter, datacenter.Value != down);

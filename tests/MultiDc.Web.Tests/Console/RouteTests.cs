@@ -31,7 +31,7 @@ public sealed class RouteTests(ITestOutputHelper output)
         system.Collect();
         var whole = new Pictures
         {
-            Keyspaces = [new("orders", 1, [.. Three]) { PreferredLeaders = [Three[0]], MaxShardBytes = 1 << 20 }],
+            Keyspaces = [new("orders", 1, [.. Three]) { PreferredLeaders = [Three[0]], MaxShardBytes = 1 << 20, HasTransactions = true }],
             Details = Details,
         };
         var before = whole.Take();
