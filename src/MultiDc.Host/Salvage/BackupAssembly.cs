@@ -2,6 +2,7 @@ using System.Globalization;
 using MultiDc.Backup;
 using MultiDc.Host.Backups;
 using MultiDc.Host.Stores;
+using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Host.Salvage;
 
@@ -55,9 +56,16 @@ internal sealed class BackupAssembly(
     private IEnumerable<BackupEntry> Merge(KeyspacePlan plan)
     {
         var heads = new PriorityQueue<IEnumerator<BackupEntry>, ReadOnlyMemory<byte>>(OverlaidState.KeyOrder);
-        foreach (var copy in plan.Shards.Select(static shard => shard.Copy).OfType<Survivor>())
+        foreach (var shard in plan.Shards.Where(static shard => shard.Copy is not null))
         {
-            Advance(EntriesOf(plan, copy).GetEnumerator());
+            var copy = shard.Copy!;
+            var changed = shard.Committed.SelectMany(static intent => intent.Keys).Select(static key => new ReadOnlyMemory<byte>(key))
+                .ToHashSet(ByteMemoryComparer.Instance);
+            Advance(EntriesOf(plan, copy, copy.Replica.Keys).Where(entry => !changed.Contains(entry.Key)).GetEnumerator());
+            foreach (var intent in shard.Committed)
+            {
+                Advance(EntriesOf(plan, copy, intent.Entries).GetEnumerator());
+            }
         }
 
         while (heads.TryDequeue(out var shard, out _))
@@ -76,7 +84,8 @@ internal sealed class BackupAssembly(
         }
     }
 
-    private IEnumerable<BackupEntry> EntriesOf(KeyspacePlan plan, Survivor copy) => files[copy.File].Read(copy.Replica).Select(
-        entry => plan.Keyspace.ShardOf(entry.Key.Span).Number == copy.Address.Shard.Number ? entry
+    private IEnumerable<BackupEntry> EntriesOf(KeyspacePlan plan, Survivor copy, SalvagedKeys keys) =>
+        files[copy.File].Read(copy.Replica with { Keys = keys }).Select(entry =>
+            plan.Keyspace.ShardOf(entry.Key.Span).Number == copy.Address.Shard.Number ? entry
             : throw new BackupDamagedException($"{copy.Address} in {copy.File} has keys of other shards: it is of another system"));
 }

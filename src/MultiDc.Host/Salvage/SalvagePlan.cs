@@ -10,7 +10,11 @@ internal sealed record Survivor(string File, ReplicaAddress Address, SalvagedRep
 /// <summary>What is left of a shard.</summary>
 /// <param name="Shard">The shard.</param>
 /// <param name="Copy">The copy that is taken. Null if none has survived.</param>
-internal sealed record ShardPlan(ShardId Shard, Survivor? Copy);
+internal sealed record ShardPlan(ShardId Shard, Survivor? Copy)
+{
+    /// <summary>The intents of the copy that are applied.</summary>
+    public IReadOnlyList<SalvagedIntent> Committed { get; init; } = [];
+}
 
 /// <summary>A keyspace of which at least one shard has survived. With registers, the shards are those of its acceptors.</summary>
 internal sealed record KeyspacePlan(KeyspaceDescriptor Keyspace, IReadOnlyList<ShardPlan> Shards);
@@ -82,7 +86,11 @@ internal sealed class SalvagePlan
             return;
         }
 
-        keyspaces.Add(new(keyspace, shards));
+        // The shards know it even if the ring is old or lost.
+        var hasTransactions = keyspace.HasTransactions || shards.Any(static shard => shard.Copy?.Replica.Transactions is not null);
+        var intents = new IntentPlan(shards);
+        keyspaces.Add(new(keyspace with { HasTransactions = hasTransactions }, [.. shards.Select(intents.Resolve)]));
+        notes.AddRange(shards.SelectMany(intents.Describe));
         foreach (var (shard, copy) in shards)
         {
             if (copy is null)

@@ -38,6 +38,10 @@ internal sealed class SalvageReport(SalvagePlan plan, BackupManifest backup)
             $"backup {backup.Id}: {Counted.Of(backup.Keys, "key")} of {Counted.Of(backup.Keyspaces.Count, "keyspace")}, "
             + $"{Counted.Of(backup.Access?.Count ?? 0, "role")}{(plan.Gaps.Count > 0 ? ", INCOMPLETE" : "")}");
         output.WriteLine("Writes after the last entry of a shard are lost, even if they were acknowledged");
+        if (plan.Keyspaces.Any(static one => one.Keyspace.HasTransactions))
+        {
+            output.WriteLine("Transactions of the last moments can be torn, also some that are not named above");
+        }
 
         static string Cell(object? value) => value is null ? "-" : Convert.ToString(value, CultureInfo.InvariantCulture)!;
     }

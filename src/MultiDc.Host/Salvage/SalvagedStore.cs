@@ -48,6 +48,9 @@ internal sealed record SalvagedReplica(string Name, SalvagedKind Kind, ulong Las
     /// <summary>The time that each lease and deadline had left at most, in milliseconds.</summary>
     public IReadOnlyDictionary<ulong, ulong> Leases { get; init; } = new Dictionary<ulong, ulong>();
 
+    /// <summary>Null if its shard has never taken part in a transaction.</summary>
+    public SalvagedTransactions? Transactions { get; init; }
+
     /// <summary>The number of shards of its keyspace, if its range tells that.</summary>
     public int? ShardCount { get; init; }
 

@@ -64,7 +64,8 @@ internal sealed class StoreSalvage(IStoppedStore store, SalvageWriter file, Prog
 
     private async Task<SalvagedReplica> SalvageAsync(ReplicaAddress address, StoredReplica stored)
     {
-        var replayed = await ReplayedReplica.OfAsync(store, stored, cancellationToken).ConfigureAwait(false);
+        var transactions = new TransactionSalvage(stored.LogStart.LastIncluded);
+        var replayed = await ReplayedReplica.OfAsync(store, stored, transactions.Note, cancellationToken).ConfigureAwait(false);
         var (state, last, members) = (replayed.State, replayed.Last, replayed.Configuration);
         var shard = await records.GetDescriptorAsync(address).ConfigureAwait(false);
         var member = await records.GetMemberAsync(address).ConfigureAwait(false);
@@ -97,13 +98,22 @@ internal sealed class StoreSalvage(IStoppedStore store, SalvageWriter file, Prog
                 : !members.IsVoter(member.Id) ? "it was still being filled, or had left its group"
                 : null,
         };
-        return address.Shard == ShardId.Ring
-            ? replica with { Ring = ValueOf(state, RingShard.Key), Access = ValueOf(state, AccessKeeper.Key) }
-            : replica with
-            {
-                Keys = file.Add(EntriesOf(address, state)),
-                Leases = StateRows.ReadTimesLeft(state.Rows),
-            };
+        if (address.Shard == ShardId.Ring)
+        {
+            return replica with { Ring = ValueOf(state, RingShard.Key), Access = ValueOf(state, AccessKeeper.Key) };
+        }
+
+        replica = replica with { Keys = file.Add(EntriesOf(address, state)), Leases = StateRows.ReadTimesLeft(state.Rows) };
+        try
+        {
+            // The keys of intents can have other deadlines.
+            return await transactions.CompleteAsync(replayed, shard?.Range, file).ConfigureAwait(false) is not { } open ? replica
+                : replica with { Transactions = open, Leases = replica.Leases.Union(StateRows.ReadTimesLeft(state.Rows)).ToDictionary() };
+        }
+        catch (Exception exception) when (exception is StoreCorruptedException or FormatException)
+        {
+            return replica with { Damage = replica.Damage ?? $"its open transactions cannot be read: {exception.Message}" };
+        }
     }
 
     private IEnumerable<BackupEntry> EntriesOf(ReplicaAddress address, OverlaidState state)

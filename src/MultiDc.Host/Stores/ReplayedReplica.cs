@@ -17,7 +17,9 @@ namespace MultiDc.Host.Stores;
 internal sealed record ReplayedReplica(
     OverlaidState State, EntryId Last, GroupConfiguration Configuration, bool HasWithheldEntries, string? Problem)
 {
-    public static async Task<ReplayedReplica> OfAsync(IStoppedStore store, StoredReplica replica, CancellationToken cancellationToken)
+    /// <summary>Replays a replica. <paramref name="onEntry"/> gets each entry of the log that the state then contains.</summary>
+    public static async Task<ReplayedReplica> OfAsync(
+        IStoppedStore store, StoredReplica replica, Action<LogEntry>? onEntry, CancellationToken cancellationToken)
     {
         var state = new OverlaidState(store, replica);
         var (last, configuration) = (replica.LogStart.LastIncluded, replica.LogStart.Configuration);
@@ -47,6 +49,7 @@ internal sealed record ReplayedReplica(
                     await machine.ApplyAsync([entry]).ConfigureAwait(false);
                 }
 
+                onEntry?.Invoke(entry);
                 (last, configuration) = (entry.Id, members);
                 isWithheld |= entry.Kind == EntryKind.WithheldCommand;
             }

@@ -42,7 +42,7 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
             if (withState)
             {
                 // This does not block: a stopped store answers on the caller's thread.
-                var replayed = ReplayedReplica.OfAsync(store, replica, cancellationToken).GetAwaiter().GetResult();
+                var replayed = ReplayedReplica.OfAsync(store, replica, null, cancellationToken).GetAwaiter().GetResult();
                 foreach (var row in replayed.State.Rows(default, null))
                 {
                     WriteRow(output, name, row);
@@ -101,6 +101,19 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
             return;
         }
 
+        if (command is StoredForgetting forgetting)
+        {
+            json.WriteString("op", "forgetDecisions");
+            json.WriteStartArray("attempts");
+            foreach (var attempt in forgetting.Attempts)
+            {
+                json.WriteStringValue(attempt.ToString());
+            }
+
+            json.WriteEndArray();
+            return;
+        }
+
         if (command is not StoredWrite write)
         {
             json.WriteString("op", "openSession");
@@ -123,7 +136,8 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
             json.WriteString("type", content switch
             {
                 StoredEntry => "key", StoredSession => "session", StoredGuard => "guard", StoredLease => "lease",
-                StoredBoundKey => "boundKey", StoredClock => "clock", _ => "row",
+                StoredBoundKey => "boundKey", StoredClock => "clock", StoredTransactionMark => "transactionMark",
+                StoredIntent => "intent", StoredDecision => "decision", _ => "row",
             });
             json.WriteString("replica", replica.Value);
             switch (content)
@@ -170,6 +184,17 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
                     json.WriteNumber("token", guard.Token);
                     json.WriteNumber("raisedAt", guard.RaisedAt.Value);
                     break;
+                case StoredIntent intent:
+                    json.WriteString("attempt", intent.Attempt.ToString());
+                    json.WriteNumber("preparedAt", intent.PreparedAt.Value);
+                    StoredOperationJson.WriteBody(json, intent.Part);
+                    break;
+                case StoredDecision { Decision: var decision }:
+                    json.WriteString("attempt", decision.Attempt.ToString());
+                    StoredOperationJson.WriteShards(json, decision.Participants);
+                    break;
+                case StoredTransactionMark:
+                    break;
                 default:
                     json.WriteBase64String("rowBase64", row.Key.Span);
                     json.WriteBase64String("valueBase64", row.Value.Span);
@@ -179,7 +204,7 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
     }
 
     /// <summary>Returns null if this version cannot read the content. It is then exported as bytes.</summary>
-    private static StoredContent? Read(Func<StoredContent> read)
+    public static StoredContent? Read(Func<StoredContent> read)
     {
         try
         {

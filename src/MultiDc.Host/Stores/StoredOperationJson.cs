@@ -1,6 +1,7 @@
 using System.Text.Json;
 using MultiDc.CommandLine.Output;
 using MultiDc.Grains;
+using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Host.Stores;
 
@@ -22,6 +23,10 @@ internal static class StoredOperationJson
         KeepAliveOperation => "keepAlive",
         RevokeLeaseOperation => "revokeLease",
         FenceOperation => "fence",
+        PrepareOperation => "prepare",
+        DecideOperation => "decide",
+        FinishOperation => "finish",
+        AskOperation => "ask",
         _ => throw new System.Diagnostics.UnreachableException(),
     };
 
@@ -34,8 +39,24 @@ internal static class StoredOperationJson
             json.WriteNumber("token", guard.Token);
         }
 
+        if (operation is TransactionStep step)
+        {
+            json.WriteString("attempt", step.Attempt.ToString());
+        }
+
         switch (operation)
         {
+            case PrepareOperation prepare:
+                WriteBody(json, prepare.Part);
+                break;
+            case DecideOperation decide:
+                WriteShards(json, decide.Participants);
+                json.WriteString("vote", JsonNamingPolicy.CamelCase.ConvertName(decide.Vote.ToString()));
+                WriteBody(json, decide.Part);
+                break;
+            case FinishOperation finish:
+                json.WriteBoolean("commit", finish.IsCommit);
+                break;
             case PutOperation { Lease.IsNone: false } bound:
                 json.WriteNumber("lease", bound.Lease.Value);
                 JsonLine.WriteBytes(json, "value", bound.Value.Span);
@@ -90,6 +111,17 @@ internal static class StoredOperationJson
         foreach (var lease in leases)
         {
             json.WriteNumberValue(lease.Value);
+        }
+
+        json.WriteEndArray();
+    }
+
+    public static void WriteShards(Utf8JsonWriter json, IEnumerable<int> participants)
+    {
+        json.WriteStartArray("participants");
+        foreach (var shard in participants)
+        {
+            json.WriteNumberValue(shard);
         }
 
         json.WriteEndArray();

@@ -12,6 +12,7 @@ public sealed class KeyValueContentCheck : IStoredContentCheck
 
     private readonly Dictionary<ReplicaName, KeyRange> ranges = [];
     private readonly HashSet<LogIndex> sessionUses = [];
+    private readonly HashSet<ReplicaName> marked = [];
     private ReplicaName sessionsOf;
 
     /// <inheritdoc/>
@@ -45,6 +46,14 @@ public sealed class KeyValueContentCheck : IStoredContentCheck
             ? $"lease {lease.Lease} was renewed at index {lease.RenewedAt} and has {lease.Keys} keys, but applied is {applied}"
             : null,
         StoredClock => null,
+        StoredTransactionMark => NoteMark(replica),
+
+        // The mark's row comes first. A silo reads the others only if it is there.
+        StoredIntent or StoredDecision when !marked.Contains(replica) => "the shard has an open transaction, but not the mark for those",
+        StoredIntent intent => ProblemOf(replica, applied, intent),
+        StoredDecision { Decision: var (attempt, participants) } => participants.IsEmpty || participants.Contains(attempt.Decider)
+            ? $"the decision of transaction {attempt} names the shards [{string.Join(", ", participants)}] as the others"
+            : null,
         StoredBoundKey bound when KeyExpiry.IsDeadline(bound.Lease) => null,
         StoredBoundKey bound => bound.Lease.IsNone || bound.Lease.Value > applied.Value ? $"a key is bound to lease {bound.Lease}, but applied is {applied}" : null,
         StoredGuard guard => guard.RaisedAt.Value == 0 || guard.RaisedAt > applied ? $"guard '{guard.Name}' was raised at index {guard.RaisedAt}, but applied is {applied}" : null,
@@ -80,6 +89,19 @@ public sealed class KeyValueContentCheck : IStoredContentCheck
             : !sessionUses.Add(session.LastUsedAt) ? $"session {opened} was used at index {used}, and so was another"
             : sessionUses.Count == KeyValueStateMachine.MaxSessions + 1 ? $"there are more than {KeyValueStateMachine.MaxSessions} sessions"
             : null;
+    }
+
+    private string? ProblemOf(ReplicaName replica, LogIndex applied, StoredIntent intent) =>
+        intent.PreparedAt.Value == 0 || intent.PreparedAt > applied
+            ? $"transaction {intent.Attempt} was prepared at index {intent.PreparedAt}, but applied is {applied}"
+        : ranges.TryGetValue(replica, out var range) && !intent.Part.Keys.All(key => range.Contains(key.Span))
+            ? $"a key of transaction {intent.Attempt} is not in the range of this shard"
+        : null;
+
+    private string? NoteMark(ReplicaName replica)
+    {
+        marked.Add(replica);
+        return null;
     }
 
     private static string? Judged(Func<string?> judge)

@@ -15,6 +15,9 @@ public abstract record StoredContent
         var key when StateRows.IsBoundKeyRow(key) => BoundKeyOf(StateRows.BoundKeyOfRow(row.Key), row.Value.Span),
         var key when key.SequenceEqual(StateRows.ClockKey.Span) => new StoredClock(StateRows.DecodeClock(row.Value.Span)),
         var key when StateRows.IsGuardRow(key) => GuardOf(StateRows.NameOfGuardRow(key), StateRows.DecodeGuard(row.Value.Span)),
+        var key when StateRows.IsIntentRow(key) => IntentOf(StateRows.AttemptOfRow(row.Key), StateRows.DecodeIntent(row.Value)),
+        var key when StateRows.IsDecisionRow(key) => new StoredDecision(StateRows.DecodeDecision(row)),
+        _ when StateRows.IsTransactionMark(row) => new StoredTransactionMark(),
         var key => SessionOf(StateRows.SessionOfRow(key), StateRows.DecodeSession(row.Value.Span), StateRows.DecodeAnswer(row.Value)),
     };
 
@@ -25,6 +28,7 @@ public abstract record StoredContent
         OpenSessionCommand => new StoredSessionOpening(),
         ExpireLeasesCommand expire => new StoredLeaseExpiry([.. expire.Leases.Select(static lease => lease.Lease)]),
         ExpireKeysCommand expire => new StoredKeyExpiry(expire.ClockMilliseconds!.Value),
+        ForgetDecisionsCommand forget => new StoredForgetting(forget.Attempts),
         WriteCommand write => new StoredWrite(write.Session, write.Sequence, write.Operation),
         _ => throw new System.Diagnostics.UnreachableException(),
     };
@@ -36,6 +40,9 @@ public abstract record StoredContent
         StateRows.CheckBound(row);
         return new(bound.Lease, bound.Key);
     }
+
+    private static StoredIntent IntentOf(AttemptId attempt, (LogIndex PreparedAt, BatchOperation Part) row) =>
+        new(attempt, row.PreparedAt, row.Part);
 
     private static StoredGuard GuardOf(string name, GuardRecord record) => new(name, record.Token, record.RaisedAt);
 
@@ -54,6 +61,7 @@ public abstract record StoredContent
             SessionOutcome.FencingTokenStale => StoredOutcome.FencingTokenStale,
             SessionOutcome.LimitReached => StoredOutcome.LimitReached,
             SessionOutcome.LeaseNotFound => StoredOutcome.LeaseNotFound,
+            SessionOutcome.TooManyTransactions => StoredOutcome.TooManyTransactions,
             _ => throw new System.Diagnostics.UnreachableException(),
         },
         record.OutcomeRevision,
@@ -82,7 +90,7 @@ public sealed record StoredGuard(string Name, ulong Token, LogIndex RaisedAt) : 
 
 /// <summary>A row: a lease.</summary>
 /// <param name="Lease">The lease.</param>
-/// <param name="Ttl">The time to live after each renewal.</param>
+/// <param name="Ttl">The time to live after each renewal. Zero: it has expired, and ends when no transaction holds its keys.</param>
 /// <param name="RenewedAt">The index of its last renewal.</param>
 /// <param name="Keys">The number of keys that are bound to it.</param>
 public sealed record StoredLease(LeaseId Lease, TimeSpan Ttl, LogIndex RenewedAt, int Keys) : StoredContent;
@@ -137,4 +145,7 @@ public enum StoredOutcome
 
     /// <summary>The lease did not exist.</summary>
     LeaseNotFound,
+
+    /// <summary>A shard had no room for another transaction.</summary>
+    TooManyTransactions,
 }

@@ -37,6 +37,12 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
     /// <summary>Called before a shard tells its revision.</summary>
     public Action BeforeRevision { get; set; } = static () => { };
 
+    /// <summary>Called before a cut is searched.</summary>
+    public Action BeforeCut { get; set; } = static () => { };
+
+    /// <summary>For each cut that was asked for, the names of its keyspaces.</summary>
+    public List<string> Cuts { get; } = [];
+
     /// <summary>Called before a shard tells the state of a lease.</summary>
     public Action BeforeLease { get; set; } = static () => { };
 
@@ -133,6 +139,15 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
         return TakeFailure() is { } failure
             ? Task.FromResult<ReadResult>(new ReadRejected(failure, "no leader"))
             : plain.GetAsync(keyspace, key, level, timeout, cancellationToken);
+    }
+
+    Task<KeyspaceCut> IMultiDcClient.FindCutAsync(IEnumerable<string> keyspaces, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        Cuts.Add(string.Join(' ', keyspaces));
+        BeforeCut();
+        return TakeFailure() is { } failure
+            ? Task.FromResult(new KeyspaceCut([], default, new(failure, "no leader")))
+            : plain.FindCutAsync(keyspaces, timeout, cancellationToken);
     }
 
     async Task<LeaseReply> IMultiDcClient.GetLeaseAsync(

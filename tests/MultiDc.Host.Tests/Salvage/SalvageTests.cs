@@ -13,7 +13,7 @@ using MultiDc.Storage;
 namespace MultiDc.Host.Tests.Salvage;
 
 /// <summary>Export, salvage and assembly of what killed silos of the releases left. Golden/make.sh says what the stores have.</summary>
-public sealed class SalvageTests : IDisposable
+public sealed partial class SalvageTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();
 

@@ -1,0 +1,142 @@
+using Microsoft.Extensions.Time.Testing;
+using MultiDc.Grains;
+using MultiDc.Ring;
+using MultiDc.Testing.Time;
+
+namespace MultiDc.Client.Tests;
+
+/// <summary>The search for a cut of two keyspaces, with shards that answer as each test says. Each round takes 100 ms.</summary>
+public sealed class CutSearchTests
+{
+    private static readonly KeyspaceDescriptor[] Keyspaces = [new("bank", 2, []), new("shop", 1, [])];
+    private readonly FakeTimeProvider time = new();
+    private readonly List<(CutStep Step, DateTimeOffset At)> rounds = [];
+    private readonly List<string> resumed = [];
+    private Func<ShardId, CutStep, ScanReply> answer = static (_, _) => Look(1, 1);
+
+    private bool IsPaused => rounds.FindLast(static round => round.Step != CutStep.Look).Step == CutStep.Pause;
+
+    private int Pauses => rounds.Count(static round => round.Step == CutStep.Pause);
+
+    [Fact]
+    public async Task Quiet_keyspaces_take_two_rounds_and_no_pause_even_if_their_logs_grow()
+    {
+        answer = (shard, _) => Look((shard.Keyspace == "shop" ? 300 : 100 * (shard.Number + 1)) + rounds.Count, 7);
+        var cut = await FindAsync();
+
+        Assert.Equal([CutStep.Look, CutStep.Look], rounds.Select(static round => round.Step));
+        Assert.Equal([WatchToken.OfAllShards("bank", [new(101), new(201)]), WatchToken.OfAllShards("shop", [new(301)])], cut.Revisions);
+        Assert.Equal(rounds[1].At, cut.At);
+    }
+
+    [Fact]
+    public async Task A_change_between_two_rounds_and_an_intent_each_cost_more_rounds()
+    {
+        answer = (shard, _) => shard != new ShardId("bank", 1) ? Look(5, 5) : rounds.Count switch
+        {
+            1 => Look(10, 10),
+            2 => Look(11, 11),
+            3 => Look(12, null),
+            _ => Look(13, 13),
+        };
+
+        Assert.Equal(13UL, (await FindAsync()).Revisions[0].RevisionOf(1)!.Value.Value);
+        Assert.Equal((5, 0), (rounds.Count, Pauses));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Busy_keyspaces_are_paused_until_a_pause_works_with_a_rest_in_between(int working)
+    {
+        answer = (_, _) => IsPaused && Pauses == working ? Look(1000, 1000) : Look(rounds.Count, rounds.Count);
+        var cut = await FindAsync();
+
+        Assert.Equal(1000UL, cut.Revisions[1].RevisionOf(0)!.Value.Value);
+        Assert.Equal((working, 3 * working, CutStep.Resume), (Pauses, resumed.Count, rounds[^1].Step));
+        var begun = rounds.Where(static round => round.Step == CutStep.Pause).Select(static round => round.At).ToArray();
+        Assert.All(begun.Zip(begun.Skip(1)), static pair => Assert.True(pair.Second - pair.First >= Cut.MaxPause * (1 + Cut.RestsOfPause)));
+    }
+
+    [Fact]
+    public async Task A_shard_that_keeps_an_intent_is_named()
+    {
+        answer = static (shard, _) => Look(5, shard.Keyspace == "shop" ? null : 5);
+        var cut = await FindAsync();
+
+        Assert.Equal((RejectionReason.Unavailable, CutSearch.MostPauses, false), (cut.Rejection!.Reason, Pauses, IsPaused));
+        Assert.Contains("shard shop/0 has unfinished transactions", cut.Rejection.Detail, StringComparison.Ordinal);
+        Assert.Empty(cut.Revisions);
+    }
+
+    [Fact]
+    public async Task Nothing_is_paused_while_a_shard_has_no_leader()
+    {
+        answer = (shard, _) => shard.Number == 1 ? Refused(RejectionReason.Unavailable) : Look(rounds.Count, rounds.Count);
+
+        Assert.Equal("shard bank/1: no", (await FindAsync()).Rejection!.Detail);
+        Assert.Equal(0, Pauses);
+    }
+
+    [Fact]
+    public async Task A_missing_right_is_named_and_the_other_keyspace_goes_on()
+    {
+        answer = (shard, step) =>
+            step != CutStep.Look && shard.Keyspace == "shop" ? Refused(RejectionReason.AccessDenied) : Look(rounds.Count, rounds.Count);
+        var refusal = (await FindAsync()).Rejection!;
+
+        Assert.Equal(RejectionReason.AccessDenied, refusal.Reason);
+        Assert.Contains("the right 'write' on all of keyspace 'shop'", refusal.Detail, StringComparison.Ordinal);
+        Assert.Equal(["bank/0", "bank/1"], resumed);
+    }
+
+    [Fact]
+    public async Task A_cancelled_search_ends_its_pause()
+    {
+        using var stop = new CancellationTokenSource();
+        answer = (_, step) =>
+        {
+            if (step == CutStep.Pause)
+            {
+                stop.Cancel();
+            }
+
+            return Look(rounds.Count, rounds.Count);
+        };
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => FindAsync(stop.Token));
+        Assert.Equal(3, resumed.Count);
+    }
+
+    private static ScanReply Look(int revision, int? unchangedSince) =>
+        new([], false, null, new((ulong)revision)) { UnchangedSince = unchangedSince is { } since ? new((ulong)since) : null };
+
+    private static ScanReply Refused(RejectionReason reason) => new([], false, new(reason, "no"));
+
+    private async Task<KeyspaceCut> FindAsync(CancellationToken cancellationToken = default)
+    {
+        var search = new CutSearch(Keyspaces, AskAsync, time, static () => 0.5);
+        return (await time.DriveAsync(() => search.RunAsync(TimeSpan.FromSeconds(5), cancellationToken), TimeSpan.FromMinutes(2))).Result;
+    }
+
+    private Task<ScanReply> AskAsync(KeyspaceDescriptor keyspace, int number, CutStep step, TimeSpan timeout, CancellationToken stop)
+    {
+        if (stop.IsCancellationRequested)
+        {
+            return Task.FromCanceled<ScanReply>(stop);
+        }
+
+        if ((keyspace.Name, number) == ("bank", 0))
+        {
+            rounds.Add((step, time.GetUtcNow()));
+            time.Advance(TimeSpan.FromMilliseconds(100));
+        }
+
+        if (step == CutStep.Resume)
+        {
+            resumed.Add(keyspace.ShardAt(number).ToString());
+        }
+
+        return Task.FromResult(answer(keyspace.ShardAt(number), step));
+    }
+}
