@@ -58,8 +58,8 @@ public sealed class TransferBackupTests
 
         // The last transfers may still be finishing.
         await cluster.WaitAsync(
-            "the reader's backup", () => reader.RunAsync("create", "--timeout", "60"), static ended => ended.ExitCode == 0,
-            static ended => ended.Error);
+            "the reader's backup", () => reader.RunAsync("create", "--keyspace", "default", "--timeout", "60"),
+            static ended => ended.ExitCode == 0, static ended => ended.Error);
         Assert.Equal((0, true), (BalancesOf(reader).Sum(), reader.Newest.IsExact));
     }
 
