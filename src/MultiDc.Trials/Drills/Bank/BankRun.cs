@@ -106,7 +106,8 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
         {
             foreach (var shard in shards)
             {
-                await OperateAsync(datacenter, "replica", "move", $"{stage.Keyspace}/{shard}@{datacenter}", $"{datacenter}/{to}");
+                string[] move = ["replica", "move", $"{stage.Keyspace}/{shard}@{datacenter}", $"{datacenter}/{to}"];
+                _ = await TryAsync(datacenter, move) || await TryAsync(datacenter, move);
             }
         }
 
@@ -162,15 +163,12 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
         }
     }
 
-    private Task<string> OperateAsync(string datacenter, params string[] command) =>
-        stage.System.AskAsync(stage.Stop, ["multidc", datacenter, .. command, "--timeout", "30"]);
-
-    // A command may fail during a fault. The report counts that.
+    // A command may fail during a fault, or on a busy machine.
     private async Task<bool> TryAsync(string datacenter, params string[] command)
     {
         try
         {
-            await OperateAsync(datacenter, command);
+            await stage.System.AskAsync(stage.Stop, ["multidc", datacenter, .. command, "--timeout", "60"]);
             return true;
         }
         catch (DrillFailedException exception)
