@@ -70,6 +70,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await ReplaceAsync("dc1", earlier);
         await ReplaceAsync("dc3", Release.Today);
         await RegisterSteps.RequireRefusedCreationAsync(system);
+        await TransactionSteps.RequireRefusalAsync(system);
         await ReplaceAsync("dc1", Release.Today);
         await Task.WhenAll(then.CloseInputAsync(), now.CloseInputAsync());
 
@@ -81,6 +82,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
 
         await TourAsync(system, earlier, "dc2");
         await TourAsync(system, Release.Today, "dc3");
+        await TransactionSteps.TurnOnAndUseAsync(system);
         await RegisterSteps.CreateAndUseAsync(system);
         system.Dispose();
         system.Delete();

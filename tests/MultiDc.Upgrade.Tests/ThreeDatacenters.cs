@@ -82,9 +82,6 @@ internal sealed class ThreeDatacenters : IDisposable
         await StartAsync(datacenter, release);
     }
 
-    /// <summary>What the present silo of a datacenter has logged.</summary>
-    public string LogOf(string datacenter) => silos[datacenter].Said;
-
     /// <summary>Runs the command line of a release, as a client in that datacenter.</summary>
     public async Task<(int ExitCode, string Said)> RunAsync(Release release, string datacenter, params string[] command)
     {
