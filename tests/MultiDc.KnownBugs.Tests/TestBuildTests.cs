@@ -21,14 +21,16 @@ public sealed class TestBuildTests(ITestOutputHelper output)
         Assert.Empty(await new RecordCheck(new(build)).FindProblemsAsync(awake, jobs: 2));
     }
 
-    // A seed of registers takes milliseconds. So these are looked for anew, and a change of the product may move their first seeds.
-    [Fact]
-    public async Task Every_bug_of_registers_is_found()
+    // These seeds take milliseconds. So the bugs are looked for anew, and a change of the product may move their first seeds.
+    [Theory]
+    [InlineData(KnownBugFile.Registers)]
+    [InlineData(KnownBugFile.Transactions)]
+    public async Task Every_bug_of_a_small_world_is_found(string world)
     {
         var (build, bugs) = await MakeAsync();
-        Assert.Contains(bugs, static bug => bug.IsOfRegisters);
+        Assert.Contains(bugs, bug => bug.World == world);
         await Parallel.ForEachAsync(
-            bugs.Where(static bug => bug.IsOfRegisters), new ParallelOptions { MaxDegreeOfParallelism = 2 },
+            bugs.Where(bug => bug.World == world), new ParallelOptions { MaxDegreeOfParallelism = 2 },
             async (bug, _) => Assert.True((await new Hunter(build).HuntAsync(bug, seeds: 10_000)).IsFound, $"{bug.Name} is not found"));
     }
 

@@ -20,7 +20,7 @@ internal sealed partial class Hunter(TestBuild build)
         }
 
         var failures = Path.Combine(build.Folder, "failures", bug.Id);
-        string[] options = bug.IsOfRegisters ? [] : ["--again-one-in", "0", "--out", failures];
+        string[] options = bug.World is not null ? [] : ["--again-one-in", "0", "--out", failures];
         var (code, said) = await SimulateAsync(
             bug, isAwake: true, TimeSpan.FromSeconds(60 + (3 * seeds)),
             ["sweep", "--first", $"{bug.FirstSeed}", "--seeds", $"{seeds}", "--failures", "1", .. options]);
@@ -53,7 +53,7 @@ internal sealed partial class Hunter(TestBuild build)
 
     private async Task<(int Code, string Said)> SimulateAsync(KnownBugFile bug, bool isAwake, TimeSpan limit, params string[] arguments)
     {
-        string[] simulator = bug.IsOfRegisters ? [build.Simulator, "registers"] : [build.Simulator];
+        string[] simulator = bug.World is { } world ? [build.Simulator, world] : [build.Simulator];
         return await Child.RunAsync("dotnet", [.. simulator, .. arguments], build.Folder, isAwake ? bug.Id : null, limit);
     }
 

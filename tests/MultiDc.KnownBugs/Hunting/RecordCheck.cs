@@ -32,5 +32,5 @@ internal sealed class RecordCheck(Hunter hunter)
         bug.Seed is { } seed ? hunter.RunAsync(bug, seed, isAwake) : hunter.TestAsync(bug, isAwake);
 
     private static string Where(KnownBugFile bug) =>
-        bug.Seed is { } seed ? $"seed {seed}{(bug.IsOfRegisters ? " of registers" : "")}" : $"{bug.TestProject} {bug.TestFilter}";
+        bug.Seed is { } seed ? $"seed {seed}{(bug.World is { } world ? $" of {world}" : "")}" : $"{bug.TestProject} {bug.TestFilter}";
 }

@@ -14,7 +14,7 @@ internal sealed record Edit(string Path, string Find, string Put);
 /// bug: 04
 /// pitfall: the leader commits an entry of an earlier term by counting
 /// mistake: what somebody would write
-/// shown by: simulation            (or: registers, for their simulation; or: the path of a test project, and a filter for its tests)
+/// shown by: simulation            (or: registers, or: transactions; or: the path of a test project, and a filter for its tests)
 /// seeds from: 10001               (where the hunt begins, when it takes clients that earlier seeds do not have)
 /// seed: 3                         (the first seed that finds it; written by "sweep --record")
 /// check: CommitIsHeld             (what found it)
@@ -28,8 +28,10 @@ internal sealed record Edit(string Path, string Find, string Put);
 /// </summary>
 internal sealed class KnownBugFile
 {
+    public const string Registers = "registers";
+    public const string Transactions = "transactions";
+
     private const string Simulation = "simulation";
-    private const string Registers = "registers";
 
     private KnownBugFile(string file, string[] lines)
     {
@@ -54,14 +56,15 @@ internal sealed class KnownBugFile
         Mistake = Take(said, "mistake");
         var shownBy = Take(said, "shown by").Split(' ', 2);
         (TestProject, TestFilter) = shownBy is [var project, var filter] ? (project, filter) : (null, null);
-        IsOfRegisters = shownBy is [Registers];
+        World = shownBy is [Registers or Transactions] ? shownBy[0] : null;
         Seed = TakeSeed(said, "seed");
         FirstSeed = TakeSeed(said, "seeds from") ?? 1;
         Check = said.GetValueOrDefault("check");
         NotFound = said.GetValueOrDefault("not found");
         said.Remove("check");
         said.Remove("not found");
-        if (said.Count > 0 || shownBy is [not (Simulation or Registers)] || !Name.StartsWith($"{Id}-", StringComparison.Ordinal))
+        if (said.Count > 0 || shownBy is [not (Simulation or Registers or Transactions)]
+            || !Name.StartsWith($"{Id}-", StringComparison.Ordinal))
         {
             throw new KnownBugException($"{Name}: its name begins with its number, and it says nothing unknown ({string.Join(", ", said.Keys)})");
         }
@@ -93,8 +96,8 @@ internal sealed class KnownBugFile
 
     public string? TestFilter { get; }
 
-    /// <summary>True if the simulation of registers shows it, which has seeds of its own.</summary>
-    public bool IsOfRegisters { get; }
+    /// <summary>The simulator's command for the world that shows it, which has seeds of its own. Null: the world of one group.</summary>
+    public string? World { get; }
 
     /// <summary>The first seed that finds it; null: not known, or tests show it.</summary>
     public ulong? Seed { get; }

@@ -60,7 +60,7 @@ internal sealed class ClientAccess(TransactionWorld world, SimulatedRouter route
         {
             Note(shard, ((Applied)result).Revision);
             (result as AppliedBatch)?.OtherShards?.ToList().ForEach(other => Note(other.Key, other.Value));
-            write.Written.ToList().ForEach(written => seen[written.Key] = written.Value);
+            write.Written.ToList().ForEach(written => See(written.Key, written.Value));
         }
 
         return result;
@@ -110,7 +110,7 @@ internal sealed class ClientAccess(TransactionWorld world, SimulatedRouter route
             return null;
         }
 
-        seen[key] = Math.Max(seen.GetValueOrDefault(key), world.Ledger.CheckRead(key, atLeast, served.Entry, how));
+        See(key, world.Ledger.CheckRead(key, atLeast, served.Entry, how));
         if (key.EntryAt(served.Revision)?.ModifyRevision != served.Entry?.ModifyRevision)
         {
             world.Violations.Report(nameof(FreshReads), $"{how} of {key} tells a revision at which it was otherwise: {served}");
@@ -119,6 +119,8 @@ internal sealed class ClientAccess(TransactionWorld world, SimulatedRouter route
         Note(key.Shard, served.Revision);
         return served;
     }
+
+    private void See(KeyRecord key, int position) => seen[key] = Math.Max(seen.GetValueOrDefault(key), position);
 
     private void Note(int shard, Revision revision) => revisions[shard] = Math.Max(revisions[shard], revision.Value);
 }

@@ -43,9 +43,8 @@ internal sealed class TransactionClient
     {
         while (Now < Length)
         {
-            // Where groups can fall silent, all clients rest for a while.
-            var rests = world.Plan.Node.QuiesceAfterTicks > 0 && Now > 0.4 * Length && Now < 0.6 * Length;
-            await world.DelayAsync(rests ? (0.6 * Length) - Now : random.Around(world.Plan.MeanThinkTime));
+            var rests = world.Plan.HasRest && Now > 0.45 * Length && Now < 0.7 * Length;
+            await world.DelayAsync(rests ? (0.7 * Length) - Now : random.Around(world.Plan.MeanThinkTime));
             await (random.Next(40) switch
             {
                 < 10 => TransactAsync(Some(lists, 1, 3), [.. Some(lists, 0, 3).Select(Append)]),
@@ -139,13 +138,12 @@ internal sealed class TransactionClient
         return served is not null;
     }
 
-    // Takes a lease and binds a key to it. Later it renews or revokes the lease, or leaves it to expire.
+    // Takes a lease and binds a key to it. It revokes the lease during a transaction, renews it later, or leaves it to expire.
     private async Task UseLeaseAsync()
     {
-        if (lease is var (bound, id) && random.OneIn(2))
+        if (lease is var (bound, id) && random.OneIn(3))
         {
-            await access.WriteAsync(
-                random.OneIn(2) ? new KeepAliveOperation(bound.Bytes, [id]) : new RevokeLeaseOperation(bound.Bytes, id), Timeout);
+            await access.WriteAsync(new KeepAliveOperation(bound.Bytes, [id]), Timeout);
             return;
         }
 
@@ -155,6 +153,13 @@ internal sealed class TransactionClient
             lease = (key, new(granted.Revision.Value));
             var put = new PutOperation(key.Bytes, NextValue()) { Lease = lease.Value.Id };
             await (random.OneIn(2) ? access.WriteAsync(put, Timeout) : TransactAsync(Some(items, 1, 2), [put]));
+            if (random.OneIn(3))
+            {
+                var rival = access.WriteAsync(BatchOperation.Of([Compare.Exists(key.Bytes)], [Change(random.Pick(items))]), Timeout);
+                await world.DelayAsync(random.Around(3 * world.Plan.Between.Delay));
+                await access.WriteAsync(new RevokeLeaseOperation(key.Bytes, put.Lease), Timeout);
+                await rival;
+            }
         }
     }
 
@@ -173,7 +178,7 @@ internal sealed class TransactionClient
         ? new DeleteOperation(key.Bytes)
         : new PutOperation(key.Bytes, NextValue()) { Lease = random.OneIn(2) ? KeyExpiry.OfLength(NextTimeToLive(), false) : default };
 
-    private TimeSpan NextTimeToLive() => TimeSpan.FromMilliseconds(random.Next(1_000, 2_500));
+    private TimeSpan NextTimeToLive() => TimeSpan.FromMilliseconds(random.Next(1_000, 2_000));
 
     private byte[] NextValue() => Encoding.ASCII.GetBytes($"{++lastNumber} ");
 }

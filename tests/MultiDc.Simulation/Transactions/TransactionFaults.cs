@@ -162,7 +162,7 @@ internal sealed class TransactionFaults(TransactionWorld world, RunRandom random
         }
     }
 
-    private TimeSpan NextLength() => random.BetweenMilliseconds(20, random.PickOf(500, 2_500, 5_000));
+    private TimeSpan NextLength() => random.BetweenMilliseconds(20, random.PickOf(500, 2_000, 4_000));
 
     private void After(TimeSpan delay, Action action)
     {

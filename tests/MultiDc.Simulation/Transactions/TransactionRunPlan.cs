@@ -11,7 +11,7 @@ internal sealed record TransactionRunPlan
     public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How long clients work and faults begin.</summary>
-    public static readonly TimeSpan Length = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan Length = TimeSpan.FromSeconds(9);
 
     public required RaftNodeOptions Node { get; init; }
 
@@ -51,6 +51,9 @@ internal sealed record TransactionRunPlan
     /// <summary>If true, one replica of each shard that is down when the faults end stays down.</summary>
     public required bool LeavesReplicasDown { get; init; }
 
+    /// <summary>If true, all clients rest for a while, so that groups can fall silent.</summary>
+    public required bool HasRest { get; init; }
+
     public static TransactionRunPlan Draw(RunRandom random)
     {
         var (drift, delay, clients) = (random.PickOf(0, 100, 30_000), random.PickOf(1.0, 5, 15, 40), random.Next(3, 8));
@@ -64,7 +67,7 @@ internal sealed record TransactionRunPlan
                 MaxAppendBytes = random.PickOf(300, 262_144),
                 MaxApplyBytes = random.PickOf(1, 1_048_576),
                 CatchUpEntries = random.PickOf(0, 5, 256),
-                QuiesceAfterTicks = random.PickOf(0, 10, 15),
+                QuiesceAfterTicks = random.PickOf(0, 10, 10, 15),
                 TellCommitAtOnce = random.OneIn(2),
                 SendWhilePersisting = random.OneIn(2),
                 AskQuickestForReads = random.OneIn(2),
@@ -103,10 +106,11 @@ internal sealed record TransactionRunPlan
             ItemsOfShard = random.Next(1, 4),
             Clients = clients,
             MeanThinkTime = clients * random.BetweenMilliseconds(10, random.PickOf(40, 150)),
-            AttemptTimeout = random.BetweenMilliseconds(500, 4_000),
+            AttemptTimeout = random.BetweenMilliseconds(500, 3_000),
             BrokenCallShare = random.PickOf(0, 0.02, 0.1),
-            MeanFaultPause = random.BetweenMilliseconds(700, 4_000),
+            MeanFaultPause = random.BetweenMilliseconds(400, 2_000),
             LeavesReplicasDown = random.OneIn(2),
+            HasRest = random.OneIn(4),
         };
     }
 

@@ -1,0 +1,35 @@
+using MultiDc.Simulation.Transactions;
+using Xunit.Abstractions;
+
+namespace MultiDc.Simulation.Tests;
+
+/// <summary>The product's transactions over three shards.</summary>
+public sealed class TransactionTests(ITestOutputHelper output)
+{
+    private const int QuickSeeds = 20;
+
+    [Fact]
+    public void Fresh_seeds_find_no_violation() => Sweep(SweepTests.First, QuickSeeds);
+
+    [Fact]
+    [Trait("Tier", "cluster")]
+    public void Many_more_fresh_seeds_find_no_violation_reach_every_event_and_kill_a_leader_after_every_step() => Assert.All(
+        Sweep(SweepTests.First + QuickSeeds, 300).Counts.All, static one => Assert.True(one.Count > 0, $"never reached: {one.Name}"));
+
+    [Fact]
+    public void A_seed_gives_the_same_run_twice()
+    {
+        for (var seed = 1UL; seed <= 10; seed++)
+        {
+            Assert.Equal(TransactionRun.Go(seed).Digest, TransactionRun.Go(seed, TextWriter.Null).Digest);
+        }
+    }
+
+    private TransactionSweep Sweep(ulong first, int seeds)
+    {
+        var sweep = TransactionSweep.Go(first, seeds, maxFailures: 1);
+        output.WriteLine($"seeds from {first}\n{sweep}");
+        Assert.True(sweep.Failures.Count == 0, sweep.ToString());
+        return sweep;
+    }
+}
