@@ -52,11 +52,11 @@ internal sealed class TransactionClient
                 < 20 => TransactAsync(Some(items, 1, 3), [.. Some(items, 0, 2).Select(Change)]),
                 < 22 => WriteAsync(Append(random.Pick(lists)), Timeout),
                 < 24 => access.WriteAsync(Change(random.Pick(items)), Timeout),
-                < 27 => GetAsync(random.Pick(world.Ledger.Keys), key => access.GetAsync(key, Timeout)),
-                < 29 => GetAsync(random.Pick(world.Ledger.Keys), access.GetByFollowerAsync),
-                < 31 => access.GetBoundedAsync(random.Pick(world.Ledger.Keys), random.BetweenMilliseconds(20, 500)),
-                < 33 => access.GetInSessionAsync(random.Pick(world.Ledger.Keys)),
-                < 35 => scanner.ScanAsync(random.Next(Shards), Timeout),
+                < 27 => GetAsync(KeyToRead(), key => access.GetAsync(key, Timeout)),
+                < 29 => GetAsync(KeyToRead(), access.GetByFollowerAsync),
+                < 31 => access.GetBoundedAsync(KeyToRead(), random.BetweenMilliseconds(20, 300)),
+                < 33 => access.GetInSessionAsync(KeyToRead()),
+                < 35 => scanner.ScanAsync(KeyToRead().Shard, Timeout),
                 < 39 => UseLeaseAsync(),
                 _ => scanner.CutAsync(pauses: random.OneIn(3), Timeout),
             });
@@ -147,15 +147,20 @@ internal sealed class TransactionClient
             return;
         }
 
-        var key = random.Pick(items);
-        if (await access.WriteAsync(new GrantLeaseOperation(key.Bytes, NextTimeToLive()), Timeout) is Applied granted)
+        var (key, ttl) = (random.Pick(items), NextTimeToLive());
+        if (await access.WriteAsync(new GrantLeaseOperation(key.Bytes, ttl), Timeout) is Applied granted)
         {
+            if (Now + ttl < Length)
+            {
+                world.Events.After(ttl - random.Around(2 * world.Plan.Between.Delay), () => _ = world.WatchAsync(() => RelyOnAsync(key)));
+            }
+
             lease = (key, new(granted.Revision.Value));
             var put = new PutOperation(key.Bytes, NextValue()) { Lease = lease.Value.Id };
             await (random.OneIn(2) ? access.WriteAsync(put, Timeout) : TransactAsync(Some(items, 1, 2), [put]));
             if (random.OneIn(3))
             {
-                var rival = access.WriteAsync(BatchOperation.Of([Compare.Exists(key.Bytes)], [Change(random.Pick(items))]), Timeout);
+                var rival = RelyOnAsync(key);
                 await world.DelayAsync(random.Around(3 * world.Plan.Between.Delay));
                 await access.WriteAsync(new RevokeLeaseOperation(key.Bytes, put.Lease), Timeout);
                 await rival;
@@ -163,9 +168,18 @@ internal sealed class TransactionClient
         }
     }
 
+    // Holds a key with an intent, just when its lease may end.
+    private Task<WriteResult> RelyOnAsync(KeyRecord key) => access.WriteAsync(
+        BatchOperation.Of([Compare.Exists(key.Bytes)], [Change(random.Pick(Array.FindAll(items, other => other.Shard != key.Shard)))]),
+        Timeout);
+
     private void Record(TimeSpan begunAt, WriteResult? outcome, ListStep[] steps) => world.History.Add(new(
         number, begunAt.Ticks * TimeSpan.NanosecondsPerTick, Now.Ticks * TimeSpan.NanosecondsPerTick,
         outcome is Unknown ? OperationResult.Unknown : ClientWrite.IsSuccess(outcome) ? OperationResult.Ok : OperationResult.Fail, steps));
+
+    // A read is most likely to be wrong between a commit and its finish.
+    private KeyRecord KeyToRead() => random.Pick(
+        Array.FindAll(world.Ledger.Keys, static key => key.IsUnfinished) is [_, ..] held && !random.OneIn(4) ? held : world.Ledger.Keys);
 
     private KeyRecord[] Some(KeyRecord[] among, int least, int most) =>
         [.. Enumerable.Range(0, random.Next(least, most + 1)).Select(_ => random.Pick(among)).Distinct()];

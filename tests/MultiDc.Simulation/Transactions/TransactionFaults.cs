@@ -9,6 +9,7 @@ internal sealed class TransactionFaults(TransactionWorld world, RunRandom random
 
     private readonly HashSet<ProtocolStep> traps = [];
     private readonly HashSet<int> shardsWithLoss = [];
+    private bool wantsDetour;
     private bool isStopped;
 
     /// <summary>When the last fault so far ends.</summary>
@@ -33,6 +34,12 @@ internal sealed class TransactionFaults(TransactionWorld world, RunRandom random
     /// <summary>A step has just happened. Without a participant, any other shard stands for one.</summary>
     public void Reached(ProtocolStep step, int decider, int? participant = null)
     {
+        if (step == ProtocolStep.PrepareApplied && wantsDetour && !isStopped && world.LeaderOf(decider) is { } coordinator)
+        {
+            wantsDetour = false;
+            LeadAgain(coordinator);
+        }
+
         if (!traps.Contains(step))
         {
             return;
@@ -49,10 +56,6 @@ internal sealed class TransactionFaults(TransactionWorld world, RunRandom random
         if (random.OneIn(4))
         {
             Cut(one => one == leader.Replica.Endpoint, other => other / Datacenters == leader.Replica.Shard);
-        }
-        else if (isDecider && step <= ProtocolStep.PrepareApplied && random.OneIn(2))
-        {
-            LeadAgain(leader);
         }
         else
         {
@@ -79,7 +82,7 @@ internal sealed class TransactionFaults(TransactionWorld world, RunRandom random
     {
         var replica = random.Pick(world.Replicas);
         var (endpoint, shard) = (replica.Endpoint, replica.Shard);
-        switch (random.Next(20))
+        switch (random.Next(22))
         {
             case 0 or 1:
                 Crash(replica);
@@ -106,6 +109,9 @@ internal sealed class TransactionFaults(TransactionWorld world, RunRandom random
                 break;
             case 8:
                 HandOver(replica);
+                break;
+            case 9 or 10:
+                wantsDetour = true;
                 break;
             default:
                 traps.Add(random.Pick(Steps));
@@ -147,8 +153,8 @@ internal sealed class TransactionFaults(TransactionWorld world, RunRandom random
     // The coordinator gets its votes only when it leads again. The leader in between has told the participants to abort.
     private void LeadAgain(ShardProcess leader)
     {
-        var (replica, away) = (leader.Replica, random.BetweenMilliseconds(700, 1_500));
-        leader.Router.AnswersWaitUntil = world.Events.Now + away + TimeSpan.FromMilliseconds(400);
+        var (replica, away) = (leader.Replica, random.BetweenMilliseconds(650, 1_000));
+        leader.Router.AnswersWaitUntil = world.Events.Now + away + TimeSpan.FromMilliseconds(250);
         HandOver(world.ReplicaAt(replica.Shard, (replica.Endpoint + 1) % Datacenters));
         After(away, () => HandOver(replica));
     }
