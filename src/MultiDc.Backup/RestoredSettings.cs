@@ -38,7 +38,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
         }
 
         var why = "it keeps its own policy";
-        if (!existing.HasKeys && PolicyOf(keyspace).Length == 0)
+        if (!existing.HasKeys && PolicyOf(keyspace with { HasTransactions = false }).Length == 0)
         {
             var change = new KeyspaceChange
             {

@@ -58,15 +58,12 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
         try
         {
             var looks = paused = await AskAllAsync(CutStep.Pause, pause.Remaining, cancellationToken).ConfigureAwait(false);
-            if (Array.FindIndex(paused, IsDenied) is var denied and >= 0)
-            {
-                return KeyspaceCut.Refused(
-                    RejectionReason.AccessDenied,
-                    "keys keep changing, so an exact cut must pause writes for a moment. That needs the right 'write' on all of "
-                        + $"keyspace '{shards[denied].Keyspace.Name}'. Grant it, or try again when nobody writes");
-            }
+            var denied = Array.FindIndex(paused, IsDenied);
 
-            while (pause.Remaining is { Ticks: > 0 } left && looks.All(static look => look.Rejection is null))
+            // Nobody may be writing the keyspaces that the caller may not pause. A few rounds show that.
+            var rounds = denied < 0 ? int.MaxValue : paused.All(IsDenied) ? 0 : 2 * RoundsWithoutPause;
+            while (rounds-- > 0 && pause.Remaining is { Ticks: > 0 } left
+                && looks.All(static look => look.Rejection is null || IsDenied(look)))
             {
                 (var cut, looks) = await LookAgainAsync(looks, left, cancellationToken).ConfigureAwait(false);
                 if (cut is not null)
@@ -75,7 +72,10 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
                 }
             }
 
-            return null;
+            return denied < 0 ? null : KeyspaceCut.Refused(
+                RejectionReason.AccessDenied,
+                "keys keep changing, so an exact cut must pause writes for a moment. That needs the right 'write' on all of "
+                    + $"keyspace '{shards[denied].Keyspace.Name}'. Grant it, or try again when nobody writes");
         }
         finally
         {

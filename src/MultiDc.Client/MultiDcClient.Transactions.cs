@@ -13,7 +13,7 @@ internal sealed partial class MultiDcClient : IHasShardAccess
         KeyspaceDescriptor keyspace, BatchOperation batch, Deadline deadline, CancellationToken cancellationToken)
     {
         // An operator may just have turned transactions on.
-        if (!keyspace.HasTransactions && await ring.RefreshAsync(cancellationToken).ConfigureAwait(false) is { } newest
+        if (!keyspace.HasTransactions && await RefreshInTimeAsync(deadline, cancellationToken).ConfigureAwait(false) is { } newest
             && newest.TryGetKeyspace(keyspace.Name, out var found))
         {
             if (found.Group != keyspace.Group)
@@ -45,6 +45,15 @@ internal sealed partial class MultiDcClient : IHasShardAccess
         }
 
         return result;
+    }
+
+    // Null if no datacenter returns its ring in time.
+    private async Task<RingSnapshot?> RefreshInTimeAsync(Deadline deadline, CancellationToken cancellationToken)
+    {
+        var asking = ring.RefreshAsync(cancellationToken);
+        await ((Task)asking).WaitAsync(deadline.Remaining, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        return asking.IsCompleted ? await asking.ConfigureAwait(false) : null;
     }
 
     private async Task<ReadResult[]> ReadOfShardAsync(

@@ -64,7 +64,7 @@ internal sealed partial class ShopStore(
             var sold = await Task.WhenAll(closed.Articles.Select(async article =>
                 (article, (await ChangeAsync(article, item => new(ShopOutcome.Done, item.WithCheckedOut(cart)), deadline)).Value)));
             var bought = View(cart, true, sold.Select(line => (line.article, line.Value.LineOf(cart).Count)));
-            await TransactAsync(tx => Task.FromResult(PutOrder(tx, bought)), deadline);
+            (await TransactAsync(tx => Task.FromResult(PutOrder(tx, bought)), deadline)).EnsureApplied();
             return (ShopOutcome.Done, bought);
         }
 

@@ -34,6 +34,7 @@ public sealed class BankDrillTests
             Report([Done(BankWork.Audit, 2_000_000_000) with { Sum = 5 }]).Problems());
         Assert.Equal(["the sum is 7 in backup 3, and not 24000"], Report(backups: [24_000, null, 7]).Problems());
         Assert.Equal(["the sum is 24001 at the end, and not 24000"], Report(surplus: 1).Problems());
+        Assert.Equal(["client 100 has failed: no number"], Report([Done(BankWork.Audit, 5) with { Failure = "no number" }]).Problems());
         Assert.Equal(["1 keys stay held, such as list/0/1"], Report(held: ["list/0/1"]).Problems());
     }
 
@@ -53,6 +54,7 @@ public sealed class BankDrillTests
         [
             .. Enum.GetValues<BankWork>().Select(static work => Report(spoil: note => note.Work == work)),
             Report(backups: [24_000, null]),
+            Report(backups: [24_000, null, 24_000]),
             Report(surplus: null),
         ];
         Assert.All(weak, static report => Assert.Equal((false, 0), (report.IsKept, report.Problems().Count)));

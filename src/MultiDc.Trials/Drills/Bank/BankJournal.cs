@@ -35,6 +35,9 @@ internal sealed record BankNote(long Id, BankWork Work, int Client, long Start)
     /// <summary>The sum that an audit has read.</summary>
     public long? Sum { get; init; }
 
+    /// <summary>The exception that has ended the client.</summary>
+    public string? Failure { get; init; }
+
     public ListTransaction ToTransaction() => new(Client, Start, End, Result, [.. Steps.Select(static ListStep (step) =>
         step.Appended is { } number ? new ListAppend(step.Key, number) : new ListRead(step.Key, step.Read!))]);
 }

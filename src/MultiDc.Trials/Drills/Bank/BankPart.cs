@@ -110,12 +110,20 @@ internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
 
     private Task RepeatAsync(int number, ulong seed, Func<int, IRandomSource, Task<bool>> once) => Task.Run(async () =>
     {
-        for (var random = new SeededRandomSource((seed * 1_000_003) + (ulong)number); !isResting;)
+        try
         {
-            if (!await once(number, random))
+            for (var random = new SeededRandomSource((seed * 1_000_003) + (ulong)number); !isResting;)
             {
-                await Task.Delay(Pause);
+                if (!await once(number, random))
+                {
+                    await Task.Delay(Pause);
+                }
             }
+        }
+        catch (Exception exception) when (!isResting)
+        {
+            // This process may be killed before anybody awaits its work.
+            journal.Add(new(Next(), BankWork.Audit, number, Now) { End = Now, Failure = exception.Message });
         }
     });
 

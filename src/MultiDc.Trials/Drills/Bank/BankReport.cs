@@ -16,6 +16,9 @@ internal sealed class BankReport(BankOptions options, IReadOnlyList<BankNote> no
     /// <summary>The sum in each backup. Null if it was not made, or not restored.</summary>
     public required IReadOnlyList<long?> Backups { get; init; }
 
+    /// <summary>How many backups were made, but could not be restored and read.</summary>
+    public int Unrestored { get; init; }
+
     /// <summary>The sum at the end. Null if it could not be read.</summary>
     public required long? LastSum { get; init; }
 
@@ -32,6 +35,8 @@ internal sealed class BankReport(BankOptions options, IReadOnlyList<BankNote> no
         Enum.GetValues<BankWork>().Any(work => Count(work).Ok < LeastOfEachWork)
             ? $"fewer than {LeastOfEachWork} transfers, transactions on lists, plain operations or audits got through"
             : Backups.Count(static sum => sum is not null) < LeastBackups ? $"fewer than {LeastBackups} backups were made and restored"
+            : Unrestored > 0 ? $"{Unrestored} backups were made, but not restored"
+            : Backups.Count > 2 && Backups.Skip(1).SkipLast(1).All(static sum => sum is null) ? "no backup was made in a fault"
             : LastSum is null ? "the accounts could not be read at the end"
             : null;
 
@@ -50,6 +55,7 @@ internal sealed class BankReport(BankOptions options, IReadOnlyList<BankNote> no
         .. Wrong("at the end", LastSum),
         .. Backups.SelectMany((sum, at) => Wrong($"in backup {at + 1}", sum)),
         .. Commits.Index().Where(teller => options.IsHot && teller.Item == 0).Select(static t => $"client {t.Index + 1} made no transfer"),
+        .. notes.Where(static note => note.Failure is not null).Select(static note => $"client {note.Client} has failed: {note.Failure}"),
         .. Anomalies.Select(static anomaly => anomaly.ToString()),
         .. notes.Where(static note => note.Sum is not null)
             .SelectMany(note => Wrong($"in the audit at {note.Start / 1e9:0.000} s", note.Sum)),

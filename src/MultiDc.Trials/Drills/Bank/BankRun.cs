@@ -51,6 +51,7 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
             Faults = [.. stage.Faults.Select(static fault => fault.What)],
             Kills = kills,
             Backups = sums,
+            Unrestored = backups.Zip(sums).Count(static backup => backup is (not null, null)),
             LastSum = await SumAsync(clerk, keyspace),
             Held = held.Split(' ', StringSplitOptions.RemoveEmptyEntries),
             Restarted = stage.Restarted,
