@@ -64,7 +64,11 @@ internal sealed partial class ShopStore(
             var sold = await Task.WhenAll(closed.Articles.Select(async article =>
                 (article, (await ChangeAsync(article, item => new(ShopOutcome.Done, item.WithCheckedOut(cart)), deadline)).Value)));
             var bought = View(cart, true, sold.Select(line => (line.article, line.Value.LineOf(cart).Count)));
-            (await TransactAsync(tx => Task.FromResult(PutOrder(tx, bought)), deadline)).EnsureApplied();
+            if ((await TransactAsync(tx => Task.FromResult(PutOrder(tx, bought)), deadline)).Outcome is Rejected unwritten)
+            {
+                LogNoOrder(log, cart, unwritten.Detail);
+            }
+
             return (ShopOutcome.Done, bought);
         }
 
@@ -201,6 +205,9 @@ internal sealed partial class ShopStore(
 
     [LoggerMessage(7900, LogLevel.Warning, "Cart {Cart} is sold article by article, because one transaction is refused: {Problem}")]
     private static partial void LogSoldOneByOne(ILogger log, string cart, string problem);
+
+    [LoggerMessage(7901, LogLevel.Error, "Cart {Cart} is sold, but its order cannot be stored: {Problem}")]
+    private static partial void LogNoOrder(ILogger log, string cart, string problem);
 
     /// <summary>The remaining time of a request, and whether a part of it may already have happened.</summary>
     private sealed class Deadline(TimeProvider time, TimeSpan patience, CancellationToken stop)

@@ -82,7 +82,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
 
         await TourAsync(system, earlier, "dc2");
         await TourAsync(system, Release.Today, "dc3");
-        await TransactionSteps.TurnOnAndUseAsync(system);
+        await TransactionSteps.UseAndGoBackAsync(system);
         await RegisterSteps.CreateAndUseAsync(system);
         system.Dispose();
         system.Delete();

@@ -90,6 +90,9 @@ internal sealed class ThreeDatacenters : IDisposable
         return await process.EndAsync();
     }
 
+    /// <summary>Waits until the datacenter's present silo has said this.</summary>
+    public Task HearAsync(string datacenter, string text) => silos[datacenter].HearAsync(text).WaitAsync(TimeSpan.FromMinutes(3));
+
     public void Dispose()
     {
         foreach (var silo in silos.Values)

@@ -27,15 +27,36 @@ internal static class TransactionSteps
         Assert.All(ended, static one => Assert.True(one.ExitCode == 3 && one.Said.Contains(Reason), $"it ended with {one}"));
     }
 
-    /// <summary>All silos must be of today's release.</summary>
-    public static async Task TurnOnAndUseAsync(ThreeDatacenters system)
+    /// <summary>All silos must be of today's release. So they are afterwards.</summary>
+    public static async Task UseAndGoBackAsync(ThreeDatacenters system)
     {
+        var last = await Release.EarlierAsync(Release.Last);
+
         // The ring may learn late that the last silo was replaced.
         await UntilAsync(system, Release.Today, "dc2", TurnOn, "applied");
-        string[] putAll = ["batch", .. Keys.SelectMany(static key => new[] { "--then", $"put {key} one" })];
-        await UntilAsync(system, Release.Today, "dc2", putAll, "then\tapplied");
-        await UntilAsync(system, await Release.EarlierAsync(Release.Last), "dc3", ["put", "spread/earlier", "x"], "applied");
+        await PutAllAsync(system, "one");
+        await Task.WhenAll(
+            UntilAsync(system, last, "dc3", ["put", "spread/earlier", "x"], "applied"), RequireInReplicasOfDc1Async(system, "one"));
+
+        await system.ReplaceAsync("dc1", last);
+        await PutAllAsync(system, "two");
+        await system.HearAsync("dc1", "A later version wrote it: upgrade this silo");
+        for (var shard = 0; shard < Keys.Length; shard++)
+        {
+            await system.HearAsync("dc1", $"Replica default/{shard}@dc1 is broken and stays down");
+        }
+
+        await UntilAsync(system, last, "dc1", ["get", Keys[0], "--json"], "\"value\":\"two\"");
+
+        await system.ReplaceAsync("dc1", Release.Today);
+        await RequireInReplicasOfDc1Async(system, "two");
     }
+
+    private static Task PutAllAsync(ThreeDatacenters system, string value) => UntilAsync(
+        system, Release.Today, "dc2", ["batch", .. Keys.SelectMany(key => new[] { "--then", $"put {key} {value}" })], "then\tapplied");
+
+    private static Task RequireInReplicasOfDc1Async(ThreeDatacenters system, string value) => Task.WhenAll(Keys.Select(key => UntilAsync(
+        system, Release.Today, "dc1", ["get", key, "--level", "local", "--json"], $"\"value\":\"{value}\"", "\"datacenter\":\"dc1\"")));
 
     private static async Task UntilAsync(
         ThreeDatacenters system, Release release, string datacenter, string[] command, params string[] texts) => await Poll.UntilAsync(

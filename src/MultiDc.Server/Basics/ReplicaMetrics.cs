@@ -35,7 +35,7 @@ internal sealed class ReplicaMetrics : IDisposable
         CallsWaitingForTransactions = meter.CreateUpDownCounter<long>(
             "multidc.transactions.waiting", "{request}",
             "Requests that wait for a transaction or a backup's pause, and batches over several shards that this silo coordinates.");
-        OpenTransactions = meter.CreateUpDownCounter<long>(
+        TransactionsOpen = meter.CreateUpDownCounter<long>(
             "multidc.transactions.open", "{transaction}",
             "Transactions in shards that this silo leads, by state: prepared ones hold keys, committed ones wait for other shards.");
         TransactionAttempts = meter.CreateCounter<long>(
@@ -101,7 +101,7 @@ internal sealed class ReplicaMetrics : IDisposable
 
     public UpDownCounter<long> CallsWaitingForTransactions { get; }
 
-    public UpDownCounter<long> OpenTransactions { get; }
+    public UpDownCounter<long> TransactionsOpen { get; }
 
     public Counter<long> TransactionAttempts { get; }
 

@@ -149,7 +149,7 @@ internal sealed class ClientRequests(
         }
 
         return ReadAsync(
-            (held, state) => request.Cut == CutStep.None ? held.ScanAsync(state, request) : new(held.Look(state)),
+            (held, state) => KeyValueReader.IsLook(request) ? new(held.Look(state)) : held.ScanAsync(state, request),
             static rejected => new ScanReply([], false, rejected),
             (held, page, left) => page.Rejection is { MustWait: true } ? held.WaitAndScanAsync(request, left) : null,
             request.Timeout);

@@ -8,7 +8,7 @@ namespace MultiDc.Server.Transactions;
 /// Commits a batch over several shards, as the leader of its decider. It prepares in all other shards, and then logs its own part. That
 /// entry is the commit. Nobody waits while holding keys, so there is no deadlock: an attempt that meets an intent is given up.
 /// </summary>
-internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Waiting waiting)
+internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, TransactionWaits waiting)
 {
     private const int MaxDoublings = 6;
     private const string KeysHeld = "other transactions held its keys";

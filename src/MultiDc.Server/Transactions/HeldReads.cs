@@ -8,7 +8,7 @@ namespace MultiDc.Server.Transactions;
 /// The reads of a replica beside transactions. A key that an intent writes may have its new value already, because the decider may have
 /// committed. So a read that finds an intent in a state that is fresh enough waits for it. Any later state is fresh enough too.
 /// </summary>
-internal sealed class HeldReads(TransactionSetup setup, Waiting waiting)
+internal sealed class HeldReads(TransactionSetup setup, TransactionWaits waiting)
 {
     private static readonly ReadRejected Held = new(RejectionReason.Overloaded, "a transaction holds the key") { MustWait = true };
 
@@ -98,10 +98,7 @@ internal sealed class HeldReads(TransactionSetup setup, Waiting waiting)
     }
 
     /// <summary>One look of a <see cref="Cut"/>, at a fresh state.</summary>
-    public ScanReply Look(IReplicaState state) => new([], false, null, new(state.Applied.Value))
-    {
-        UnchangedSince = Open.ListWritten().Length == 0 ? new(setup.Pump.LastChange.Value) : null,
-    };
+    public ScanReply Look(IReplicaState state) => KeyValueReader.Look(state, Open, setup.Pump.LastChange);
 
     private static ReadRejected NotRead => new(RejectionReason.Unavailable, "the replica did not read in time, after a transaction");
 

@@ -119,8 +119,8 @@ internal sealed class Resolver(TransactionSetup setup)
 
     private void Count(ref (int Intents, int Decisions) counted, int intents, int decisions)
     {
-        setup.Metrics.OpenTransactions.Add(intents - counted.Intents, new KeyValuePair<string, object?>("state", "prepared"));
-        setup.Metrics.OpenTransactions.Add(decisions - counted.Decisions, new KeyValuePair<string, object?>("state", "committed"));
+        setup.Metrics.TransactionsOpen.Add(intents - counted.Intents, new KeyValuePair<string, object?>("state", "prepared"));
+        setup.Metrics.TransactionsOpen.Add(decisions - counted.Decisions, new KeyValuePair<string, object?>("state", "committed"));
         counted = (intents, decisions);
     }
 }

@@ -16,7 +16,7 @@ internal sealed class ShardTransactions
 
     private readonly TransactionSetup setup;
     private readonly ReplicaPump pump;
-    private readonly Waiting waiting;
+    private readonly TransactionWaits waiting;
     private readonly Coordinator coordinator;
 
     public ShardTransactions(TransactionSetup setup)
@@ -98,7 +98,7 @@ internal sealed class ShardTransactions
     private bool IsPaused(WriteOperation operation) =>
         pump.Pause.IsOn && operation is not (TransactionStep or KeepAliveOperation or GrantLeaseOperation);
 
-    private async Task<WriteResult> WriteAsync(WriteCommand command, Waiting.Place place, TimeLimit limit, WriteTrace? trace)
+    private async Task<WriteResult> WriteAsync(WriteCommand command, TransactionWaits.Place place, TimeLimit limit, WriteTrace? trace)
     {
         while (true)
         {

@@ -35,7 +35,7 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
 
     public Task<ScanReply> ScanAsync(ScanRequest request) => Task.FromResult(
         system.Find(address.Shard) is not (_, var shard) ? new([], false, NotServed)
-        : request.Cut == CutStep.None ? shard.Read(state => KeyValueReader.ScanAsync(state, request))
+        : !KeyValueReader.IsLook(request) ? shard.Read(state => KeyValueReader.ScanAsync(state, request))
         : shard.Look());
 
     public Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request) =>

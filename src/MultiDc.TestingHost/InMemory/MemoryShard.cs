@@ -80,11 +80,8 @@ internal sealed class MemoryShard : IDisposable
 
     public TReply Read<TReply>(Func<IReplicaState, ValueTask<TReply>> read) => Run(() => ResultOf(read(state)));
 
-    /// <summary>One look of a <see cref="Cut"/>. Writes are never paused: looks follow each other too closely to need that.</summary>
-    public ScanReply Look() => Run(() => new ScanReply([], false, null, new(state.Applied.Value))
-    {
-        UnchangedSince = machine.Open.ListWritten().Length == 0 ? new(machine.LastChange.Value) : null,
-    });
+    /// <summary>One look of a cut. Writes are never paused: looks follow each other too closely to need that.</summary>
+    public ScanReply Look() => Run(() => KeyValueReader.Look(state, machine.Open, machine.LastChange));
 
     public LeaseReply ReadLease(LeaseId lease) => Run(() =>
     {

@@ -8,7 +8,7 @@ namespace MultiDc.Server.Transactions;
 /// request claims keys, and the leader takes no new intent on these. A transaction cannot claim, because two would block each other. It
 /// reserves a key for a moment, against those who only read it. Any thread may use this class.
 /// </summary>
-internal sealed class Waiting(TransactionSetup setup)
+internal sealed class TransactionWaits(TransactionSetup setup)
 {
     // Long enough for the next attempt to arrive from another continent.
     private static readonly TimeSpan Reservation = TimeSpan.FromMilliseconds(300);
@@ -113,7 +113,7 @@ internal sealed class Waiting(TransactionSetup setup)
     }
 
     /// <summary>One request.</summary>
-    public sealed class Place(Waiting all, long requestBytes) : IDisposable
+    public sealed class Place(TransactionWaits all, long requestBytes) : IDisposable
     {
         private readonly List<Intent> claimed = [];
         private ScanRequest? range;
