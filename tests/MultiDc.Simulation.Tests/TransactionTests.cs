@@ -16,6 +16,11 @@ public sealed class TransactionTests(ITestOutputHelper output)
     public void Many_more_fresh_seeds_find_no_violation_reach_every_event_and_kill_a_leader_after_every_step() => Assert.All(
         Sweep(SweepTests.First + QuickSeeds, 300).Counts.All, static one => Assert.True(one.Count > 0, $"never reached: {one.Name}"));
 
+    [Theory]
+    [InlineData(340)] // A batch over several shards did not wake a silent group whose leader was lost.
+    [InlineData(436)] // The same.
+    public void Seeds_that_ever_failed_find_no_violation(int seed) => Sweep((ulong)seed, 1);
+
     [Fact]
     public void A_seed_gives_the_same_run_twice()
     {

@@ -50,6 +50,8 @@ internal sealed class ShardTransactions
         var limit = new TimeLimit(setup.Time, timeout);
         if (pump.Status is { Role: not RaftRole.Leader } status)
         {
+            // The pump has not seen this request. A silent group would not notice the loss of its leader.
+            pump.Wake();
             return Rejected.By(RejectionReason.NotLeader, "this replica does not lead", status.Leader?.Seat());
         }
 
