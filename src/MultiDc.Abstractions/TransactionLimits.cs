@@ -46,8 +46,10 @@ public static class TransactionLimits
         }
 
         var shards = batch.Keys.Append(batch.Key).Select(key => keyspace.ShardOf(key.Span).Number).Distinct().Count();
-        return shards > MaxShards ? $"the keys are in {shards} shards; at most {MaxShards} are allowed"
-            : !batch.Else.IsEmpty ? "a batch over several shards cannot have an else branch"
+        return shards > MaxShards
+            ? $"the keys are in {shards} shards; at most {MaxShards} are allowed. Keys with a common {{tag}} share one"
+            : !batch.Else.IsEmpty
+                ? "a batch over several shards cannot have an else branch. Send what it would do otherwise as a second one"
             : batch.Then.FirstOrDefault(step => NeedsDecider(step) && keyspace.ShardOf(step.Key.Span) != decider) is { } stray
                 ? "the guard, leases and fences of a batch must be in one shard, "
                     + $"but {ResultText.Of(batch.Key)} and {ResultText.Of(stray.Key)} are in different ones"

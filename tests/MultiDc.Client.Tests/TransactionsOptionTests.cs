@@ -69,7 +69,7 @@ public sealed class TransactionsOptionTests : IDisposable
     public async Task Too_many_shards_and_an_else_branch_are_not_sent()
     {
         ring = ring.WithChange("bank", TurnOn);
-        Assert.Equal("the keys are in 17 shards; at most 16 are allowed", RefusalOf(await PutAsync(17)));
+        Assert.StartsWith("the keys are in 17 shards; at most 16 are allowed", RefusalOf(await PutAsync(17)));
         Assert.Contains("else branch", RefusalOf(await client.BatchAsync("bank", [When.Exists("a")], [Do.Delete("b")], [Do.Get("a")])));
         Assert.Empty(world.Writes);
         Assert.IsType<Applied>(await PutAsync(16));

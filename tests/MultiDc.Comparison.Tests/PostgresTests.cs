@@ -37,9 +37,9 @@ public sealed class PostgresTests
         await target.PutAsync(0, First, Accounts.OpeningBalance, CancellationToken.None);
         Assert.Equal(OperationOutcome.Absent, await target.TransferAsync(0, "bench/1", "bench/2", 1, CancellationToken.None));
         await target.PutAsync(0, Second, Accounts.OpeningBalance, CancellationToken.None);
-        var outcomes = await Task.WhenAll(Enumerable.Range(0, 40).Select(client => (client % 2 == 0
-            ? target.TransferAsync(client, "bench/1", "bench/2", 7, CancellationToken.None)
-            : target.TransferAsync(client, "bench/2", "bench/1", 2, CancellationToken.None)).AsTask()));
+        var outcomes = await Task.WhenAll(Enumerable.Range(0, 40).Select(client => client % 2 == 0
+            ? target.TransferAsync(client, "bench/1", "bench/2", 7, CancellationToken.None).AsTask()
+            : target.TransferAsync(client, "bench/2", "bench/1", 2, CancellationToken.None).AsTask()));
         Assert.All(outcomes, static outcome => Assert.Equal(OperationOutcome.Done, outcome));
         Assert.Equal(900, await target.GetBalanceAsync("bench/1", CancellationToken.None));
         Assert.Equal(1100, await target.GetBalanceAsync("bench/2", CancellationToken.None));

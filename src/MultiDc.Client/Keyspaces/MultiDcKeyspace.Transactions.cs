@@ -38,8 +38,7 @@ public sealed partial class MultiDcKeyspace
     /// </summary>
     public async Task<IReadOnlyList<KeyValueEntry?>> GetManyAsync(IEnumerable<string> keys, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(keys);
-        ReadOnlyMemory<byte>[] all = [.. keys.Select(static key => new ReadOnlyMemory<byte>(UnicodeText.ToBytes(key)))];
-        return await TransactAsync<KeyValueEntry?[]>(tx => tx.ReadAsync(all), cancellationToken).ConfigureAwait(false);
+        var read = await Client.GetManyAsync(Name, keys, settings.Timeout, cancellationToken).ConfigureAwait(false);
+        return read.Rejection is { } rejection ? throw rejection.ToException(Name) : read.Entries;
     }
 }

@@ -46,7 +46,7 @@ internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
                 var first = 100 * (int)(1 + ToNumber(surroundings.Arguments[0]));
                 var random = ulong.Parse(seed, CultureInfo.InvariantCulture);
                 work = Task.WhenAll([
-                    .. tellers.Select(teller => RepeatAsync((int)ToNumber(teller), random, TransferAsync)),
+                    .. tellers.Select(teller => RepeatAsync((int)ToNumber(teller), random, TransferAsync, isHurried: accounts.Length == 2)),
                     RepeatAsync(first, random, UseListsAsync), RepeatAsync(first + 1, random, UseListsAsync),
                     RepeatAsync(first + 2, random, AuditAsync)]);
                 return "";
@@ -108,13 +108,15 @@ internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
         }
     }
 
-    private Task RepeatAsync(int number, ulong seed, Func<int, IRandomSource, Task<bool>> once) => Task.Run(async () =>
+    private Task RepeatAsync(
+        int number, ulong seed, Func<int, IRandomSource, Task<bool>> once, bool isHurried = false) => Task.Run(async () =>
     {
         try
         {
             for (var random = new SeededRandomSource((seed * 1_000_003) + (ulong)number); !isResting;)
             {
-                if (!await once(number, random))
+                // Clients without a pause would take all processors, and every command of the drill would need a minute.
+                if (!await once(number, random) || !isHurried)
                 {
                     await Task.Delay(Pause);
                 }
