@@ -78,7 +78,9 @@ public sealed class GrainCallsTests : IDisposable
         }
 
         Assert.Superset(new HashSet<Type> { typeof(AppliedKeepAlive), typeof(FenceOperation), typeof(SiloCredential) }, seen);
-        Assert.DoesNotContain(seen, type => !type.IsAbstract && !Sender.CanSerialize(type));
+
+        // Only a leader makes a decision, for its own log. Nobody must be able to send one.
+        Assert.Equal([typeof(Server.StateMachine.DecideOperation)], seen.Where(type => !type.IsAbstract && !Sender.CanSerialize(type)));
     }
 
     private static IEnumerable<Type> PartsOf(Type type)
