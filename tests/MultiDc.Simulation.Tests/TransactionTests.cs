@@ -19,6 +19,7 @@ public sealed class TransactionTests(ITestOutputHelper output)
     [Theory]
     [InlineData(340)] // A batch over several shards did not wake a silent group whose leader was lost.
     [InlineData(436)] // The same.
+    [InlineData(8077)] // A fault of the check: it bound a session's read to a write that ended during the read.
     public void Seeds_that_ever_failed_find_no_violation(int seed) => Sweep((ulong)seed, 1);
 
     [Fact]

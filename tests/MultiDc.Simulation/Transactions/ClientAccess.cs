@@ -80,9 +80,10 @@ internal sealed class ClientAccess(TransactionWorld world, SimulatedRouter route
 
     public async Task GetInSessionAsync(KeyRecord key)
     {
-        var atLeast = new LogIndex(revisions[key.Shard]);
+        // What the session learns while the read is under way does not bind it.
+        var (atLeast, seenBefore) = (new LogIndex(revisions[key.Shard]), seen.GetValueOrDefault(key));
         var result = await AskAnyAsync(key, (to, left) => to.GetAtLeastAsync(key.Bytes, atLeast, left));
-        world.Counts.HitIf(Check(key, seen.GetValueOrDefault(key), result, "a session's get") is not null, TransactionEvent.SessionRead);
+        world.Counts.HitIf(Check(key, seenBefore, result, "a session's get") is not null, TransactionEvent.SessionRead);
     }
 
     // The age counts from the moment of the answer, so the check runs at the replica.
