@@ -10,12 +10,20 @@ public sealed class BankTests(SmallSystem system, ITestOutputHelper output)
     [Fact]
     public async Task Histories_sums_and_backups_are_right_and_no_key_stays_held()
     {
-        var local = await system.UseAsync(output);
-        var drill = await local.DrillAsync("bank", "--seconds", "3", "--json");
-        Assert.True(drill.ExitCode is 0 or 6, drill.Output);
-        var report = JsonSerializer.Deserialize<JsonElement>(drill.Output.Split('\n').Single(static line => line.StartsWith('{')));
-        Assert.Empty(report.GetProperty("problems").EnumerateArray());
-        Assert.True(drill.ExitCode == 0, $"{report.GetProperty("weakness")}");
-        Assert.Equal((1, 1), (report.GetProperty("faults").GetArrayLength(), report.GetProperty("killedProcesses").GetInt32()));
+        // On a busy machine a trial can prove nothing, for example if no backup gets through. A violation is never tried again.
+        for (var trial = 1; ; trial++)
+        {
+            var drill = await (await system.UseAsync(output)).DrillAsync("bank", "--seconds", "3", "--json");
+            Assert.True(drill.ExitCode is 0 or 6, drill.Output);
+            var report = JsonSerializer.Deserialize<JsonElement>(drill.Output.Split('\n').Single(static line => line.StartsWith('{')));
+            Assert.Empty(report.GetProperty("problems").EnumerateArray());
+            Assert.Equal((1, 1), (report.GetProperty("faults").GetArrayLength(), report.GetProperty("killedProcesses").GetInt32()));
+            if (drill.ExitCode == 0)
+            {
+                return;
+            }
+
+            Assert.True(trial < 2, drill.Output);
+        }
     }
 }
