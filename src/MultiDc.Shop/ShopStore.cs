@@ -38,7 +38,8 @@ internal sealed partial class ShopStore(
     {
         var deadline = NewDeadline(stop);
         var (articles, checkedOut) = await ReadCartAsync(cart, deadline);
-        var lines = await Task.WhenAll(articles.Select(async article => (article, (await ReadAsync(article, deadline)).LineOf(cart).Count)));
+        var lines = await Task.WhenAll(articles.Select(async article =>
+            (article, (await ReadAsync(article, deadline)).LineOf(cart).Count)));
         return View(cart, checkedOut, lines);
     }
 

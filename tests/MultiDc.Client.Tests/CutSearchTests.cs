@@ -91,6 +91,17 @@ public sealed class CutSearchTests
     }
 
     [Fact]
+    public async Task A_keyspace_that_nobody_writes_needs_no_right_to_pause_it()
+    {
+        answer = (shard, step) => shard.Keyspace == "bank" ? Look(rounds.Count, IsPaused ? 1 : rounds.Count)
+            : step == CutStep.Look ? Look(1, 1)
+            : Refused(RejectionReason.AccessDenied);
+
+        Assert.Null((await FindAsync()).Rejection);
+        Assert.Equal(1, Pauses);
+    }
+
+    [Fact]
     public async Task A_cancelled_search_ends_its_pause()
     {
         using var stop = new CancellationTokenSource();

@@ -88,7 +88,8 @@ public sealed partial record RingSnapshot(
     /// passed on does not say which keyspaces have transactions.
     /// </summary>
     internal (ulong Version, int WithTransactions, bool KnowsDropped) Rank => (
-        Version.Value, Keyspaces.Concat(DroppedKeyspaces.Select(static d => d.Keyspace)).Count(static k => k.HasTransactions), KnowsDropped);
+        Version.Value, Keyspaces.Concat(DroppedKeyspaces.Select(static d => d.Keyspace)).Count(static k => k.HasTransactions),
+        KnowsDropped);
 
     /// <summary>The ring before its first change.</summary>
     public static readonly RingSnapshot Empty = new(default, [], []);

@@ -29,7 +29,7 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Tra
         var (pump, obstacle) = (setup.Pump, KeysHeld);
         for (var attempts = 0; limit.LeftToWait > TimeSpan.Zero; attempts++)
         {
-            // Role and term must be of one look. Another leader's term would give its attempts' names to ours.
+            // Read role and term together. With another leader's term, our attempt could get the name of one of its attempts.
             if (pump.IsClosed || pump.Status is not { Role: RaftRole.Leader, Term: var term })
             {
                 return NotLeading;
@@ -100,7 +100,7 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Tra
             return (result, votes);
         }
 
-        // Not by the result: a repeated request gets that of an earlier attempt.
+        // Only the decision tells a commit. A repeated request gets the result of an earlier attempt.
         if (setup.Pump.Open.FindDecision(attempt) is { } decision)
         {
             resolver.Finish(decision);

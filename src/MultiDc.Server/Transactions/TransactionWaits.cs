@@ -4,9 +4,9 @@ using MultiDc.Server.StateMachine;
 namespace MultiDc.Server.Transactions;
 
 /// <summary>
-/// The requests that a replica coordinates or keeps waiting, and what keeps new intents from passing them again and again. A waiting
-/// request claims keys, and the leader takes no new intent on these. A transaction cannot claim, because two would block each other. It
-/// reserves a key for a moment, against those who only read it. Any thread may use this class.
+/// Counts the requests that a replica coordinates or keeps waiting, and keeps new intents from starving them. A waiting request claims
+/// keys, and the leader takes no new intent on these. A transaction cannot claim, because two would block each other. It reserves a key
+/// for a moment, against those who only read it. Any thread may use this class.
 /// </summary>
 internal sealed class TransactionWaits(TransactionSetup setup)
 {
@@ -118,7 +118,7 @@ internal sealed class TransactionWaits(TransactionSetup setup)
         private readonly List<Intent> claimed = [];
         private ScanRequest? range;
 
-        /// <summary>Claims the keys of a range against writers, also those that do not exist, instead of the range before.</summary>
+        /// <summary>Claims a range against writers, including keys that do not exist yet. It replaces the last range.</summary>
         public void ClaimRange(ScanRequest keys)
         {
             all.ChangeRange(range, keys);

@@ -204,7 +204,8 @@ public sealed class GoldenTests
         Assert.Contains("version 9", Assert.Throws<FormatException>(() => StateRows.DecodeEntry(default, Enumerable.Repeat((byte)9, 40).ToArray())).Message);
         Assert.Contains("version 9", Assert.Throws<CodecException>(() => FrameMessages.Decode(new byte[] { 9 })).Message);
         Assert.Contains("format 9", Assert.Throws<FormatException>(() => ShardDescriptor.Deserialize(Encoding.UTF8.GetBytes(ShardJson.Replace(":1,", ":9,")))).Message);
-        Assert.Contains("format 99", Assert.Throws<FormatException>(() => RingSnapshotJson.Deserialize(Encoding.UTF8.GetBytes(RingJson.Replace(":1,", ":99,")))).Message);
+        Assert.Contains("format 99", Assert.Throws<FormatException>(
+            () => RingSnapshotJson.Deserialize(Encoding.UTF8.GetBytes(RingJson.Replace(":1,", ":99,")))).Message);
     }
 
     [Fact]

@@ -69,6 +69,8 @@ public sealed class TransactionClusterTests(HeldCluster shared, ITestOutputHelpe
 
         ReadLevel[] levels =
             [ReadLevel.Linearizable, ReadLevel.LinearizableFollower, ReadLevel.Session(session), ReadLevel.BoundedStaleness(Briefly / 10)];
+
+        // A bounded read may return the old value until the commit is older than its bound. A longer wait does no harm.
         await Task.Delay(Briefly / 5);
         Assert.All(
             await Task.WhenAll(
