@@ -33,7 +33,7 @@ internal sealed class IntentPlan(IReadOnlyList<ShardPlan> shards)
 
         foreach (var intent in own.Intents.Where(intent => !committed.Contains(intent.Attempt)))
         {
-            yield return $"shard {shard.Shard} is without its part of transaction {intent.Attempt}, because no decision has survived. "
+            yield return $"shard {shard.Shard} is without its part of transaction {intent.Attempt}, because no copy has its commit. "
                 + $"It would have changed {Named(intent.Keys.Select(static key => Shown.Quoted(key)))}";
         }
 
