@@ -65,6 +65,10 @@ internal sealed class OpenTransactions
         }
     }
 
+    /// <summary>The keys that a part writes, and that intents hold shared.</summary>
+    public KeyUse[] FindShared(Grains.BatchOperation part) =>
+        [.. KeyUse.DistinctOf(part).Where(use => FindWriter(use.Key) is null && FindHolders([use]).Length > 0)];
+
     /// <summary>The keys that intents write, each with its intent.</summary>
     public (ReadOnlyMemory<byte> Key, Intent Writer)[] ListWritten()
     {

@@ -24,6 +24,14 @@ internal abstract record TransactionStep([property: Id(0)] AttemptId Attempt) : 
 [GenerateSerializer, Immutable, Alias("MultiDc.PrepareOperation")]
 internal sealed record PrepareOperation(AttemptId Attempt, [property: Id(0)] BatchOperation Part) : TransactionStep(Attempt)
 {
+    /// <summary>When the first attempt has begun, by its coordinator's clock. It only decides who gives way, and is not logged.</summary>
+    [Id(1)]
+    public long BegunAtTicks { get; init; }
+
+    /// <summary>True if younger batches shall leave all its keys free until it is committed. It is not logged.</summary>
+    [Id(2)]
+    public bool ReservesKeys { get; init; }
+
     internal override WriteOperation Content => Part;
 }
 

@@ -8,7 +8,7 @@ namespace MultiDc.Server.Transactions;
 /// Commits a batch over several shards, as the leader of its decider. It prepares in all other shards, and then logs its own part. That
 /// entry is the commit. Nobody waits while holding keys, so there is no deadlock: an attempt that meets an intent is given up.
 /// </summary>
-internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, TransactionWaits waiting)
+internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, KeyReservations reservations)
 {
     private const int MaxDoublings = 6;
     private const string KeysHeld = "other transactions held its keys";
@@ -27,6 +27,7 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Tra
     public async Task<WriteResult> CommitAsync(WriteCommand command, TransactionPlan plan, TimeLimit limit, WriteTrace? trace)
     {
         var (pump, obstacle) = (setup.Pump, KeysHeld);
+        var begunAtTicks = setup.Time.GetUtcNow().UtcTicks;
         for (var attempts = 0; limit.LeftToWait > TimeSpan.Zero; attempts++)
         {
             // Read role and term together. With another leader's term, our attempt could get the name of one of its attempts.
@@ -42,18 +43,24 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Tra
                 continue;
             }
 
-            if (pump.Open.FindHolders(KeyUse.Of(plan.Own)) is [var holder, ..])
+            var (holders, reservesKeys) = (pump.Open.FindHolders(KeyUse.Of(plan.Own)), attempts > 0 && plan.IsWide);
+            if (reservesKeys || holders.Length > 0)
             {
-                waiting.Reserve(plan.Own);
+                reservations.Reserve(reservesKeys ? [.. KeyUse.DistinctOf(plan.Own)] : pump.Open.FindShared(plan.Own), begunAtTicks);
+            }
+
+            if (holders is [var holder, ..])
+            {
                 await limit.WaitAsync(holder.Ended, limit.LeftToWait);
                 continue;
             }
 
-            var (result, votes) = await AttemptAsync(NextAttempt(term), command, plan, limit, trace);
+            var prepare = new PrepareOperation(NextAttempt(term), plan.Own) { BegunAtTicks = begunAtTicks, ReservesKeys = reservesKeys };
+            var (result, votes) = await AttemptAsync(prepare, command, plan, limit, trace);
             Count(result);
             if (result is not null)
             {
-                waiting.EndReservations(plan.Own);
+                reservations.End(begunAtTicks);
                 return plan.ResultOf(result);
             }
 
@@ -73,10 +80,11 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Tra
         return result is Rejected { MustWait: true } ? NotLeading : plan.ResultOf(result);
     }
 
-    // The result is null if nothing was decided.
+    // Each participant gets the prepare with its own part. The result is null if nothing was decided.
     private async Task<(WriteResult? Result, WriteResult[] Votes)> AttemptAsync(
-        AttemptId attempt, WriteCommand command, TransactionPlan plan, TimeLimit limit, WriteTrace? trace)
+        PrepareOperation prepare, WriteCommand command, TransactionPlan plan, TimeLimit limit, WriteTrace? trace)
     {
+        var attempt = prepare.Attempt;
         WriteResult[] votes;
         Task<ApplyResult>? deciding;
         preparing[attempt] = 0;
@@ -84,8 +92,7 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Tra
         {
             var patience = limit.LeftToWait;
             votes = await Resolver.AllAsync(
-                plan.Participants.Select(
-                    shard => setup.Calls.WriteAsync(shard, new PrepareOperation(attempt, plan.PartOf(shard)), patience)));
+                plan.Participants.Select(shard => setup.Calls.WriteAsync(shard, prepare with { Part = plan.PartOf(shard) }, patience)));
             deciding = plan.Decide(attempt, votes) is { } decide ? Propose(command, decide, limit, trace) : null;
         }
         finally

@@ -17,6 +17,7 @@ internal sealed class ShardTransactions
     private readonly TransactionSetup setup;
     private readonly ReplicaPump pump;
     private readonly TransactionWaits waiting;
+    private readonly KeyReservations reservations;
     private readonly Coordinator coordinator;
 
     public ShardTransactions(TransactionSetup setup)
@@ -24,7 +25,8 @@ internal sealed class ShardTransactions
         (this.setup, pump) = (setup, setup.Pump);
         var resolver = new Resolver(setup);
         waiting = new(setup);
-        coordinator = new(setup, resolver, waiting);
+        reservations = new(setup.Time);
+        coordinator = new(setup, resolver, reservations);
         Reads = new(setup, waiting);
         pump.WhileTransactionsAreOpen(resolver.Keep);
     }
@@ -37,6 +39,7 @@ internal sealed class ShardTransactions
         // A question is logged behind the attempt's own entry, if there ever is one. So its answer is final.
         AskOperation ask => coordinator.IsPreparing(ask.Attempt) ? Busy : null,
         BatchOperation { SpansShards: true } => KeyValueStateMachine.Held,
+        FinishOperation finish => EndReservations(finish),
 
         // The rest only saves log entries, or is fair to those who wait. The state machine decides.
         _ when !(pump.Open.HasIntents || pump.Pause.IsOn || operation is PrepareOperation) || pump.Status.Role != RaftRole.Leader => null,
@@ -86,14 +89,34 @@ internal sealed class ShardTransactions
             return true;
         }
 
-        if (waiting.WouldPass(prepare.Part) || pump.Open.FindHolders(KeyUse.Of(prepare)).Length > 0)
+        var isFree = !waiting.WouldPass(prepare.Part) && !reservations.IsInTheWayOf(KeyUse.Of(prepare), prepare.BegunAtTicks)
+            && pump.Open.FindHolders(KeyUse.Of(prepare)).Length == 0;
+        if (prepare.ReservesKeys)
         {
-            waiting.Reserve(prepare.Part);
-            return false;
+            // Also if they are free: the attempt may fail in another shard.
+            reservations.Reserve([.. KeyUse.DistinctOf(prepare)], prepare.BegunAtTicks, prepare.Attempt);
+        }
+        else if (isFree)
+        {
+            reservations.End(prepare.BegunAtTicks);
+        }
+        else
+        {
+            reservations.Reserve(pump.Open.FindShared(prepare.Part), prepare.BegunAtTicks);
         }
 
-        waiting.EndReservations(prepare.Part);
-        return true;
+        return isFree;
+    }
+
+    // A finish is never refused. After an abort, the next attempt needs the keys.
+    private Rejected? EndReservations(FinishOperation finish)
+    {
+        if (finish.IsCommit)
+        {
+            reservations.End(finish.Attempt);
+        }
+
+        return null;
     }
 
     // Renewals go on, so that a pause costs nobody his lock.

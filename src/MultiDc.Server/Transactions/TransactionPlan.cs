@@ -8,6 +8,9 @@ namespace MultiDc.Server.Transactions;
 /// <summary>Splits a batch by shards, judges the votes, and puts the results together again. Pure.</summary>
 internal sealed class TransactionPlan
 {
+    // Reservations would only slow down narrower batches, which soon find their few keys free.
+    private const int MinStepsOfWide = 8;
+
     private readonly KeyspaceDescriptor keyspace;
     private readonly BatchOperation batch;
 
@@ -28,6 +31,12 @@ internal sealed class TransactionPlan
 
     /// <summary>The decider's part.</summary>
     public BatchOperation Own { get; }
+
+    /// <summary>
+    /// True if the batch may never find all its keys free at once, unless it reserves them. With conditions it would gain nothing: those
+    /// who hold its keys change them.
+    /// </summary>
+    public bool IsWide => batch.If.IsEmpty && batch.Then.Length >= MinStepsOfWide;
 
     /// <summary>True if a participant has said yes, or may still do so.</summary>
     public static bool MayHold(WriteResult vote) => vote is Unknown or AppliedBatch { Succeeded: true };

@@ -5,18 +5,14 @@ namespace MultiDc.Server.Transactions;
 
 /// <summary>
 /// Counts the requests that a replica coordinates or keeps waiting, and keeps new intents from starving them. A waiting request claims
-/// keys, and the leader takes no new intent on these. A transaction cannot claim, because two would block each other. It reserves a key
-/// for a moment, against those who only read it. Any thread may use this class.
+/// keys, and the leader takes no new intent on these. A transaction cannot claim, because two would block each other. It uses
+/// <see cref="KeyReservations"/>. Any thread may use this class.
 /// </summary>
 internal sealed class TransactionWaits(TransactionSetup setup)
 {
-    // Long enough for the next attempt to arrive from another continent.
-    private static readonly TimeSpan Reservation = TimeSpan.FromMilliseconds(300);
-
     private readonly Lock access = new();
     private readonly Dictionary<ReadOnlyMemory<byte>, int> claims = new(ByteMemoryComparer.Instance);
     private readonly List<ScanRequest> claimedRanges = [];
-    private readonly Dictionary<ReadOnlyMemory<byte>, long> reservedAt = new(ByteMemoryComparer.Instance);
     private int count;
 
     /// <summary>Why <see cref="TryEnter"/> has refused.</summary>
@@ -42,38 +38,10 @@ internal sealed class TransactionWaits(TransactionSetup setup)
     {
         lock (access)
         {
-            return claims.Count + claimedRanges.Count + reservedAt.Count > 0 && KeyUse.DistinctOf(part).Any(use =>
-                claims.ContainsKey(use.Key) || (use.IsWrite
-                    ? claimedRanges.Exists(range => KeyValueReader.Covers(range, use.Key.Span))
-                    : reservedAt.TryGetValue(use.Key, out var at) && !IsOver(at)));
+            return claims.Count + claimedRanges.Count > 0 && KeyUse.Of(part).Any(use => claims.ContainsKey(use.Key)
+                || (use.IsWrite && claimedRanges.Exists(range => KeyValueReader.Covers(range, use.Key.Span))));
         }
     }
-
-    /// <summary>Reserves the keys that a part writes, and that intents hold shared now.</summary>
-    public void Reserve(BatchOperation part)
-    {
-        var open = setup.Pump.Open;
-        var shared = KeyUse.Of(part).Where(use => open.FindWriter(use.Key) is null && open.FindHolders([use]).Length > 0).ToList();
-        lock (access)
-        {
-            reservedAt.Where(one => IsOver(one.Value)).ToList().ForEach(over => reservedAt.Remove(over.Key));
-            shared.ForEach(use => reservedAt[use.Key.ToArray()] = setup.Time.GetTimestamp());
-        }
-    }
-
-    /// <summary>The part has had its turn.</summary>
-    public void EndReservations(BatchOperation part)
-    {
-        lock (access)
-        {
-            foreach (var use in reservedAt.Count == 0 ? [] : KeyUse.Of(part).Where(static use => use.IsWrite))
-            {
-                reservedAt.Remove(use.Key);
-            }
-        }
-    }
-
-    private bool IsOver(long reserved) => setup.Time.GetElapsedTime(reserved) >= Reservation;
 
     private void ChangeRange(ScanRequest? from, ScanRequest? to)
     {

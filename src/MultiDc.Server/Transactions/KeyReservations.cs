@@ -1,0 +1,73 @@
+using MultiDc.Server.StateMachine;
+
+namespace MultiDc.Server.Transactions;
+
+/// <summary>
+/// Keeps keys free for the next attempt of a batch that could starve. Only younger batches give way, so no two block each other. It is
+/// only in the leader's memory, and decides nothing but the order. Any thread may use it.
+/// </summary>
+internal sealed class KeyReservations(TimeProvider time)
+{
+    /// <summary>Further keys are not reserved.</summary>
+    public const int MaxKeys = 1024;
+
+    /// <summary>Long enough for the next attempt to arrive from another continent.</summary>
+    public static readonly TimeSpan Length = TimeSpan.FromMilliseconds(300);
+
+    private readonly Lock access = new();
+    private readonly Dictionary<ReadOnlyMemory<byte>, Reservation> byKey = new(ByteMemoryComparer.Instance);
+
+    /// <summary>True if an older batch has reserved one of the keys, and one of the two writes it.</summary>
+    public bool IsInTheWayOf(IEnumerable<KeyUse> uses, long begunAtTicks)
+    {
+        lock (access)
+        {
+            return byKey.Count > 0 && uses.Any(use => byKey.TryGetValue(use.Key, out var other)
+                && other.BegunAtTicks < begunAtTicks && (other.IsWrite || use.IsWrite) && !IsOver(other));
+        }
+    }
+
+    /// <summary>Reserves the keys that no older batch has reserved.</summary>
+    /// <param name="uses">The keys, each once.</param>
+    /// <param name="begunAtTicks">When the batch has begun. It also names the batch.</param>
+    /// <param name="attempt">Its attempt, if it has one.</param>
+    public void Reserve(KeyUse[] uses, long begunAtTicks, AttemptId? attempt = null)
+    {
+        lock (access)
+        {
+            Remove(static _ => false);
+            foreach (var (key, isWrite) in uses)
+            {
+                if (byKey.TryGetValue(key, out var other) ? begunAtTicks <= other.BegunAtTicks : byKey.Count < MaxKeys)
+                {
+                    byKey[key.ToArray()] = new(begunAtTicks, attempt, isWrite, time.GetTimestamp());
+                }
+            }
+        }
+    }
+
+    /// <summary>The batch has had its turn.</summary>
+    public void End(long begunAtTicks) => Remove(one => one.BegunAtTicks == begunAtTicks);
+
+    /// <summary>The attempt is committed.</summary>
+    public void End(AttemptId attempt) => Remove(one => one.Attempt == attempt);
+
+    // Also those that are over.
+    private void Remove(Func<Reservation, bool> isMeant)
+    {
+        lock (access)
+        {
+            foreach (var (key, reservation) in byKey)
+            {
+                if (isMeant(reservation) || IsOver(reservation))
+                {
+                    byKey.Remove(key);
+                }
+            }
+        }
+    }
+
+    private bool IsOver(Reservation reservation) => time.GetElapsedTime(reservation.MadeAt) >= Length;
+
+    private readonly record struct Reservation(long BegunAtTicks, AttemptId? Attempt, bool IsWrite, long MadeAt);
+}
