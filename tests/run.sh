@@ -41,11 +41,18 @@ else
 fi
 [ $mode = quick ] || in_lanes prepare "$names" || die 1 "no test was run, because a preparation failed"
 
+only() { grep -xE "$1" <<<"$names" || true; }
+without() { grep -vxE "$1" <<<"$names" || true; }
+
 # These take all processors, so tests that wait for elections must not run beside them.
 computing='Simulation|KnownBugs|Raft|Linearizability'
 code=0
-for group in "$(grep -xE "$computing" <<<"$names")" "$(grep -vxE "$computing" <<<"$names")"; do
-    in_lanes run_quick "$group" || code=1
+in_lanes run_quick "$(only "$computing")" || code=1
+[ $mode = quick ] || in_lanes run_slow "$(only "$computing")" || code=1
+in_lanes run_quick "$(without "$computing")" || code=1
+
+# Upgrade and EndToEnd both start many processes. Side by side on two processors, their clients do not even connect in time.
+for group in "$(only 'Server|EndToEnd')" "$(only Upgrade)" "$(without "$computing|Server|EndToEnd|Upgrade")"; do
     [ $mode = quick ] || in_lanes run_slow "$group" || code=1
 done
 

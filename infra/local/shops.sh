@@ -22,7 +22,7 @@ turn_transactions_on() {
     local identity=()
     [ "$tls" = off ] || identity=(--identity "$run/certs/admin.pem")
     inside "${datacenters[0]}"
-    "${prefix[@]}" "$multidc" keyspace alter default --transactions on "${identity[@]}" \
+    "${prefix[@]}" "$multidc" keyspace alter default --transactions on --timeout 30 "${identity[@]}" \
         --config "$(silo_folder "${datacenters[0]}-a")/appsettings.json" >/dev/null
 }
 

@@ -13,15 +13,16 @@ internal sealed record HostProcess(int ExitCode, string Output)
     public static Task<HostProcess> RunAsync(params string[] arguments) => RunAsync(new Dictionary<string, string>(), arguments);
 
     /// <summary>With these environment variables besides the test's own.</summary>
-    public static async Task<HostProcess> RunAsync(IReadOnlyDictionary<string, string> environment, params string[] arguments)
-    {
-        var start = new ProcessStartInfo("dotnet") { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
-        start.ArgumentList.Add(HostAssembly);
-        foreach (var argument in arguments)
-        {
-            start.ArgumentList.Add(argument);
-        }
+    public static Task<HostProcess> RunAsync(IReadOnlyDictionary<string, string> environment, params string[] arguments) =>
+        RunProgramAsync(environment, ["dotnet", HostAssembly, .. arguments]);
 
+    /// <summary>Runs a whole command line.</summary>
+    public static async Task<HostProcess> RunProgramAsync(IReadOnlyDictionary<string, string> environment, string[] command)
+    {
+        var start = new ProcessStartInfo(command[0], command[1..])
+        {
+            RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true,
+        };
         foreach (var (name, value) in environment)
         {
             start.Environment[name] = value;

@@ -14,7 +14,6 @@ public sealed class BankTests(SmallSystem system, ITestOutputHelper output)
         for (var trial = 1; ; trial++)
         {
             var drill = await (await system.UseAsync(output)).DrillAsync("bank", "--seconds", "3", "--json");
-            Assert.True(drill.ExitCode is 0 or 6, drill.Output);
             var report = JsonSerializer.Deserialize<JsonElement>(drill.Output.Split('\n').Single(static line => line.StartsWith('{')));
             Assert.Empty(report.GetProperty("problems").EnumerateArray());
             Assert.Equal((1, 1), (report.GetProperty("faults").GetArrayLength(), report.GetProperty("killedProcesses").GetInt32()));

@@ -16,7 +16,7 @@ public sealed class ForgetfulRedisTests(ITestOutputHelper output)
         var before = Silos(await local.StatusAsync());
 
         var drill = await local.DrillAsync("redis-loss", "--forget", "--seconds", "1", "--workers", "1", "--json");
-        Assert.Equal(0, drill.ExitCode);
+        Assert.True(drill.ExitCode == 0, drill.Output);
         var report = JsonSerializer.Deserialize<JsonElement>(drill.Output.Split('\n').Single(static line => line.StartsWith('{')));
         Assert.True(report.GetProperty("kept").GetBoolean());
         Assert.Empty(report.GetProperty("restarted").EnumerateArray());

@@ -11,6 +11,9 @@ internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDispos
     private static readonly string Script = typeof(LocalDatacenters).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
         .Single(static a => a.Key == "LocalScript").Value!.Replace('\\', '/');
 
+    // Linux may share the processors out by sessions, and each silo has one. In the session of all other tests, a client would starve.
+    private static readonly string[] OwnSession = OperatingSystem.IsLinux() ? ["setsid", "--wait"] : [];
+
     private readonly TemporaryFolder folder = new();
 
     /// <summary>Why there can be no namespaces and no WAN here; null when there can.</summary>
@@ -38,11 +41,16 @@ internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDispos
         return result;
     }
 
-    /// <summary>Runs <c>multidc drill</c> in this trial.</summary>
+    /// <summary>Runs <c>multidc drill</c> in this trial. It must come to a verdict.</summary>
     public async Task<HostProcess> DrillAsync(params string[] arguments)
     {
-        var drill = await HostProcess.RunAsync(new Dictionary<string, string> { ["MULTIDC_LOCAL"] = Folder }, ["drill", .. arguments, "--script", Script]);
+        var drill = await HostProcess.RunProgramAsync(
+            new Dictionary<string, string> { ["MULTIDC_LOCAL"] = Folder },
+            [.. OwnSession, "dotnet", HostProcess.HostAssembly, "drill", .. arguments, "--script", Script]);
         Output?.WriteLine(drill.Output);
+
+        // The report of a run has only the first lines of a failure.
+        Assert.True(drill.ExitCode is 0 or 6, $"the drill ended with {drill.ExitCode}: {drill.Output[Math.Max(0, drill.Output.IndexOf("multidc:", StringComparison.Ordinal))..]}");
         return drill;
     }
 
@@ -57,7 +65,8 @@ internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDispos
 
     private static (int ExitCode, string Output, string Error) Run(string? folder, string[] arguments)
     {
-        var start = new ProcessStartInfo("bash", [Script, .. arguments]) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
+        string[] command = [.. OwnSession, "bash", Script, .. arguments];
+        var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
         if (folder is not null)
         {
             start.Environment["MULTIDC_LOCAL"] = folder;

@@ -17,7 +17,7 @@ public sealed class ShopTests(ITestOutputHelper output)
         var processes = ShopProcesses(await local.StatusAsync());
 
         var drill = await local.DrillAsync("shop", "--rounds", "2", "--seconds", "10", "--customers", "2", "--json");
-        Assert.Equal(0, drill.ExitCode);
+        Assert.True(drill.ExitCode == 0, drill.Output);
         var report = JsonSerializer.Deserialize<JsonElement>(drill.Output.Split('\n').Single(static line => line.StartsWith('{')));
         Assert.True(report.GetProperty("kept").GetBoolean());
         Assert.Empty(report.GetProperty("violations").EnumerateArray());
