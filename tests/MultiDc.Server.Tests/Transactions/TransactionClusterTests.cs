@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Grains;
@@ -243,6 +244,51 @@ public sealed class TransactionClusterTests(HeldCluster shared, ITestOutputHelpe
         await done.CancelAsync();
         await buying;
         Assert.Equal("4", await ValueAsync(price));
+    }
+
+    [Fact]
+    public async Task Reads_of_all_accounts_and_transfers_that_never_pause_both_get_through()
+    {
+        using var done = new CancellationTokenSource();
+        string[] accounts = [.. Enumerable.Range(0, 96).Select(static number => $"{"amz"[number % 3]}/wide/{number}")];
+        var (made, sums) = (new int[16], new ConcurrentBag<long>());
+        var transfers = Task.WhenAll(Enumerable.Range(0, made.Length).Select(async number =>
+        {
+            for (var random = new Random(number); !done.IsCancellationRequested; Interlocked.Increment(ref made[number]))
+            {
+                var from = random.Next(accounts.Length);
+                await CommitAsync(Do.Add(accounts[from], -1), Do.Add(accounts[(from + 1) % accounts.Length], 1));
+            }
+        }));
+        try
+        {
+            await UntilAllMoveAsync();
+            await Task.WhenAll(Enumerable.Range(0, 4).Select(async _ =>
+            {
+                for (var round = 0; round < 3; round++)
+                {
+                    var read = await Client.GetManyAsync(Bank, accounts, Patience);
+                    Assert.Null(read.Rejection);
+                    sums.Add(read.Entries.Sum(static entry => long.Parse(entry?.ValueText() ?? "0", CultureInfo.InvariantCulture)));
+                }
+            }));
+            await UntilAllMoveAsync();
+        }
+        finally
+        {
+            await done.CancelAsync();
+            await transfers;
+        }
+
+        Assert.Equal(new long[12], sums);
+
+        Task UntilAllMoveAsync()
+        {
+            int[] before = [.. made];
+            return Cluster.WaitAsync(
+                "all transfer", () => Task.FromResult(made.Where((count, at) => count == before[at]).Count()),
+                static idle => idle == 0, static idle => $"{idle} do not");
+        }
     }
 
     [Fact]
