@@ -28,9 +28,9 @@ internal sealed record PrepareOperation(AttemptId Attempt, [property: Id(0)] Bat
     [Id(1)]
     public long BegunAtTicks { get; init; }
 
-    /// <summary>True if younger batches shall leave all its keys free until it is committed. It is not logged.</summary>
+    /// <summary>How long younger batches shall leave all its keys free, unless it is committed earlier. It is not logged.</summary>
     [Id(2)]
-    public bool ReservesKeys { get; init; }
+    public TimeSpan ReservesFor { get; init; }
 
     internal override WriteOperation Content => Part;
 }

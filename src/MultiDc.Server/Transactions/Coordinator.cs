@@ -43,10 +43,16 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Key
                 continue;
             }
 
-            var (holders, reservesKeys) = (pump.Open.FindHolders(KeyUse.Of(plan.Own)), attempts > 0 && plan.IsWide);
-            if (reservesKeys || holders.Length > 0)
+            // Reservations end with the request. So those who have given way are older than its repetition.
+            var reservesFor = attempts > 0 && plan.IsWide ? limit.LeftToWait : TimeSpan.Zero;
+            var holders = pump.Open.FindHolders(KeyUse.Of(plan.Own));
+            if (reservesFor > TimeSpan.Zero)
             {
-                reservations.Reserve(reservesKeys ? [.. KeyUse.DistinctOf(plan.Own)] : pump.Open.FindShared(plan.Own), begunAtTicks);
+                reservations.Reserve([.. KeyUse.DistinctOf(plan.Own)], begunAtTicks, reservesFor);
+            }
+            else if (holders.Length > 0)
+            {
+                reservations.Reserve(pump.Open.FindShared(plan.Own), begunAtTicks, KeyReservations.AgainstReaders);
             }
 
             if (holders is [var holder, ..])
@@ -55,7 +61,7 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Key
                 continue;
             }
 
-            var prepare = new PrepareOperation(NextAttempt(term), plan.Own) { BegunAtTicks = begunAtTicks, ReservesKeys = reservesKeys };
+            var prepare = new PrepareOperation(NextAttempt(term), plan.Own) { BegunAtTicks = begunAtTicks, ReservesFor = reservesFor };
             var (result, votes) = await AttemptAsync(prepare, command, plan, limit, trace);
             Count(result);
             if (result is not null)

@@ -11,8 +11,11 @@ internal sealed class KeyReservations(TimeProvider time)
     /// <summary>Further keys are not reserved.</summary>
     public const int MaxKeys = 1024;
 
-    /// <summary>Long enough for the next attempt to arrive from another continent.</summary>
-    public static readonly TimeSpan Length = TimeSpan.FromMilliseconds(300);
+    /// <summary>How long a writer keeps new readers from a key that others hold shared. It asks again with its next attempt.</summary>
+    public static readonly TimeSpan AgainstReaders = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>No reservation lasts longer, whatever time limit a client has sent.</summary>
+    public static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
 
     private readonly Lock access = new();
     private readonly Dictionary<ReadOnlyMemory<byte>, Reservation> byKey = new(ByteMemoryComparer.Instance);
@@ -30,8 +33,9 @@ internal sealed class KeyReservations(TimeProvider time)
     /// <summary>Reserves the keys that no older batch has reserved.</summary>
     /// <param name="uses">The keys, each once.</param>
     /// <param name="begunAtTicks">When the batch has begun. It also names the batch.</param>
+    /// <param name="length">They are free again after this time.</param>
     /// <param name="attempt">Its attempt, if it has one.</param>
-    public void Reserve(KeyUse[] uses, long begunAtTicks, AttemptId? attempt = null)
+    public void Reserve(KeyUse[] uses, long begunAtTicks, TimeSpan length, AttemptId? attempt = null)
     {
         lock (access)
         {
@@ -40,7 +44,7 @@ internal sealed class KeyReservations(TimeProvider time)
             {
                 if (byKey.TryGetValue(key, out var other) ? begunAtTicks <= other.BegunAtTicks : byKey.Count < MaxKeys)
                 {
-                    byKey[key.ToArray()] = new(begunAtTicks, attempt, isWrite, time.GetTimestamp());
+                    byKey[key.ToArray()] = new(begunAtTicks, attempt, isWrite, time.GetTimestamp(), length < Longest ? length : Longest);
                 }
             }
         }
@@ -67,7 +71,7 @@ internal sealed class KeyReservations(TimeProvider time)
         }
     }
 
-    private bool IsOver(Reservation reservation) => time.GetElapsedTime(reservation.MadeAt) >= Length;
+    private bool IsOver(Reservation reservation) => time.GetElapsedTime(reservation.MadeAt) >= reservation.Length;
 
-    private readonly record struct Reservation(long BegunAtTicks, AttemptId? Attempt, bool IsWrite, long MadeAt);
+    private readonly record struct Reservation(long BegunAtTicks, AttemptId? Attempt, bool IsWrite, long MadeAt, TimeSpan Length);
 }

@@ -91,10 +91,10 @@ internal sealed class ShardTransactions
 
         var isFree = !waiting.WouldPass(prepare.Part) && !reservations.IsInTheWayOf(KeyUse.Of(prepare), prepare.BegunAtTicks)
             && pump.Open.FindHolders(KeyUse.Of(prepare)).Length == 0;
-        if (prepare.ReservesKeys)
+        if (prepare.ReservesFor > TimeSpan.Zero)
         {
             // Also if they are free: the attempt may fail in another shard.
-            reservations.Reserve([.. KeyUse.DistinctOf(prepare)], prepare.BegunAtTicks, prepare.Attempt);
+            reservations.Reserve([.. KeyUse.DistinctOf(prepare)], prepare.BegunAtTicks, prepare.ReservesFor, prepare.Attempt);
         }
         else if (isFree)
         {
@@ -102,7 +102,7 @@ internal sealed class ShardTransactions
         }
         else
         {
-            reservations.Reserve(pump.Open.FindShared(prepare.Part), prepare.BegunAtTicks);
+            reservations.Reserve(pump.Open.FindShared(prepare.Part), prepare.BegunAtTicks, KeyReservations.AgainstReaders);
         }
 
         return isFree;
