@@ -2,6 +2,7 @@ using System.CommandLine;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.Client.Identity;
@@ -82,6 +83,9 @@ internal static class DrillPartCommand
     {
         var services = new ServiceCollection();
         services.AddLogging(static logging => logging.SetMinimumLevel(LogLevel.Error).AddSimpleConsole());
+
+        // The standard output carries the answers to orders.
+        services.Configure<ConsoleLoggerOptions>(static console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         services.AddMultiDcClient(new ConfigurationBuilder().AddJsonFile(configuration).Build(), options =>
         {
             options.Datacenter = datacenter;
