@@ -50,7 +50,8 @@ internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDispos
         Output?.WriteLine(drill.Output);
 
         // The report of a run has only the first lines of a failure.
-        Assert.True(drill.ExitCode is 0 or 6, $"the drill ended with {drill.ExitCode}: {drill.Output[Math.Max(0, drill.Output.IndexOf("multidc:", StringComparison.Ordinal))..]}");
+        var cause = drill.Output[Math.Max(0, drill.Output.IndexOf("multidc:", StringComparison.Ordinal))..];
+        Assert.True(drill.ExitCode is 0 or 6, $"the drill ended with {drill.ExitCode}: {cause}");
         return drill;
     }
 
@@ -66,7 +67,10 @@ internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDispos
     private static (int ExitCode, string Output, string Error) Run(string? folder, string[] arguments)
     {
         string[] command = [.. OwnSession, "bash", Script, .. arguments];
-        var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
+        var start = new ProcessStartInfo(command[0], command[1..])
+        {
+            RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true,
+        };
         if (folder is not null)
         {
             start.Environment["MULTIDC_LOCAL"] = folder;

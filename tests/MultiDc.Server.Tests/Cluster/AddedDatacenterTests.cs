@@ -83,7 +83,7 @@ public sealed class AddedDatacenterTests : IAsyncLifetime
         var both = new KeyspaceDescriptor("both", 2, [new("east"), West]) { HasTransactions = true };
         await UntilAsync("the keyspace is created", () => ClientOf(east).CreateKeyspaceAsync(both), static result => result is Applied);
         await UntilAsync("west writes", () => ClientOf(west).PutAsync("both", "a", "1"), static result => result is Applied);
-        string[] apart = [.. Enumerable.Range(0, 32).Select(static number => $"k{number}").DistinctBy(key => both.ShardOf(Writes.Bytes(key)))];
+        string[] apart = [.. Enumerable.Range(0, 32).Select(static at => $"k{at}").DistinctBy(key => both.ShardOf(Writes.Bytes(key)))];
         await UntilAsync(
             "west writes to both shards", () => ClientOf(west).BatchAsync("both", null, [Do.Put(apart[0], "1"), Do.Put(apart[1], "2")]),
             static result => result is AppliedBatch { Succeeded: true });
@@ -93,7 +93,7 @@ public sealed class AddedDatacenterTests : IAsyncLifetime
         await StopAsync(east);
         east = await StartEastAsync();
         await UntilAsync("east writes again", () => ClientOf(east).PutAsync("both", "b", "2"), static result => result is Applied);
-        var read = await UntilAsync("east reads both", () => ClientOf(east).GetManyAsync("both", apart), static got => got.Rejection is null);
+        var read = await UntilAsync("east reads", () => ClientOf(east).GetManyAsync("both", apart), static got => got.Rejection is null);
         Assert.Equal(["1", "2"], read.Entries.Select(static entry => entry?.ValueText()));
 
         await UntilAsync(

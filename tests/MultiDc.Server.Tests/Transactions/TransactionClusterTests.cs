@@ -104,6 +104,25 @@ public sealed class TransactionClusterTests(HeldCluster shared, ITestOutputHelpe
     }
 
     [Fact]
+    public async Task No_new_intent_enters_the_range_of_a_scan_that_waits()
+    {
+        shared.LosesFinishes = true;
+        await CommitAsync(Do.Put("a/7", "1"), Do.Put("z/7/a", "first"));
+        var scan = Client.ScanPageAsync(Bank, Bytes("z/7/"), 10, timeout: Patience);
+
+        // A batch that comes before the scan holds its key, so each one takes a new key.
+        var tries = 0;
+        await Cluster.WaitAsync(
+            "a batch gives way",
+            () => Client.BatchAsync(Bank, null, [Do.Put("a/7", "2"), Do.Put($"z/7/b{tries++}", "1")], timeout: Briefly),
+            static result => result is Rejected no && no.Detail.Contains("held its keys", StringComparison.Ordinal),
+            static result => $"{result}");
+
+        shared.LosesFinishes = false;
+        Assert.Equal("first", (await scan).Entries[0].ValueText());
+    }
+
+    [Fact]
     public async Task An_intent_survives_a_move_new_leaders_and_a_drop_that_is_undone()
     {
         var large = new string('v', KeyLimits.MaxValueBytes - 100);

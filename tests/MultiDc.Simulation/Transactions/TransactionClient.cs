@@ -49,7 +49,8 @@ internal sealed class TransactionClient
             {
                 < 10 => TransactAsync(Some(lists, 1, 3), [.. Some(lists, 0, 3).Select(Append)]),
                 < 14 => WriteAsync(BatchOperation.Of([], [Append(random.Pick(lists)), .. Some(lists, 1, 3).Select(AppendOrGet)]), Timeout),
-                < 15 => WriteAsync(BatchOperation.Of([], [.. Enumerable.Range(0, 8).Select(_ => AppendOrGet(random.Pick(lists)))]), Timeout),
+                < 15 => WriteAsync(
+                    BatchOperation.Of([], [.. Enumerable.Range(0, 8).Select(_ => AppendOrGet(random.Pick(lists)))]), Timeout),
                 < 20 => TransactAsync(Some(items, 1, 3), [.. Some(items, 0, 2).Select(Change)]),
                 < 22 => WriteAsync(Append(random.Pick(lists)), Timeout),
                 < 24 => access.WriteAsync(Change(random.Pick(items)), Timeout),
