@@ -150,6 +150,29 @@ public sealed class SeveralShardsTests : IDisposable
         Assert.Equal(3, result.EnsureApplied());
     }
 
+    [Fact]
+    public async Task A_reader_of_busy_keys_who_may_not_write_is_told_so()
+    {
+        var (here, there) = await TransactionWorkloads.KeysOfTwoShardsAsync(Client);
+        multiDc.Faults.OnWrite = static (_, _) => WriteFault.Reject(RejectionReason.AccessDenied);
+        var denied = Assert.IsType<Rejected>(await Client.AddAsync("default", here, 1));
+
+        // A machine that stalls can use up the time before the batch, or within an attempt.
+        for (var trial = 1; ; trial++)
+        {
+            var result = await Client.TransactAsync("default", async tx =>
+            {
+                await tx.LoadAsync(here, there);
+                return await Data.AddAsync(there, 1);
+            }, TimeSpan.FromSeconds(trial));
+            if (result is { Attempts: > 1, Outcome: Rejected { Reason: RejectionReason.Overloaded } } || trial == 5)
+            {
+                Assert.EndsWith(denied.Detail, Assert.IsType<Rejected>(result.Outcome).Detail, StringComparison.Ordinal);
+                return;
+            }
+        }
+    }
+
     [Theory]
     [InlineData(100, 1)]
     [InlineData(4, 40_000)]

@@ -18,9 +18,9 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
 
     /// <summary>
     /// Reads keys ahead with one batch of gets, which holds them for a moment. So no change can spoil it. If it fails, the keys are read as
-    /// usual. Returns false if it would fail again: the caller may not write, or the keys are past a limit of batches.
+    /// usual. Returns the reason if it would fail again: the caller may not write, or the keys are past a limit of batches.
     /// </summary>
-    public async Task<bool> HoldAsync(KeyRead[] earlier)
+    public async Task<string?> HoldAsync(KeyRead[] earlier)
     {
         var batch = BatchOperation.Of(null, earlier.Select(static read => new GetOperation(read.Key)));
         var result = await shards.WriteAsync(keyspace, batch, deadline.Remaining, cancellationToken).ConfigureAwait(false);
@@ -31,11 +31,16 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
         {
             held = [.. earlier.Zip(applied.Results, (read, got) =>
                 read with { Entry = got.Entry, Revision = others.GetValueOrDefault(read.Shard.Number, applied.Revision) })];
-            return true;
+            return null;
         }
 
-        return result is not (Applied
-            or Rejected { Reason: RejectionReason.AccessDenied or RejectionReason.InvalidArgument or RejectionReason.OutOfRange });
+        return result switch
+        {
+            Applied => "a wrapper of the client has changed its result",
+            Rejected { Reason: RejectionReason.AccessDenied or RejectionReason.InvalidArgument or RejectionReason.OutOfRange } no =>
+                no.Detail,
+            _ => null,
+        };
     }
 
     /// <summary>Reads keys, unless <see cref="HoldAsync"/> has them all. The reads are in the order of the keys.</summary>

@@ -25,7 +25,7 @@ internal static class TransactionLoop
 
         // A run that only reads would starve while its keys never rest. So the next run gets these keys from a batch.
         KeyRead[] restless = [];
-        var mayHold = true;
+        string? whyNoBatch = null;
         for (var attempts = 1; ; attempts++)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -39,7 +39,7 @@ internal static class TransactionLoop
             var attempt = new Attempt(shards, keyspace, deadline, cancellationToken) { Guard = guard };
             if (restless.Length > 0)
             {
-                mayHold = await attempt.HoldAsync(restless).ConfigureAwait(true);
+                whyNoBatch = await attempt.HoldAsync(restless).ConfigureAwait(true);
             }
 
             var (outcome, value, onlyRead) =
@@ -56,7 +56,7 @@ internal static class TransactionLoop
                 return new(name, outcome, outcome is Applied ? value : default, attempts);
             }
 
-            restless = mayHold && keyspace.HasTransactions ? onlyRead : [];
+            restless = whyNoBatch is null && keyspace.HasTransactions ? onlyRead : [];
 
             // Rivals need about as long as this attempt did. And a batch that is sent in the last moment would end as Unknown.
             var took = shards.Time.GetElapsedTime(startedAt);
@@ -65,7 +65,9 @@ internal static class TransactionLoop
             if (deadline.Remaining <= pause + (2 * took))
             {
                 var detail = $"others changed its keys during each of {attempts} attempts, and the time limit allows no more. "
-                    + "Read fewer keys, or add to counters without reading them";
+                    + (whyNoBatch is null
+                        ? "Read fewer keys, or add to counters without reading them"
+                        : $"A batch of gets can read busy keys, but it failed: {whyNoBatch}");
                 return new(name, new Rejected(RejectionReason.Overloaded, detail) { RetryAfter = pause }, default, attempts);
             }
 
