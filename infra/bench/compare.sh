@@ -155,7 +155,7 @@ build_all() {
     say "building"
     # The last one brings MultiDc.Comparison.Servers with it.
     local project
-    for project in src/MultiDc.Host src/MultiDc.Wan tests/MultiDc.Comparison; do
+    for project in src/MultiDc.Host infra/wan tests/MultiDc.Comparison; do
         (cd "$root" && DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 \
             dotnet build "$project" --configuration Release --verbosity quiet --nologo -clp:NoSummary -p:RestoreLockedMode=true) >&2 || die $broken "the build of $project failed"
     done

@@ -54,9 +54,9 @@ build() {
         die $missing "the .NET SDK $(sed -n 's/.*"version": "\(.*\)".*/\1/p' "$root/global.json") is needed, and dotnet is not on the PATH"
     say "building"
     local project
-    for project in MultiDc.Host MultiDc.Wan $([ "$shop" -eq 0 ] || echo MultiDc.Shop); do
+    for project in src/MultiDc.Host infra/wan $([ "$shop" -eq 0 ] || echo src/samples/MultiDc.Shop); do
         (cd "$root" && DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 \
-            dotnet build "src/$project" --configuration Release --verbosity quiet --nologo -clp:NoSummary -p:RestoreLockedMode=true 9>&-) >&2 ||
+            dotnet build "$project" --configuration Release --verbosity quiet --nologo -clp:NoSummary -p:RestoreLockedMode=true 9>&-) >&2 ||
             die $broken "the build of $project failed"
     done
 }

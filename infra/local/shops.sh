@@ -1,4 +1,4 @@
-# The sample web app (src/MultiDc.Shop), one process beside the silos of each of two datacenters. It is no part of the datacenter as MultiDc has it:
+# The sample web app (src/samples/MultiDc.Shop), one process beside the silos of each of two datacenters. It is no part of the datacenter as MultiDc has it:
 # kill-dc leaves it alone, so that it can be seen going on by way of another.
 
 shop_folder() { echo "$run/$1-shop"; }

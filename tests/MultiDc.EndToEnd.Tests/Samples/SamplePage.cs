@@ -10,8 +10,8 @@ internal static class SamplePage
 
     public static IReadOnlyList<Step> StepsOf(string project, string heading)
     {
-        var folder = Path.Combine(Clone, "src", project);
-        var run = $"dotnet run --project src/{project}";
+        var folder = Path.Combine(Clone, "src", "samples", project);
+        var run = $"dotnet run --project src/samples/{project}";
         var built = $"RunWorkingDirectory=$HOME ASPNETCORE_CONTENTROOT='{folder}' {run} -c Release --no-build";
         return [.. PageWalk.StepsOf(Path.Combine(folder, "README.md"), heading).Select(step => step.Text switch
         {

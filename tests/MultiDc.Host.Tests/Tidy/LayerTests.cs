@@ -60,9 +60,7 @@ public sealed partial class LayerTests
     [Fact]
     public void Projects_use_each_other_and_their_internals_only_as_listed()
     {
-        var projects = Directory.GetDirectories(Repository.PathOf("src"))
-            .SelectMany(static folder => Directory.GetFiles(folder, "*.csproj"))
-            .ToDictionary(static file => Short(Path.GetFileNameWithoutExtension(file)), XDocument.Load);
+        var projects = ProjectFiles().ToDictionary(static file => Short(Path.GetFileNameWithoutExtension(file)), XDocument.Load);
         var found = projects.OrderBy(static project => project.Key, StringComparer.Ordinal).Select(project =>
             $"{project.Key} uses [{List(project.Value, "ProjectReference")}], "
             + $"shows internals to [{List(project.Value, "InternalsVisibleTo")}]");
@@ -80,7 +78,7 @@ public sealed partial class LayerTests
     [Fact]
     public void No_constructor_takes_more_than_ten_services()
     {
-        var product = Directory.GetDirectories(Repository.PathOf("src")).Select(Path.GetFileName).Append("multidc")
+        var product = ProjectFiles().Select(Path.GetFileNameWithoutExtension).Append("multidc")
             .Select(static name => Path.Combine(AppContext.BaseDirectory, $"{name}.dll"))
             .Where(File.Exists).Select(Assembly.LoadFrom).ToArray();
         Assert.Contains(typeof(MultiDc.Server.Hosting.MultiDcOptions).Assembly, product);
@@ -94,6 +92,12 @@ public sealed partial class LayerTests
 
         static bool IsService(Type type) => !type.IsValueType && type != typeof(string) && !type.IsAssignableTo(typeof(Delegate));
     }
+
+    private static IEnumerable<string> ProjectFiles() =>
+        from parent in new[] { "src", "src/samples", "infra" }
+        from folder in Directory.GetDirectories(Repository.PathOf(parent))
+        from file in Directory.GetFiles(folder, "*.csproj")
+        select file;
 
     private static int LayerOf(string file) => Array.IndexOf(Layers, file.Split('/')[0]) is >= 0 and var layer
         ? layer

@@ -16,7 +16,7 @@ public sealed partial class TidyTests
     [Fact]
     public void A_log_event_has_an_id_of_its_own()
     {
-        var places = SourceFiles("src")
+        var places = SourceFiles("src", "infra/wan")
             .SelectMany(static file => LogMessage().Matches(File.ReadAllText(file)).Select(match => (Id: match.Groups["id"].Value, file)))
             .ToArray();
         Assert.All(places, static place => Assert.True(place.Id.Length > 0, $"{place.file}: a LoggerMessage begins with its event id"));
@@ -35,7 +35,7 @@ public sealed partial class TidyTests
         var root = Repository.PathOf();
         var list = Repository.PathOf("tests", "MultiDc.Host.Tests", "Tidy", "WideFiles.txt");
         var known = File.ReadAllLines(list);
-        var wide = SourceFiles("src").Concat(SourceFiles("tests"))
+        var wide = SourceFiles("src", "infra/wan", "tests")
             .Select(file => (Name: Path.GetRelativePath(root, file).Replace('\\', '/'), Line: FirstWideLine(file)))
             .Where(static file => file.Line > 0)
             .ToArray();
@@ -54,7 +54,7 @@ public sealed partial class TidyTests
     [InlineData("src/MultiDc.Server/README.md")]
     public void The_files_that_a_page_about_the_code_names_exist(string page)
     {
-        string[] files = [.. SourceFiles("src").Concat(SourceFiles("tests")).Select(static file => file.Replace('\\', '/'))];
+        string[] files = [.. SourceFiles("src", "infra/wan", "tests").Select(static file => file.Replace('\\', '/'))];
         string[] named = [.. NamedFile().Matches(File.ReadAllText(Repository.PathOf(page))).Select(static name => name.Groups[1].Value)];
         Assert.NotEmpty(named);
         Assert.All(named, name => Assert.Contains(
@@ -64,8 +64,8 @@ public sealed partial class TidyTests
     /// <summary>Counted from 1; 0 if there is none.</summary>
     private static int FirstWideLine(string file) => Array.FindIndex(File.ReadAllLines(file), static line => line.Length > WidestLine) + 1;
 
-    private static IEnumerable<string> SourceFiles(string folder) => Directory
-        .EnumerateFiles(Repository.PathOf(folder), "*.cs", SearchOption.AllDirectories)
+    private static IEnumerable<string> SourceFiles(params string[] folders) => folders
+        .SelectMany(static folder => Directory.EnumerateFiles(Repository.PathOf(folder), "*.cs", SearchOption.AllDirectories))
         .Where(static file => !BuildOutput().IsMatch(file));
 
     [GeneratedRegex(@"\[LoggerMessage\(\s*(EventId = )?(?<id>\d*)")]
