@@ -95,6 +95,7 @@ public sealed class TestSilo
         }
 
         cluster.Connections.Revive([SiloPort, GatewayPort]);
+        cluster.Membership.DeclareCrashedDead(joiningPort: SiloPort);
         table = new(cluster.Membership);
         store = cluster.Options.OpenStore is { } open ? await open(Datacenter.Value) : new MemoryReplicaStore(Disk);
         process = new object();
@@ -151,6 +152,7 @@ public sealed class TestSilo
         if (isCrash)
         {
             CutPower();
+            cluster.Membership.NoteCrash(host.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress);
             if (cluster.Options.Stores == TestStores.PerSilo)
             {
                 Disk.Crash();

@@ -10,6 +10,7 @@ internal sealed class MembershipTable
 {
     private readonly Lock gate = new();
     private readonly Dictionary<SiloAddress, (MembershipEntry Entry, string ETag)> rows = [];
+    private readonly List<SiloAddress> crashed = [];
     private int version;
     private int nextETag;
 
@@ -63,6 +64,35 @@ internal sealed class MembershipTable
             if (rows.TryGetValue(entry.SiloAddress, out var row))
             {
                 row.Entry.IAmAliveTime = entry.IAmAliveTime;
+            }
+        }
+    }
+
+    /// <summary>Changes no row: the silos that run must notice the crash themselves.</summary>
+    public void NoteCrash(SiloAddress silo)
+    {
+        lock (gate)
+        {
+            crashed.Add(silo);
+        }
+    }
+
+    /// <summary>
+    /// A silo joins only when all active ones answer. It would wait until the crashed ones are declared dead, or for 90 s if nobody is left
+    /// to do that. Its own predecessor does not hold it up, and is left to Orleans.
+    /// </summary>
+    public void DeclareCrashedDead(int joiningPort)
+    {
+        lock (gate)
+        {
+            foreach (var silo in crashed.Where(silo => silo.Endpoint.Port != joiningPort))
+            {
+                if (rows.TryGetValue(silo, out var row) && row.Entry.Status != SiloStatus.Dead)
+                {
+                    row.Entry.Status = SiloStatus.Dead;
+                    rows[silo] = (row.Entry, (++nextETag).ToString());
+                    version++;
+                }
             }
         }
     }

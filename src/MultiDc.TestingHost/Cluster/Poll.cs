@@ -5,7 +5,8 @@ namespace MultiDc.TestingHost.Cluster;
 /// <summary>Waits for a condition of the cluster by looking again and again, and tells what it saw last when it never came.</summary>
 internal static class Poll
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private const double ShortestPauseMs = 50;
+    private const double LongestPauseMs = 250;
 
     /// <summary>Looks until what it sees is <paramref name="good"/>.</summary>
     /// <param name="what">What is waited for, in words.</param>
@@ -36,7 +37,9 @@ internal static class Poll
                 last = exception.Message;
             }
 
-            await Task.Delay(Pause);
+            // A look may ask every replica. On a busy machine, that slows down what is waited for.
+            var waitedMs = Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds;
+            await Task.Delay(TimeSpan.FromMilliseconds(Math.Clamp(waitedMs / 8, ShortestPauseMs, LongestPauseMs)));
         }
         while (Stopwatch.GetElapsedTime(startedAt) < deadline);
 
