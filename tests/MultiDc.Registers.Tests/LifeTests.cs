@@ -1,4 +1,5 @@
 using MultiDc.Backup;
+using MultiDc.Testing.Tools;
 
 namespace MultiDc.Registers.Tests;
 
@@ -8,17 +9,14 @@ public sealed class LifeTests(LifeCluster shared) : IClassFixture<LifeCluster>, 
 {
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(1);
 
-    private readonly string folder = Path.Combine(Path.GetTempPath(), $"multidc-registers-{Guid.NewGuid():N}");
+    private readonly TemporaryFolder folder = new();
 
     private MultiDcTestCluster Cluster => shared.Cluster;
 
     public void Dispose()
     {
         Cluster.Heal();
-        if (Directory.Exists(folder))
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        folder.Dispose();
     }
 
     [Fact]
@@ -122,7 +120,7 @@ public sealed class LifeTests(LifeCluster shared) : IClassFixture<LifeCluster>, 
         Cluster.Isolate("dc3");
         await flags.PutAsync("late", "yes");
         Cluster.Heal();
-        var repository = new BackupRepository(folder);
+        var repository = new BackupRepository(folder.New());
         var created = await repository.CreateAsync(Cluster.ClientIn("dc3"), new() { Keyspaces = ["default", "saved"] });
         Assert.Equal((301, false), ((await repository.VerifyAsync()).Keys, created.Backup.IsExact));
         var saved = (await flags.GetEntryAsync("late"))!.ModifyRevision;

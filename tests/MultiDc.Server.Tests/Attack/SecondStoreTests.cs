@@ -96,7 +96,7 @@ public sealed class SecondStoreTests
 
         public ReplicaFounder Founder(DatacenterId datacenter)
         {
-            var (store, links, grains) = (Current(datacenter), new Links(this, datacenter), Proxy.Of<IGrainFactory>((_, _) => this));
+            var (store, links, grains) = (Current(datacenter), LinksOf(this, datacenter), Proxy.Of<IGrainFactory>((_, _) => this));
             var claims = new HomeClaims(new(store), links, grains, TestGate.Open, TimeProvider.System, NullLogger<HomeClaims>.Instance);
             return new(
                 store, new(store), claims, Introductions(datacenter), links, grains, new(new(null)), TimeProvider.System,
@@ -104,7 +104,7 @@ public sealed class SecondStoreTests
         }
 
         public Introductions Introductions(DatacenterId datacenter) => new(
-            new(Current(datacenter)), new Links(this, datacenter), TestGate.Open,
+            new(Current(datacenter)), LinksOf(this, datacenter), TestGate.Open,
             new(TimeProvider.System, NullLogger<FirstStartNotice>.Instance), TimeProvider.System, NullLogger<Introductions>.Instance);
 
         public Task<OpenResult> TryOpenAsync(ShardId shard, DatacenterId datacenter) => Founder(datacenter).TryOpenAsync(new(shard, datacenter));
@@ -178,18 +178,8 @@ public sealed class SecondStoreTests
         public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change) => throw new NotSupportedException();
     }
 
-    private sealed class Links(World world, DatacenterId local) : IDatacenterLinks
-    {
-        public DatacenterId Local => local;
-
-        public IReadOnlyList<DatacenterId> Datacenters => SecondStoreTests.Datacenters;
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
-        {
-            link = world.Unreachable ? null : new Link(world, datacenter);
-            return link is not null;
-        }
-    }
+    private static FakeLinks LinksOf(World world, DatacenterId local) =>
+        new(local, Datacenters) { LinkTo = datacenter => world.Unreachable ? null : new Link(world, datacenter) };
 
     private sealed class Link(World world, DatacenterId datacenter) : IDatacenterLink
     {

@@ -1,8 +1,6 @@
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Raft;
-using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas.Transport;
 using MultiDc.Storage;
@@ -45,23 +43,10 @@ public sealed class TransportAttackTests : IDisposable
     }
 
     private GrainRaftTransport Transport() =>
-        new(new Links(), TestGate.Open, new(), TaskScheduler.Default, time, metrics, NullLogger<GrainRaftTransport>.Instance);
+        new(DisposedLinks(), TestGate.Open, new(), TaskScheduler.Default, time, metrics, NullLogger<GrainRaftTransport>.Instance);
 
-    private sealed class Links : IDatacenterLinks, IDatacenterLink
+    private static FakeLinks DisposedLinks() => new(new("a"), [new("a"), new("b")])
     {
-        public DatacenterId Local => new("a");
-
-        public IReadOnlyList<DatacenterId> Datacenters => [new("a"), new("b")];
-
-        public DatacenterId Datacenter => new("b");
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
-        {
-            link = this;
-            return true;
-        }
-
-        public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
-            where TGrain : class, IGrainWithStringKey => throw new ObjectDisposedException("client");
-    }
+        LinkTo = static _ => new FakeLink(new("b"), static (_, _) => throw new ObjectDisposedException("client")),
+    };
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Server.Basics;
@@ -16,28 +15,23 @@ public sealed class ProbeClusterTests(SharedCluster shared)
     public async Task Probes_reach_the_silos_of_the_followers_and_confirm_reads()
     {
         var cluster = shared.Cluster;
-        long probes = 0, fallbacks = 0;
-        using var listener = new MeterListener();
-        listener.SetMeasurementEventCallback<long>((_, value, _, isProbe) =>
-            Interlocked.Add(ref isProbe is true ? ref probes : ref fallbacks, value));
-        foreach (var metrics in cluster.Silos.Select(static silo => silo.Services.GetRequiredService<ReplicaMetrics>()))
-        {
-            listener.EnableMeasurementEvents(metrics.ProbesSent, true);
-            listener.EnableMeasurementEvents(metrics.ProbeFallbacks, false);
-        }
+        var metrics = cluster.Silos.Select(static silo => silo.Services.GetRequiredService<ReplicaMetrics>()).ToArray();
+        using var probes = new MeterReadings([.. metrics.Select(static one => one.ProbesSent)]);
+        using var fallbacks = new MeterReadings([.. metrics.Select(static one => one.ProbeFallbacks)]);
 
         // Each read asks one question. Probes that fail would make as many fallbacks, and only a few empty ones would follow.
         await cluster.WaitAsync(
             "probes confirm most reads",
             async () =>
             {
-                (probes, fallbacks) = (0, 0);
+                probes.Clear();
+                fallbacks.Clear();
                 for (var i = 0; i < 64; i++)
                 {
                     Assert.IsType<ReadServed>(await cluster.Client.GetAsync("default", $"probed {i}", MultiDcTestCluster.Patience));
                 }
 
-                return (Probes: Interlocked.Read(ref probes), Fallbacks: Interlocked.Read(ref fallbacks));
+                return (Probes: probes.Sum, Fallbacks: fallbacks.Sum);
             },
             static counted => counted is { Probes: >= 32, Fallbacks: 0 },
             static counted => counted.ToString());

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics.Metrics;
 using System.Text;
 using MultiDc.Client;
 using MultiDc.Ring;
@@ -116,35 +114,27 @@ public sealed class RowsReadTests(RowsReadTests.OneSilo silo, ITestOutputHelper 
 
     private static byte[] KeyOf(int number) => Encoding.UTF8.GetBytes($"key{number:0000}");
 
-    public sealed class OneSilo : IAsyncLifetime, IMeterFactory
+    public sealed class OneSilo : IAsyncLifetime
     {
-        private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("multidc-rows-");
-        private readonly ConcurrentDictionary<string, long> sums = [];
-        private readonly MeterListener listener = new();
+        private readonly TemporaryFolder folder = new();
+        private readonly TestMeterFactory meters = new();
+        private MeterReadings readings = null!;
 
         public MultiDcTestCluster Cluster { get; private set; } = null!;
 
         /// <summary>The sum of a counter of the store, or of those of its measurements whose tag has this value.</summary>
-        public long SumOf(string name) => sums.GetValueOrDefault(name);
+        public long SumOf(string name) =>
+            (long)readings.All.Where(one => (one.Tags is [{ Value: string tag }] ? tag : one.Name) == name).Sum(static one => one.Value);
 
         public async Task InitializeAsync()
         {
-            listener.InstrumentPublished = (instrument, to) =>
-            {
-                if (instrument.Meter.Scope == this)
-                {
-                    to.EnableMeasurementEvents(instrument);
-                }
-            };
-            listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) =>
-                sums.AddOrUpdate(tags is [{ Value: string tag }] ? tag : instrument.Name, value, (_, sum) => sum + value));
-            listener.Start();
+            readings = new(meters);
             Cluster = await MultiDcTestCluster.StartAsync(new()
             {
                 Datacenters = ["dc1"],
                 ShardCount = Shards,
                 OpenStore = async _ =>
-                    await RocksDbReplicaStore.OpenAsync(new() { Folder = folder.FullName, ClusterId = "multidc" }, meters: this),
+                    await RocksDbReplicaStore.OpenAsync(new() { Folder = folder.Path, ClusterId = "multidc" }, meters: meters),
             });
             await Cluster.CreateKeyspaceAsync(KeyspaceDescriptor.OfRanges("ranges", [KeyOf(500), KeyOf(1_000), KeyOf(1_500)]));
             await FillAsync("default", Keys, new byte[20]);
@@ -155,14 +145,12 @@ public sealed class RowsReadTests(RowsReadTests.OneSilo silo, ITestOutputHelper 
             0, keys, new ParallelOptions { MaxDegreeOfParallelism = 64 },
             async (key, stop) => Assert.IsType<Applied>(await Cluster.Client.PutAsync(keyspace, KeyOf(key), value, Patience, stop)));
 
-        public Meter Create(MeterOptions options) => new(new MeterOptions(options.Name) { Scope = this });
-
         public async Task DisposeAsync()
         {
             await Cluster.DisposeAsync();
-            folder.Delete(recursive: true);
+            readings.Dispose();
+            meters.Dispose();
+            folder.Dispose();
         }
-
-        public void Dispose() => listener.Dispose();
     }
 }

@@ -31,7 +31,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
     {
         var shown = Blocks().Distinct().ToArray();
         Assert.InRange(shown.Length, 8, 100);
-        var compiled = Sources.SelectMany(static path => Region().Matches(SourceText(path))).Select(static m => Unindented(m.Groups[1].Value)).ToArray();
+        var compiled = Sources.SelectMany(static path => Region().Matches(Repository.Read(path))).Select(static m => Unindented(m.Groups[1].Value)).ToArray();
         foreach (var block in shown)
         {
             // A region may leave out the last brace, to add to the loop that it closes.
@@ -82,8 +82,8 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
     }
 
     // What the README shows and the pages under docs/ do. Whole programs are built and run by MultiDc.EndToEnd.Tests/Walk.
-    private static IEnumerable<string> Blocks() => Directory.GetFiles(Path.Combine(Root(), "docs"), "*.md").Order(StringComparer.Ordinal).Prepend("README.md")
-        .SelectMany(static page => Code().Matches(SourceText(page))).Select(static m => Unindented(m.Groups[1].Value))
+    private static IEnumerable<string> Blocks() => Directory.GetFiles(Repository.PathOf("docs"), "*.md").Order(StringComparer.Ordinal).Prepend("README.md")
+        .SelectMany(static page => Markdown.Blocks(Repository.Read(page), "csharp")).Select(Unindented)
         .Where(static block => !block.Contains("Run();", StringComparison.Ordinal));
 
     private static string Unindented(string text)
@@ -97,22 +97,6 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         var indent = lines.Where(static line => line.Length > 0).Min(static line => line.Length - line.TrimStart().Length);
         return string.Join('\n', lines.Select(line => line.Length == 0 ? line : line[indent..]));
     }
-
-    internal static string SourceText(string path) => File.ReadAllText(Path.Combine(Root(), path));
-
-    private static string Root()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder!.FullName, "MultiDc.sln")))
-        {
-            folder = folder.Parent;
-        }
-
-        return folder.FullName;
-    }
-
-    [GeneratedRegex("^```csharp\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex Code();
 
     [GeneratedRegex("#region [^\n]*\n(.*?)[ ]*#endregion", RegexOptions.Singleline)]
     private static partial Regex Region();

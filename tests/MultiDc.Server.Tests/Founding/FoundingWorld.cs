@@ -81,7 +81,7 @@ internal sealed class FoundingWorld
         return turn is not null;
     }
 
-    public IDatacenterLinks LinksOf(string datacenter) => new Links(this, new(datacenter));
+    public IDatacenterLinks LinksOf(string datacenter) => LinksIn(new(datacenter));
 
     public Guid? HomeOf(string replica, string rememberedBy) =>
         new ReplicaRecords(Current[new(rememberedBy)]).GetHomeAsync(Replica(replica)).AsTask().Result;
@@ -99,15 +99,15 @@ internal sealed class FoundingWorld
     public ReplicaFounder Founder(DatacenterId datacenter, IReplicaStore store)
     {
         return new(
-            store, new(store), Claims(datacenter, store), Introductions(datacenter, store), new Links(this, datacenter), Grains(datacenter),
+            store, new(store), Claims(datacenter, store), Introductions(datacenter, store), LinksIn(datacenter), Grains(datacenter),
             new(new(null)), new FakeTimeProvider(), NullLogger<ReplicaFounder>.Instance, Rivals);
     }
 
     private HomeClaims Claims(DatacenterId datacenter, IReplicaStore store) => new(
-        new(store), new Links(this, datacenter), Grains(datacenter), TestGate.Open, new FakeTimeProvider(), NullLogger<HomeClaims>.Instance);
+        new(store), LinksIn(datacenter), Grains(datacenter), TestGate.Open, new FakeTimeProvider(), NullLogger<HomeClaims>.Instance);
 
     private Introductions Introductions(DatacenterId datacenter, IReplicaStore store) =>
-        new(new(store), new Links(this, datacenter), TestGate.Open, Notice, new FakeTimeProvider(), NullLogger<Introductions>.Instance);
+        new(new(store), LinksIn(datacenter), TestGate.Open, Notice, new FakeTimeProvider(), NullLogger<Introductions>.Instance);
 
     private IGrainFactory Grains(DatacenterId datacenter)
     {
@@ -141,35 +141,17 @@ internal sealed class FoundingWorld
                 : throw new NotSupportedException(targetMethod.Name);
     }
 
-    private sealed class Links(FoundingWorld world, DatacenterId local) : IDatacenterLinks
+    private FakeLinks LinksIn(DatacenterId local) => new(local, Datacenters)
     {
-        public DatacenterId Local => local;
-
-        public IReadOnlyList<DatacenterId> Datacenters => world.Datacenters;
-
-        public ImmutableArray<DatacenterId> Witnesses => [.. world.OtherWitnesses.GetValueOrDefault(local, world.Witnesses)];
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
-        {
-            link = new Link(world, datacenter);
-            return true;
-        }
-    }
-
-    private sealed class Link(FoundingWorld world, DatacenterId datacenter) : IDatacenterLink
-    {
-        public DatacenterId Datacenter => datacenter;
-
-        public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
-            where TGrain : class, IGrainWithStringKey
+        Witnesses = [.. OtherWitnesses.GetValueOrDefault(local, Witnesses)],
+        LinkTo = datacenter => new FakeLink(datacenter, (type, key) =>
         {
             Assert.Equal($"{Shard}@{datacenter}", key);
-            var peer = DispatchProxy.Create<TGrain, Peer>();
-            ((Peer)(object)peer).Introduce = (from, storeId, witnesses) => world.IntroduceAsync(datacenter, from, storeId, witnesses);
-            grain = peer;
-            return true;
-        }
-    }
+            var peer = (Peer)DispatchProxy.Create(type, typeof(Peer));
+            peer.Introduce = (from, storeId, witnesses) => IntroduceAsync(datacenter, from, storeId, witnesses);
+            return peer;
+        }),
+    };
 
     /// <summary>Stands for the replica grain of another datacenter.</summary>
     [SuppressMessage("Performance", "CA1852", Justification = "a dispatch proxy is derived from")]

@@ -1,5 +1,3 @@
-using System.Threading.Channels;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
@@ -36,7 +34,8 @@ public sealed class DropSweeperTests
             await opened.WriteAsync(new() { Entries = [new(new(new(1), new(1)), EntryKind.NoOp, default)] });
         }
 
-        var erased = new ErasedLog();
+        using var log = new LogLines();
+        var erased = log.For<DroppedReplicas>();
         var policies = new RingView(Options.Create(new MultiDcOptions()));
         var dropped = Full.WithoutKeyspace("a", null);
         policies.Learn(isKnownBefore ? dropped : Full);
@@ -45,14 +44,13 @@ public sealed class DropSweeperTests
         await sweeper.RunAsync(default);
         policies.Learn(dropped);
         await sweeper.RunAsync(default);
-        await erased.NextAsync();
-        await erased.NextAsync();
+        Assert.Equal(2, log.Records.Count);
         await RequireAsync(isErased: true, ofA);
         await RequireAsync(isErased: false, ofB, ofC);
 
         policies.Learn(dropped.WithoutKeyspace("b", null));
         await sweeper.RunAsync(default);
-        await erased.NextAsync();
+        Assert.Equal(3, log.Records.Count);
         await RequireAsync(isErased: true, [.. ofA, ofB]);
         await RequireAsync(isErased: false, ofC);
 
@@ -66,21 +64,5 @@ public sealed class DropSweeperTests
                 Assert.Equal(isErased ? 0 : 1, opened.Recovered.Entries.Count);
             }
         }
-    }
-
-    private sealed class ErasedLog : ILogger<DroppedReplicas>
-    {
-        private readonly Channel<string> lines = Channel.CreateUnbounded<string>();
-
-        // Only for failing.
-        public Task<string> NextAsync() => lines.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1));
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            lines.Writer.TryWrite(formatter(state, exception));
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -43,7 +42,7 @@ internal sealed class FarCluster : IAsyncDisposable
             {
                 orleans.Configure<GrainDirectoryOptions>(static directory => directory.CacheSize = 8_000);
                 orleans.Services.AddSingleton(Options.Create(new MultiDcOptions { ClusterId = Id }));
-                orleans.Services.AddSingleton<IDatacenterLinks>(new NoLinks());
+                orleans.Services.AddSingleton<IDatacenterLinks>(new FakeLinks(new(Id)));
                 orleans.Services.AddSingleton<ISiloTopology>(new NoSilos());
                 orleans.Services.AddSingleton<OpenPorts>();
                 orleans.AddGrainDirectory(SiloLocalGrainDirectory.Name, static (_, _) => new SiloLocalGrainDirectory());
@@ -66,7 +65,8 @@ internal sealed class FarCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var silo in silos)
+        // The first one has the membership table, which the others need while they stop.
+        foreach (var silo in Enumerable.Reverse(silos))
         {
             await silo.StopAsync();
             silo.Dispose();
@@ -87,18 +87,5 @@ internal sealed class FarCluster : IAsyncDisposable
         public IReadOnlyList<SiloPlace> SilosOf(DatacenterId datacenter) => [];
 
         public string Describe() => "";
-    }
-
-    private sealed class NoLinks : IDatacenterLinks
-    {
-        public DatacenterId Local => new(Id);
-
-        public IReadOnlyList<DatacenterId> Datacenters => [];
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
-        {
-            link = null;
-            return false;
-        }
     }
 }

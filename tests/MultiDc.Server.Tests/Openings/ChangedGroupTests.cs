@@ -1,9 +1,7 @@
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Options;
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas.Openings;
@@ -152,7 +150,8 @@ public sealed class ChangedGroupTests
         var store = new MemoryReplicaStore(new(new("test", Guid.NewGuid())));
         var storage = (await store.OpenAsync(new(OpeningsWorld.A.ToString()), new(known.Configuration)))!;
         var opened = new Opened(storage, new(HashRange.Full, [.. "abc".Select(static c => Place(c).Datacenter)], []), Guid.NewGuid());
-        return new(OpeningsWorld.A, opened, new Links(), policies, () => known);
+        var links = new FakeLinks(OpeningsWorld.A.Datacenter, [.. Places.Select(static c => Place(c).Datacenter)]);
+        return new(OpeningsWorld.A, opened, links, policies, () => known);
     }
 
     private static PresentationVerdict VerdictOf(string word) => word switch
@@ -177,18 +176,5 @@ public sealed class ChangedGroupTests
                     static c => GroupMembers.IdOf(Place(c)), static c => GroupMembers.TagOf(Place(c).Datacenter)),
             },
             new(new(ulong.Parse(parts[1])), new(ulong.Parse(parts[2]))));
-    }
-
-    private sealed class Links : IDatacenterLinks
-    {
-        public DatacenterId Local => OpeningsWorld.A.Datacenter;
-
-        public IReadOnlyList<DatacenterId> Datacenters => [.. Places.Select(static c => Place(c).Datacenter)];
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
-        {
-            link = null;
-            return false;
-        }
     }
 }

@@ -6,7 +6,6 @@ using Microsoft.Extensions.Time.Testing;
 using MultiDc.Grains;
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas.Openings;
@@ -141,7 +140,7 @@ internal sealed class OpeningsWorld : IDisposable
 
     private RejoinHandshake Presenter(ReplicaAddress replica, Opened opened, MemoryReplicaStore store)
     {
-        var links = new Links(this);
+        var links = new FakeLinks(A.Datacenter, Datacenters) { LinkTo = LinkTo };
         var places = new GroupPlaces(replica, opened, links, Policies, () => opened.Known);
         return new(replica, opened, places, new(store), links, TestGate.Open.Own, metrics, Time, NullLogger.Instance);
     }
@@ -163,32 +162,12 @@ internal sealed class OpeningsWorld : IDisposable
         };
     }
 
-    private sealed class Links(OpeningsWorld world) : IDatacenterLinks
+    private FakeLink LinkTo(DatacenterId datacenter) => new(datacenter, (type, _) =>
     {
-        public DatacenterId Local => A.Datacenter;
-
-        public IReadOnlyList<DatacenterId> Datacenters => OpeningsWorld.Datacenters;
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
-        {
-            link = new Link(world, datacenter);
-            return true;
-        }
-    }
-
-    private sealed class Link(OpeningsWorld world, DatacenterId datacenter) : IDatacenterLink
-    {
-        public DatacenterId Datacenter => datacenter;
-
-        public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
-            where TGrain : class, IGrainWithStringKey
-        {
-            var peer = DispatchProxy.Create<TGrain, Peer>();
-            ((Peer)(object)peer).Present = presentation => world.AnswerAsync(datacenter, presentation);
-            grain = peer;
-            return true;
-        }
-    }
+        var peer = (Peer)DispatchProxy.Create(type, typeof(Peer));
+        peer.Present = presentation => AnswerAsync(datacenter, presentation);
+        return peer;
+    });
 
     /// <summary>Stands for the replica grain of another datacenter.</summary>
     [SuppressMessage("Performance", "CA1852", Justification = "a dispatch proxy is derived from")]

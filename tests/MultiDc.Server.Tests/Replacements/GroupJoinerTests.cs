@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Raft;
 using MultiDc.Ring;
-using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas.Openings;
@@ -52,15 +50,15 @@ public sealed class GroupJoinerTests
     [Fact]
     public async Task The_leader_is_looked_for_where_the_ring_lists_replicas_now()
     {
-        var links = new NoLinks();
+        var asked = new List<DatacenterId>();
         await using var joiner = await JoinerAsync(
-            replaces: true, new(JoinOutcome.UnderWay, true, ""), links, [OpeningsWorld.A.Datacenter, new("d")]);
+            replaces: true, new(JoinOutcome.UnderWay, true, ""), asked, [OpeningsWorld.A.Datacenter, new("d")]);
         joiner.Start();
-        Assert.Equal([new("d")], links.Asked);
+        Assert.Equal([new("d")], asked);
     }
 
     private static async Task<GroupJoiner> JoinerAsync(
-        bool replaces, JoinReply? ofItself, NoLinks? known = null, params ImmutableArray<DatacenterId> listed)
+        bool replaces, JoinReply? ofItself, List<DatacenterId>? asked = null, params ImmutableArray<DatacenterId> listed)
     {
         var store = new MemoryReplicaStore(new(new("test", Guid.NewGuid())));
         var storage = (await store.OpenAsync(new(OpeningsWorld.A.ToString()), new(GroupConfiguration.None)))!;
@@ -68,7 +66,14 @@ public sealed class GroupJoinerTests
         {
             Replacement = replaces ? GroupMembers.IdOf(OpeningsWorld.A.Datacenter, store.Identity.StoreId) : null,
         };
-        var links = known ?? new NoLinks();
+        var links = new FakeLinks(OpeningsWorld.A.Datacenter, [OpeningsWorld.A.Datacenter, OpeningsWorld.B, OpeningsWorld.C])
+        {
+            LinkTo = datacenter =>
+            {
+                asked?.Add(datacenter);
+                return null;
+            },
+        };
         var policies = new RingView(Options.Create(new MultiDcOptions()));
         if (!listed.IsDefaultOrEmpty)
         {
@@ -82,21 +87,5 @@ public sealed class GroupJoinerTests
         {
             AskSelf = _ => Task.FromResult(ofItself ?? throw new InvalidOperationException("nobody is asked")),
         };
-    }
-
-    private sealed class NoLinks : IDatacenterLinks
-    {
-        public List<DatacenterId> Asked { get; } = [];
-
-        public DatacenterId Local => OpeningsWorld.A.Datacenter;
-
-        public IReadOnlyList<DatacenterId> Datacenters => [OpeningsWorld.A.Datacenter, OpeningsWorld.B, OpeningsWorld.C];
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
-        {
-            Asked.Add(datacenter);
-            link = null;
-            return false;
-        }
     }
 }

@@ -21,7 +21,7 @@ public sealed class ManyShardsTests : IAsyncLifetime, IRaftTransport
 
     private static readonly ReplicaPlace[] Places = [new(new("a")), new(new("b")), new(new("c"))];
 
-    private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("multidc-many-shards-");
+    private readonly TemporaryFolder folder = new();
     private readonly FakeTimeProvider time = new();
     private readonly ReplicaMetrics metrics = new(null);
     private readonly List<Silo> silos = [];
@@ -38,8 +38,8 @@ public sealed class ManyShardsTests : IAsyncLifetime, IRaftTransport
 
         var sessions = Propose(1, static (_, _) => OpenSessionCommand.Instance);
         var flushesBefore = silos.Sum(static silo => silo.Flushes);
-        using var rounds = new CounterSum(metrics.Rounds);
-        using var hardStates = new CounterSum(metrics.HardStatesWritten);
+        using var rounds = new MeterReadings(metrics.Rounds);
+        using var hardStates = new MeterReadings(metrics.HardStatesWritten);
 
         var puts = Propose(4, (shard, i) => Writes.Put(sessions[shard].Session!.Value, (ulong)i + 1, $"k{i}", "v"));
 
@@ -51,7 +51,7 @@ public sealed class ManyShardsTests : IAsyncLifetime, IRaftTransport
     {
         foreach (var place in Places)
         {
-            var options = new RocksDbReplicaStoreOptions { Folder = Path.Combine(folder.FullName, $"{place}"), ClusterId = "test" };
+            var options = new RocksDbReplicaStoreOptions { Folder = folder.File($"{place}"), ClusterId = "test" };
             silos.Add(new(place, await RocksDbReplicaStore.OpenAsync(options), time));
         }
 
@@ -74,7 +74,7 @@ public sealed class ManyShardsTests : IAsyncLifetime, IRaftTransport
         }
 
         metrics.Dispose();
-        folder.Delete(recursive: true);
+        folder.Dispose();
     }
 
     void IRaftTransport.Send(ReplicaSender sender, IReadOnlyList<RaftMessage> messages)

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using MultiDc.Raft;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
@@ -13,24 +12,12 @@ public sealed class PumpBoundsTests
     public void Messages_beyond_the_bound_are_dropped_and_counted()
     {
         using var group = new PumpGroup(options: new() { MaxWaitingMessages = 3 });
-        using var listener = new MeterListener();
-        long dropped = 0;
-        var measured = Environment.CurrentManagedThreadId;
-        listener.InstrumentPublished = static (instrument, l) =>
-        {
-            if (instrument.Name == "multidc.replica.messages.dropped")
-            {
-                l.EnableMeasurementEvents(instrument);
-            }
-        };
-        listener.SetMeasurementEventCallback<long>((_, value, _, _) => dropped += Environment.CurrentManagedThreadId == measured ? value : 0);
-        listener.Start();
-
+        using var dropped = new MeterReadings(group.Metrics.MessagesDropped);
         var replica = group.Replicas[0];
         var message = new HeartbeatRequest(group.Replicas[1].Id, replica.Id, new(1), default, 1);
         bool[] taken = [.. Enumerable.Range(0, 5).Select(_ => replica.Pump!.TryDeliver(message))];
         Assert.Equal([true, true, true, false, false], taken);
-        Assert.Equal(2, dropped);
+        Assert.Equal(2, dropped.Sum);
         group.Run();
         Assert.True(replica.Pump!.TryDeliver(message));
     }

@@ -17,8 +17,8 @@ public sealed class PumpOwnWriteTests
         group.Network.Rule = static _ => Fate.Hold;
         var disk = leader.Disk.HoldFlushes();
         var write = Propose(group, leader);
-        using var rounds = new CounterSum(group.Metrics.Rounds);
-        using var persisting = new CounterSum(group.Metrics.PersistDuration);
+        using var rounds = new MeterReadings(group.Metrics.Rounds);
+        using var persisting = new MeterReadings(group.Metrics.PersistDuration);
         leader.Time.Advance(TimeSpan.FromSeconds(1));
         disk.Dispose();
         group.Run();

@@ -78,29 +78,20 @@ public sealed class PumpSizeTests
     public void The_sizes_of_a_keyspaces_shards_are_told_together()
     {
         using var metrics = new ReplicaMetrics(null);
-        var told = new Dictionary<string, long>();
-        using var listener = new MeterListener { InstrumentPublished = static (instrument, listener) => Enable(instrument, listener) };
-        listener.SetMeasurementEventCallback<long>((_, size, tags, _) => told[(string)tags[0].Value!] = size);
+        using var told = new MeterReadings(metrics.MessagesDropped.Meter);
         using var one = metrics.WatchSize("size-test-a", static () => 3);
         using var two = metrics.WatchSize("size-test-a", static () => 4);
         using var follower = metrics.WatchSize("size-test-a", static () => null);
         using (metrics.WatchSize("size-test-b", static () => 5))
         {
-            listener.Start();
-            listener.RecordObservableInstruments();
-            Assert.Equal((7, 5), (told["size-test-a"], told["size-test-b"]));
+            told.Observe();
+            Assert.Equal(["size-test-a 7", "size-test-b 5"], Sizes());
         }
 
         told.Clear();
-        listener.RecordObservableInstruments();
-        Assert.False(told.ContainsKey("size-test-b"));
+        told.Observe();
+        Assert.Equal(["size-test-a 7"], Sizes());
 
-        static void Enable(Instrument instrument, MeterListener listener)
-        {
-            if (instrument.Name == "multidc.keyspace.size")
-            {
-                listener.EnableMeasurementEvents(instrument);
-            }
-        }
+        string[] Sizes() => [.. told.Of("multidc.keyspace.size").Select(static size => $"{size.Tags[0].Value} {size.Value}").Order()];
     }
 }

@@ -1,7 +1,5 @@
-using System.Diagnostics.CodeAnalysis;
 using MultiDc.Grains;
 using MultiDc.Ring;
-using MultiDc.Routing.Links;
 using MultiDc.Server.Control;
 using MultiDc.Server.Tests.Trust;
 
@@ -18,7 +16,7 @@ public sealed class DatacenterOrdersTests
     private readonly DatacenterOrders register;
     private RingSnapshot ring = RingSnapshot.Empty.WithMembersOf(East, [new("s", East, 1) { Protocol = 1 }]);
 
-    public DatacenterOrdersTests() => register = new(new TwoDatacenters(), TestGate.Open, check);
+    public DatacenterOrdersTests() => register = new(TwoDatacenters(), TestGate.Open, check);
 
     [Fact]
     public async Task A_datacenter_is_added_and_removed_and_who_repeats_it_changes_nothing()
@@ -52,7 +50,7 @@ public sealed class DatacenterOrdersTests
     [Fact]
     public async Task Without_a_key_nothing_is_added()
     {
-        var open = new DatacenterOrders(new TwoDatacenters(), TestGate.Of(""), check);
+        var open = new DatacenterOrders(TwoDatacenters(), TestGate.Of(""), check);
         Assert.Contains("no MultiDc:SiloKey", Refusal(await open.AddAsync(AddedWest, ChangeAsync)).Detail);
         Assert.Empty(ring.AddedDatacenters);
     }
@@ -136,14 +134,5 @@ public sealed class DatacenterOrdersTests
         }
     }
 
-    private sealed class TwoDatacenters : IDatacenterLinks
-    {
-        public DatacenterId Local => East;
-
-        public IReadOnlyList<DatacenterId> Datacenters => [East, new("south"), West];
-
-        public IReadOnlyList<DatacenterId> FoundingDatacenters => [East, new("south")];
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link) => throw new NotSupportedException();
-    }
+    private static FakeLinks TwoDatacenters() => new(East, [East, new("south"), West]) { FoundingDatacenters = [East, new("south")] };
 }

@@ -12,7 +12,7 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Server.Tests.Ring;
 
 /// <summary>Each way in which a keyspace enters the ring: a refusal changes nothing, and what exists is never refused.</summary>
-public sealed class KeyspaceCreationTests : IDatacenterLinks, ISiloTopology, IDisposable
+public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
 {
     private static readonly KeyspaceDescriptor Old = new("old", 1, [new("east"), new("north"), new("west")]);
 
@@ -29,13 +29,10 @@ public sealed class KeyspaceCreationTests : IDatacenterLinks, ISiloTopology, IDi
     {
         loggers = LoggerFactory.Create(logging => log.AddTo(logging, "east"));
         var options = Options.Create(new MultiDcOptions { Keyspaces = { new() { Name = "configured", ShardCount = 1 } } });
+        var links = new FakeLinks(Old.Datacenters[0], [.. Old.Datacenters]) { LinkTo = to => new Link(to, to.Value != down) };
         orders = new(
-            this, new(this, TestGate.Open, null!), null!, this, options, new FakeTimeProvider(), loggers.CreateLogger<KeyspaceOrders>());
+            links, new(links, TestGate.Open, null!), null!, this, options, new FakeTimeProvider(), loggers.CreateLogger<KeyspaceOrders>());
     }
-
-    DatacenterId IDatacenterLinks.Local => Old.Datacenters[0];
-
-    IReadOnlyList<DatacenterId> IDatacenterLinks.Datacenters => Old.Datacenters;
 
     long ISiloTopology.View => 1;
 
@@ -100,12 +97,6 @@ public sealed class KeyspaceCreationTests : IDatacenterLinks, ISiloTopology, IDi
             return Task.FromResult<WriteResult>(new Unknown("late"));
         });
         Assert.True(Assert.Single(ring.Keyspaces) is { FirstIndex: > 5, HasTransactions: true });
-    }
-
-    bool IDatacenterLinks.TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
-    {
-        link = new Link(datacenter, datacenter.Value != down);
-        return true;
     }
 
     IReadOnlyList<SiloPlace> ISiloTopology.SilosOf(DatacenterId datacenter) => [];

@@ -1,10 +1,7 @@
-using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Grains;
 using MultiDc.Ring;
-using MultiDc.Routing.Links;
 using MultiDc.Server.Control;
 using MultiDc.Server.Replicas.Replacements;
 
@@ -19,7 +16,7 @@ public sealed class ReplicaOrdersTests
     private static readonly DatacenterId North = new("north");
 
     private readonly FakeTimeProvider time = new();
-    private readonly Links links = new();
+    private readonly FakeLinks links = new(East, [East, South, West, North]) { FoundingDatacenters = [East, South] };
     private readonly ReplicaOrders orders;
     private RingSnapshot ring;
     private int changes;
@@ -113,18 +110,5 @@ public sealed class ReplicaOrdersTests
         meanwhile();
         meanwhile = static () => { };
         return Task.FromResult<WriteResult>(new Applied(new(1)));
-    }
-
-    private sealed class Links : IDatacenterLinks
-    {
-        public DatacenterId Local => East;
-
-        public IReadOnlyList<DatacenterId> Datacenters { get; set; } = [East, South, West, North];
-
-        public IReadOnlyList<DatacenterId> FoundingDatacenters => [East, South];
-
-        public ImmutableArray<DatacenterId> Witnesses => [];
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link) => throw new NotSupportedException();
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -19,8 +18,9 @@ public sealed class RingRecordsTests : IDisposable
 
     public RingRecordsTests()
     {
-        router = new(replica, new(), new FakeTimeProvider(), static () => 0.5, NullLogger<ShardRouter>.Instance);
-        records = new(router, () => ((IDatacenterLinks)replica).RingPlaces, TimeSpan.FromSeconds(2));
+        IDatacenterLinks links = new FakeLinks(new("a"), [new("a")]) { LinkTo = to => new FakeLink(to, (_, _) => replica) };
+        router = new(links, new(), new FakeTimeProvider(), static () => 0.5, NullLogger<ShardRouter>.Instance);
+        records = new(router, () => links.RingPlaces, TimeSpan.FromSeconds(2));
     }
 
     public void Dispose() => router.Dispose();
@@ -72,28 +72,9 @@ public sealed class RingRecordsTests : IDisposable
     private static ReadOnlyMemory<byte>? Bytes(string? text) => text is null ? (ReadOnlyMemory<byte>?)null : Encoding.UTF8.GetBytes(text);
 
     /// <summary>One datacenter whose replica of the ring's shard leads.</summary>
-    private sealed class OneReplica(FakeTimeProvider time) : IDatacenterLinks, IDatacenterLink, IReplicaGrain
+    private sealed class OneReplica(FakeTimeProvider time) : IReplicaGrain
     {
         public MachineShard Shard { get; } = new(time);
-
-        public DatacenterId Local => new("a");
-
-        public DatacenterId Datacenter => Local;
-
-        public IReadOnlyList<DatacenterId> Datacenters => [Local];
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
-        {
-            link = this;
-            return true;
-        }
-
-        public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
-            where TGrain : class, IGrainWithStringKey
-        {
-            grain = (TGrain)(object)this;
-            return true;
-        }
 
         public Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request) => Task.FromResult<OpenSessionReply>(new(new(1), new Applied(new(1))));
 

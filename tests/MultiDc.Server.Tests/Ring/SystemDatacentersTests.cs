@@ -1,8 +1,5 @@
-using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using MultiDc.Grains;
 using MultiDc.Ring;
-using MultiDc.Routing.Links;
 using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Tests.Ring;
@@ -63,48 +60,28 @@ public sealed class SystemDatacentersTests
     public void A_datacenter_that_the_system_does_not_know_is_outside_also_before_the_first_ring()
     {
         // East began alone. This is west, and south is another newcomer.
-        var links = new Configured([West, East, South], []) { Known = { [East] = [East], [South] = [East, South, West] } };
+        var known = new Dictionary<DatacenterId, DatacenterId[]> { [East] = [East], [South] = [East, South, West] };
+        var links = new FakeLinks(West, [West, East, South])
+        {
+            LinkTo = to => new FakeLink(to) { System = known.TryGetValue(to, out var there) ? new("system", [.. there], []) : null },
+        };
         var (system, ofEast) = (new SystemDatacenters(links), RingSnapshot.Empty.WithMembersOf(East, [new("s", East, 1)]));
         Assert.True(system.IsOutside(RingSnapshot.Empty));
         Assert.True(system.IsOutside(ofEast));
         Assert.False(system.IsOutside(ofEast.WithDatacenter(new(West, ["w1:30000"]))));
         Assert.False(system.IsOutside(ofEast.WithKeyspace(Full)));
 
-        links.Known[East] = [East, South, West];
+        known[East] = [East, South, West];
         Assert.False(system.IsOutside(RingSnapshot.Empty));
         Assert.False(system.IsOutside(ofEast));
 
         // A founder that is down says nothing.
-        links.Known.Remove(East);
+        known.Remove(East);
         Assert.False(system.IsOutside(ofEast));
     }
 
     private static string? WhyNot(
         KeyspaceDescriptor keyspace, DatacenterId[] configured, RingSnapshot? ring = null, DatacenterId? witness = null) =>
-        new SystemDatacenters(new Configured(configured, witness is { } one ? [one] : []))
+        new SystemDatacenters(new FakeLinks(configured[0], configured) { Witnesses = witness is { } one ? [one] : [] })
             .DescribeWhyNotRestored(ring ?? RingSnapshot.Empty, keyspace);
-
-    private sealed class Configured(DatacenterId[] datacenters, ImmutableArray<DatacenterId> witnesses) : IDatacenterLinks
-    {
-        public DatacenterId Local => datacenters[0];
-
-        public IReadOnlyList<DatacenterId> Datacenters => datacenters;
-
-        public ImmutableArray<DatacenterId> Witnesses => witnesses;
-
-        /// <summary>The datacenters that each of the others knows.</summary>
-        public Dictionary<DatacenterId, DatacenterId[]> Known { get; } = [];
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
-        {
-            link = new Link(datacenter, Known.TryGetValue(datacenter, out var known) ? new("system", [.. known], []) : null);
-            return true;
-        }
-    }
-
-    private sealed record Link(DatacenterId Datacenter, SystemDescription? System) : IDatacenterLink
-    {
-        public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
-            where TGrain : class, IGrainWithStringKey => throw new NotSupportedException();
-    }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
-using System.Diagnostics.Metrics;
 using System.Reflection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -22,18 +21,16 @@ internal sealed class BundleWorld : IDatacenterLinks, IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly ShardRouterMetrics metrics = new(null);
-    private readonly MeterListener listener = new();
+    private readonly MeterReadings calls;
     private readonly BundleReplies replies;
     private readonly ShardRouter router;
-    private long calls;
     private long sessions;
 
     public BundleWorld()
     {
         replies = new(Time, null);
         router = new(this, new(), Time, static () => 0.5, NullLogger<ShardRouter>.Instance, metrics);
-        listener.SetMeasurementEventCallback<long>((_, count, _, _) => Interlocked.Add(ref calls, count));
-        listener.EnableMeasurementEvents(metrics.Calls);
+        calls = new(metrics.Calls);
     }
 
     public FakeTimeProvider Time { get; } = new();
@@ -48,7 +45,7 @@ internal sealed class BundleWorld : IDatacenterLinks, IDisposable
     public bool TakesBundles { get; set; } = true;
 
     /// <summary>The metric.</summary>
-    public long Calls => Interlocked.Read(ref calls);
+    public long Calls => (long)calls.Sum;
 
     /// <summary>The leader of a shard answers when this task has ended, and fails with it.</summary>
     public ConcurrentDictionary<int, Task> Stopped { get; } = new();
@@ -83,7 +80,7 @@ internal sealed class BundleWorld : IDatacenterLinks, IDisposable
         }
 
         Writes.Clear();
-        calls = 0;
+        calls.Clear();
     }
 
     /// <summary>
@@ -100,7 +97,7 @@ internal sealed class BundleWorld : IDatacenterLinks, IDisposable
         }
 
         Writes.Clear();
-        Interlocked.Exchange(ref calls, 0);
+        calls.Clear();
         var waiting = Enumerable.Range(0, count).Select(ask).ToArray();
         held.SetResult();
         return waiting;
@@ -115,7 +112,7 @@ internal sealed class BundleWorld : IDatacenterLinks, IDisposable
     public void Dispose()
     {
         router.Dispose();
-        listener.Dispose();
+        calls.Dispose();
         metrics.Dispose();
         replies.Dispose();
         Arrived.Dispose();

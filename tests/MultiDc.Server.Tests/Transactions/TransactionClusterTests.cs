@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.Metrics;
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
@@ -321,11 +320,8 @@ public sealed class TransactionClusterTests(HeldCluster shared, ITestOutputHelpe
     [Fact]
     public async Task Within_one_shard_nothing_is_coordinated_and_over_two_it_takes_three_entries()
     {
-        var (attempts, meter) =
-            (0L, Cluster.Silos.Select(static silo => silo.Services.GetRequiredService<Basics.ReplicaMetrics>()).ToArray());
-        using var listener = new MeterListener();
-        Array.ForEach(meter, metrics => listener.EnableMeasurementEvents(metrics.TransactionAttempts));
-        listener.SetMeasurementEventCallback<long>((_, count, _, _) => Interlocked.Add(ref attempts, count));
+        using var attempts = new MeterReadings(
+            [.. Cluster.Silos.Select(static silo => silo.Services.GetRequiredService<Basics.ReplicaMetrics>().TransactionAttempts)]);
         await CommitAsync(Do.Add("a/7", 1), Do.Add("z/7", 1));
         await ValueAsync("z/7");
 
@@ -333,15 +329,15 @@ public sealed class TransactionClusterTests(HeldCluster shared, ITestOutputHelpe
         var (alone, across) = (new List<(ulong, long)>(), new List<ulong>());
         for (var i = 0; i < 5; i++)
         {
-            var (before, counted) = (await CommitAsync(Do.Add("z/7", 1), Do.Add("z/8", 1)), Interlocked.Read(ref attempts));
+            var (before, counted) = (await CommitAsync(Do.Add("z/7", 1), Do.Add("z/8", 1)), (long)attempts.Sum);
             var next = await CommitAsync(Do.Add("z/7", 1), Do.Add("z/8", 1));
-            alone.Add((next.Revision.Value - before.Revision.Value, Interlocked.Read(ref attempts) - counted));
+            alone.Add((next.Revision.Value - before.Revision.Value, (long)attempts.Sum - counted));
             await CommitAsync(Do.Add("a/7", 1), Do.Add("z/7", 1));
             across.Add(((ReadServed)await Client.GetAsync(Bank, "z/7", Patience)).Entry!.ModifyRevision.Value - next.Revision.Value);
         }
 
         Assert.Equal(((1UL, 0L), 2UL), (alone.Min(), across.Min()));
-        Assert.InRange(attempts, 6, long.MaxValue);
+        Assert.InRange(attempts.Sum, 6, long.MaxValue);
     }
 
     private async Task<AppliedBatch> CommitAsync(params WriteOperation[] steps) =>

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics.Metrics;
 using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
@@ -42,7 +40,12 @@ public sealed class LaneTests : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        await Task.WhenAll(silos.Select(static silo => silo.DisposeAsync().AsTask()));
+        // The first one has west's membership table, which the second needs while it stops.
+        foreach (var silo in Enumerable.Reverse(silos))
+        {
+            await silo.DisposeAsync();
+        }
+
         ports.Dispose();
     }
 
@@ -176,18 +179,17 @@ public sealed class LaneTests : IAsyncLifetime
 
     private sealed class CountedSilo(string name) : IAsyncDisposable
     {
-        private readonly MeterListener listener = new();
-        private readonly ConcurrentDictionary<object, bool> lanes = [];
         private IHost host = null!;
-        private long forwarded;
+        private MeterReadings forwarded = null!;
+        private MeterReadings received = null!;
         private int connections;
         private int refused;
 
         public string Name => name;
 
-        public long Forwarded => Interlocked.Read(ref forwarded);
+        public long Forwarded => (long)forwarded.Sum;
 
-        public int LanesUsed => lanes.Count;
+        public int LanesUsed => received.All.DistinctBy(static frames => frames.Tags[0].Value).Count();
 
         public int Connections => Volatile.Read(ref connections);
 
@@ -205,19 +207,7 @@ public sealed class LaneTests : IAsyncLifetime
         {
             host = built;
             var metrics = Get<ReplicaMetrics>();
-            listener.SetMeasurementEventCallback<long>((instrument, frames, tags, _) =>
-            {
-                if (instrument == metrics.FramesForwarded)
-                {
-                    Interlocked.Add(ref forwarded, frames);
-                }
-                else
-                {
-                    lanes[tags[0].Value!] = true;
-                }
-            });
-            listener.EnableMeasurementEvents(metrics.FramesForwarded);
-            listener.EnableMeasurementEvents(metrics.FramesReceived);
+            (forwarded, received) = (new(metrics.FramesForwarded), new(metrics.FramesReceived));
             return host.StartAsync();
         }
 
@@ -247,15 +237,16 @@ public sealed class LaneTests : IAsyncLifetime
 
         public void ResetCounts()
         {
-            lanes.Clear();
-            Interlocked.Exchange(ref forwarded, 0);
+            received.Clear();
+            forwarded.Clear();
         }
 
         public override string ToString() => $"{name}: {Replicas.Count} replicas, {LanesUsed} lanes, {Forwarded} forwarded";
 
         public async ValueTask DisposeAsync()
         {
-            listener.Dispose();
+            forwarded.Dispose();
+            received.Dispose();
             await host.StopAsync();
             await ((IAsyncDisposable)host).DisposeAsync();
         }

@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
-using System.Diagnostics.Metrics;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -217,15 +215,12 @@ public sealed class OutboxTests : IDisposable
     [Fact]
     public async Task Frames_for_a_datacenter_that_was_never_reached_count_as_dropped_and_not_as_sent()
     {
-        var counted = Channel.CreateUnbounded<(Instrument Instrument, long Frames)>();
-        using var listener = new MeterListener();
-        listener.SetMeasurementEventCallback<long>((instrument, frames, _, _) => counted.Writer.TryWrite((instrument, frames)));
-        listener.EnableMeasurementEvents(metrics.FramesDropped);
-        listener.EnableMeasurementEvents(metrics.FramesSent);
-        listener.Start();
+        using var counted = new MeterReadings(metrics.FramesDropped, metrics.FramesSent);
         far.WasReached = false;
         Open(new()).Add(Frame(0));
-        Assert.Equal((metrics.FramesDropped, 1), await counted.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(2)));
+        var all = await Testing.Cluster.Poll.UntilAsync(
+            "a count", () => Task.FromResult(counted.All), static seen => seen.Count > 0, static _ => "none", MultiDcTestCluster.Patience);
+        Assert.Equal((metrics.FramesDropped.Name, 1.0), (all[0].Name, all[0].Value));
     }
 
     [Fact]

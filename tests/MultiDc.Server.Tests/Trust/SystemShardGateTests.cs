@@ -1,8 +1,6 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using MultiDc.Grains;
 using MultiDc.Ring;
-using MultiDc.Routing.Links;
 using MultiDc.Server.Access;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Ring;
@@ -23,7 +21,7 @@ public sealed class SystemShardGateTests
     private readonly SystemShardGate gate;
     private RingSnapshot? ring;
 
-    public SystemShardGateTests() => gate = new(TestGate.Open, new TwoDatacenters(), () => Task.FromResult(ring));
+    public SystemShardGateTests() => gate = new(TestGate.Open, new FakeLinks(A, [A, B]), () => Task.FromResult(ring));
 
     [Fact]
     public async Task What_an_earlier_silo_asks_is_served_until_every_silo_is_upgraded()
@@ -63,7 +61,7 @@ public sealed class SystemShardGateTests
         ring = RingSnapshot.Empty.WithMembersOf(A, [Member("s1", A, 1)]);
         Assert.True(await TakesAsync("ReadAsync", Read));
         Assert.False(await TakesAsync("ReadAsync", Read, by: new SystemShardGate(
-            TestGate.Open, new TwoDatacenters { FoundingDatacenters = [A] }, () => Task.FromResult<RingSnapshot?>(ring))), "violation: strangers read the ring");
+            TestGate.Open, new FakeLinks(A, [A, B]) { FoundingDatacenters = [A] }, () => Task.FromResult<RingSnapshot?>(ring))), "violation: strangers read the ring");
     }
 
     [Fact]
@@ -87,7 +85,7 @@ public sealed class SystemShardGateTests
     [Fact]
     public async Task Where_rights_are_enforced_earlier_silos_are_refused_too()
     {
-        var strict = new SystemShardGate(TestGate.Open, new TwoDatacenters(), () => Task.FromResult(ring)) { IsStrict = true };
+        var strict = new SystemShardGate(TestGate.Open, new FakeLinks(A, [A, B]), () => Task.FromResult(ring)) { IsStrict = true };
         Assert.True(await TakesAsync("ReadAsync", Read));
         Assert.False(await TakesAsync("ReadAsync", Read, by: strict), "violation: strangers read the ring");
         Assert.True(await TakesAsync("ReadAsync", Read, TestGate.Open.Own, strict));
@@ -159,16 +157,5 @@ public sealed class SystemShardGateTests
             "get_Request" => Request,
             _ => throw new NotSupportedException(targetMethod.Name),
         };
-    }
-
-    private sealed class TwoDatacenters : IDatacenterLinks
-    {
-        public DatacenterId Local => A;
-
-        public IReadOnlyList<DatacenterId> Datacenters => [A, B];
-
-        public IReadOnlyList<DatacenterId> FoundingDatacenters { get; init; } = [A, B];
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link) => throw new NotSupportedException();
     }
 }
