@@ -67,6 +67,9 @@ public sealed class AccessChangeOverTests(AccessCluster shared, ITestOutputHelpe
             {
                 others.Add(result);
             }
+
+            // Without a pause, the writes take the processors from the silo that starts.
+            await Task.Delay(10);
         }
 
         return (applied, others);

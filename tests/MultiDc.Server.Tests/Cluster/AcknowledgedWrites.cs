@@ -4,7 +4,7 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>Writes to distinct keys and remembers what was acknowledged, to ask for it later.</summary>
-internal sealed class AcknowledgedWrites(string keyspace = "default")
+internal sealed class AcknowledgedWrites(string keyspace = "default", string prefix = "acknowledged")
 {
     private readonly Dictionary<string, string> applied = [];
     private int next;
@@ -15,7 +15,7 @@ internal sealed class AcknowledgedWrites(string keyspace = "default")
 
     public async Task WriteAsync(IMultiDcClient client, int count)
     {
-        var keys = Enumerable.Range(next, count).Select(static i => $"acknowledged/{i:0000}").ToArray();
+        var keys = Enumerable.Range(next, count).Select(i => $"{prefix}/{i:0000}").ToArray();
         next += count;
         var outcomes = await Task.WhenAll(keys.Select(key => client.PutAsync(keyspace, key, $"value of {key}", MultiDcTestCluster.Patience)));
         for (var i = 0; i < count; i++)

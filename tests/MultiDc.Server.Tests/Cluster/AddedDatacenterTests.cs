@@ -179,6 +179,7 @@ public sealed class AddedDatacenterTests : IAsyncLifetime
             orleans.Configure<ClusterOptions>(options => (options.ClusterId, options.ServiceId) = (datacenter, SystemName));
             orleans.ConfigureEndpoints(IPAddress.Loopback, siloPort + number, gatewayPort + number, listenOnAnyHostAddress: false);
             orleans.Services.AddSingleton<IReplicaStore>(_ => new MemoryReplicaStore(disk));
+            orleans.Services.AddSingleton(Basics.Periods.Short);
             orleans.UseMultiDc(options =>
             {
                 (options.ClusterId, options.Datacenter, options.SiloKey) = (SystemName, datacenter, key);

@@ -48,6 +48,7 @@ internal sealed class LoneSilos : IAsyncDisposable
             orleans.Configure<SiloOptions>(options => options.SiloName = $"{datacenter}/silo");
             orleans.ConfigureEndpoints(IPAddress.Loopback, siloPort + number, gatewayPort + number, listenOnAnyHostAddress: false);
             orleans.Services.AddSingleton<IReplicaStore>(_ => new MemoryReplicaStore(disks[datacenter]));
+            orleans.Services.AddSingleton(Basics.Periods.Short);
             orleans.UseMultiDc(options =>
             {
                 (options.ClusterId, options.Datacenter, options.SiloKey) = (SystemName, datacenter, new('k', 32));

@@ -138,6 +138,9 @@ public sealed class WatchFaultTests(ITestOutputHelper output)
                 {
                     Interlocked.Increment(ref doubtful);
                 }
+
+                // Without a pause, the writes take the processors from the silo that starts.
+                await Task.Delay(kills > 0 ? chance.Next(0, 100) : 0);
             }
         }
     }

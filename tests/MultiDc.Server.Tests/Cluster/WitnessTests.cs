@@ -15,17 +15,19 @@ namespace MultiDc.Server.Tests.Cluster;
 
 /// <summary>Two datacenters that hold data and a witness, dc3.</summary>
 [Trait("Tier", "cluster")]
-public sealed class WitnessTests(ITestOutputHelper output)
+[TestCaseOrderer(TestOrder.Name, TestOrder.AssemblyName)]
+public sealed class WitnessTests(ClusterLender lender, ITestOutputHelper output) : IClassFixture<ClusterLender>
 {
     private static readonly MultiDcTestClusterOptions TwoAndAWitness = new() { Witnesses = ["dc3"], SilosPerDatacenter = 1, ShardCount = 4 };
     private static readonly DatacenterId Witness = new("dc3");
 
+    private readonly AcknowledgedWrites writes = new(prefix: $"{Guid.NewGuid():N}");
+
     [Fact]
     public async Task Any_one_of_the_three_is_lost_and_writes_and_linearizable_reads_go_on()
     {
-        await using var cluster = await BriefCluster.StartAsync(TwoAndAWitness);
+        var cluster = await lender.BorrowAsync(TwoAndAWitness);
         RequireWitnesses(await cluster.WaitUntilAllRunAsync());
-        var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Clients[Witness], 30);
         var traffic = new Traffic(cluster.Clients);
         foreach (var victim in (string[])["dc1", "dc2", "dc3"])
@@ -55,13 +57,13 @@ public sealed class WitnessTests(ITestOutputHelper output)
         Assert.IsType<Linearizable>(verdict);
         Assert.True(traffic.History.Count(static o => o.Result == OperationResult.Ok) > 100);
         await RequireNoDataAsync(cluster.Silo("dc3/silo-1"));
+        lender.Return();
     }
 
     [Fact]
     public async Task A_witness_serves_nothing_and_says_who_does()
     {
-        await using var cluster = await BriefCluster.StartAsync(TwoAndAWitness);
-        await cluster.WaitUntilAllRunAsync();
+        var cluster = await lender.BorrowAsync(TwoAndAWitness);
         var key = Encoding.UTF8.GetBytes("key");
         Assert.IsType<Applied>(await cluster.Client.PutAsync("default", "key", "value", Patience));
         var shard = cluster.ShardOf("key");
@@ -79,14 +81,13 @@ public sealed class WitnessTests(ITestOutputHelper output)
             Assert.Equal((RejectionReason.NotLeader, leader), (write.Reason, write.Leader));
             Assert.False(await cluster.Replica(leads).TransferLeadershipAsync(Witness));
         });
+        lender.Return();
     }
 
     [Fact]
     public async Task With_a_full_datacenter_and_the_witness_away_nothing_is_acknowledged_until_one_returns()
     {
-        await using var cluster = await BriefCluster.StartAsync(TwoAndAWitness);
-        await cluster.WaitUntilAllRunAsync();
-        var writes = new AcknowledgedWrites();
+        var cluster = await lender.BorrowAsync(TwoAndAWitness);
         await writes.WriteAsync(cluster.Client, 20);
         await cluster.Silo("dc3/silo-1").CrashAsync();
         await cluster.Silo("dc2/silo-1").CrashAsync();
@@ -94,13 +95,13 @@ public sealed class WitnessTests(ITestOutputHelper output)
         await cluster.Silo("dc3/silo-1").StartAsync();
         await writes.WriteAsync(cluster.Client, 20);
         await writes.RequireAllAsync(cluster.Client);
+        lender.Return();
     }
 
     [Fact]
     public async Task A_client_that_was_told_of_no_witness_creates_a_keyspace_that_has_it_and_one_that_means_another_is_refused()
     {
-        await using var cluster = await BriefCluster.StartAsync(TwoAndAWitness);
-        await cluster.WaitUntilAllRunAsync();
+        var cluster = await lender.BorrowAsync(TwoAndAWitness);
         await cluster.CreateKeyspaceAsync(new("more", 1, default));
         Assert.IsType<Applied>(await cluster.Client.PutAsync("more", "key", "value", Patience));
         var ring = await cluster.WaitForRingAsync("the keyspace is there", static ring => ring.TryGetKeyspace("more", out _));
@@ -112,6 +113,7 @@ public sealed class WitnessTests(ITestOutputHelper output)
         Assert.Contains("dc2 as witness, but this silo is configured with dc3 as witness", refused.Detail);
         var tooFew = Assert.IsType<Rejected>(await cluster.Grains.GetGrain<IRingGrain>("dc1").CreateKeyspaceAsync(new("other", 1, [new("dc1"), Witness])));
         Assert.Contains("needs more datacenters with data", tooFew.Detail);
+        lender.Return();
     }
 
     [Theory]
@@ -119,9 +121,7 @@ public sealed class WitnessTests(ITestOutputHelper output)
     [InlineData("dc1")]
     public async Task A_silo_that_was_told_otherwise_meanwhile_does_not_start_and_its_groups_go_on(string datacenter)
     {
-        await using var cluster = await BriefCluster.StartAsync(TwoAndAWitness);
-        await cluster.WaitUntilAllRunAsync();
-        var writes = new AcknowledgedWrites();
+        var cluster = await lender.BorrowAsync(TwoAndAWitness);
         await writes.WriteAsync(cluster.Client, 20);
         var silo = cluster.Silo($"{datacenter}/silo-1");
         await silo.CrashAsync();
@@ -134,15 +134,15 @@ public sealed class WitnessTests(ITestOutputHelper output)
         await silo.StartAsync();
         RequireWitnesses(await cluster.WaitUntilAllRunAsync());
         await writes.RequireAllAsync(cluster.Client);
+        lender.Return();
     }
 
     [Fact]
     public async Task Another_silo_that_is_told_otherwise_opens_nothing_and_changes_no_ring()
     {
         // Its store is new, so that nothing stands against it when it starts.
-        await using var cluster = await BriefCluster.StartAsync(
+        var cluster = await lender.BorrowAsync(
             TwoAndAWitness with { SilosPerDatacenter = 2, InitiallyDown = ["dc1/silo-2", "dc2/silo-2", "dc3/silo-2"] });
-        await cluster.WaitUntilAllRunAsync();
         var before = await cluster.WaitForRingAsync("three members", static ring => ring.Members.Length == 3);
         var misled = cluster.Silo("dc3/silo-2");
         misled.Configuration = static options =>

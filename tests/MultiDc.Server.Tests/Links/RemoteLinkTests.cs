@@ -11,20 +11,19 @@ namespace MultiDc.Server.Tests.Links;
 
 /// <summary>Links to a datacenter with a cluster of its own, over real connections that are cut.</summary>
 [Trait("Tier", "cluster")]
-public sealed class RemoteLinkTests : IAsyncLifetime
+public sealed class RemoteLinkTests(RemoteLinkTests.TwoSilos shared) : IClassFixture<RemoteLinkTests.TwoSilos>, IAsyncLifetime
 {
     private const int Attempts = 5;
 
     private readonly LinkMetrics metrics = new(null);
     private readonly TestLog log = new();
     private readonly List<DatacenterLinks> opened = [];
-    private FarCluster far = null!;
 
-    private StallingProxy First => far.Gateways[0];
+    private StallingProxy First => shared.Far.Gateways[0];
 
-    private StallingProxy Second => far.Gateways[1];
+    private StallingProxy Second => shared.Far.Gateways[1];
 
-    public async Task InitializeAsync() => far = await FarCluster.StartAsync(silos: 2);
+    public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
@@ -33,7 +32,8 @@ public sealed class RemoteLinkTests : IAsyncLifetime
             await links.DisposeAsync();
         }
 
-        await far.DisposeAsync();
+        First.Heal();
+        Second.Heal();
         metrics.Dispose();
     }
 
@@ -117,7 +117,7 @@ public sealed class RemoteLinkTests : IAsyncLifetime
     public async Task Calls_go_by_the_gateway_that_answers()
     {
         var link = Open(First.Address, Second.Address);
-        await UntilAsync(() => link.IsUp && First.Accepted > 0 && Second.Accepted > 0);
+        await UntilAsync(() => ((RemoteClusterLink)link).GatewaysUp == 2);
         First.Cut();
         await UntilServedAsync(link);
         First.Heal();
@@ -252,6 +252,15 @@ public sealed class RemoteLinkTests : IAsyncLifetime
 
     private Task UntilAsync(Func<bool> holds) =>
         Poll.UntilAsync("the link", () => Task.FromResult(holds()), static held => held, _ => string.Join('\n', log.Lines), MultiDcTestCluster.Patience);
+
+    public sealed class TwoSilos : IAsyncLifetime
+    {
+        internal FarCluster Far { get; private set; } = null!;
+
+        public async Task InitializeAsync() => Far = await FarCluster.StartAsync(silos: 2);
+
+        public async Task DisposeAsync() => await Far.DisposeAsync();
+    }
 
     private sealed record Reaching
     {

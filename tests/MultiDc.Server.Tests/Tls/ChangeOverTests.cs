@@ -162,6 +162,9 @@ public sealed class ChangeOverTests(ITestOutputHelper output) : IDisposable
                 {
                     others.Add(result);
                 }
+
+                // Without a pause, the writes take the processors from the silo that starts.
+                await Task.Delay(10);
             }
 
             return others;

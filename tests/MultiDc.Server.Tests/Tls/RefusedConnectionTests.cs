@@ -15,44 +15,28 @@ using Orleans.Configuration;
 namespace MultiDc.Server.Tests.Tls;
 
 /// <summary>Who is refused, and that both sides say why. The silo is real, and so are the certificates.</summary>
+/// <remarks>The silo logs the same refusal only once, so each test has a user of its own.</remarks>
 [Trait("Tier", "cluster")]
-public sealed class RefusedConnectionTests : IAsyncLifetime, IDisposable
+public sealed class RefusedConnectionTests(RefusedConnectionTests.OneSilo shared)
+    : IClassFixture<RefusedConnectionTests.OneSilo>, IDisposable
 {
-    private readonly TestCertificates own = new("own");
+    private readonly TestCertificates own = shared.Own;
     private readonly TestCertificates other = new("other");
-    private readonly ShiftedClock clock = new();
-    private MultiDcTestCluster cluster = null!;
-
-    public async Task InitializeAsync() => cluster = await BriefCluster.StartAsync(new()
-    {
-        Datacenters = ["dc1"],
-        SilosPerDatacenter = 1,
-        ShardCount = 1,
-        ConfigureSiloOptions = options => own.Configure(options.Tls, own.OfSilos("dc1")),
-        ConfigureClient = options => own.Configure(options.Tls, own.OfClient("ann")),
-
-        // The silo reads certificates by a clock that tests can set.
-        ConfigureSilo = silo => silo.Services.AddSingleton(provider => ConnectionSecurity.OfSilo(
-            provider.GetRequiredService<IOptions<MultiDcOptions>>().Value,
-            clock,
-            provider.GetRequiredService<LinkMetrics>(),
-            provider.GetRequiredService<ILoggerFactory>())),
-    });
-
-    public Task DisposeAsync() => cluster.DisposeAsync().AsTask();
+    private readonly ShiftedClock clock = shared.Clock;
+    private readonly MultiDcTestCluster cluster = shared.Cluster;
 
     public void Dispose()
     {
-        own.Dispose();
+        clock.Shift = TimeSpan.Zero;
         other.Dispose();
     }
 
     [Fact]
     public async Task With_a_certificate_of_the_CA_everything_works()
     {
-        await using var client = new TlsClient(cluster, tls => own.Configure(tls, own.OfClient("ben")));
-        Assert.IsType<Applied>(await client.Client.PutAsync("default", "k", "v"));
-        Assert.IsType<Applied>(await cluster.Client.PutAsync("default", "k", "w"));
+        await using var client = new TlsClient(cluster, tls => own.Configure(tls, own.OfClient("ida")));
+        Assert.IsType<Applied>(await client.Client.PutAsync("default", "allowed", "v"));
+        Assert.IsType<Applied>(await cluster.Client.PutAsync("default", "allowed", "w"));
     }
 
     [Fact]
@@ -67,13 +51,13 @@ public sealed class RefusedConnectionTests : IAsyncLifetime, IDisposable
 
     [Fact]
     public async Task A_client_that_trusts_another_CA_refuses_the_silo() => await RefusedAsync(
-        tls => other.Configure(tls, other.OfClient("eve")),
+        tls => other.Configure(tls, other.OfClient("fay")),
         "its certificate was issued by 'CN=own', which is none of the CAs that are trusted here: 'CN=other'",
-        "on the port Gateway: its certificate 'CN=eve' was issued by 'CN=other'");
+        "on the port Gateway: its certificate 'CN=fay' was issued by 'CN=other'");
 
     [Fact]
     public async Task A_silo_of_another_datacenter_is_refused() => await RefusedAsync(
-        tls => own.Configure(tls, own.OfClient("ben")),
+        tls => own.Configure(tls, own.OfClient("cal")),
         "its certificate is for 'dc1.dc.multidc', and not for 'dc9.dc.multidc'",
         "it refuses this connection: your certificate is for 'dc1.dc.multidc', and not for 'dc9.dc.multidc'",
         datacenter: "dc9");
@@ -82,24 +66,24 @@ public sealed class RefusedConnectionTests : IAsyncLifetime, IDisposable
     public async Task An_expired_certificate_is_refused()
     {
         var now = DateTimeOffset.UtcNow;
-        var certificate = own.OfClient("ben", now.AddDays(-2), now.AddDays(1));
+        var certificate = own.OfClient("dan", now.AddDays(-2), now.AddDays(1));
         clock.Shift = TimeSpan.FromDays(2);
         await RefusedAsync(
             tls => own.Configure(tls, certificate),
             "it refuses this connection: your certificate has expired: it was valid until",
-            "on the port Gateway: its certificate 'CN=ben' has expired");
+            "on the port Gateway: its certificate 'CN=dan' has expired");
     }
 
     [Fact]
     public async Task A_certificate_that_is_not_valid_yet_is_refused()
     {
         var now = DateTimeOffset.UtcNow;
-        var certificate = own.OfClient("ben", now.AddHours(-1), now.AddDays(1));
+        var certificate = own.OfClient("hal", now.AddHours(-1), now.AddDays(1));
         clock.Shift = TimeSpan.FromHours(-2);
         await RefusedAsync(
             tls => own.Configure(tls, certificate),
             "it refuses this connection: your certificate is not valid yet: it is valid from",
-            "on the port Gateway: its certificate 'CN=ben' is not valid yet");
+            "on the port Gateway: its certificate 'CN=hal' is not valid yet");
     }
 
     [Theory]
@@ -133,7 +117,7 @@ public sealed class RefusedConnectionTests : IAsyncLifetime, IDisposable
             {
                 options.Datacenter = "dc1";
                 options.Datacenters.Add(new() { Name = "dc1" });
-                other.Configure(options.Tls, other.OfClient("eve"));
+                other.Configure(options.Tls, other.OfClient("gus"));
             });
         });
         using var host = builder.Build();
@@ -157,7 +141,38 @@ public sealed class RefusedConnectionTests : IAsyncLifetime, IDisposable
         Assert.Null(Assert.IsType<ReadServed>(await cluster.Client.GetAsync("default", "k")).Entry);
     }
 
-    private sealed class ShiftedClock : TimeProvider
+    public sealed class OneSilo : IAsyncLifetime
+    {
+        public TestCertificates Own { get; } = new("own");
+
+        public MultiDcTestCluster Cluster { get; private set; } = null!;
+
+        internal ShiftedClock Clock { get; } = new();
+
+        public async Task InitializeAsync() => Cluster = await BriefCluster.StartAsync(new()
+        {
+            Datacenters = ["dc1"],
+            SilosPerDatacenter = 1,
+            ShardCount = 1,
+            ConfigureSiloOptions = options => Own.Configure(options.Tls, Own.OfSilos("dc1")),
+            ConfigureClient = options => Own.Configure(options.Tls, Own.OfClient("ann")),
+
+            // The silo reads certificates by a clock that tests can set.
+            ConfigureSilo = silo => silo.Services.AddSingleton(provider => ConnectionSecurity.OfSilo(
+                provider.GetRequiredService<IOptions<MultiDcOptions>>().Value,
+                Clock,
+                provider.GetRequiredService<LinkMetrics>(),
+                provider.GetRequiredService<ILoggerFactory>())),
+        });
+
+        public async Task DisposeAsync()
+        {
+            await Cluster.DisposeAsync();
+            Own.Dispose();
+        }
+    }
+
+    internal sealed class ShiftedClock : TimeProvider
     {
         public TimeSpan Shift { get; set; }
 
