@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using MultiDc.Testing.Cluster;
+using MultiDc.Testing.Tools;
 using MultiDc.TestingHost;
 
 namespace MultiDc.Testing.Postgres;
@@ -71,7 +72,7 @@ public sealed class PostgresServer : IAsyncDisposable
 
     /// <summary>Applies infra/postgres/apply.sh, as an operator does.</summary>
     /// <param name="database">Where.</param>
-    /// <param name="complained">Takes each line of its standard error when it comes.</param>
+    /// <param name="complained">Takes each line that it writes, when it comes.</param>
     public Task<string> ApplyAsync(string database, Action<string>? complained = null) =>
         RunAsync("bash", [FileOf("infra/apply.sh"), $"host={Folder} user=multidc dbname={database}"], complained);
 
@@ -124,25 +125,13 @@ public sealed class PostgresServer : IAsyncDisposable
 
     private static async Task<string> RunAsync(string program, string[] arguments, Action<string>? complained = null)
     {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var error = ReadAsync(process.StandardError, complained);
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return process.ExitCode == 0
-            ? output.Trim()
-            : throw new InvalidOperationException($"{program} ended with {process.ExitCode}: {await error}");
-    }
-
-    private static async Task<string> ReadAsync(StreamReader from, Action<string>? each)
-    {
-        var lines = new List<string>();
-        while (await from.ReadLineAsync() is { } line)
+        await using var process = new TestProcess(program, arguments).Start();
+        while (await process.ReadLineAsync() is { } line)
         {
-            each?.Invoke(line);
-            lines.Add(line);
+            complained?.Invoke(line);
         }
 
-        return string.Join(Environment.NewLine, lines);
+        return (await process.WaitForExitAsync()).EnsureSuccess().Output.Trim();
     }
 
     private async Task CommandAsync(string command)
