@@ -206,7 +206,7 @@ public sealed class ConfigurationTests : IDisposable
     {
         var log = new LogLines();
         using var settings = (ConfigurationRoot)new ConfigurationBuilder()
-            .AddMultiDc(farm.MultiDc.Client, static o => o.Application = "shop", log).Build();
+            .AddMultiDc(farm.MultiDc.Client, static o => o.Application = "shop", log.Logger).Build();
         using var listening = ChangeToken.OnChange(settings.GetReloadToken, static () => throw new InvalidOperationException("bad port"));
         await SetAsync("A=1");
         await Eventually.HoldsAsync(() => log.Has(6423));

@@ -18,7 +18,8 @@ public sealed partial class PageTests
         var process = await farm.StartAsync(PageExamples.AddAll);
         var settings = process.Get<IConfiguration>();
 
-        var line = Assert.Single(File.ReadLines(PagePath()), static line => line.StartsWith("multidc ", StringComparison.Ordinal));
+        var page = File.ReadLines(Repository.PathOf("docs", "aspnetcore.md"));
+        var line = Assert.Single(page, static line => line.StartsWith("multidc ", StringComparison.Ordinal));
         Assert.Equal(0, await RunAsync(farm.MultiDc.Client, line));
         await Eventually.HoldsAsync(() => settings["Mail:Host"] == "smtp.example.com");
         Assert.Equal("587", settings["Mail:Port"]);
@@ -44,17 +45,6 @@ public sealed partial class PageTests
         };
         var root = new RootCommand { new Option<bool>("--verbose") { Recursive = true }, BatchCommand.Create(surroundings) };
         return root.Parse([.. Words().Matches(line).Skip(1).Select(static word => word.Value.Trim('\''))]).InvokeAsync();
-    }
-
-    private static string PagePath()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder!.FullName, "MultiDc.sln")))
-        {
-            folder = folder.Parent;
-        }
-
-        return Path.Combine(folder.FullName, "docs", "aspnetcore.md");
     }
 
     [GeneratedRegex("'[^']*'|[^ ]+")]

@@ -97,25 +97,18 @@ public sealed class ResultsTests
     [Fact]
     public void What_multidc_bench_writes_is_read()
     {
-        var folder = Directory.CreateTempSubdirectory("multidc-comparison-");
-        try
-        {
-            folder.CreateSubdirectory("wan");
-            File.WriteAllText(
-                Path.Combine(folder.FullName, "wan", "ycsb-a,256,etcd,3.json"),
-                """
-                {"operationsPerSecond":1500,"latencyMs":{"p50":1.5,"p95":2.5,"p99":3.5,"p99.9":4.5,"max":9.5},"failures":{"unknown":2,"rejected: overloaded":7},"unfinished":11,"notBegun":5,
-                 "servers":{"processes":3,"cores":0.15,"processorMicrosPerOperation":100,"allocatedBytesPerOperation":null,"diskBytesPerOperation":1200,"flushesPerOperation":0.25},
-                 "client":{"processes":1,"cores":0.3,"processorMicrosPerOperation":200,"allocatedBytesPerOperation":300,"diskBytesPerOperation":null,"flushesPerOperation":null}}
-                """);
-            Assert.Equal(
-                new Turn(new("wan", "ycsb-a", 256), "etcd", new(1500, 1.5, 2.5, 3.5, 4.5, 100, 200, null, 1200, 0.25, 25)),
-                Assert.Single(Results.Turn.ReadAll(folder.FullName)));
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
+        using var folder = new TemporaryFolder();
+        Directory.CreateDirectory(folder.File("wan"));
+        File.WriteAllText(
+            Path.Combine(folder.Path, "wan", "ycsb-a,256,etcd,3.json"),
+            """
+            {"operationsPerSecond":1500,"latencyMs":{"p50":1.5,"p95":2.5,"p99":3.5,"p99.9":4.5,"max":9.5},"failures":{"unknown":2,"rejected: overloaded":7},"unfinished":11,"notBegun":5,
+             "servers":{"processes":3,"cores":0.15,"processorMicrosPerOperation":100,"allocatedBytesPerOperation":null,"diskBytesPerOperation":1200,"flushesPerOperation":0.25},
+             "client":{"processes":1,"cores":0.3,"processorMicrosPerOperation":200,"allocatedBytesPerOperation":300,"diskBytesPerOperation":null,"flushesPerOperation":null}}
+            """);
+        Assert.Equal(
+            new Turn(new("wan", "ycsb-a", 256), "etcd", new(1500, 1.5, 2.5, 3.5, 4.5, 100, 200, null, 1200, 0.25, 25)),
+            Assert.Single(Results.Turn.ReadAll(folder.Path)));
     }
 
     [Theory]
@@ -124,17 +117,10 @@ public sealed class ResultsTests
     [InlineData("put,many,etcd,1.json", """{"operationsPerSecond":1}""")]
     public void A_file_that_is_no_report_is_named(string name, string content)
     {
-        var folder = Directory.CreateTempSubdirectory("multidc-comparison-");
-        try
-        {
-            File.WriteAllText(Path.Combine(folder.FullName, name), content);
-            Assert.Contains(name, Assert.Throws<FormatException>(() => Results.Turn.ReadAll(folder.FullName).ToArray()).Message, StringComparison.Ordinal);
-            Assert.Equal(65, Commands.ComparisonCommand.Create().Parse(["table", folder.FullName]).Invoke(new() { Error = TextWriter.Null }));
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
+        using var folder = new TemporaryFolder();
+        File.WriteAllText(Path.Combine(folder.Path, name), content);
+        Assert.Contains(name, Assert.Throws<FormatException>(() => Results.Turn.ReadAll(folder.Path).ToArray()).Message, StringComparison.Ordinal);
+        Assert.Equal(65, Commands.ComparisonCommand.Create().Parse(["table", folder.Path]).Invoke(new() { Error = TextWriter.Null }));
     }
 
     private static Turn Turn(string system, double operationsPerSecond, Cell? cell = null) => new(cell ?? Puts, system, new(operationsPerSecond, 1, 2, 3, 4, 50, 60, null, 700, 0.5, 0));

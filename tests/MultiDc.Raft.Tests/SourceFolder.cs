@@ -6,14 +6,5 @@ internal static class SourceFolder
     /// <summary>Whether expectations are to be written instead of compared. Commit such a change only when you know what caused it.</summary>
     public static bool Rewrite => Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1";
 
-    public static string Of(string name)
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "MultiDc.Raft.Tests.csproj")))
-        {
-            folder = folder.Parent ?? throw new DirectoryNotFoundException($"no project above {AppContext.BaseDirectory}");
-        }
-
-        return Path.Combine(folder.FullName, name);
-    }
+    public static string Of(string name) => Repository.PathOf("tests", "MultiDc.Raft.Tests", name);
 }

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -8,6 +6,8 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MultiDc.Client;
 using MultiDc.Routing.Links;
+using MultiDc.Testing;
+using MultiDc.Testing.Links;
 using MultiDc.TestingHost;
 using Orleans.Hosting;
 
@@ -55,18 +55,24 @@ internal sealed class RunningShop : IAsyncDisposable
     /// <summary>How many writes were asked for.</summary>
     public int Writes => writes;
 
-    public FakeLinks Links { get; private init; } = null!;
+    /// <summary>The datacenters whose links are down.</summary>
+    public HashSet<string> Down { get; private init; } = null!;
 
     /// <summary>Starts a shop. With <paramref name="beside"/>, it has the data of that one, as a shop in another datacenter has.</summary>
     public static async Task<RunningShop> StartAsync(
         TimeProvider? time = null, string environment = "Production", RunningShop? beside = null, bool transactions = true)
     {
-        var (data, links) = (beside?.data ?? new InMemoryMultiDc(transactions: transactions), new FakeLinks());
+        var (data, down) = (beside?.data ?? new InMemoryMultiDc(transactions: transactions), new HashSet<string>());
+        var links = new FakeLinks(new("b"), [new("a"), new("b"), new("c")])
+        {
+            LinkTo = to => down.Contains(to.Value)
+                ? new FakeLink(to) { IsUp = false } : new FakeLink(to) { RoundTripTime = TimeSpan.FromMilliseconds(1.5) },
+        };
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions { EnvironmentName = environment });
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Configuration["Shop:Patience"] = $"{Patience}";
-        builder.UseOrleans(static silo => silo.UseLocalhostClustering(FindFreePort(), gatewayPort: 0));
+        builder.UseOrleans(static silo => silo.UseLocalhostClustering(TestPorts.Next(), gatewayPort: 0));
         data.AddTo(builder.Services).AddSingleton<IDatacenterLinks>(links).AddShop();
 
         // The silo keeps the real clock.
@@ -74,7 +80,7 @@ internal sealed class RunningShop : IAsyncDisposable
         var app = builder.Build();
         app.MapShop();
         await app.StartAsync();
-        return new(app, data, ownsData: beside is null) { Links = links };
+        return new(app, data, ownsData: beside is null) { Down = down };
     }
 
     /// <summary>A GET, or with a body a POST.</summary>
@@ -119,12 +125,5 @@ internal sealed class RunningShop : IAsyncDisposable
         {
             data.Dispose();
         }
-    }
-
-    private static int FindFreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

@@ -177,7 +177,7 @@ public sealed class ShopTests(EmptyShops empty) : IClassFixture<EmptyShops>
     [Fact]
     public async Task What_is_wrong_with_a_request_is_told()
     {
-        await using var shop = await RunningShop.StartAsync();
+        var shop = empty.ByEnvironment["Production"];
         Assert.Equal("400 Required parameter \"string requestId\" was not provided from header.", Problem(await shop.AskAsync("/stock/apple/deliveries", """{"count":1}""")));
         Assert.Contains("Count must not be 0", (await shop.DeliverAsync("apple", 0, "r")).Body, StringComparison.Ordinal);
         Assert.Contains("must be 1 to 64 characters of A-Z, a-z, 0-9, '-', '_', '.'", (await shop.AskAsync("/stock/a%20b")).Body.Replace("\\u0027", "'", StringComparison.Ordinal), StringComparison.Ordinal);
@@ -196,11 +196,11 @@ public sealed class ShopTests(EmptyShops empty) : IClassFixture<EmptyShops>
     {
         await using var shop = await RunningShop.StartAsync();
         Assert.Equal("200 b", await TalksToAsync());
-        shop.Links.Down.Add("b");
+        shop.Down.Add("b");
         Assert.Equal("200 a", await TalksToAsync());
-        shop.Links.Down.UnionWith(["a", "c"]);
+        shop.Down.UnionWith(["a", "c"]);
         Assert.Equal("503 ", await TalksToAsync());
-        shop.Links.Down.Clear();
+        shop.Down.Clear();
         Assert.Equal("200 b", await TalksToAsync());
 
         async Task<string> TalksToAsync()

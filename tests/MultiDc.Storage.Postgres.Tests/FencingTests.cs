@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using MultiDc.Testing.Cluster;
 using MultiDc.Testing.Postgres;
 using MultiDc.Testing.Storage;
@@ -128,7 +127,7 @@ public sealed class FencingTests : IAsyncLifetime
     {
         var old = await one.OpenReplicaAsync();
         await old.WriteAsync(PostgresTestStore.Append(1, 1));
-        using var locked = Locked("LOCK TABLE multidc.log IN SHARE MODE");
+        await using var locked = Locked("LOCK TABLE multidc.log IN SHARE MODE");
         await LockingSession.UntilAsync(server, name, "SELECT count(*) FROM pg_locks WHERE mode = 'ShareLock' AND granted AND relation = 'multidc.log'::regclass");
         var write = old.WriteAsync(PostgresTestStore.Append(2, 2)).AsTask();
         await LockingSession.UntilAsync(server, name, "SELECT count(*) FROM pg_locks WHERE mode = 'RowExclusiveLock' AND NOT granted AND relation = 'multidc.log'::regclass");
@@ -147,13 +146,13 @@ public sealed class FencingTests : IAsyncLifetime
     [Fact]
     public async Task A_process_that_was_stopped_in_the_middle_of_its_writes_gets_none_through_when_it_goes_on()
     {
-        using var process = KillLoop.Start(connectionString);
+        await using var process = KillLoop.Start(connectionString);
         for (var acknowledged = 0; acknowledged < 200; acknowledged++)
         {
-            Assert.NotNull(await process.StandardOutput.ReadLineAsync());
+            Assert.NotNull(await process.ReadLineAsync());
         }
 
-        Signal(process, "STOP");
+        await process.SignalAsync("STOP");
         var ours = new List<(ReplicaName Name, ulong Last)>();
         for (var replica = 0; replica < KillWorkload.Replicas; replica++)
         {
@@ -163,10 +162,8 @@ public sealed class FencingTests : IAsyncLifetime
             ours.Add((storage.Replica, last + 1));
         }
 
-        Signal(process, "CONT");
-        await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        Assert.Equal(KillWriter.Fenced, process.ExitCode);
+        await process.SignalAsync("CONT");
+        Assert.Equal(KillWriter.Fenced, (await process.WaitForExitAsync()).ExitCode);
         foreach (var (replica, last) in ours)
         {
             var recovered = (await other.OpenAsync(replica, KillWorkload.Founding))!.Recovered;
@@ -174,44 +171,28 @@ public sealed class FencingTests : IAsyncLifetime
         }
     }
 
-    private static void Signal(Process process, string signal)
-    {
-        using var kill = Process.Start("kill", [$"-{signal}", $"{process.Id}"]);
-        kill.WaitForExit();
-    }
-
     private LockingSession Locked(string sql) => new(server, name, sql);
 
     /// <summary>A psql session that holds a lock until its input ends.</summary>
-    private sealed class LockingSession : IDisposable
+    private sealed class LockingSession : IAsyncDisposable
     {
-        private readonly Process psql;
+        private readonly RunningProcess psql;
 
         public LockingSession(PostgresServer server, string database, string sql)
         {
-            psql = Process.Start(new ProcessStartInfo("psql", ["--no-psqlrc", "-qAt", "-h", server.Folder, "-U", "multidc", "-d", database])
-            {
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-            })!;
-            psql.StandardInput.WriteLine($"BEGIN; {sql};");
-            psql.StandardInput.Flush();
+            psql = new TestProcess("psql", "--no-psqlrc", "-qAt", "-h", server.Folder, "-U", "multidc", "-d", database).Start();
+            psql.WriteLine($"BEGIN; {sql};");
         }
 
         public static Task<string> UntilAsync(PostgresServer server, string database, string count) => Poll.UntilAsync(
             count, () => server.PsqlAsync(database, count), static found => found != "0", static found => found, MultiDcTestCluster.Patience);
 
-        public void Release() => psql.StandardInput.Close();
+        public void Release() => psql.CloseInput();
 
-        public void Dispose()
+        public async ValueTask DisposeAsync()
         {
-            if (!psql.HasExited)
-            {
-                psql.StandardInput.Close();
-                psql.WaitForExit();
-            }
-
-            psql.Dispose();
+            Release();
+            await psql.WaitForExitAsync();
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using MultiDc.Testing.Postgres;
 using MultiDc.Testing.Storage;
 
@@ -42,10 +41,10 @@ internal static class KillLoop
     private static async Task<long> WriteUntilKilledAsync(
         PostgresServer server, string connectionString, Victim victim, ulong[] acknowledged, int killAfter)
     {
-        using var process = Start(connectionString);
+        await using var process = Start(connectionString);
         var read = 0L;
         var killed = Task.CompletedTask;
-        for (; await process.StandardOutput.ReadLineAsync() is { } line; read++)
+        for (; await process.ReadLineAsync() is { } line; read++)
         {
             if (read == killAfter)
             {
@@ -57,10 +56,11 @@ internal static class KillLoop
         }
 
         await killed;
-        await process.WaitForExitAsync();
-        if (read < killAfter || process.ExitCode != (victim == Victim.Server ? KillWriter.StoreIsGone : 137))
+        var ended = await process.WaitForExitAsync();
+        if (read < killAfter || ended.ExitCode != (victim == Victim.Server ? KillWriter.StoreIsGone : 137))
         {
-            throw new InvalidOperationException($"the writer ended by itself with {process.ExitCode} after {read} acknowledgements");
+            throw new InvalidOperationException(
+                $"the writer ended by itself with {ended.ExitCode} after {read} acknowledgements: {ended.Error}");
         }
 
         if (victim == Victim.Server)
@@ -71,11 +71,8 @@ internal static class KillLoop
         return read;
     }
 
-    public static Process Start(string connectionString) => Process.Start(new ProcessStartInfo(
-        Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", ["exec", typeof(KillLoop).Assembly.Location, "write", connectionString])
-    {
-        RedirectStandardOutput = true,
-    })!;
+    public static RunningProcess Start(string connectionString) =>
+        new TestProcess(TestProcess.Dotnet, "exec", typeof(KillLoop).Assembly.Location, "write", connectionString).Start();
 }
 
 /// <summary>The process that writes.</summary>

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace MultiDc.Storage.Tests;
 
 [Trait("Tier", "system")]
@@ -14,16 +12,11 @@ public sealed class BenchmarkTests : IDisposable
     public async Task A_little_of_every_benchmark_runs()
     {
         var folder = Directory.CreateDirectory(folders.New()).FullName;
-        using var process = Process.Start(new ProcessStartInfo(
-            Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet",
-            ["exec", Path.Combine(AppContext.BaseDirectory, "MultiDc.Benchmarks.dll"), "smoke", "--rounds", "1", "--seconds", "0.1", "--store", "rocksdb", "--store", "memory", "--folder", folder, "--json"])
-        {
-            RedirectStandardOutput = true,
-        })!;
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
+        var ended = await new TestProcess(
+            TestProcess.Dotnet, "exec", Path.Combine(AppContext.BaseDirectory, "MultiDc.Benchmarks.dll"), "smoke", "--rounds", "1",
+            "--seconds", "0.1", "--store", "rocksdb", "--store", "memory", "--folder", folder, "--json").RunAsync();
 
-        Assert.Equal(0, process.ExitCode);
+        var output = ended.EnsureSuccess().Output;
         Assert.All(["append", "apply", "recover", "state", "memory"], name => Assert.Contains($"{{\"benchmark\":\"{name}\"", output, StringComparison.Ordinal));
         Assert.Empty(Directory.EnumerateFileSystemEntries(folder));
     }

@@ -17,7 +17,7 @@ public sealed class CertificateBansTests : IDisposable
     private static readonly TimeSpan Year = TimeSpan.FromDays(365);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
-    private readonly string folder = Directory.CreateTempSubdirectory("multidc-bans-").FullName;
+    private readonly TemporaryFolder folder = new();
     private readonly FakeTimeProvider time = new(DateTimeOffset.UtcNow);
     private readonly LinkMetrics metrics = new(null);
     private readonly CertificateIssuer root;
@@ -40,7 +40,7 @@ public sealed class CertificateBansTests : IDisposable
     {
         silo.Dispose();
         metrics.Dispose();
-        Directory.Delete(folder, recursive: true);
+        folder.Dispose();
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class CertificateBansTests : IDisposable
 
     private string Write(string name, string text)
     {
-        var path = Path.Combine(folder, name);
+        var path = folder.File(name);
         File.WriteAllText(path, text);
         return path;
     }

@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Routing.Certificates;
 
@@ -7,35 +6,29 @@ namespace MultiDc.Client.Tests.Certificates;
 
 /// <summary>Certificates as they come: whole, damaged, too old, of others, and exchanged while the process runs.</summary>
 [Trait("Tier", "quick")]
-public sealed class CertificateFilesTests : IDisposable, ILogger
+public sealed class CertificateFilesTests : IDisposable
 {
     private const string Name = "east.dc.multidc";
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 12, 0, 0, TimeSpan.Zero);
     private static readonly TimeSpan Year = TimeSpan.FromDays(365);
     private static readonly CertificateDemand OfSilo = CertificateDemand.OfSilo(Name);
 
-    private readonly string folder = Directory.CreateTempSubdirectory("multidc-certificates-").FullName;
+    private readonly TemporaryFolder folder = new();
     private readonly FakeTimeProvider time = new(Start);
     private readonly CertificateIssuer issuer = CertificateIssuer.Create("test", Start - (5 * Year), 15 * Year);
-    private readonly List<string> lines = [];
+    private readonly LogLines log = new();
     private readonly CertificatePaths paths;
 
     public CertificateFilesTests()
     {
-        paths = new(CreateSecret("own.pem"), Path.Combine(folder, "own.pem"), Path.Combine(folder, "ca.pem"));
+        paths = new(CreateSecret("own.pem"), folder.File("own.pem"), folder.File("ca.pem"));
         Trust(issuer);
         Use(issuer.IssueForSilos(Name, Start, Year));
     }
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => folder.Dispose();
 
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        lines.Add($"{logLevel}: {formatter(state, exception)}");
+    private List<string> Lines => [.. log.Records.Select(static line => $"{line.Level}: {line.Message}")];
 
     [Fact]
     public void A_certificate_of_the_own_CA_can_be_used()
@@ -102,7 +95,7 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
     [Fact]
     public void New_files_are_used_soon()
     {
-        using var files = new CertificateFiles(paths, OfSilo, time, this);
+        using var files = new CertificateFiles(paths, OfSilo, time, log.Logger);
         var before = files.Current;
         Wait();
         Assert.Same(before, files.Current);
@@ -110,7 +103,7 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
         Use(issuer.IssueForSilos(Name, Start, 2 * Year));
         Wait();
         Assert.Equal(Start + (2 * Year), files.Current.OwnEnd);
-        Assert.Single(lines, static line => line.StartsWith("Information: New certificates are used", StringComparison.Ordinal));
+        Assert.Single(Lines, static line => line.StartsWith("Information: New certificates are used", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -119,7 +112,7 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
         var apart = paths with { Key = CreateSecret("own.key") };
         var next = issuer.IssueForSilos(Name, Start, 2 * Year);
         File.WriteAllText(apart.Key, File.ReadAllText(paths.Certificate));
-        using var files = new CertificateFiles(apart, OfSilo, time, this);
+        using var files = new CertificateFiles(apart, OfSilo, time, log.Logger);
         var before = files.Current;
 
         // Whoever writes two files writes one first.
@@ -127,7 +120,7 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
         Wait();
         Wait();
         Assert.Same(before, files.Current);
-        Assert.StartsWith("Warning: New certificates are not used: the private key in", Assert.Single(lines), StringComparison.Ordinal);
+        Assert.StartsWith("Warning: New certificates are not used: the private key in", Assert.Single(Lines), StringComparison.Ordinal);
 
         File.WriteAllText(apart.Key, KeyOf(next));
         Wait();
@@ -137,7 +130,7 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
     [Fact]
     public void A_certificate_that_comes_too_early_is_used_when_it_is_valid()
     {
-        using var files = new CertificateFiles(paths, OfSilo, time, this);
+        using var files = new CertificateFiles(paths, OfSilo, time, log.Logger);
         Use(issuer.IssueForSilos(Name, Start + CertificateIssuer.Backdated + TimeSpan.FromMinutes(1), 2 * Year));
         Wait();
         Assert.Equal(Start + Year, files.Current.OwnEnd);
@@ -148,7 +141,7 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
     [Fact]
     public void A_new_CA_is_trusted_beside_the_old_one_before_it_replaces_it()
     {
-        using var files = new CertificateFiles(paths, OfSilo, time, this);
+        using var files = new CertificateFiles(paths, OfSilo, time, log.Logger);
         var next = CertificateIssuer.Create("next", Start, Year);
 
         // The own certificate is of the old one.
@@ -169,26 +162,26 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
     [Fact]
     public void The_end_is_announced_once_a_day_for_a_month()
     {
-        var files = new CertificateFiles(paths, OfSilo, time, this);
+        var files = new CertificateFiles(paths, OfSilo, time, log.Logger);
 
         // Its timer would look thousands of times on these days.
         files.Dispose();
         time.SetUtcNow(Start + Year - TimeSpan.FromDays(30));
         files.Look();
-        Assert.Empty(lines);
+        Assert.Empty(Lines);
         time.Advance(TimeSpan.FromHours(1));
         files.Look();
         files.Look();
         Assert.Equal(
             $"Warning: The certificate in {paths.Certificate} ends in 29 days, on 2031-01-01 12:00:00Z. "
                 + "Nobody can connect afterwards: exchange it",
-            Assert.Single(lines));
+            Assert.Single(Lines));
         time.Advance(TimeSpan.FromHours(24));
         files.Look();
-        Assert.Equal(2, lines.Count);
+        Assert.Equal(2, Lines.Count);
         time.SetUtcNow(Start + Year + TimeSpan.FromDays(3));
         files.Look();
-        Assert.Contains("has ended, on 2031-01-01", lines[^1], StringComparison.Ordinal);
+        Assert.Contains("has ended, on 2031-01-01", Lines[^1], StringComparison.Ordinal);
     }
 
     /// <summary>Whoever copies a file writes it bit by bit.</summary>
@@ -197,7 +190,7 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
     {
         var next = CertificateIssuer.Create("next", Start, Year);
         Trust(issuer, next);
-        using var files = new CertificateFiles(paths, OfSilo, time, this);
+        using var files = new CertificateFiles(paths, OfSilo, time, log.Logger);
         var third = CertificateIssuer.Create("third", Start, Year);
         Trust(issuer);
         time.Advance(CertificateFiles.Period);
@@ -206,7 +199,7 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
         Assert.Equal("'CN=test', 'CN=next'", files.Current.Authorities.Names);
         time.Advance(CertificateFiles.Settling);
         Assert.Equal("'CN=test', 'CN=next', 'CN=third'", files.Current.Authorities.Names);
-        Assert.DoesNotContain(lines, static line => line.StartsWith("Warning", StringComparison.Ordinal));
+        Assert.DoesNotContain(Lines, static line => line.StartsWith("Warning", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -242,7 +235,7 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
     [Fact]
     public void Each_reason_of_a_refusal_is_logged_once()
     {
-        using var files = new CertificateFiles(paths, OfSilo, time, this);
+        using var files = new CertificateFiles(paths, OfSilo, time, log.Logger);
         File.WriteAllText(paths.Certificate, "no certificate");
         Wait();
         Wait();
@@ -250,7 +243,7 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
         Wait();
         Wait();
         Assert.Collection(
-            lines,
+            Lines,
             static line => Assert.Contains("has no certificate", line, StringComparison.Ordinal),
             static line => Assert.Contains("has no private key", line, StringComparison.Ordinal));
     }
@@ -264,20 +257,17 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
             return;
         }
 
-        using var files = new CertificateFiles(paths, OfSilo, time, this);
+        using var files = new CertificateFiles(paths, OfSilo, time, log.Logger);
         var text = File.ReadAllText(paths.Certificate);
         File.Delete(paths.Certificate);
-        using (var made = System.Diagnostics.Process.Start("mkfifo", [paths.Certificate]))
-        {
-            await made.WaitForExitAsync();
-        }
+        (await new TestProcess("mkfifo", paths.Certificate).RunAsync()).EnsureSuccess();
 
         Task[] readings = [Task.Run(files.Look), Task.Run(files.Look)];
         await await Task.WhenAny(readings).WaitAsync(TimeSpan.FromMinutes(1));
         Assert.Contains(readings, static reading => !reading.IsCompleted);
         File.WriteAllText(paths.Certificate, text);
         await Task.WhenAll(readings);
-        Assert.Empty(lines);
+        Assert.Empty(Lines);
     }
 
     [Fact]
@@ -290,18 +280,18 @@ public sealed class CertificateFilesTests : IDisposable, ILogger
 
         const UnixFileMode OfGroup = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
         File.SetUnixFileMode(paths.Key, OfGroup);
-        var link = Path.Combine(folder, "link.pem");
+        var link = folder.File("link.pem");
         File.CreateSymbolicLink(link, paths.Key);
-        new CertificateFiles(paths with { Key = link }, OfSilo, time, this).Dispose();
-        Assert.Empty(lines);
+        new CertificateFiles(paths with { Key = link }, OfSilo, time, log.Logger).Dispose();
+        Assert.Empty(Lines);
         File.SetUnixFileMode(paths.Key, OfGroup | UnixFileMode.OtherRead);
-        new CertificateFiles(paths, OfSilo, time, this).Dispose();
-        Assert.StartsWith("Warning: All users of this machine can use the private key", Assert.Single(lines), StringComparison.Ordinal);
+        new CertificateFiles(paths, OfSilo, time, log.Logger).Dispose();
+        Assert.StartsWith("Warning: All users of this machine can use the private key", Assert.Single(Lines), StringComparison.Ordinal);
     }
 
     private string CreateSecret(string name)
     {
-        var path = Path.Combine(folder, name);
+        var path = folder.File(name);
         File.WriteAllText(path, "");
         if (!OperatingSystem.IsWindows())
         {

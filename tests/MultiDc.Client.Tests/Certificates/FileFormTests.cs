@@ -13,7 +13,7 @@ public sealed class FileFormTests : IDisposable
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 12, 0, 0, TimeSpan.Zero);
     private static readonly TimeSpan Year = TimeSpan.FromDays(365);
 
-    private readonly string folder = Directory.CreateTempSubdirectory("multidc-forms-").FullName;
+    private readonly TemporaryFolder folder = new();
     private readonly CertificateIssuer root = CertificateIssuer.Create("root", Start, 10 * Year);
     private readonly CertificateIssuer between;
     private readonly X509Certificate2 own;
@@ -24,7 +24,7 @@ public sealed class FileFormTests : IDisposable
         own = between.IssueForSilos(Name, Start, Year);
     }
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => folder.Dispose();
 
     [Fact]
     public void The_order_of_certificates_and_key_does_not_matter()
@@ -80,7 +80,7 @@ public sealed class FileFormTests : IDisposable
         var locked = key.ExportEncryptedPkcs8PrivateKeyPem("secret", new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1000));
         Assert.Contains("protected by a password", Refusal($"{own.ExportCertificatePem()}\n{locked}", trusted), StringComparison.Ordinal);
 
-        var path = Path.Combine(folder, "own.pfx");
+        var path = folder.File("own.pfx");
         File.WriteAllBytes(path, own.Export(X509ContentType.Pkcs12));
         var paths = new CertificatePaths(path, path, Write("ca.pem", trusted, new UTF8Encoding(false)));
         var refusal = Assert.Throws<CertificateFileException>(() => CertificateSet.Read(paths, CertificateDemand.OfSilo(Name), Start));
@@ -140,7 +140,7 @@ public sealed class FileFormTests : IDisposable
 
     private string Write(string name, string text, Encoding encoding)
     {
-        var path = Path.Combine(folder, name);
+        var path = folder.File(name);
         File.WriteAllText(path, text, encoding);
         return path;
     }

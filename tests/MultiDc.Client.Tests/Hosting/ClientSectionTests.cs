@@ -11,24 +11,12 @@ using MultiDc.Server.Hosting;
 namespace MultiDc.Client.Tests.Hosting;
 
 /// <summary>What a client does with settings that it does not know, or cannot use.</summary>
-public sealed class ClientSectionTests : ILoggerProvider, ILogger
+public sealed class ClientSectionTests
 {
     private const string Datacenters = """ "Datacenter": "a", "Datacenters": [ { "Name": "a", "Gateways": [ "host:1" ] } ] """;
-    private readonly List<string> lines = [];
+    private readonly LogLines log = new();
 
-    ILogger ILoggerProvider.CreateLogger(string categoryName) => this;
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        lines.Add($"{logLevel} {eventId.Id}: {formatter(state, exception)}");
-
-    void IDisposable.Dispose()
-    {
-    }
+    private List<string> Lines => [.. log.Records.Select(static line => $"{line.Level} {line.Id.Id}: {line.Message}")];
 
     [Theory]
     [InlineData(false)]
@@ -49,7 +37,7 @@ public sealed class ClientSectionTests : ILoggerProvider, ILogger
                 + "MultiDc:Links:PingIntervall is not a setting (did you mean PingInterval?); "
                 + "MultiDc:Router:AttemptTimeot is not a setting (did you mean AttemptTimeout?)",
             ],
-            lines);
+            Lines);
     }
 
     [Theory]
@@ -65,17 +53,17 @@ public sealed class ClientSectionTests : ILoggerProvider, ILogger
             [isSetByCode ? "MultiDc:DataFolder" : "MultiDc:Datacenters:0:Gateways:0"] = "host:1",
         }).Build();
         var services = new ServiceCollection();
-        services.AddLogging(logging => logging.AddProvider(this));
+        services.AddLogging(logging => logging.AddProvider(log).SetMinimumLevel(LogLevel.Warning));
         services.AddMultiDcClient(
             configuration, !isSetByCode ? null : static options => options.Datacenters.Add(new() { Name = "a", Gateways = { "host:1" } }));
         services.AddSingleton<IDatacenterLinks>(new FakeDatacenters());
         using var provider = services.BuildServiceProvider();
 
         await Assert.Single(provider.GetServices<IHostedService>()).StartAsync(CancellationToken.None);
-        Assert.Contains("MultiDc:Cluster is not a setting (did you mean ClusterId?)", Assert.Single(lines), StringComparison.Ordinal);
+        Assert.Contains("MultiDc:Cluster is not a setting (did you mean ClusterId?)", Assert.Single(Lines), StringComparison.Ordinal);
 
         _ = provider.GetRequiredService<IMultiDcClient>();
-        Assert.Single(lines);
+        Assert.Single(Lines);
     }
 
     [Fact]
@@ -87,7 +75,7 @@ public sealed class ClientSectionTests : ILoggerProvider, ILogger
 
         Start(Datacenters + string.Concat(ClientSection.SettingsOfSilos.Select(static name => $", \"{name}\": \"1\"")));
         Start($$"""{{Datacenters}}, "Keyspaces": [ { "Name": "orders", "ShardCount": 3 } ], "PreferredLeaderDatacenters": [ "a" ]""");
-        Assert.Empty(lines);
+        Assert.Empty(Lines);
     }
 
     [Theory]
@@ -114,7 +102,7 @@ public sealed class ClientSectionTests : ILoggerProvider, ILogger
         using var json = new MemoryStream(Encoding.UTF8.GetBytes($$"""{ "MultiDc": { {{settings}} } }"""));
         var configuration = new ConfigurationBuilder().AddJsonStream(json).Build();
         var services = new ServiceCollection();
-        services.AddLogging(logging => logging.AddProvider(this));
+        services.AddLogging(logging => logging.AddProvider(log).SetMinimumLevel(LogLevel.Warning));
         if (isOrleansClient)
         {
             new ClientBuilder(services, configuration).UseMultiDc();

@@ -1,24 +1,17 @@
 using System.Net.Sockets;
-using Microsoft.Extensions.Logging;
 using MultiDc.Routing.Links;
 
 namespace MultiDc.Client.Tests.Links;
 
-public sealed class LinkReportTests : ILogger
+public sealed class LinkReportTests
 {
     private static readonly LinkTrouble Refused = LinkTrouble.Of(new SocketException((int)SocketError.ConnectionRefused));
-    private readonly List<string> lines = [];
+    private readonly LogLines log = new();
     private readonly LinkReport report;
 
-    public LinkReportTests() => report = new(new("dc2"), ["g1:1", "g2:2"], this);
+    public LinkReportTests() => report = new(new("dc2"), ["g1:1", "g2:2"], log.Logger);
 
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        lines.Add($"{logLevel}: {formatter(state, exception)}");
+    private List<string> Lines => [.. log.Records.Select(static line => $"{line.Level}: {line.Message}")];
 
     [Fact]
     public void Each_way_there_and_back_is_one_line_however_often_gateways_are_tried()
@@ -42,7 +35,7 @@ public sealed class LinkReportTests : ILogger
 
         const string Down = "Warning: Datacenter dc2 is down: g1:1: it closed the connection; g2:2: connection refused";
         const string Back = "Warning: Datacenter dc2 is back, through gateway g2:2";
-        Assert.Equal(["Information: Datacenter dc2 is up, through gateway g1:1", Down, Back, Down, Back], lines);
+        Assert.Equal(["Information: Datacenter dc2 is up, through gateway g1:1", Down, Back, Down, Back], Lines);
     }
 
     [Fact]
@@ -50,7 +43,7 @@ public sealed class LinkReportTests : ILogger
     {
         report.Note(0, null);
         report.Note(1, Refused);
-        Assert.Single(lines);
+        Assert.Single(Lines);
         Assert.Null(report.Trouble);
     }
 
@@ -62,11 +55,11 @@ public sealed class LinkReportTests : ILogger
         report.Note(0, other);
         report.Note(1, null);
         const string Up = "Information: Datacenter dc2 is up, through gateway g2:2";
-        Assert.Equal([$"Error: Gateway g1:1 of datacenter dc2 cannot be used: {other.Text}", Up], lines);
+        Assert.Equal([$"Error: Gateway g1:1 of datacenter dc2 cannot be used: {other.Text}", Up], Lines);
         Assert.Equal("it belongs to system 'shop', and MultiDc:ClusterId is 'staging' here", other.Text);
         report.Note(1, other);
         report.Note(0, other);
-        Assert.Equal(3, lines.Count);
+        Assert.Equal(3, Lines.Count);
         Assert.Equal(other.Text, report.Refusal);
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text;
@@ -55,17 +54,7 @@ public sealed class PortSecurityTests : IDisposable
         using var called = ConnectionSecurity.OfSilo(
             OptionsWith(certificates.OfSilos(east), east), time, metrics, NullLoggerFactory.Instance);
         using var caller = ConnectionSecurity.OfClient(OptionsWith(certificate, east), time, metrics, NullLoggerFactory.Instance);
-        using var listener = new MeterListener();
-        var refusals = 0L;
-        listener.InstrumentPublished = (instrument, one) =>
-        {
-            if (instrument.Meter == metrics.Meter && instrument.Name == "multidc.tls.refusals")
-            {
-                one.EnableMeasurementEvents(instrument);
-            }
-        };
-        listener.SetMeasurementEventCallback<long>((_, value, _, _) => Interlocked.Add(ref refusals, value));
-        listener.Start();
+        using var readings = new MeterReadings(metrics.Meter);
         var (near, far) = Connect();
         var hasRun = false;
         var accepting = called.Accept(Enum.Parse<SiloPort>(port))(async connection =>
@@ -93,7 +82,7 @@ public sealed class PortSecurityTests : IDisposable
         await CloseAsync(near);
         await accepting.WaitAsync(Patience);
         Assert.Equal(refusal is null, hasRun);
-        Assert.Equal(refusal is null ? 0 : 1, refusals);
+        Assert.Equal(refusal is null ? 0 : 1, readings.SumOf("multidc.tls.refusals"));
     }
 
     /// <summary>Both ends say why, whichever of them has the certificate.</summary>

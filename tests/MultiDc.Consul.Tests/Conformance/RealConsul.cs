@@ -14,7 +14,7 @@ public sealed class RealConsul : IAsyncLifetime
         "bin/consul");
 
     private readonly int port = TestPorts.Next();
-    private Process? agent;
+    private RunningProcess? agent;
 
     internal static string? Missing => File.Exists(Program) ? null : $"{Program} is missing; infra/consul/tools.sh installs it";
 
@@ -33,15 +33,14 @@ public sealed class RealConsul : IAsyncLifetime
             $"-http-port={port}", $"-server-port={TestPorts.Next()}", $"-serf-lan-port={TestPorts.Next()}",
             $"-serf-wan-port={TestPorts.Next()}", "-hcl=disable_update_check = true", "-hcl=connect { enabled = false }",
         ];
-        agent = Process.Start(new ProcessStartInfo(Program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var (output, errors) = (agent.StandardOutput.ReadToEndAsync(), agent.StandardError.ReadToEndAsync());
+        agent = new TestProcess(Program, arguments).Start();
         await Wait.UntilAsync("Consul knows its own node", LookAsync, static seen => seen == "200 [passing]");
 
         async Task<string> LookAsync()
         {
             if (agent.HasExited)
             {
-                Assert.Fail($"Consul has ended: {await output}{await errors}");
+                Assert.Fail($"Consul has ended: {agent.All}");
             }
 
             try
@@ -59,9 +58,7 @@ public sealed class RealConsul : IAsyncLifetime
     {
         if (agent is not null)
         {
-            agent.Kill();
-            await agent.WaitForExitAsync();
-            agent.Dispose();
+            await agent.DisposeAsync();
         }
     }
 

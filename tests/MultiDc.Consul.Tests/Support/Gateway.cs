@@ -12,24 +12,15 @@ namespace MultiDc.Consul.Tests.Support;
 internal sealed class Gateway : IAsyncDisposable
 {
     private readonly WebApplication app;
-    private readonly MeterListener meters = new();
-    private long waiting;
+    private readonly MeterReadings waiting;
     private bool isStopped;
 
     private Gateway(WebApplication app, TestLog log)
     {
         (this.app, Log, Api) = (app, log, new(app.Urls.Single()));
         var scope = app.Services.GetRequiredService<IMeterFactory>();
-        meters.InstrumentPublished = (instrument, listener) =>
-        {
-            if (instrument is { Name: "multidc.consul.blocking_queries", Meter.Name: "MultiDc" } && instrument.Meter.Scope == scope)
-            {
-                listener.EnableMeasurementEvents(instrument);
-            }
-        };
-        meters.SetMeasurementEventCallback<int>((_, value, _, _) => waiting = value);
-        meters.SetMeasurementEventCallback<long>((_, value, _, _) => waiting = value);
-        meters.Start();
+        waiting = new(instrument =>
+            instrument is { Name: "multidc.consul.blocking_queries", Meter.Name: "MultiDc" } && instrument.Meter.Scope == scope);
     }
 
     public Api Api { get; }
@@ -42,8 +33,8 @@ internal sealed class Gateway : IAsyncDisposable
     {
         get
         {
-            meters.RecordObservableInstruments();
-            return waiting;
+            waiting.Observe();
+            return waiting.All is [.., var last] ? (long)last.Value : 0;
         }
     }
 
@@ -84,7 +75,7 @@ internal sealed class Gateway : IAsyncDisposable
     {
         if (!Interlocked.Exchange(ref isStopped, true))
         {
-            meters.Dispose();
+            waiting.Dispose();
             await app.StopAsync();
             await app.DisposeAsync();
         }

@@ -1,7 +1,6 @@
 using System.Text;
 using MultiDc.Backup;
 using MultiDc.Client;
-using MultiDc.Host.Tests.Examples;
 using MultiDc.Ring;
 
 namespace MultiDc.Host.Tests.Backups;

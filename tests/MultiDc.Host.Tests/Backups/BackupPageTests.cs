@@ -5,7 +5,6 @@ using MultiDc.Backup;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.CommandLine;
-using MultiDc.Host.Tests.Examples;
 using MultiDc.Host.Tests.Running;
 
 namespace MultiDc.Host.Tests.Backups;
@@ -23,7 +22,7 @@ public sealed partial class BackupPageTests : IDisposable
     public async Task Every_command_of_the_page_does_what_it_says()
     {
         var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "backup.md"));
-        var commands = Block().Matches(Program().Replace(page, "")).SelectMany(static block => block.Groups[1].Value.Split('\n'))
+        var commands = Markdown.Blocks(page, "").SelectMany(static block => block.Split('\n'))
             .Where(static line => line.StartsWith("multidc ", StringComparison.Ordinal))
             .Select(static line => Comment().Replace(line, "")["multidc ".Length..])
             .ToArray();
@@ -109,12 +108,6 @@ public sealed partial class BackupPageTests : IDisposable
 
         return output.ToString().ReplaceLineEndings("\n");
     }
-
-    [GeneratedRegex("^```\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex Block();
-
-    [GeneratedRegex("^```csharp\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex Program();
 
     [GeneratedRegex(" +#.*$")]
     private static partial Regex Comment();

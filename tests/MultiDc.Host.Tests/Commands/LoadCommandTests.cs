@@ -88,10 +88,7 @@ public sealed class LoadCommandTests : IDisposable
 
         command.Client.Asked.Clear();
         var pipe = Path.Combine(folder.Path, "pipe");
-        using (var made = System.Diagnostics.Process.Start("mkfifo", [pipe]))
-        {
-            await made.WaitForExitAsync();
-        }
+        (await new TestProcess("mkfifo", pipe).RunAsync()).EnsureSuccess();
 
         // Both wait for each other when they open it.
         var writing = Task.Run(() => File.WriteAllText(pipe, Rows));

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using MultiDc.CommandLine;
 using MultiDc.CommandLine.Certificates;
 using MultiDc.Host.Tests.Running;
 
@@ -83,20 +82,11 @@ public sealed class ConsulFaceTests : IDisposable
 
         async Task<string> AccessAsync(params string[] words)
         {
-            using var output = new StringWriter();
-            using var error = new StringWriter();
-            var around = new Surroundings
-            {
-                In = Stream.Null,
-                Out = output,
-                Error = error,
-                ErrorIsTerminal = false,
-                WorkingFolder = folder.Path,
-            };
             string[] line =
                 ["access", .. words, "--gateway", $"dc1=127.0.0.1:{ports.Gateway}", "--ca", ca, "--identity", admin, "--timeout", "60"];
-            Assert.True(await MultiDcCommand.InvokeAsync(MultiDcCommand.Create(around), line, around, default) == 0, $"{output}{error}");
-            return output.ToString().Trim();
+            var (exitCode, output, error) = await RealCommand.RunAsync(folder.Path, line);
+            Assert.True(exitCode == 0, $"{output}{error}");
+            return output.Trim();
         }
     }
 

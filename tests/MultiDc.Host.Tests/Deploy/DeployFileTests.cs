@@ -7,7 +7,6 @@ using MultiDc.CommandLine;
 using MultiDc.Host.Running;
 using MultiDc.Host.Silo;
 using MultiDc.Host.Tests.Commands;
-using MultiDc.Host.Tests.Examples;
 using MultiDc.Host.Web;
 using MultiDc.Server.Hosting;
 

@@ -1,7 +1,4 @@
-using System.Text.RegularExpressions;
-using MultiDc.CommandLine;
 using MultiDc.Host.Doctor;
-using MultiDc.Host.Tests.Examples;
 using MultiDc.Host.Tests.Running;
 
 namespace MultiDc.Host.Tests.Doctor;
@@ -9,7 +6,7 @@ namespace MultiDc.Host.Tests.Doctor;
 /// <summary>docs/doctor.md: its command with a real silo, its example from sample facts, and its list of checks.</summary>
 [Collection(Alone.Name)]
 [Trait("Tier", "cluster")]
-public sealed partial class DoctorPageTests : IDisposable
+public sealed class DoctorPageTests : IDisposable
 {
     private const int WidthOfPage = 120;
 
@@ -21,7 +18,7 @@ public sealed partial class DoctorPageTests : IDisposable
     [Fact]
     public async Task Its_command_examines_a_silo_for_development()
     {
-        var command = Assert.Single(Block().Matches(page)).Groups[1].Value.Trim();
+        var command = Assert.Single(Markdown.Blocks(page, ""), static block => block.StartsWith("multidc ")).Trim();
         var ports = FreePorts.Find();
         var config = folder.File("appsettings.json", $$"""
             {
@@ -47,7 +44,7 @@ public sealed partial class DoctorPageTests : IDisposable
                 For production, see docs/topologies.md
             nothing to mend
 
-            """.ReplaceLineEndings(),
+            """.ReplaceLineEndings("\n"),
             output);
         Assert.Equal((0, ""), (exitCode, error));
     }
@@ -60,7 +57,7 @@ public sealed partial class DoctorPageTests : IDisposable
             with { Unchecked = [new(Check.Backups, "name their folder with --backups")], Connection = " --config appsettings.json" };
         using var output = new StringWriter();
         DiagnosisWriter.WriteText(output, WidthOfPage, Examination.Of(facts));
-        Assert.Equal(Example().Match(page).Groups[1].Value, output.ToString().ReplaceLineEndings("\n"));
+        Assert.Equal(Markdown.Blocks(page, "text")[0], output.ToString().ReplaceLineEndings("\n"));
     }
 
     [Fact]
@@ -71,21 +68,6 @@ public sealed partial class DoctorPageTests : IDisposable
             check => Assert.Contains($"`{check}`", page));
     }
 
-    private async Task<(int ExitCode, string Out, string Error)> RunAsync(params string[] arguments)
-    {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
-        var surroundings = new Surroundings
-        {
-            In = Stream.Null, Out = output, Error = error, ErrorIsTerminal = false, WorkingFolder = folder.Path,
-        };
-        var exitCode = await MultiDcCommand.InvokeAsync(MultiDcCommand.Create(surroundings), arguments, surroundings);
-        return (exitCode, output.ToString(), error.ToString());
-    }
-
-    [GeneratedRegex("^```\n(multidc .*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex Block();
-
-    [GeneratedRegex("^```text\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex Example();
+    private Task<(int ExitCode, string Out, string Error)> RunAsync(params string[] arguments) =>
+        RealCommand.RunAsync(folder.Path, arguments);
 }

@@ -1,4 +1,3 @@
-using MultiDc.Host.Tests.Examples;
 using MultiDc.Trials.Drills;
 
 namespace MultiDc.Host.Tests.Drills;

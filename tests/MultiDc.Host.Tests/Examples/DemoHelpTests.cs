@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using MultiDc.Host.Tests.Commands;
 
 namespace MultiDc.Host.Tests.Examples;
@@ -30,10 +29,8 @@ public sealed class DemoHelpTests
         Assert.Equal(expected, await File.ReadAllTextAsync(file));
         if (!OperatingSystem.IsWindows())
         {
-            using var script = Process.Start(
-                new ProcessStartInfo(Repository.PathOf("infra", "demo.sh"), ["--kills", "2", "--help"]) { RedirectStandardOutput = true }
-            )!;
-            Assert.Equal(expected, await script.StandardOutput.ReadToEndAsync());
+            var script = await new TestProcess(Repository.PathOf("infra", "demo.sh"), "--kills", "2", "--help").RunAsync();
+            Assert.Equal(expected, script.Output);
         }
     }
 }

@@ -36,9 +36,8 @@ public sealed partial class DocumentedCommandTests : IDisposable
         };
 
         var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "multidc.md"));
-        var lines = Block()
-            .Matches(page)
-            .SelectMany(static block => block.Groups[1].Value.Split('\n'))
+        var lines = Markdown.Blocks(page, "")
+            .SelectMany(static block => block.Split('\n'))
             .Select(static line => Comment().Replace(line, "").Trim())
             .Where(static line => line.Contains("multidc ", StringComparison.Ordinal))
             .ToArray();
@@ -134,9 +133,6 @@ public sealed partial class DocumentedCommandTests : IDisposable
                 new() { Name = "dc1", Gateways = { $"127.0.0.1:{ports.Gateway}" } },
             },
         };
-
-    [GeneratedRegex("^```\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex Block();
 
     [GeneratedRegex(" +#.*$")]
     private static partial Regex Comment();

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
-using MultiDc.CommandLine;
 using MultiDc.Host.Tests.Running;
 using MultiDc.Ring;
 
@@ -61,16 +60,10 @@ public sealed partial class RegistersPageTests : IDisposable
 
     private async Task<string> RunAsync(FreePorts ports, string command)
     {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
-        var surroundings = new Surroundings
-        {
-            In = Stream.Null, Out = output, Error = error, ErrorIsTerminal = false, WorkingFolder = folder.Path,
-        };
         string[] arguments = [.. command.Split(' '), "--gateway", $"dc1=127.0.0.1:{ports.Gateway}", "--timeout", "60"];
-        var exitCode = await MultiDcCommand.InvokeAsync(MultiDcCommand.Create(surroundings), arguments, surroundings);
+        var (exitCode, output, error) = await RealCommand.RunAsync(folder.Path, arguments);
         Assert.True(exitCode == 0, $"'{command}' ended with {exitCode}: {output}{error}");
-        return output.ToString().ReplaceLineEndings("\n");
+        return output;
     }
 
     [GeneratedRegex("^multidc (.*?)(?: +#.*)?$", RegexOptions.Multiline)]

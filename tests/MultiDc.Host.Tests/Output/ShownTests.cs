@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using MultiDc.CommandLine.Output;
 
@@ -40,14 +39,10 @@ public sealed class ShownTests
         }
 
         const string Text = "it's\ta \\ \u001b[31m\r\n\u0085\u202E é 👩‍🎨 a1";
-        using var bash = Process.Start(
-            new ProcessStartInfo("/bin/bash", ["-c", $"printf %s {Shown.Of(Encoding.UTF8.GetBytes(Text))}"])
-            {
-                RedirectStandardOutput = true,
-                StandardOutputEncoding = new UTF8Encoding(false),
-                Environment = { ["LC_ALL"] = "C.UTF-8" },
-            }
-        )!;
-        Assert.Equal(Text, await bash.StandardOutput.ReadToEndAsync());
+        var bash = new TestProcess("/bin/bash", "-c", $"printf %s {Shown.Of(Encoding.UTF8.GetBytes(Text))}")
+        {
+            Environment = { ["LC_ALL"] = "C.UTF-8" },
+        };
+        Assert.Equal(Text, (await bash.RunAsync()).Output);
     }
 }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using MultiDc.CommandLine;
 
 namespace MultiDc.Host.Tests.Running;
 
@@ -146,12 +145,6 @@ public sealed class EndToEndTests : IDisposable
     private Task<(int ExitCode, string Out, string Error)> AskAsync(params string[] arguments) =>
         AskAnywhereAsync([.. arguments, "--gateway", $"dc1=127.0.0.1:{ports.Gateway}", .. arguments.Contains("--timeout") ? Array.Empty<string>() : ["--timeout", "60"]]);
 
-    private static async Task<(int ExitCode, string Out, string Error)> AskAnywhereAsync(string[] arguments)
-    {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
-        var surroundings = new Surroundings { In = Stream.Null, Out = output, Error = error, ErrorIsTerminal = false, WorkingFolder = Path.GetTempPath() };
-        var exitCode = await MultiDcCommand.InvokeAsync(MultiDcCommand.Create(surroundings), arguments, surroundings);
-        return (exitCode, output.ToString().ReplaceLineEndings("\n"), error.ToString().ReplaceLineEndings("\n"));
-    }
+    private static Task<(int ExitCode, string Out, string Error)> AskAnywhereAsync(string[] arguments) =>
+        RealCommand.RunAsync(Path.GetTempPath(), arguments);
 }

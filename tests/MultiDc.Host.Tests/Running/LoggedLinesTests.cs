@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using MultiDc.Testing.Cluster;
@@ -12,7 +10,6 @@ namespace MultiDc.Host.Tests.Running;
 public sealed class LoggedLinesTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();
-    private readonly ConcurrentQueue<string> lines = new();
 
     public void Dispose() => folder.Dispose();
 
@@ -22,7 +19,7 @@ public sealed class LoggedLinesTests : IDisposable
         // Something else listens where dc2 should be, and counts the attempts; nobody listens where dc3 should be.
         using var hangsUp = new TcpListener(IPAddress.Loopback, 0);
         hangsUp.Start();
-        using var process = Start(
+        await using var process = Start(
             "MultiDc:SiloKey=0123456789012345678901234567890123456789",
             "MultiDc:Datacenters:1:Name=dc2", $"MultiDc:Datacenters:1:Gateways:0={hangsUp.LocalEndpoint}",
             "MultiDc:Datacenters:2:Name=dc3", $"MultiDc:Datacenters:2:Gateways:0=127.0.0.1:{FreePorts.Find().Gateway}");
@@ -31,17 +28,17 @@ public sealed class LoggedLinesTests : IDisposable
             using var client = await hangsUp.AcceptTcpClientAsync();
         }
 
-        await SaysAsync(process, lines, "Datacenter dc2 is down: ");
-        await SaysAsync(process, lines, "Datacenter dc3 is down: ");
-        await SaysAsync(process, lines, "Still missing: dc2 (no answer); dc3 (no answer)");
+        await SaysAsync(process, "Datacenter dc2 is down: ");
+        await SaysAsync(process, "Datacenter dc3 is down: ");
+        await SaysAsync(process, "Still missing: dc2 (no answer); dc3 (no answer)");
         await EndAsync(process);
-        Assert.Single(lines, static line => line.Contains("Datacenter dc2 is down: ", StringComparison.Ordinal));
-        var refused = Assert.Single(lines, static line => line.Contains("Datacenter dc3 is down: ", StringComparison.Ordinal));
+        Assert.Single(process.Lines, static line => line.Contains("Datacenter dc2 is down: ", StringComparison.Ordinal));
+        var refused = Assert.Single(process.Lines, static line => line.Contains("Datacenter dc3 is down: ", StringComparison.Ordinal));
 
         // A process that stood still while it connected did not hear the refusal in time.
         Assert.Matches(": (connection refused|no answer in time)$", refused);
-        Assert.DoesNotContain(lines, static line => line.Contains("ConnectionManager", StringComparison.Ordinal));
-        Assert.DoesNotContain(lines, static line => line.Contains("Hosting failed to start", StringComparison.Ordinal));
+        Assert.DoesNotContain(process.Lines, static line => line.Contains("ConnectionManager", StringComparison.Ordinal));
+        Assert.DoesNotContain(process.Lines, static line => line.Contains("Hosting failed to start", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -55,19 +52,18 @@ public sealed class LoggedLinesTests : IDisposable
             "MultiDc:Datacenters:1:Name=dc2", $"MultiDc:Datacenters:1:Gateways:0=127.0.0.1:{second.Gateway}",
             "Logging:LogLevel:MultiDc.Routing=Information",
         ];
-        var linesOfSecond = new ConcurrentQueue<string>();
-        using var survivor = StartWith(first, lines, both);
-        using var killed = StartWith(second, linesOfSecond, [.. both, "MultiDc:Datacenter=dc2", "Silo:Name=dc2/silo-1"]);
-        await SaysAsync(survivor, lines, $"through gateway 127.0.0.1:{second.Gateway}");
-        await SaysAsync(killed, linesOfSecond, $"through gateway 127.0.0.1:{first.Gateway}");
-        var before = lines.Count;
+        await using var survivor = StartWith(first, both);
+        await using var killed = StartWith(second, [.. both, "MultiDc:Datacenter=dc2", "Silo:Name=dc2/silo-1"]);
+        await SaysAsync(survivor, $"through gateway 127.0.0.1:{second.Gateway}");
+        await SaysAsync(killed, $"through gateway 127.0.0.1:{first.Gateway}");
+        var before = survivor.Lines.Count;
         killed.Kill();
         await killed.WaitForExitAsync();
         await Poll.UntilAsync(
             "the survivor has missed the other",
             () => Task.FromResult(IsDownInEachLine()),
             static isDown => isDown[^1],
-            _ => string.Join('\n', lines),
+            _ => survivor.All,
             TimeSpan.FromMinutes(2));
         await EndAsync(survivor);
 
@@ -75,71 +71,46 @@ public sealed class LoggedLinesTests : IDisposable
         var isDown = IsDownInEachLine();
         Assert.All(isDown.Zip(isDown.Skip(1)), static pair => Assert.NotEqual(pair.First, pair.Second));
         Assert.DoesNotContain(
-            lines.Skip(before), static line => line.Contains("Orleans.Runtime.Messaging.Connection[", StringComparison.Ordinal));
+            survivor.Lines.Skip(before),
+            static line => line.Contains("Orleans.Runtime.Messaging.Connection[", StringComparison.Ordinal));
 
-        bool[] IsDownInEachLine() => [.. lines.Where(static line => line.Contains("Datacenter dc2", StringComparison.Ordinal))
+        bool[] IsDownInEachLine() => [.. survivor.Lines.Where(static line => line.Contains("Datacenter dc2", StringComparison.Ordinal))
             .Select(static line => line.Contains("Datacenter dc2 is down", StringComparison.Ordinal))];
     }
 
     [Fact]
-    public async Task The_store_speaks_to_the_silos_log()
-    {
-        // As it must when its disk is full.
-        using var process = Start("Logging:LogLevel:Default=Information");
-        await SaysAsync(process, lines, " created for cluster multidc in ");
-        await EndAsync(process);
-    }
-
-    [Fact]
-    public async Task A_silo_that_is_interrupted_while_it_starts_logs_no_error()
+    public async Task A_silo_that_is_interrupted_while_it_starts_logs_its_store_and_no_error()
     {
         // It waits for the first silo of its cluster, which is not there.
-        using var process = Start($"Silo:PrimarySiloPort={FreePorts.Find().Silo}", "Logging:LogLevel:MultiDc.Storage=Information");
-        await SaysAsync(process, lines, " created for cluster multidc in ");
+        await using var process = Start($"Silo:PrimarySiloPort={FreePorts.Find().Silo}", "Logging:LogLevel:Default=Information");
+
+        // The store speaks to the silo's log, as it must when its disk is full.
+        await SaysAsync(process, " created for cluster multidc in ");
         await EndAsync(process);
-        Assert.DoesNotContain(lines, static line => line.Contains(" fail: ", StringComparison.Ordinal));
+        Assert.DoesNotContain(process.Lines, static line => line.Contains(" fail: ", StringComparison.Ordinal));
     }
 
-    // A process that does not say it is ended, or it would outlive the test.
-    private static async Task SaysAsync(Process process, ConcurrentQueue<string> said, string text, int skipped = 0)
+    // In any order, so not with WaitForLineAsync.
+    private static async Task SaysAsync(RunningProcess process, string text)
     {
-        try
-        {
-            await Poll.UntilAsync(
-                text,
-                () => Task.FromResult(process.HasExited || said.Skip(skipped).Any(line => line.Contains(text, StringComparison.Ordinal))),
-                static isDone => isDone,
-                _ => string.Join('\n', said),
-                TimeSpan.FromMinutes(2));
-            Assert.False(process.HasExited, string.Join('\n', said));
-        }
-        catch
-        {
-            process.Kill();
-            throw;
-        }
+        await Poll.UntilAsync(
+            text, () => Task.FromResult(process.All), said => process.HasExited || said.Contains(text, StringComparison.Ordinal),
+            static said => said, TimeSpan.FromMinutes(2));
+        Assert.False(process.HasExited, process.All);
     }
 
-    private static async Task EndAsync(Process process)
+    private static async Task EndAsync(RunningProcess process)
     {
-        using (var kill = Process.Start("kill", ["-TERM", process.Id.ToString()]))
-        {
-            await kill.WaitForExitAsync();
-        }
-
+        await process.SignalAsync("TERM");
         await process.WaitForExitAsync();
     }
 
-    private Process Start(params string[] settings) => StartWith(FreePorts.Find(), lines, settings);
+    private RunningProcess Start(params string[] settings) => StartWith(FreePorts.Find(), settings);
 
-    private Process StartWith(FreePorts ports, ConcurrentQueue<string> said, string[] settings)
+    // Only the log counts, which is standard error.
+    private RunningProcess StartWith(FreePorts ports, string[] settings)
     {
-        var all = RunningSilo.Settings(ports, Path.Combine(folder.Path, $"data-{ports.Gateway}"), settings);
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "multidc.dll"), "run", .. all]);
-        (start.WorkingDirectory, start.RedirectStandardError) = (folder.Path, true);
-        var process = Process.Start(start)!;
-        process.ErrorDataReceived += (_, line) => said.Enqueue(line.Data ?? "");
-        process.BeginErrorReadLine();
-        return process;
+        string[] run = [RealCommand.Assembly, "run", .. RunningSilo.Settings(ports, folder.New(), settings)];
+        return new TestProcess("sh", ["-c", "exec dotnet \"$@\" >/dev/null", "sh", .. run]) { Folder = folder.Path }.Start();
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Host.Running;
 using MultiDc.Host.Silo;
@@ -15,32 +14,27 @@ public sealed class ProcessTests : IDisposable
     public void Dispose() => folder.Dispose();
 
     [Theory]
-    [InlineData("-TERM")]
-    [InlineData("-HUP")]
-    public async Task A_silo_process_holds_its_folder_and_stops_cleanly_on_a_signal(string signal)
+    [InlineData("TERM", true, 3)]
+    [InlineData("HUP", false, 0)]
+    public async Task A_silo_process_schedules_its_threads_holds_its_folder_and_stops_on_a_signal(string signal, bool batch, int policy)
     {
         var data = Path.Combine(folder.Path, "data");
-        using var process = Start(["run", .. RunningSilo.Settings(FreePorts.Find(), data)]);
-        string? line;
-        while ((line = await process.StandardOutput.ReadLineAsync()) is not null && !line.Contains("serves on gateway", StringComparison.Ordinal))
-        {
-        }
+        await using var process = Start(["run", .. RunningSilo.Settings(FreePorts.Find(), data, $"Silo:BatchScheduling={batch}")]);
+        var serves = await process.WaitForLineAsync("serves on gateway");
 
-        Assert.NotNull(line);
+        var threads = Directory.GetDirectories($"/proc/{process.Id}/task").Select(PolicyOf).OfType<(string Name, int Policy)>().ToArray();
+        Assert.Contains(threads, static thread => thread.Name.StartsWith(".NET TP Worker", StringComparison.Ordinal));
+        Assert.All(threads, thread => Assert.Equal((thread.Name, policy), thread));
+
         var (exitCode, _, error) = await RunningSilo.FailAsync(folder.Path, RunningSilo.Settings(FreePorts.Find(), data));
         Assert.Equal(73, exitCode);
         Assert.StartsWith($"multidc: data folder {data} is in use by another process: stop that one, or name another folder", error, StringComparison.Ordinal);
 
-        using (var kill = Process.Start("kill", [signal, process.Id.ToString()]))
-        {
-            await kill.WaitForExitAsync();
-        }
-
-        var rest = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        Assert.Equal(0, process.ExitCode);
-        Assert.Equal("silo dc1/silo-1 has stopped\n", rest);
-        Assert.DoesNotContain("multidc:", await process.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
+        await process.SignalAsync(signal);
+        var ended = await process.WaitForExitAsync();
+        Assert.Equal(0, ended.ExitCode);
+        Assert.EndsWith($"{serves}\nsilo dc1/silo-1 has stopped\n", ended.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("multidc:", ended.Error, StringComparison.Ordinal);
     }
 
     /// <summary>Not by SIGABRT, which does not end the first process of a container.</summary>
@@ -53,16 +47,12 @@ public sealed class ProcessTests : IDisposable
             .Select(static one => one.Split('=', 2)).Select(static one => KeyValuePair.Create(one[0], (string?)one[1]));
         using var primary = await SiloHost.BuildAsync(RunConfiguration.Read(folder.Path, null, [.. settings]).Values, default);
         await primary.StartAsync();
-        using var process = Start([
+        await using var process = Start([
             "run", .. RunningSilo.Settings(
                 second, Path.Combine(folder.Path, "second"), [.. patient, "Silo:Name=second", $"Silo:PrimarySiloPort={first.Silo}"])]);
         try
         {
-            var error = process.StandardError.ReadToEndAsync();
-            while (await process.StandardOutput.ReadLineAsync() is { } line && !line.Contains("serves on", StringComparison.Ordinal))
-            {
-            }
-
+            await process.WaitForLineAsync("serves on");
             var table = primary.Services.GetRequiredService<Orleans.IMembershipTable>();
             for (var isWritten = false; !isWritten;)
             {
@@ -72,13 +62,13 @@ public sealed class ProcessTests : IDisposable
                 isWritten = await table.UpdateRowAsync(entry, etag, read.Version.Next(), default);
             }
 
-            await process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(2));
-            Assert.Equal(75, process.ExitCode);
-            Assert.Contains("multidc: the silo ends, because its cluster has declared it dead.", await error, StringComparison.Ordinal);
+            var ended = await process.WaitForExitAsync();
+            Assert.Equal(75, ended.ExitCode);
+            Assert.Contains("multidc: the silo ends, because its cluster has declared it dead.", ended.Error, StringComparison.Ordinal);
         }
         finally
         {
-            process.Kill();
+            await process.DisposeAsync();
             await primary.StopAsync();
         }
     }
@@ -88,42 +78,13 @@ public sealed class ProcessTests : IDisposable
     public async Task Piped_output_is_utf8_whatever_the_locale()
     {
         var file = folder.File("é中.json", """{ "Silo": { "é中": 1 } }""");
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "multidc.dll"), "run", "--config", file])
+        var ended = await new TestProcess("dotnet", RealCommand.Assembly, "run", "--config", file)
         {
-            WorkingDirectory = folder.Path,
+            Folder = folder.Path,
             Environment = { ["LC_ALL"] = "en_US.ISO-8859-1" },
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            StandardOutputEncoding = System.Text.Encoding.UTF8,
-            StandardErrorEncoding = System.Text.Encoding.UTF8,
-        };
-        using var process = Process.Start(start)!;
-        Assert.Contains("é中.json", await process.StandardOutput.ReadToEndAsync(), StringComparison.Ordinal);
-        Assert.Contains("Silo:é中 is not a setting", await process.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("true", 3)]
-    [InlineData("false", 0)]
-    public async Task Its_threads_are_scheduled_as_configured(string batch, int policy)
-    {
-        using var process = Start(["run", .. RunningSilo.Settings(FreePorts.Find(), Path.Combine(folder.Path, "data"), $"Silo:BatchScheduling={batch}")]);
-        try
-        {
-            string? line;
-            while ((line = await process.StandardOutput.ReadLineAsync()) is not null && !line.Contains("serves on gateway", StringComparison.Ordinal))
-            {
-            }
-
-            Assert.True(line is not null, "the silo ended: " + (line is null ? await process.StandardError.ReadToEndAsync() : ""));
-            var threads = Directory.GetDirectories($"/proc/{process.Id}/task").Select(PolicyOf).OfType<(string Name, int Policy)>().ToArray();
-            Assert.Contains(threads, static thread => thread.Name.StartsWith(".NET TP Worker", StringComparison.Ordinal));
-            Assert.All(threads, thread => Assert.Equal((thread.Name, policy), thread));
-        }
-        finally
-        {
-            process.Kill();
-        }
+        }.RunAsync();
+        Assert.Contains("é中.json", ended.Output, StringComparison.Ordinal);
+        Assert.Contains("Silo:é中 is not a setting", ended.Error, StringComparison.Ordinal);
     }
 
     // proc(5): the name in brackets, then the fields from the third on; the policy is the 41st. Null: the thread has ended.
@@ -141,11 +102,6 @@ public sealed class ProcessTests : IDisposable
     }
 
     // Under nohup, the child would inherit that SIGHUP is ignored.
-    private Process Start(string[] arguments) => Process.Start(new ProcessStartInfo(
-        "env", ["--default-signal=HUP", "dotnet", Path.Combine(AppContext.BaseDirectory, "multidc.dll"), .. arguments])
-    {
-        WorkingDirectory = folder.Path,
-        RedirectStandardOutput = true,
-        RedirectStandardError = true,
-    })!;
+    private RunningProcess Start(string[] arguments) =>
+        new TestProcess("env", ["--default-signal=HUP", "dotnet", RealCommand.Assembly, .. arguments]) { Folder = folder.Path }.Start();
 }

@@ -1,7 +1,6 @@
 using CsCheck;
 using MultiDc.Backup;
 using MultiDc.Host.Salvage;
-using MultiDc.Host.Tests.Examples;
 using MultiDc.Ring;
 
 namespace MultiDc.Host.Tests.Salvage;

@@ -6,7 +6,6 @@ using System.Text.Json;
 using MultiDc.Access;
 using MultiDc.Backup;
 using MultiDc.CommandLine;
-using MultiDc.Host.Tests.Examples;
 using MultiDc.Raft;
 using MultiDc.Storage;
 

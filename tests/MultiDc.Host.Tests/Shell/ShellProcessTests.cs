@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using MultiDc.Host.Tests.Running;
 
 namespace MultiDc.Host.Tests.Shell;
@@ -71,26 +70,18 @@ public sealed class ShellProcessTests(ShellProcessTests.Silo silo) : IClassFixtu
 
     private async Task<string> RunAsync(string lines)
     {
-        var script = folder.File("multidc", $"#!/bin/sh\nexec dotnet '{Path.Combine(AppContext.BaseDirectory, "multidc.dll")}' \"$@\"\n");
-        var start = new ProcessStartInfo("bash", ["-c", $"exec 2>&1; mkdir bin; install '{script}' bin; PATH=$PWD/bin:$PATH\n{lines}"])
+        var script = folder.File("multidc", $"#!/bin/sh\nexec dotnet '{RealCommand.Assembly}' \"$@\"\n");
+        var bash = new TestProcess("bash", "-c", $"exec 2>&1; mkdir bin; install '{script}' bin; PATH=$PWD/bin:$PATH\n{lines}")
         {
-            WorkingDirectory = folder.Path,
-            RedirectStandardOutput = true,
+            Folder = folder.Path,
+            Limit = TimeSpan.FromMinutes(3),
             Environment =
             {
                 ["MULTIDC_CONNECTION"] = $"Gateways=127.0.0.1:{silo.Ports.Gateway};Timeout=60",
                 ["MULTIDC_CONFIG"] = "", ["MULTIDC_CA"] = "", ["MULTIDC_IDENTITY"] = "", ["LC_ALL"] = "C",
             },
         };
-        using var bash = Process.Start(start)!;
-        try
-        {
-            return await bash.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(3));
-        }
-        finally
-        {
-            bash.Kill(entireProcessTree: true);
-        }
+        return (await bash.RunAsync()).Output;
     }
 
     public sealed class Silo : IAsyncLifetime, IDisposable

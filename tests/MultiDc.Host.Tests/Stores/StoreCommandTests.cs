@@ -1,5 +1,4 @@
 using System.Text.Json;
-using MultiDc.CommandLine;
 using MultiDc.Host.Tests.Running;
 
 namespace MultiDc.Host.Tests.Stores;
@@ -133,12 +132,6 @@ public sealed class StoreCommandTests : IDisposable
 
     private static JsonElement[] Lines(string output) => [.. output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static l => JsonDocument.Parse(l).RootElement)];
 
-    private static async Task<(int ExitCode, string Out, string Error)> AskAsync(params string[] arguments)
-    {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
-        var surroundings = new Surroundings { In = Stream.Null, Out = TextWriter.Synchronized(output), Error = TextWriter.Synchronized(error), ErrorIsTerminal = false, WorkingFolder = Path.GetTempPath() };
-        var exitCode = await MultiDcCommand.InvokeAsync(MultiDcCommand.Create(surroundings), arguments, surroundings);
-        return (exitCode, output.ToString().ReplaceLineEndings("\n"), error.ToString().ReplaceLineEndings("\n"));
-    }
+    private static Task<(int ExitCode, string Out, string Error)> AskAsync(params string[] arguments) =>
+        RealCommand.RunAsync(Path.GetTempPath(), arguments);
 }

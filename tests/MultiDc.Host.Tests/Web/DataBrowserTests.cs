@@ -5,7 +5,6 @@ using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Client.Locks;
 using MultiDc.Grains;
-using MultiDc.Host.Tests.Examples;
 
 namespace MultiDc.Host.Tests.Web;
 

@@ -86,7 +86,7 @@ public sealed class MembershipFaultTests : ClusteringTests
         Faults.NextWrites(WriteFault.RequestLost);
         var table = Hurried(time, "default");
         await table.InitializeMembershipTableAsync(true);
-        Assert.Equal((0, 3, 3), ((await table.ReadAllAsync()).Version.Version, time.Delays.Count, Log.Of(6300).Count()));
+        Assert.Equal((0, 3, 3), ((await table.ReadAllAsync()).Version.Version, time.Delays.Count, Log.Of(6300).Length));
     }
 
     [Fact]

@@ -12,7 +12,7 @@ namespace MultiDc.OrleansProviders.Tests.Formats;
 [Trait("Tier", "quick")]
 public sealed class FormatTests : ProviderTests
 {
-    private static readonly string GoldenFile = PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/version-1.txt");
+    private static readonly string GoldenFile = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/version-1.txt");
     private static readonly GrainId Odd = GrainId.Create("cart", "{a/b}%\n ж");
     private static readonly GrainId Lengthy = GrainId.Create("cart", new string('x', 5000));
 
@@ -123,6 +123,6 @@ public sealed class FormatTests : ProviderTests
 
     private Task<bool> ClaimFirstTickAsync() => new TickClaims(
             new(services, new MultiDcReminderTableOptions()), TimeSpan.Zero, "eu", static _ => true, TimeProvider.System,
-            services.GetRequiredService<ProviderMetrics>(), Log)
+            services.GetRequiredService<ProviderMetrics>(), Log.Logger)
         .TryClaimAsync(Ada, "remind", new(Noon, TimeSpan.FromMinutes(5), Noon), Address(1), CancellationToken.None);
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Storage;
 using static MultiDc.OrleansProviders.Tests.Support.Given;
@@ -245,23 +244,13 @@ public sealed class StorageTests : ProviderTests
     [Fact]
     public async Task Conflicts_unknown_writes_and_bytes_are_measured()
     {
-        List<string> seen = [];
-        var meter = services.GetRequiredService<ProviderMetrics>().Conflicts.Meter;
-        using var listener = new MeterListener();
-        listener.InstrumentPublished = (instrument, _) =>
-        {
-            if (instrument.Meter == meter)
-            {
-                listener.EnableMeasurementEvents(instrument);
-            }
-        };
-        listener.SetMeasurementEventCallback<long>((instrument, _, _, _) => seen.Add(instrument.Name));
-        listener.SetMeasurementEventCallback<int>((instrument, _, _, _) => seen.Add(instrument.Name));
-        listener.Start();
+        using var readings = new MeterReadings(services.GetRequiredService<ProviderMetrics>().Conflicts.Meter);
 
         Faults.NextWrites(WriteFault.AnswerLost);
         await Assert.ThrowsAsync<InconsistentStateException>(() => storage.SetAsync(Ada, "tea"));
         await Assert.ThrowsAsync<InconsistentStateException>(() => storage.ClearStateAsync("state", Ada, new GrainState<Basket>()));
-        Assert.Equal(["multidc.orleans.state.size", "multidc.orleans.state.unknown", "multidc.orleans.state.conflicts"], seen);
+        Assert.Equal(
+            ["multidc.orleans.state.size", "multidc.orleans.state.unknown", "multidc.orleans.state.conflicts"],
+            readings.All.Select(static reading => reading.Name));
     }
 }

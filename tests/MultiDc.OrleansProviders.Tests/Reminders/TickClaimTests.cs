@@ -166,7 +166,7 @@ public sealed class TickClaimTests : ProviderTests, IAsyncLifetime
         var claims = new TickClaims(
             new(services, new MultiDcReminderTableOptions()), new MultiDcReminderTableOptions().TakeoverDelay, $"{silo / 10}",
             other => other.Endpoint.Port / 10 == Address(silo).Endpoint.Port / 10 && !other.Equals(Address(19)), time,
-            services.GetRequiredService<ProviderMetrics>(), Log);
+            services.GetRequiredService<ProviderMetrics>(), Log.Logger);
         var now = row.StartAt + (tick * row.Period) + TimeSpan.FromSeconds(lateSeconds);
         return claims.TryClaimAsync(Ada, "remind", new(row.StartAt, row.Period, now), Address(silo), stopping)
             .WaitAsync(TimeSpan.FromMinutes(1), CancellationToken.None);

@@ -43,7 +43,7 @@ public sealed class DevelopmentSiloTests
         Assert.Contains(byCode.Address, bySettings.Services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Keys);
 
         // The options are logged at the start, but not the connection string, which may name secret files.
-        Assert.Matches("ConnectionName: multidc[^$]*ConnectionString: REDACTED", bySettings.Log.All());
+        Assert.Matches("ConnectionName: multidc[^$]*ConnectionString: REDACTED", bySettings.Log.Text());
 
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddConfiguration(Page.Settings(blocks: 1, address));

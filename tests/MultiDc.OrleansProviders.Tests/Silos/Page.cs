@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.RegularExpressions;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Server.Hosting;
@@ -7,17 +6,17 @@ using MultiDc.Server.Hosting;
 namespace MultiDc.OrleansProviders.Tests.Silos;
 
 /// <summary>The code of docs/orleans.md, word for word.</summary>
-internal static partial class Page
+internal static class Page
 {
-    public static string Text { get; } = File.ReadAllText(Given.PathOf("docs/orleans.md"));
+    public static string Text { get; } = Repository.Read("docs/orleans.md");
 
     /// <summary>The page's blocks of JSON, one over the other, and then these settings.</summary>
     public static IConfiguration Settings(int blocks, params string[] settings)
     {
         var builder = new ConfigurationBuilder();
-        foreach (var block in Json().Matches(Text).Take(blocks))
+        foreach (var block in Markdown.Blocks(Text, "json").Take(blocks))
         {
-            builder.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(block.Groups[1].Value)));
+            builder.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(block)));
         }
 
         return builder.AddCommandLine(settings).Build();
@@ -70,9 +69,6 @@ internal static partial class Page
         #endregion
         return result;
     }
-
-    [GeneratedRegex("^```json\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex Json();
 }
 
 #region The grain

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
+
 using static MultiDc.OrleansProviders.Tests.Support.Given;
 
 namespace MultiDc.OrleansProviders.Tests.Silos;

@@ -17,17 +17,6 @@ internal static class Given
 
     public static MemoryDisk NewDisk() => new(new(new MultiDcOptions().ClusterId, Guid.NewGuid()));
 
-    public static string PathOf(string relative)
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "MultiDc.sln")))
-        {
-            folder = folder.Parent ?? throw new InvalidOperationException("the tests run outside the repository");
-        }
-
-        return Path.Combine(folder.FullName, relative);
-    }
-
     public static IGrainStorage Storage(this IServiceProvider services, string name = "Default") =>
         services.GetRequiredKeyedService<IGrainStorage>(name);
 

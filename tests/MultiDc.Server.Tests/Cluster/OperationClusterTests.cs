@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging.Abstractions;
 using MultiDc.Client;
 using MultiDc.Grains;
@@ -6,6 +5,8 @@ using MultiDc.Ring;
 using MultiDc.Routing.Links;
 using MultiDc.Routing.Shards;
 using MultiDc.Testing.Cluster;
+using MultiDc.Testing.Links;
+using MultiDc.Trials.Drills.Retrying;
 using Xunit.Abstractions;
 
 namespace MultiDc.Server.Tests.Cluster;
@@ -60,7 +61,7 @@ public sealed class OperationClusterTests(SharedCluster shared, ITestOutputHelpe
         Assert.Equal(RejectionReason.InvalidArgument, rejected.Reason);
         Assert.Contains("{tag}", rejected.Detail);
 
-        using var router = NewRouter(new LossyLinks(Cluster, static () => false));
+        using var router = NewRouter(Links);
         var batch = BatchOperation.Of(null, [.. Enumerable.Range(0, 9).Select(static i => Do.Delete($"spread/{i}"))]);
         Assert.Equal(RejectionReason.WrongShard, ReasonOf(await router.WriteAsync(new("default", HashRange.ShardOf(HashRange.HashOf(batch.Key.Span), 16)), [.. Datacenters], batch, MultiDcTestCluster.Patience)));
     }
@@ -110,7 +111,7 @@ public sealed class OperationClusterTests(SharedCluster shared, ITestOutputHelpe
     {
         var random = new Random(5);
         var lost = 0;
-        using var router = NewRouter(new LossyLinks(Cluster, () =>
+        using var router = NewRouter(new ForgetfulLinks(Links, () =>
         {
             lock (random)
             {
@@ -144,70 +145,12 @@ public sealed class OperationClusterTests(SharedCluster shared, ITestOutputHelpe
 
     private DatacenterId[] Datacenters => [.. Cluster.Options.Datacenters.Select(static d => new DatacenterId(d))];
 
+    private FakeLinks Links =>
+        new(Datacenters[0], Datacenters) { LinkTo = to => new FakeLink(to, (_, key) => Cluster.Grains.GetGrain<IReplicaGrain>(key)) };
+
     private async Task<string?> ReadAsync(string key) => Assert.IsType<ReadServed>(await Cluster.Client.GetAsync("default", key)).Entry?.ValueText();
 
     private static RejectionReason ReasonOf(WriteResult result) => Assert.IsType<Rejected>(result).Reason;
 
     private static ShardRouter NewRouter(IDatacenterLinks links) => new(links, new(), TimeProvider.System, static () => 0.5, NullLogger<ShardRouter>.Instance);
-
-    /// <summary>Links whose replicas do what they are asked, and whose answers get lost now and then.</summary>
-    private sealed class LossyLinks(MultiDcTestCluster cluster, Func<bool> loses) : IDatacenterLinks
-    {
-        public DatacenterId Local => Datacenters[0];
-
-        public IReadOnlyList<DatacenterId> Datacenters { get; } = [.. cluster.Options.Datacenters.Select(static d => new DatacenterId(d))];
-
-        public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
-        {
-            link = new Link(datacenter, cluster, loses);
-            return true;
-        }
-
-        private sealed class Link(DatacenterId datacenter, MultiDcTestCluster cluster, Func<bool> loses) : IDatacenterLink
-        {
-            public DatacenterId Datacenter => datacenter;
-
-            public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
-                where TGrain : class, IGrainWithStringKey
-            {
-                grain = (TGrain)(object)new LossyReplica(cluster.Grains.GetGrain<IReplicaGrain>(key), loses);
-                return true;
-            }
-        }
-    }
-
-    private sealed class LossyReplica(IReplicaGrain inner, Func<bool> loses) : IReplicaGrain
-    {
-        public Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request) => Answered(inner.OpenSessionAsync(request));
-
-        public Task<WriteResult> WriteAsync(WriteRequest request) => Answered(inner.WriteAsync(request));
-
-        public Task<WriteManyReply> WriteManyAsync(WriteManyRequest request) => Answered(inner.WriteManyAsync(request));
-
-        public Task<ReadManyReply> ReadManyAsync(ReadManyRequest request) => throw new NotSupportedException();
-
-        public Task<ReadResult> ReadAsync(ReadRequest request) => throw new NotSupportedException();
-
-        public Task<ReadResult> ReadStaleAsync(StaleReadRequest request) => throw new NotSupportedException();
-
-        public Task<ReadResult> ReadAtLeastAsync(ReadAtLeastRequest request) => throw new NotSupportedException();
-
-        public Task<ReadResult> ReadByFollowerAsync(ReadRequest request) => throw new NotSupportedException();
-
-        public Task<ScanReply> ScanAsync(ScanRequest request) => throw new NotSupportedException();
-
-        public Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request) => throw new NotSupportedException();
-
-        public Task<WatchReply> WatchAsync(WatchRequest request) => throw new NotSupportedException();
-
-        public Task<ReplicaStatus> GetStatusAsync() => throw new NotSupportedException();
-
-        public Task<bool> TransferLeadershipAsync(DatacenterId to) => throw new NotSupportedException();
-
-        private async Task<T> Answered<T>(Task<T> answer)
-        {
-            var result = await answer;
-            return loses() ? throw new TimeoutException("the answer was lost") : result;
-        }
-    }
 }

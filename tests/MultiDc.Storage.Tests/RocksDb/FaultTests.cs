@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Raft;
 
@@ -201,35 +199,21 @@ public sealed class FaultTests : IDisposable
     [Fact]
     public async Task Commits_are_measured()
     {
-        var seen = new ConcurrentDictionary<string, double>();
-        using var meters = new TestMeters();
-        using var listener = new MeterListener
-        {
-            InstrumentPublished = (instrument, listener) =>
-            {
-                if (ReferenceEquals(instrument.Meter, meters.Meter))
-                {
-                    listener.EnableMeasurementEvents(instrument);
-                }
-            },
-        };
-        listener.SetMeasurementEventCallback<double>((instrument, value, _, _) => seen[instrument.Name] = value);
-        listener.SetMeasurementEventCallback<int>((instrument, value, _, _) => seen[instrument.Name] = value);
-        listener.SetMeasurementEventCallback<long>((instrument, value, _, _) => seen[instrument.Name] = value);
-        listener.Start();
+        using var meters = new TestMeterFactory();
+        using var readings = new MeterReadings(meters);
         var store = await RocksDbReplicaStore.OpenAsync(RocksDbTestStore.Options(folders.New()), meters: meters);
         var old = await store.OpenReplicaAsync();
         await store.OpenReplicaAsync();
         await Assert.ThrowsAsync<FencedException>(async () => await old.WriteAsync(RocksDbTestStore.Append(1, 1)));
-        listener.RecordObservableInstruments();
+        readings.Observe();
 
-        Assert.True(seen["multidc.store.flush.duration"] > 0);
-        Assert.Equal(1, seen["multidc.store.batch.writes"]);
-        Assert.Equal(1, seen["multidc.store.fenced"]);
-        Assert.Equal(0, seen["multidc.store.queue.depth"]);
-        Assert.Equal(0, seen["multidc.store.health"]);
+        Assert.True(readings.Of("multidc.store.flush.duration")[^1].Value > 0);
+        Assert.Equal(1, readings.Of("multidc.store.batch.writes")[^1].Value);
+        Assert.Equal(1, readings.Of("multidc.store.fenced")[^1].Value);
+        Assert.Equal(0, readings.Of("multidc.store.queue.depth")[^1].Value);
+        Assert.Equal(0, readings.Of("multidc.store.health")[^1].Value);
         await store.DisposeAsync();
-        listener.RecordObservableInstruments();
+        readings.Observe();
     }
 
     [Fact]
@@ -237,21 +221,8 @@ public sealed class FaultTests : IDisposable
     {
         using var answers = new ManualResetEventSlim(true);
         using var asked = new SemaphoreSlim(0);
-        using var meters = new TestMeters();
-        using var listener = new MeterListener
-        {
-            InstrumentPublished = (instrument, listener) =>
-            {
-                if (ReferenceEquals(instrument.Meter, meters.Meter))
-                {
-                    listener.EnableMeasurementEvents(instrument);
-                }
-            },
-        };
-        var free = 0L;
-        listener.SetMeasurementEventCallback<long>((instrument, value, _, _) =>
-            free = instrument.Name == "multidc.store.disk.free" ? value : free);
-        listener.Start();
+        using var meters = new TestMeterFactory();
+        using var readings = new MeterReadings(meters);
         var clock = new TimerByHand();
         var options = RocksDbTestStore.Options(folders.New()) with
         {
@@ -275,8 +246,8 @@ public sealed class FaultTests : IDisposable
         {
             Assert.True(await asked.WaitAsync(Patience));
             await Task.Run(clock.Tick).WaitAsync(Patience);
-            await Task.Run(listener.RecordObservableInstruments).WaitAsync(Patience);
-            Assert.Equal(1000, free);
+            await Task.Run(readings.Observe).WaitAsync(Patience);
+            Assert.Equal(1000, readings.Of("multidc.store.disk.free")[^1].Value);
         }
         finally
         {
@@ -303,14 +274,5 @@ public sealed class FaultTests : IDisposable
 
             return base.CreateTimer(callback, state, dueTime, period);
         }
-    }
-
-    private sealed class TestMeters : IMeterFactory
-    {
-        public Meter? Meter { get; private set; }
-
-        public Meter Create(MeterOptions options) => Meter = new Meter(options);
-
-        public void Dispose() => Meter?.Dispose();
     }
 }

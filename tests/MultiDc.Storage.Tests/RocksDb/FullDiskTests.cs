@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using MultiDc.Raft;
 
@@ -243,13 +242,7 @@ internal static class SmallDisk
     /// <summary>Why not; null when it may.</summary>
     public static string? Missing { get; } = Try();
 
-    public static int Run(string program, params string[] arguments)
-    {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
-        process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode;
-    }
+    public static int Run(string program, params string[] arguments) => new TestProcess(program, arguments).Run().ExitCode;
 
     private static string? Try()
     {

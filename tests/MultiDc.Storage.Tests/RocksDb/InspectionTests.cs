@@ -193,12 +193,12 @@ public sealed class InspectionTests : IDisposable
     public async Task A_folder_in_use_by_another_process_is_refused()
     {
         var folder = folders.New();
-        using var other = OtherProcess.Start("write", folder);
+        await using var other = OtherProcess.Of("write", folder).Start();
         try
         {
             // "opening", and the first acknowledgement: it is open.
-            Assert.NotNull(await other.StandardOutput.ReadLineAsync());
-            Assert.NotNull(await other.StandardOutput.ReadLineAsync());
+            Assert.NotNull(await other.ReadLineAsync());
+            Assert.NotNull(await other.ReadLineAsync());
             Assert.StartsWith($"data folder {folder} is in use by another process", Refusal(folder), StringComparison.Ordinal);
         }
         finally
@@ -279,13 +279,8 @@ public sealed class InspectionTests : IDisposable
 
     private static string Refusal(string folder) => Assert.Throws<StoreOpenException>(() => StoreInspection.Open(folder)).Message;
 
-    private static async Task<string> OpenElsewhereAsync(string folder)
-    {
-        using var other = OtherProcess.Start("open", folder);
-        var said = await other.StandardOutput.ReadToEndAsync();
-        await other.WaitForExitAsync();
-        return said.Trim();
-    }
+    private static async Task<string> OpenElsewhereAsync(string folder) =>
+        (await OtherProcess.Of("open", folder).RunAsync()).Output.Trim();
 
     private static string Fingerprint(string folder) => string.Join('\n', Directory.GetFiles(folder).Order().Select(static file =>
         $"{Path.GetFileName(file)} {File.GetLastWriteTimeUtc(file):O} {Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file)))}"));

@@ -38,8 +38,8 @@ internal sealed class KillLoop(string folder, int seed)
 
     private async Task WriteUntilKilledAsync(int lines)
     {
-        using var process = OtherProcess.Start("write", folder);
-        for (var read = 1; await process.StandardOutput.ReadLineAsync() is { } line; read++)
+        await using var process = OtherProcess.Of("write", folder).Start();
+        for (var read = 1; await process.ReadLineAsync() is { } line; read++)
         {
             if (read == lines)
             {
@@ -54,8 +54,8 @@ internal sealed class KillLoop(string folder, int seed)
             }
         }
 
-        await process.WaitForExitAsync();
-        Assert.Equal(137, process.ExitCode);
+        var ended = await process.WaitForExitAsync();
+        Assert.Equal((137, ""), (ended.ExitCode, ended.Error));
     }
 
     private void Note(string[] words)

@@ -43,25 +43,26 @@ public sealed class KillTests : IDisposable
         }
 
         var folder = folders.New();
-        using var process = OtherProcess.Start("write", folder);
+        await using var process = OtherProcess.Of("write", folder).Start();
         var read = 0;
         var line = "";
         for (; read < 200; read++)
         {
-            line = await process.StandardOutput.ReadLineAsync();
+            line = await process.ReadLineAsync();
         }
 
-        Assert.Equal(0, SmallDisk.Run("kill", "-STOP", $"{process.Id}"));
+        await process.SignalAsync("STOP");
         // Nor does it help to tidy away what looks like a stale lock.
         File.Delete(Path.Combine(folder, "LOCK"));
         var refused = await Assert.ThrowsAsync<StoreOpenException>(() => RocksDbTestStore.OpenAsync(folder));
         Assert.StartsWith($"data folder {folder} is in use by another process", refused.Message, StringComparison.Ordinal);
         Assert.Equal(refused.Message, refused.ToString());
 
-        Assert.Equal(0, SmallDisk.Run("kill", "-CONT", $"{process.Id}"));
-        for (; read < 3000; read++)
+        var goal = process.Lines.Count + 2800;
+        await process.SignalAsync("CONT");
+        for (; read < goal; read++)
         {
-            Assert.NotNull(await process.StandardOutput.ReadLineAsync());
+            Assert.NotNull(await process.ReadLineAsync());
         }
 
         process.Kill();
@@ -73,9 +74,7 @@ public sealed class KillTests : IDisposable
 
     private static async Task<(int Code, string Said)> TryOpenAsync(string folder)
     {
-        using var process = OtherProcess.Start("open", folder);
-        var said = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return (process.ExitCode, said.Trim());
+        var ended = await OtherProcess.Of("open", folder).RunAsync();
+        return (ended.ExitCode, ended.Output.Trim());
     }
 }
