@@ -22,7 +22,7 @@ public sealed class ApplicationTests
     [Fact]
     public async Task A_silo_in_an_application_serves_all_of_it()
     {
-        var folder = Directory.CreateTempSubdirectory("multidc-test-");
+        var folder = new TemporaryFolder();
         var builder = NewBuilder();
         builder.UseOrleans(silo => silo
             .UseLocalhostClustering(FindFreePort(), FindFreePort())
@@ -30,7 +30,7 @@ public sealed class ApplicationTests
             {
                 options.Datacenter = "dc1";
                 options.Datacenters.Add(new() { Name = "dc1" });
-                options.DataFolder = Path.Combine(folder.FullName, "data");
+                options.DataFolder = folder.File("data");
             }));
         await using (var app = builder.Build())
         {
@@ -94,14 +94,14 @@ public sealed class ApplicationTests
             Assert.Equal("503 not ready: the silo stops\n", whileStopping);
         }
 
-        folder.Delete(recursive: true);
+        folder.Dispose();
     }
 
     /// <summary>The first process of a container may survive Orleans' attempt to end it. Then only a supervisor can.</summary>
     [Fact]
     public async Task A_drained_silo_is_safe_and_one_that_is_declared_dead_is_not_live()
     {
-        var folder = Directory.CreateTempSubdirectory("multidc-test-");
+        var folder = new TemporaryFolder();
         var builder = NewBuilder();
         var survivor = new Survivor();
         builder.Services.AddSingleton<IFatalErrorHandler>(survivor);
@@ -112,7 +112,7 @@ public sealed class ApplicationTests
             {
                 options.Datacenter = "dc1";
                 options.Datacenters.Add(new() { Name = "dc1" });
-                options.DataFolder = Path.Combine(folder.FullName, "data");
+                options.DataFolder = folder.File("data");
             }));
         await using (var app = builder.Build())
         {
@@ -157,7 +157,7 @@ public sealed class ApplicationTests
             }
         }
 
-        folder.Delete(recursive: true);
+        folder.Dispose();
     }
 
     [Fact]

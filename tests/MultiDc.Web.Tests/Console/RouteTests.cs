@@ -143,13 +143,7 @@ public sealed class RouteTests(ITestOutputHelper output)
 
     private static void AssertGolden(string name, string text)
     {
-        var project = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(project.FullName, "MultiDc.Web.Tests.csproj")))
-        {
-            project = project.Parent!;
-        }
-
-        var file = Path.Combine(project.FullName, "Console", "Golden", name);
+        var file = Repository.PathOf("tests", "MultiDc.Web.Tests", "Console", "Golden", name);
         if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")
         {
             File.WriteAllText(file, $"{text}\n");

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 
 namespace MultiDc.Web.Tests.Metrics;
@@ -7,31 +6,23 @@ namespace MultiDc.Web.Tests.Metrics;
 [Trait("Tier", "quick")]
 public sealed partial class AlertsTests
 {
-    private static readonly string Root = MonitoringPageTests.FindRoot();
-    private static readonly string Folder = Path.Combine(Root, "infra", "monitoring");
+    private static readonly string Folder = Repository.PathOf("infra", "monitoring");
 
     private static string[] Alerts => All(Alert(), File.ReadAllText(Path.Combine(Folder, "alerts.yml")));
 
     [PrometheusFact]
     [Trait("Tier", "system")]
-    public void They_pass_the_tests_of_Prometheus_and_Alertmanager()
+    public async Task They_pass_the_tests_of_Prometheus_and_Alertmanager()
     {
-        using var check = Process.Start(new ProcessStartInfo("bash", [Path.Combine(Folder, "check.sh")])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        var error = check.StandardError.ReadToEndAsync();
-        var output = check.StandardOutput.ReadToEnd();
-        check.WaitForExit();
-        Assert.True(check.ExitCode == 0, output + error.Result);
+        var check = await new TestProcess("bash", Path.Combine(Folder, "check.sh")).RunAsync();
+        Assert.True(check.ExitCode == 0, check.All);
     }
 
     /// <summary>A rule or a panel with a wrong name finds nothing, and nobody notices.</summary>
     [Fact]
     public void They_name_only_metrics_that_exist()
     {
-        var known = All(Metric(), File.ReadAllText(Path.Combine(Root, "docs", "monitoring.md")))
+        var known = All(Metric(), Repository.Read("docs", "monitoring.md"))
             .Concat(All(Metric(), File.ReadAllText(Path.Combine(Folder, "backup-age.sh")))).ToHashSet();
         foreach (var file in Directory.EnumerateFiles(Path.Combine(Folder, "dashboards"))
             .Append(Path.Combine(Folder, "alerts.yml")).Append(Path.Combine(Folder, "alerts.test.yml")))
@@ -47,7 +38,7 @@ public sealed partial class AlertsTests
     public void Each_alert_has_a_section_that_says_what_to_do_and_a_test_in_which_it_fires()
     {
         Assert.NotEmpty(Alerts);
-        Assert.Equal(Alerts, All(Section(), File.ReadAllText(Path.Combine(Root, "docs", "alerts.md"))));
+        Assert.Equal(Alerts, All(Section(), Repository.Read("docs", "alerts.md")));
         var links = Alerts.Select(static alert => $"docs/alerts.md#{alert.ToLowerInvariant()}").ToArray();
         Assert.Equal(links, All(Runbook(), File.ReadAllText(Path.Combine(Folder, "alerts.yml"))));
         Assert.Empty(links.Except(All(Runbook(), File.ReadAllText(Path.Combine(Folder, "alerts.test.yml")))));
@@ -77,9 +68,7 @@ internal sealed class PrometheusFactAttribute : FactAttribute
 {
     public PrometheusFactAttribute()
     {
-        var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
-        string[] missing =
-            [.. new[] { "promtool", "amtool" }.Where(program => !folders.Any(folder => File.Exists(Path.Combine(folder, program))))];
+        string[] missing = [.. new[] { "promtool", "amtool" }.Where(static program => !TestProcess.IsOnPath(program))];
         Skip = missing.Length == 0 ? null
             : $"{string.Join(" and ", missing)} cannot be found; they are in Debian's prometheus and prometheus-alertmanager";
     }

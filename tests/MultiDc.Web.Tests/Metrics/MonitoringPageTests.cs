@@ -12,7 +12,7 @@ public sealed partial class MonitoringPageTests
     [Fact]
     public void The_page_lists_the_metrics_of_the_code()
     {
-        var root = FindRoot();
+        var root = Repository.Root;
         var page = Path.Combine(root, "docs", "monitoring.md");
         var text = File.ReadAllText(page);
         var (from, to) = (text.IndexOf(Begin, StringComparison.Ordinal) + Begin.Length, text.IndexOf(End, StringComparison.Ordinal));
@@ -45,17 +45,6 @@ public sealed partial class MonitoringPageTests
         var isCounter = kind is "Counter" or "ObservableCounter";
         var type = isCounter ? "counter" : kind == "Histogram" ? "histogram" : "gauge";
         return $"| `{name}` | `{PrometheusName.Of(name, unit, isCounter)}` | {type} | {description.TrimEnd('.')} |";
-    }
-
-    internal static string FindRoot()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "MultiDc.sln")))
-        {
-            folder = folder.Parent!;
-        }
-
-        return folder.FullName;
     }
 
     [GeneratedRegex(@"meter\.Create(?<kind>\w+?)(<\w+>)?\(\s*""(?<name>multidc\.[^""]+)""(?<rest>.*?)\);", RegexOptions.Singleline)]

@@ -1,7 +1,5 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using MultiDc.Web.Console;
-using MultiDc.Web.Tests.Metrics;
 
 namespace MultiDc.Web.Tests.Page;
 
@@ -9,7 +7,7 @@ namespace MultiDc.Web.Tests.Page;
 [Trait("Tier", "system")]
 public sealed class BundleTests
 {
-    private static readonly string Sources = Path.Combine(MonitoringPageTests.FindRoot(), "src", "MultiDc.Web", "Console", "Page");
+    private static readonly string Sources = Repository.PathOf("src", "MultiDc.Web", "Console", "Page");
 
     [Fact]
     public void The_library_holds_the_bundle_and_nothing_else()
@@ -26,21 +24,18 @@ public sealed class BundleTests
     [NpmFact]
     public async Task The_sources_pass_their_checks_and_make_the_committed_bundle()
     {
-        var copy = Directory.CreateTempSubdirectory("multidc-page-").FullName;
-        try
+        // tests/run.sh has run the script before all tests.
+        using var folder = new TemporaryFolder();
+        var results = Environment.GetEnvironmentVariable("TEST_RESULTS");
+        if (results is null || !Directory.Exists(Path.Combine(results, "Bundle")))
         {
-            CopySources(Sources, copy);
-            await RunNpmAsync(copy, "ci", "--include=dev", "--no-audit", "--no-fund", "--prefer-offline");
-            await RunNpmAsync(copy, "run", "check");
-            await RunNpmAsync(copy, "run", "build");
-            var (made, committed) = (DigestsOf(copy), DigestsOf(Sources));
-            var different = made.Except(committed).Concat(committed.Except(made)).Select(static file => file.Name).Distinct().ToArray();
-            Assert.True(different.Length == 0, $"run 'npm run build' in {Sources}. These differ: {string.Join(", ", different)}");
+            results = folder.Path;
+            (await new TestProcess("bash", Repository.PathOf("tests/MultiDc.Web.Tests/prepare.sh"), results).RunAsync()).EnsureSuccess();
         }
-        finally
-        {
-            Directory.Delete(copy, recursive: true);
-        }
+
+        var (made, committed) = (DigestsOf(results), DigestsOf(Sources));
+        var different = made.Except(committed).Concat(committed.Except(made)).Select(static file => file.Name).Distinct().ToArray();
+        Assert.True(different.Length == 0, $"run 'npm run build' in {Sources}. These differ: {string.Join(", ", different)}");
     }
 
     private static (string Name, string Digest)[] DigestsOf(string page) =>
@@ -48,34 +43,6 @@ public sealed class BundleTests
         .. Directory.GetFiles(Path.Combine(page, "Bundle"))
             .Select(static file => (Path.GetFileName(file), Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file))))),
     ];
-
-    private static void CopySources(string from, string to)
-    {
-        Directory.CreateDirectory(to);
-        foreach (var file in Directory.GetFiles(from))
-        {
-            File.Copy(file, Path.Combine(to, Path.GetFileName(file)));
-        }
-
-        var folders = Directory.GetDirectories(from).Where(static one => Path.GetFileName(one) is not ("Bundle" or "node_modules"));
-        foreach (var folder in folders)
-        {
-            CopySources(folder, Path.Combine(to, Path.GetFileName(folder)));
-        }
-    }
-
-    private static async Task RunNpmAsync(string folder, params string[] arguments)
-    {
-        using var npm = Process.Start(new ProcessStartInfo("npm", arguments)
-        {
-            WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true,
-        })!;
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(10));
-        await using var stop = patience.Token.Register(() => npm.Kill(entireProcessTree: true));
-        var said = await Task.WhenAll(npm.StandardOutput.ReadToEndAsync(), npm.StandardError.ReadToEndAsync());
-        await npm.WaitForExitAsync();
-        Assert.True(npm.ExitCode == 0, $"npm {string.Join(' ', arguments)} has failed:\n{string.Concat(said)}");
-    }
 }
 
 /// <summary>A test that needs npm and a Node.js that runs Vite; skipped, with the reason, where there is none.</summary>
@@ -84,15 +51,10 @@ internal sealed class NpmFactAttribute : FactAttribute
 {
     private static readonly Version Oldest = new(20, 19);
 
-    public NpmFactAttribute() => Skip = !OperatingSystem.IsWindows() && IsOnPath("npm") && IsOnPath("node") && AskNode() >= Oldest
-        ? null : $"the console's page is built with npm and Node.js {Oldest} or later, on Linux or macOS";
+    public NpmFactAttribute() => Skip =
+        !OperatingSystem.IsWindows() && TestProcess.IsOnPath("npm") && TestProcess.IsOnPath("node") && AskNode() >= Oldest
+            ? null : $"the console's page is built with npm and Node.js {Oldest} or later, on Linux or macOS";
 
-    private static bool IsOnPath(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-        .Any(folder => File.Exists(Path.Combine(folder, program)));
-
-    private static Version AskNode()
-    {
-        using var node = Process.Start(new ProcessStartInfo("node", "--version") { RedirectStandardOutput = true })!;
-        return Version.Parse(node.StandardOutput.ReadToEnd().Trim().TrimStart('v').Split('-')[0]);
-    }
+    private static Version AskNode() =>
+        Version.Parse(new TestProcess("node", "--version").Run().Output.Trim().TrimStart('v').Split('-')[0]);
 }
