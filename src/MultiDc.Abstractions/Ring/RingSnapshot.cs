@@ -301,7 +301,7 @@ public sealed partial record RingSnapshot(
         if (present is null && RingShard is null)
         {
             throw new ArgumentException(
-                $"datacenter '{datacenter}' has a replica of the register of keyspaces and silos. Remove its replicas first, with "
+                $"datacenter '{datacenter}' has a replica of the ring, which lists keyspaces and silos. Remove its replicas first, with "
                 + $"'multidc keyspace alter --all --replicas {datacenter}=0'");
         }
 

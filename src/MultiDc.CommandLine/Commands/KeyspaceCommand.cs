@@ -131,7 +131,7 @@ internal static class KeyspaceCommand
         name.Arity = ArgumentArity.ZeroOrOne;
         var all = new Option<bool>("--all")
         {
-            Description = "With --replicas: change all keyspaces with Raft shards, and the register of keyspaces and silos. Either all of "
+            Description = "With --replicas: change all keyspaces with Raft shards, and the ring (multidc.ring). Either all of "
                 + "them begin to change, or none.",
         };
         var shards = ShardsOption();

@@ -29,7 +29,7 @@ internal static class KeyspaceAdmission
                 ? $"the system has {shards} shards, and would have {shards + keyspace.ShardCount}; at most {MaxShards} are allowed"
             : RingSnapshotJson.Serialize(ring with { Keyspaces = ring.Keyspaces.Add(keyspace), DroppedKeyspaces = [] }).Length
                 is > MaxRingBytes and var bytes
-                ? $"the register of keyspaces, with their split points, would have {bytes} bytes; at most {MaxRingBytes} are allowed"
+                ? $"the list of keyspaces, with their split points, would have {bytes} bytes; at most {MaxRingBytes} are allowed"
             : null;
         return problem is null ? null : new(RejectionReason.LimitReached, $"keyspace '{keyspace.Name}' is not created: {problem}");
     }
