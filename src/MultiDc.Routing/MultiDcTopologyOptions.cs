@@ -33,7 +33,7 @@ public class MultiDcTopologyOptions
 /// <summary>One datacenter.</summary>
 public sealed class DatacenterOptions
 {
-    /// <summary>Its name; see <see cref="Names"/>. No default.</summary>
+    /// <summary>Its name: 1 to 63 characters of a-z, 0-9 and <c>-</c>. It begins with a letter. No default.</summary>
     public string Name { get; set; } = "";
 
     /// <summary>

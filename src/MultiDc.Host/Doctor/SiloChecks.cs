@@ -116,7 +116,7 @@ internal static class SiloChecks
             yield return new(
                 Severity.Warning, Check.Releases,
                 $"Silos run different releases: {Describe(releases)}",
-                "Finish the upgrade, one silo after the other: docs/operating.md");
+                "Finish the upgrade, one silo after the other: docs/upgrading.md");
         }
     }
 

@@ -3,7 +3,10 @@ namespace MultiDc.Routing.Links;
 /// <summary>How the connections to other datacenters are made and checked.</summary>
 public sealed class LinkOptions
 {
-    /// <summary>How often each gateway of another datacenter is pinged. Default: 500 ms.</summary>
+    /// <summary>
+    /// How often each gateway of another datacenter is pinged, to learn whether it is up. The pings by which silos notice a late leader
+    /// are others: they follow <c>HeartbeatTicks</c>. Default: 500 ms.
+    /// </summary>
     public TimeSpan PingInterval { get; set; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A gateway counts as down if it does not answer a ping within this time. Default: 1 s.</summary>

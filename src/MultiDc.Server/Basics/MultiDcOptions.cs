@@ -19,8 +19,8 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     /// <summary>
     /// A secret that only the silos of the system know. It must be the same on all silos in all datacenters, and have at least 32
     /// characters; <c>openssl rand -hex 32</c> creates one. Replicas reject messages without it, because any Orleans client can call any
-    /// grain. Set it in the environment (<c>MultiDc__SiloKey</c>) or in a secret store, rather than in a file. No default. May be empty if
-    /// there is only one datacenter.
+    /// grain. Set it in the environment or in a secret store, rather than in a file. No default. May be empty if there is only one
+    /// datacenter.
     /// </summary>
     public string SiloKey { get; set; } = "";
 
@@ -193,7 +193,7 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
 /// <summary>A keyspace to create.</summary>
 public sealed class KeyspaceOptions
 {
-    /// <summary>Its name; see <see cref="Names"/>. No default.</summary>
+    /// <summary>Its name: 1 to 63 characters of a-z, 0-9, <c>-</c> and <c>.</c>. It begins with a letter. No default.</summary>
     public string Name { get; set; } = "";
 
     /// <summary>The number of shards, 1 to <see cref="KeyspaceDescriptor.MaxShardCount"/>. It cannot be changed. Default: 8.</summary>

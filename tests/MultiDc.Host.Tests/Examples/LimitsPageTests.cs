@@ -38,7 +38,7 @@ public sealed class LimitsPageTests
         ["places of a semaphore"] = "MultiDcLocks.MaxPlaces",
         ["keyspaces of a system"] = "KeyspaceAdmission.MaxKeyspaces",
         ["shards of a system"] = "KeyspaceAdmission.MaxShards",
-        ["the register of keyspaces and silos"] = "KeyspaceAdmission.MaxRingBytes",
+        ["the ring's list of keyspaces and silos"] = "KeyspaceAdmission.MaxRingBytes",
         ["shards of a keyspace"] = "KeyspaceDescriptor.MaxShardCount",
         ["split points of a keyspace"] = "KeyspaceDescriptor.MaxSplitBytes",
         ["replicas of a shard in a datacenter"] = "ReplicaPlace.MaxPerDatacenter",

@@ -5,7 +5,6 @@ using System.Xml.Linq;
 using MultiDc.Client;
 using MultiDc.Host.Consul;
 using MultiDc.Host.Silo;
-using MultiDc.Host.Tests.Examples;
 using MultiDc.Host.Web;
 using MultiDc.Routing;
 using MultiDc.Server.Hosting;
@@ -61,7 +60,8 @@ public sealed partial class ConfigurationPageTests
             _ => property.SetMethod is { IsPublic: true } ? [RowOf(section, property)] : [],
         });
 
-    private static bool IsSection(Type type) => type.IsClass && type.Name.EndsWith("Options", StringComparison.Ordinal);
+    private static bool IsSection(Type type) => type.IsClass
+        && (type.Name.EndsWith("Options", StringComparison.Ordinal) || type.Name.EndsWith("Settings", StringComparison.Ordinal));
 
     private string RowOf(string section, PropertyInfo property)
     {

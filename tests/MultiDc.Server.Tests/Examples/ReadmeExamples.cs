@@ -4,7 +4,7 @@ using MultiDc.Client.Locks;
 namespace MultiDc.Server.Tests.Examples;
 
 /// <summary>What README.md and docs show, word for word: each region is one of its blocks.</summary>
-internal sealed class ReadmeExamples(IMultiDcClient carts, MultiDcLocks locks)
+internal sealed class ReadmeExamples(IMultiDcClient carts, MultiDcLocks elections)
 {
     public static async Task<string?> HandleAsync(IMultiDcClient client)
     {
@@ -37,8 +37,8 @@ internal sealed class ReadmeExamples(IMultiDcClient carts, MultiDcLocks locks)
     public static async Task<long> TimeToLiveAsync(MultiDcKeyspace shop)
     {
         #region time to live
-        await shop.PutAsync("session/7", "Ada", TimeSpan.FromDays(30));
-        long requests = await shop.AddAsync("requests/ada", 1, TimeSpan.FromHours(1));   // counts for an hour, then begins again
+        await shop.PutAsync("session/7", "Ada", new TimeToLive(TimeSpan.FromDays(30)));
+        long requests = await shop.AddAsync("requests/ada", 1, new TimeToLive(TimeSpan.FromHours(1)));   // begins again after an hour
         #endregion
         return requests;
     }
@@ -78,11 +78,14 @@ internal sealed class ReadmeExamples(IMultiDcClient carts, MultiDcLocks locks)
 
     public async Task<LockHolder?> SemaphoreAndElectionAsync()
     {
-        #region semaphore and election
-        await using var place = await locks.AcquireSemaphoreAsync("default", "exports", places: 3, ttl: TimeSpan.FromSeconds(10));
-        await place.PutAsync("{exports}/last", "42");                           // FencingTokenStale, if it has lost this place
+        var locks = elections.WithoutGuards();
+        #region semaphore
+        await using var place = await locks.AcquireSemaphoreAsync("exports", places: 3);
+        await place.PutAsync("{exports}/last", "42");   // FencingTokenStale, if it has lost this place
+        #endregion
 
-        var election = locks.Election("default", "billing", ttl: TimeSpan.FromSeconds(10));
+        #region election
+        var election = elections.Election("default", "billing", ttl: TimeSpan.FromSeconds(10));
         await using var leadership = await election.CampaignAsync("host-7");    // waits until it leads; it has .Lost, .PutAsync, .ResignAsync
         await foreach (var leader in election.ObserveAsync())                   // from anywhere: leader.Holder, leader.Token; null: nobody leads
         #endregion
