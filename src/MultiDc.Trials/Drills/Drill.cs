@@ -12,6 +12,13 @@ internal abstract class Drill<TOptions>(string name, string description, string 
 {
     private readonly Option<bool> json = new("--json") { Description = "Print the report as one JSON object." };
 
+    /// <summary>For drills that can wait for successes instead of for a time. They list it in their <see cref="Options"/>.</summary>
+    protected Option<bool> Brief { get; } = new("--brief")
+    {
+        Description = "Shorten the load before and after a fault: go on as soon as enough operations have succeeded. "
+            + "For tests: the report's times then say little.",
+    };
+
     /// <summary>The drill's own options, in the order of the help.</summary>
     protected abstract IEnumerable<Option> Options { get; }
 
@@ -29,7 +36,9 @@ internal abstract class Drill<TOptions>(string name, string description, string 
         {
             var isJson = parsed.GetValue(json);
             Action<string> say = (isJson ? surroundings.Error : surroundings.Out).WriteLine;
-            var report = await RunAsync(new(parsed.GetRequiredValue(script).FullName), Read(parsed), say, stop);
+            var system = new LocalSystem(parsed.GetRequiredValue(script).FullName);
+            var isBrief = Options.Contains(Brief) && parsed.GetValue(Brief);
+            var report = await RunAsync(system, Read(parsed), isBrief, say, stop);
             if (isJson)
             {
                 report.WriteJson(surroundings.Out);
@@ -52,11 +61,11 @@ internal abstract class Drill<TOptions>(string name, string description, string 
     /// <summary>Divides a whole number into nearly equal shares, and returns one of them.</summary>
     protected static int ShareOf(int whole, int number, int count) => (whole / count) + (number < whole % count ? 1 : 0);
 
-    private async Task<DrillReport> RunAsync(LocalSystem system, TOptions options, Action<string> say, CancellationToken stop)
+    private async Task<DrillReport> RunAsync(LocalSystem system, TOptions options, bool isBrief, Action<string> say, CancellationToken stop)
     {
         try
         {
-            using var stage = new DrillStage(system, say, TimeProvider.System, stop);
+            using var stage = new DrillStage(system, say, TimeProvider.System, stop) { IsBrief = isBrief };
             await system.LookAsync(stop);
             return await PlayAsync(options, stage);
         }

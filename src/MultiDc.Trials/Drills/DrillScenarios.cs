@@ -5,6 +5,9 @@ namespace MultiDc.Trials.Drills;
 /// <summary>The faults of each drill.</summary>
 internal static class DrillScenarios
 {
+    /// <summary>In a brief drill, warm-up and healing end after so many successes in each datacenter.</summary>
+    public const int Successes = 30;
+
     /// <summary>The additional round-trip time of a slow connection.</summary>
     private const string SlowMs = "400";
 
@@ -25,7 +28,7 @@ internal static class DrillScenarios
         _ => 20,
     });
 
-    public static async Task PlayAsync(DrillStage stage, FaultOptions options)
+    public static async Task PlayAsync(DrillStage stage, FaultOptions options, IReadOnlyList<DrillProcess> loads)
     {
         switch (options.Kind)
         {
@@ -56,7 +59,7 @@ internal static class DrillScenarios
         {
             var view = await stage.UntilWholeAsync();
             await (options.Forget ? ForgetAsync(stage, options.FaultLength, view) : OnceAsync(stage, options.Kind, options.FaultLength, view));
-            await stage.WaitAsync(Settle);
+            await stage.LetWorkAsync(Settle, Successes, loads);
         }
     }
 

@@ -70,6 +70,9 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     /// <summary>The keyspace whose replicas the views show, as the names of its shards have it.</summary>
     public string Keyspace { get; set; } = DrillWorkload.Keyspace;
 
+    /// <summary>True if the drill waits for successes, where it would otherwise wait for a time.</summary>
+    public bool IsBrief { get; init; }
+
     public CancellationToken Stop => stop;
 
     /// <summary>Prints a message with the time.</summary>
@@ -113,6 +116,35 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     public Task DoAsync(params string[] verb) => system.DoAsync(stop, verb);
 
     public Task WaitAsync(TimeSpan length) => Task.Delay(length, time, stop);
+
+    /// <summary>Lets loads run for a time. A brief drill waits instead until each of their counts of successes has grown.</summary>
+    /// <param name="length">The time.</param>
+    /// <param name="successes">By how much each count must grow.</param>
+    /// <param name="loads">Each answers the order "successes" with one count or several.</param>
+    public async Task LetWorkAsync(TimeSpan length, int successes, params IReadOnlyList<DrillProcess> loads)
+    {
+        if (!IsBrief)
+        {
+            await WaitAsync(length);
+            return;
+        }
+
+        var (startedAt, before) = (time.GetTimestamp(), await CountAsync());
+        while ((await CountAsync()).Zip(before).Any(count => count.First < count.Second + successes))
+        {
+            if (time.GetElapsedTime(startedAt) > WholePatience)
+            {
+                throw new DrillFailedException(
+                    $"some clients had fewer than {successes} successes within {WholePatience.TotalMinutes:0} minutes; "
+                    + $"the logs are below {system.Folder}");
+            }
+
+            await WaitAsync(LookPause);
+        }
+
+        async Task<int[]> CountAsync() =>
+            [.. (await OrderAllAsync(loads, static _ => "successes")).SelectMany(static counts => counts.Split(' ')).Select(int.Parse)];
+    }
 
     /// <summary>Returns the status of all replicas, as a datacenter sees it.</summary>
     public async Task<ReplicaView> ViewAsync(string from) => ReplicaView.Parse(
@@ -209,9 +241,17 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
         faults.Add(new($"{SecondActivations} replicas were activated a second time", from, [.. view.LeaderOf.Keys.Order()], beganAt, Now));
     }
 
-    /// <summary>Kills all silos of a datacenter, and later starts them again.</summary>
-    public Task KillDatacenterAsync(string name, IReadOnlyList<int> led, TimeSpan length) =>
-        FaultAsync($"kill -9 of all of {name}", name, led, () => DoAsync("kill-dc", name), length, () => DoAsync("start-dc", name));
+    /// <summary>Kills all silos of a datacenter. Waits for <c>meanwhile</c> and then for the length, and starts them again.</summary>
+    public Task KillDatacenterAsync(string name, IReadOnlyList<int> led, TimeSpan length, Func<Task>? meanwhile = null)
+    {
+        return FaultAsync($"kill -9 of all of {name}", name, led, KillAsync, length, () => DoAsync("start-dc", name));
+
+        async Task KillAsync()
+        {
+            await DoAsync("kill-dc", name);
+            await (meanwhile?.Invoke() ?? Task.CompletedTask);
+        }
+    }
 
     /// <summary>Causes a fault, waits, and heals it.</summary>
     public async Task FaultAsync(
@@ -297,14 +337,11 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     /// <summary>Starts the silos that have ended themselves, and remembers them.</summary>
     public async Task StartStoppedAsync()
     {
-        foreach (var silo in system.Silos.Values.SelectMany(static silos => silos))
+        foreach (var silo in await system.FindStoppedAsync(stop))
         {
-            if (await system.StateOfAsync(silo, stop) == "stopped")
-            {
-                Tell($"{silo} has ended itself and is started again");
-                restarted.Add(silo);
-                await DoAsync("start", silo, "--no-wait");
-            }
+            Tell($"{silo} has ended itself and is started again");
+            restarted.Add(silo);
+            await DoAsync("start", silo, "--no-wait");
         }
     }
 }

@@ -50,7 +50,7 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
         Description = "Write the history to this file, as NDJSON with one operation per line.",
     };
 
-    protected override IEnumerable<Option> Options => [rounds, seconds, forget, registers, workers, seed, history];
+    protected override IEnumerable<Option> Options => [rounds, seconds, forget, registers, workers, seed, history, Brief];
 
     public override Command Create(Surroundings surroundings, Option<FileInfo> script)
     {
@@ -108,10 +108,10 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
         await stage.OrderAllAsync(loads, static _ => "work");
         var without = system.Witnesses.Any() ? $" but {string.Join(", ", system.Witnesses)}, a witness" : "";
         stage.Tell($"{options.Workers} readers and {options.Workers} writers in every datacenter{without}");
-        await stage.WaitAsync(WarmUp);
+        await stage.LetWorkAsync(WarmUp, DrillScenarios.Successes, loads);
         var before = await stage.UntilWholeAsync();
 
-        await DrillScenarios.PlayAsync(stage, options);
+        await DrillScenarios.PlayAsync(stage, options, loads);
 
         var after = await stage.UntilWholeAsync();
         await stage.OrderAllAsync(loads, static _ => "rest");

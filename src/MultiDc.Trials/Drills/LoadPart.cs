@@ -1,5 +1,6 @@
 using System.Globalization;
 using MultiDc.Client;
+using MultiDc.Linearizability;
 using MultiDc.Trials.Histories;
 
 namespace MultiDc.Trials.Drills;
@@ -67,6 +68,8 @@ internal sealed class LoadPart : IDrillPart
             case ["work"]:
                 work = Task.WhenAll(workload.RunAsync(working.Token), Task.Run(() => workload.ReadStaleAsync(stale, working.Token), CancellationToken.None));
                 return "";
+            case ["successes"]:
+                return $"{recorder.Operations.Count(static operation => operation.Result == OperationResult.Ok)}";
             case ["rest"]:
                 await working.CancelAsync();
                 await work;

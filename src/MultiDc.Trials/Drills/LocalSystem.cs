@@ -53,6 +53,11 @@ internal sealed class LocalSystem(string script)
         .Single(each => each.Name == silo)
         .State;
 
+    public async Task<IEnumerable<string>> FindStoppedAsync(CancellationToken stop) => (await ReadStatusAsync(stop)).Datacenters
+        .SelectMany(static datacenter => datacenter.Silos)
+        .Where(static silo => silo.State == "stopped")
+        .Select(static silo => silo.Name);
+
     private async Task<Status> ReadStatusAsync(CancellationToken stop) =>
         JsonSerializer.Deserialize<Status>(await AskAsync(stop, "status", "--json"), JsonSerializerOptions.Web)!;
 

@@ -45,6 +45,13 @@ public sealed class OverloadDrillTests
         Assert.Equal(["normal load was never served as before"], Report(slowSeconds: 20).Problems());
     }
 
+    [Theory]
+    [InlineData(100, 98, 1)]
+    [InlineData(100, 97, 0)]
+    [InlineData(0, 0, 0)]
+    public void A_second_is_served_if_it_had_a_load_and_nearly_all_of_it_succeeded(int begun, int done, int served) =>
+        Assert.Equal(served, LoadSecond.CountServed([Second(begun, done, [])]));
+
     [Fact]
     public void Percentiles_are_those_of_all_processes_together()
     {

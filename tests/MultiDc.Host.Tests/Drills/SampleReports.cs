@@ -134,6 +134,7 @@ internal static class SampleReports
         Options = new(Length: TimeSpan.FromSeconds(8), Times: 3, Clients: 256, MemoryLimitBytes: (isKept ? 1_024 : 500) * MiB),
         Capacity = 1_234.56,
         Offered = 3_703.68,
+        ServedSecondsAfter = isKept ? 3 : null,
         Normal = [.. Enumerable.Repeat(Load(300, 300, 100), 4)],
         Overload = [.. Enumerable.Range(0, 8).Select(i => Load(3_000, 1_000, 5_000 + i) with
         {

@@ -32,7 +32,7 @@ internal sealed class BankReport(BankOptions options, IReadOnlyList<BankNote> no
         [.. notes.Where(static note => note.Work is BankWork.Lists or BankWork.Plain).OrderBy(static note => note.Start)];
 
     protected override string? Weakness =>
-        Enum.GetValues<BankWork>().Any(work => Count(work).Ok < LeastOfEachWork)
+        !HasEnoughWork(notes)
             ? $"fewer than {LeastOfEachWork} transfers, transactions on lists, plain operations or audits got through"
             : Backups.Count(static sum => sum is not null) < LeastBackups ? $"fewer than {LeastBackups} backups were made and restored"
             : Unrestored > 0 ? $"{Unrestored} backups were made, but not restored"
@@ -48,6 +48,10 @@ internal sealed class BankReport(BankOptions options, IReadOnlyList<BankNote> no
         notes.Count(note => note is { Work: BankWork.Transfer, Result: OperationResult.Ok } && note.Client == teller))];
 
     private int LeftOpen => notes.Count(static note => note.End is null);
+
+    /// <summary>True if enough of each kind of work has succeeded for a verdict.</summary>
+    public static bool HasEnoughWork(IReadOnlyList<BankNote> notes) => Enum.GetValues<BankWork>()
+        .All(work => notes.Count(note => note.Work == work && note.Result == OperationResult.Ok) >= LeastOfEachWork);
 
     public override IReadOnlyList<string> Problems() =>
     [

@@ -5,7 +5,10 @@ namespace MultiDc.Trials.Drills.Bank;
 /// <summary>Opens the bank, causes the faults, takes a backup during each, and collects the evidence.</summary>
 internal sealed class BankRun(BankOptions options, DrillStage stage)
 {
+    private const int RestoresAtOnce = 3;
+
     private static readonly TimeSpan MovePatience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan WorkPatience = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(500);
 
     private readonly string keyspace = DrillSurroundings.PrefixOf(stage.StartedAt);
@@ -37,13 +40,18 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
 
         await stage.UntilWholeAsync();
         await BackUpAsync(datacenters[^1]);
+        await UntilEnoughWorkAsync();
         await stage.OrderAllAsync(parts, static _ => "rest");
         stage.Tell("all quiet; writing and reading every key, and restoring the backups");
         var held = await clerk.OrderAsync("touch", stage.Stop);
         var sums = new List<long?>();
-        foreach (var folder in backups)
+        foreach (var some in backups.Select((folder, at) => (Folder: folder, Copy: $"{keyspace}-{at + 1}")).Chunk(RestoresAtOnce))
         {
-            sums.Add(folder is null ? null : await SumOfBackupAsync(clerk, folder, $"{keyspace}-{sums.Count + 1}"));
+            var restored = await Task.WhenAll(some.Select(backup => RestoreAsync(backup.Folder, backup.Copy)));
+            foreach (var (backup, isRestored) in some.Zip(restored))
+            {
+                sums.Add(backup.Folder is null ? null : await SumOfCopyAsync(clerk, backup.Copy, isRestored));
+            }
         }
 
         var report = new BankReport(options, [.. journals.SelectMany(BankJournal.Read)])
@@ -64,6 +72,16 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
 
         await (report.Problems().Count == 0 ? DropAsync(clerk, keyspace) : Task.CompletedTask);
         return report;
+    }
+
+    // Short faults on a slow machine leave too little for a verdict. If it stays too little, the report says so.
+    private async Task UntilEnoughWorkAsync()
+    {
+        var startedAt = stage.Time.GetTimestamp();
+        while (!BankReport.HasEnoughWork([.. journals.SelectMany(BankJournal.Read)]) && stage.Time.GetElapsedTime(startedAt) < WorkPatience)
+        {
+            await stage.WaitAsync(LookPause);
+        }
     }
 
     private async Task PlayRoundAsync()
@@ -144,10 +162,12 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
         backups.Add(await TryAsync(datacenter, "backup", "create", folder, "--keyspace", keyspace) ? folder : null);
     }
 
+    private async Task<bool> RestoreAsync(string? folder, string copy) =>
+        folder is not null && await TryAsync(datacenters[0], "backup", "restore", folder, "--keyspace", keyspace, "--as", copy);
+
     // A copy with a wrong sum stays, so that somebody can look at it.
-    private async Task<long?> SumOfBackupAsync(DrillProcess clerk, string folder, string copy)
+    private async Task<long?> SumOfCopyAsync(DrillProcess clerk, string copy, bool isRestored)
     {
-        var isRestored = await TryAsync(datacenters[0], "backup", "restore", folder, "--keyspace", keyspace, "--as", copy);
         var sum = isRestored ? await SumAsync(clerk, copy) : null;
         await (sum is null || sum == options.Sum ? DropAsync(clerk, copy) : Task.CompletedTask);
         return sum;

@@ -52,7 +52,7 @@ internal sealed class FloodPart(DrillSurroundings surroundings) : IDrillPart
     {
         var counts = new LoadSeconds(time, seconds);
         await run(counts);
-        await File.WriteAllLinesAsync(file, counts.Take().Select(static second => JsonSerializer.Serialize(second)));
+        await File.WriteAllLinesAsync(file, counts.Take(..).Select(static second => JsonSerializer.Serialize(second)));
     }
 
     private Task CloseAsync(int workers, LoadSeconds counts, CancellationToken stop) => Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(
@@ -75,8 +75,19 @@ internal sealed class FloodPart(DrillSurroundings surroundings) : IDrillPart
         {
             var to = from + (stage.Seconds * time.TimestampFrequency);
             var loop = new OpenLoop(time, from, stage.Rate);
+            var first = counts.IndexOf(from);
+            var second = first;
             for (var meantAt = loop.Take(); meantAt < to; meantAt = loop.Take())
             {
+                if (stage.EnoughServed > 0 && counts.IndexOf(meantAt) > second)
+                {
+                    second = counts.IndexOf(meantAt);
+                    if (LoadSecond.CountServed(counts.Take(first..second)) >= stage.EnoughServed)
+                    {
+                        break;
+                    }
+                }
+
                 await loop.WaitUntilAsync(meantAt, stop);
 
                 // A slightly late operation starts at once, and its latency counts from the planned start. But if this process cannot keep
@@ -131,12 +142,15 @@ internal sealed class FloodPart(DrillSurroundings surroundings) : IDrillPart
 }
 
 /// <summary>A number of operations per second, for a number of seconds.</summary>
-internal sealed record FloodStage(double Rate, int Seconds)
+/// <param name="Rate">The operations per second.</param>
+/// <param name="Seconds">The length.</param>
+/// <param name="EnoughServed">The load ends early when so many of its seconds were served. 0: it does not.</param>
+internal sealed record FloodStage(double Rate, int Seconds, int EnoughServed = 0)
 {
     /// <summary>The stage as one word of an order.</summary>
-    public string ToWord() => string.Create(CultureInfo.InvariantCulture, $"{Rate:0.##}:{Seconds}");
+    public string ToWord() => string.Create(CultureInfo.InvariantCulture, $"{Rate:0.##}:{Seconds}:{EnoughServed}");
 
-    public static FloodStage Parse(string word) => word.Split(':') is [var rate, var seconds]
-        ? new(double.Parse(rate, CultureInfo.InvariantCulture), int.Parse(seconds, CultureInfo.InvariantCulture))
+    public static FloodStage Parse(string word) => word.Split(':') is [var rate, var seconds, var served]
+        ? new(double.Parse(rate, CultureInfo.InvariantCulture), int.Parse(seconds, CultureInfo.InvariantCulture), int.Parse(served))
         : throw new FormatException($"'{word}' is no stage");
 }

@@ -5,6 +5,9 @@ namespace MultiDc.Trials.Drills.Overload;
 /// <summary>The results of the operations that were planned to start in one second.</summary>
 internal sealed record LoadSecond
 {
+    /// <summary>A load counts as served if this share of it has succeeded.</summary>
+    public const double LeastDone = 0.98;
+
     /// <summary>The number of operations that have started.</summary>
     public required int Begun { get; init; }
 
@@ -21,6 +24,10 @@ internal sealed record LoadSecond
     /// took so long.
     /// </summary>
     public required IReadOnlyList<long[]> Latencies { get; init; }
+
+    /// <summary>The number of seconds that had a load, and served it.</summary>
+    public static int CountServed(IEnumerable<LoadSecond> seconds) =>
+        seconds.Count(static second => second.Begun > 0 && second.Done >= LeastDone * second.Begun);
 
     /// <summary>Adds up the counts of all processes, second by second.</summary>
     public static IReadOnlyList<LoadSecond> Together(IReadOnlyList<LoadSecond[]> processes) => [.. Enumerable.Range(0, processes.Max(static seconds => seconds.Length)).Select(i =>
@@ -104,7 +111,7 @@ internal sealed class LoadSeconds
         Interlocked.Decrement(ref underWay);
     }
 
-    public IReadOnlyList<LoadSecond> Take() => [.. seconds.Select(static second =>
+    public IReadOnlyList<LoadSecond> Take(Range range) => [.. seconds[range].Select(static second =>
     {
         lock (second)
         {
@@ -118,7 +125,7 @@ internal sealed class LoadSeconds
         }
     })];
 
-    private int IndexOf(long timestamp) => (int)time.GetElapsedTime(Origin, timestamp).TotalSeconds;
+    public int IndexOf(long timestamp) => (int)time.GetElapsedTime(Origin, timestamp).TotalSeconds;
 
     private sealed class Second
     {

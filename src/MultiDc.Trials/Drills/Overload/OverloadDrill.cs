@@ -28,6 +28,12 @@ internal sealed class OverloadDrill() : Drill<OverloadOptions>(
     private const int WarmUpSeconds = 10;
     private const int CapacitySeconds = 10;
     private const int NormalSeconds = 20;
+
+    // A brief drill warms up for so many successes, and measures for so many seconds. It ends when as many seconds are served again.
+    private const int BriefSuccesses = 10_000;
+    private const int BriefSeconds = 3;
+    private const int BriefPatienceSeconds = 120;
+
     private static readonly TimeSpan SamplePeriod = TimeSpan.FromSeconds(1);
 
     private readonly Option<double> minutes = DurationOption.Create(
@@ -40,7 +46,7 @@ internal sealed class OverloadDrill() : Drill<OverloadOptions>(
     private readonly Option<int> limit = Number(
         "--memory-limit", "The maximum resident memory of a silo, in MiB.", 1024, 1, 1_000_000);
 
-    protected override IEnumerable<Option> Options => [minutes, times, clients, limit];
+    protected override IEnumerable<Option> Options => [minutes, times, clients, limit, Brief];
 
     protected override OverloadOptions Read(ParseResult parsed) =>
         new(TimeSpan.FromMinutes(parsed.GetValue(minutes)), parsed.GetValue(times), parsed.GetValue(clients), parsed.GetValue(limit) * MiB);
@@ -49,44 +55,57 @@ internal sealed class OverloadDrill() : Drill<OverloadOptions>(
     {
         await stage.UntilWholeAsync();
         var floods = stage.StartParts(FloodPart.Name);
-        await OrderAllAsync("closed", $"{options.Clients} {WarmUpSeconds}");
-        var capacity = (await OrderAllAsync("closed", $"{options.Clients} {CapacitySeconds}")).Average(static second => second.Done);
+        var (step, capacitySeconds, normalSeconds) =
+            stage.IsBrief ? (1, BriefSeconds, BriefSeconds) : (WarmUpSeconds, CapacitySeconds, NormalSeconds);
+        for (var (spent, done) = (0, 0L); spent < WarmUpSeconds && done < BriefSuccesses; spent += step)
+        {
+            done += await CloseAsync(step);
+        }
+
+        var capacity = (double)await CloseAsync(capacitySeconds) / capacitySeconds;
         stage.Tell($"{options.Clients} clients in each datacenter got {capacity:n0} operations a second");
 
         var (normal, overload, overloadSeconds) = (capacity * NormalShare, capacity * options.Times, (int)options.Length.TotalSeconds);
         var before = await stage.UntilWholeAsync();
         FloodStage[] plan =
         [
-            new(normal / floods.Count, NormalSeconds),
+            new(normal / floods.Count, normalSeconds),
             new(overload / floods.Count, overloadSeconds),
-            new(normal / floods.Count, NormalSeconds),
+            stage.IsBrief ? new(normal / floods.Count, BriefPatienceSeconds, BriefSeconds) : new(normal / floods.Count, NormalSeconds),
         ];
-        stage.Tell($"{normal:n0} a second for {NormalSeconds} s, {overload:n0} for {overloadSeconds} s, {normal:n0} for {NormalSeconds} s");
+        var end = stage.IsBrief ? "until it is served" : $"for {NormalSeconds} s";
+        stage.Tell($"{normal:n0} a second for {normalSeconds} s, {overload:n0} for {overloadSeconds} s, {normal:n0} {end}");
         using var over = CancellationTokenSource.CreateLinkedTokenSource(stage.Stop);
         var sampling = SampleAsync(stage, over.Token);
-        var seconds = await OrderAllAsync("open", string.Join(' ', plan.Select(static part => part.ToWord())));
+        var ofEach = await OrderAllAsync("open", string.Join(' ', plan.Select(static part => part.ToWord())));
         await over.CancelAsync();
         var after = await stage.UntilWholeAsync();
+        var seconds = LoadSecond.Together(ofEach);
+        LoadSecond[] last = [.. seconds.Skip(normalSeconds + overloadSeconds)];
         return new OverloadReport
         {
             Options = options,
             Capacity = capacity,
             Offered = overload,
-            Normal = [.. seconds.Take(NormalSeconds)],
-            Overload = [.. seconds.Skip(NormalSeconds).Take(overloadSeconds)],
-            After = [.. seconds.Skip(NormalSeconds + overloadSeconds)],
-            Memory = [.. (await sampling).Select(sample => sample with { At = sample.At - TimeSpan.FromSeconds(NormalSeconds) })],
+            Normal = [.. seconds.Take(normalSeconds)],
+            Overload = [.. seconds.Skip(normalSeconds).Take(overloadSeconds)],
+            After = stage.IsBrief ? last[..Math.Max(1, Array.FindLastIndex(last, static second => second.Begun > 0) + 1)] : last,
+            ServedSecondsAfter = ofEach.Min(own => LoadSecond.CountServed(own.Skip(normalSeconds + overloadSeconds))),
+            Memory = [.. (await sampling).Select(sample => sample with { At = sample.At - TimeSpan.FromSeconds(normalSeconds) })],
             Elections = after.Terms - before.Terms,
             Shards = before.Shards,
             Restarted = stage.Restarted,
         };
 
-        async Task<IReadOnlyList<LoadSecond>> OrderAllAsync(string how, string what)
+        async Task<long> CloseAsync(int length) =>
+            LoadSecond.Together(await OrderAllAsync("closed", $"{options.Clients} {length}")).Sum(static second => (long)second.Done);
+
+        async Task<LoadSecond[][]> OrderAllAsync(string how, string what)
         {
             string[] files = [.. floods.Select((_, i) => stage.FileOf($"{i}.ndjson"))];
             await stage.OrderAllAsync(floods, i => $"{how} {files[i]} {what}");
-            return LoadSecond.Together([.. files.Select(static file =>
-                File.ReadLines(file).Select(static line => JsonSerializer.Deserialize<LoadSecond>(line)!).ToArray())]);
+            return [.. files.Select(static file =>
+                File.ReadLines(file).Select(static line => JsonSerializer.Deserialize<LoadSecond>(line)!).ToArray())];
         }
     }
 

@@ -39,6 +39,9 @@ internal sealed class OverloadReport : DrillReport
     /// <summary>The seconds of normal load after the overload.</summary>
     public required IReadOnlyList<LoadSecond> After { get; init; }
 
+    /// <summary>How many of these seconds were served, however slowly, in the datacenter with the fewest.</summary>
+    public int? ServedSecondsAfter { get; init; }
+
     public required IReadOnlyList<MemorySample> Memory { get; init; }
 
     public required ulong Elections { get; init; }
@@ -131,6 +134,7 @@ internal sealed class OverloadReport : DrillReport
         Overload = FiguresOf(Overload),
         After = FiguresOf(After),
         Unanswered,
+        ServedSecondsAfter,
         RecoveredAfterSeconds = RecoveredAfter?.TotalSeconds,
         Memory = Silos.Select(silo => new
         {
@@ -145,8 +149,8 @@ internal sealed class OverloadReport : DrillReport
     /// <summary>True if nearly all operations succeeded, and were hardly slower than before the overload.</summary>
     private bool IsNormal(IReadOnlyList<LoadSecond> seconds)
     {
-        const double LeastDone = 0.98;
-        return seconds.Sum(static second => (double)second.Done) >= LeastDone * seconds.Sum(static second => (double)second.Begun)
+        return seconds.Sum(static second => (double)second.Done)
+                >= LoadSecond.LeastDone * seconds.Sum(static second => (double)second.Begun)
             && LoadSecond.PercentileMs(seconds, 99) <= (2 * LoadSecond.PercentileMs(Normal, 99)) + 50;
     }
 

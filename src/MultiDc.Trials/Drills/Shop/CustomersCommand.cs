@@ -68,6 +68,8 @@ internal static class CustomersCommand
                     return "";
                 case ["at-home"]:
                     return web.AllAtHome ? "yes" : "no";
+                case ["successes"]:
+                    return string.Join(' ', web.Successes);
                 case ["rest"]:
                     await working.CancelAsync();
                     await work;

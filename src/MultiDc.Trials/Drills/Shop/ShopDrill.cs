@@ -18,6 +18,9 @@ internal sealed record ShopDrillOptions(int Rounds, TimeSpan FaultLength, int Cu
 internal sealed class ShopDrill() : Drill<ShopDrillOptions>(
     "shop", "Kill the datacenter of a web app under load, and check its carts and stock.", "up --shop")
 {
+    /// <summary>A brief drill waits for so many changes through each shop: before a fault, in it, and after it.</summary>
+    private const int Successes = 10;
+
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ReturnPatience = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(200);
@@ -28,7 +31,7 @@ internal sealed class ShopDrill() : Drill<ShopDrillOptions>(
     private readonly Option<int> customers = Number("--customers", "The number of customers of each shop.", 4, 1, 1_000);
     private readonly Option<ulong> seed = Number("--seed", "The seed of all random choices.", 1UL);
 
-    protected override IEnumerable<Option> Options => [rounds, seconds, customers, seed];
+    protected override IEnumerable<Option> Options => [rounds, seconds, customers, seed, Brief];
 
     protected override ShopDrillOptions Read(ParseResult parsed) =>
         new(parsed.GetValue(rounds), TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(customers), parsed.GetValue(seed));
@@ -51,7 +54,7 @@ internal sealed class ShopDrill() : Drill<ShopDrillOptions>(
         var customers = stage.Start(outside, CustomersCommand.Of(stage, options, events));
         await customers.OrderAsync("work", stage.Stop);
         stage.Tell($"{options.Customers} customers of each of {string.Join(" and ", system.Shops.Values)}, from {outside}");
-        await stage.WaitAsync(WarmUp);
+        await stage.LetWorkAsync(WarmUp, Successes, customers);
         await UntilAtHomeAsync(customers, stage);
         var faults = new List<ShopFault>();
         var shops = system.Shops.Keys.Order(StringComparer.Ordinal).ToArray();
@@ -59,10 +62,11 @@ internal sealed class ShopDrill() : Drill<ShopDrillOptions>(
         {
             var victim = shops[round % shops.Length];
             var led = (await stage.UntilWholeAsync()).LedBy(victim);
-            await stage.KillDatacenterAsync(victim, led, options.FaultLength);
+            await stage.KillDatacenterAsync(
+                victim, led, options.FaultLength, () => stage.LetWorkAsync(TimeSpan.Zero, Successes, customers));
             faults.Add(new(victim, stage.Faults[^1]));
             await UntilAtHomeAsync(customers, stage);
-            await stage.WaitAsync(ShopFigures.HealingLength);
+            await stage.LetWorkAsync(ShopFigures.HealingLength, Successes, customers);
         }
 
         await stage.UntilWholeAsync();

@@ -37,6 +37,10 @@ internal sealed class ShopWeb : IDisposable
     /// <summary>True if every shop uses its own datacenter, according to its last answer.</summary>
     public bool AllAtHome => Array.TrueForAll(shops, shop => talksTo.GetValueOrDefault(shop.Name) == shop.Name);
 
+    /// <summary>The number of changes that each shop has acknowledged.</summary>
+    public IEnumerable<int> Successes => shops.Select(shop =>
+        events.Count(each => each is { Kind: ShopEventKind.Answer, IsChange: true, Status: 200 } && each.Shop == shop.Name));
+
     /// <summary>Sends a request until a shop has decided it.</summary>
     /// <param name="home">The customer's own shop.</param>
     /// <param name="path">The path.</param>
