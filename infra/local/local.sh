@@ -9,13 +9,9 @@ quiet=0
 # Part of the interface, as are the verbs; from 64 up they are those of sysexits.h.
 readonly wrong_usage=64 missing=69 broken=70 wrong_state=75 not_permitted=77 interrupted=130
 
+# shellcheck source=infra/functions.sh
+source "$root/infra/functions.sh"
 say() { [ "$quiet" -eq 1 ] || printf '%s\n' "$*"; }
-die() {
-    local code=$1
-    shift
-    printf 'local.sh: %s\n' "$*" >&2
-    exit "$code"
-}
 
 # shellcheck source-path=SCRIPTDIR
 source "$here/names.sh"

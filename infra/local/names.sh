@@ -33,13 +33,6 @@ place_of() { case $1 in *-a) echo 1 ;; *-b) echo 2 ;; *) echo 3 ;; esac; }
 
 silo_folder() { echo "$run/$1"; }
 
-is_one_of() {
-    local name=$1 each
-    shift
-    for each in "$@"; do [ "$each" != "$name" ] || return 0; done
-    return 1
-}
-
 require_datacenter() {
     [ -n "$2" ] || die $wrong_usage "$1 needs a datacenter: ${datacenters[*]}"
     is_one_of "$2" "${datacenters[@]}" || die $wrong_usage "$1: there is no datacenter '$2'; there are ${datacenters[*]}"
