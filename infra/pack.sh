@@ -4,8 +4,8 @@
 # The last line does the same without bash, on any platform.
 set -euo pipefail
 
-if [ $# -ne 1 ] || [[ "$1" == -* ]]; then
-    echo "usage: infra/pack.sh FOLDER" >&2
+if [ $# -lt 1 ] || [[ "$1" == -* ]]; then
+    echo "usage: infra/pack.sh FOLDER [OPTION OF dotnet pack]..." >&2
     exit 64
 fi
 
@@ -18,4 +18,4 @@ mkdir -p "$1"
 folder=$(cd "$1" && pwd)
 cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
-exec dotnet pack infra/packages.slnf -c Release -o "$folder"
+exec dotnet pack infra/packages.slnf -c Release -o "$folder" "${@:2}"

@@ -1,7 +1,5 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using System.Reflection;
 
 namespace MultiDc.EndToEnd.Tests;
 
@@ -16,19 +14,10 @@ public sealed class ProcessLimitTests
     [Fact]
     public async Task Busy_shards_are_overwritten_with_more_than_the_heap_and_a_restart_serves()
     {
-        using var script = Start(
-            "bash", Path.Combine(Metadata("Clone"), "infra", "bench", "memory.sh"), "--shards", "64", "--heap-mib", "256", "--times", "2",
-            "--clients", "32", "--port", $"{FirstPort}", "--program", Metadata("HostAssembly"));
-        try
-        {
-            var said = await script.StandardError.ReadToEndAsync().WaitAsync(Patience);
-            await script.WaitForExitAsync();
-            Assert.True(script.ExitCode == 0, said);
-        }
-        finally
-        {
-            script.Kill(entireProcessTree: true);
-        }
+        var script = await new TestProcess(
+            "bash", Repository.PathOf("infra", "bench", "memory.sh"), "--shards", "64", "--heap-mib", "256", "--times", "2",
+            "--clients", "32", "--port", $"{FirstPort}", "--program", HostProcess.HostAssembly).RunAsync();
+        Assert.True(script.ExitCode == 0, script.All);
     }
 
     [Fact]
@@ -36,14 +25,15 @@ public sealed class ProcessLimitTests
     {
         const int gateway = FirstPort + 11;
         var folder = new TemporaryFolder();
-        using var silo = Start(
-            "bash", "-c", "ulimit -n 1024 && exec \"$@\" 2>&1", "bash", "dotnet", Metadata("HostAssembly"), "run",
-            "--set", $"MultiDc:DataFolder={folder.Path}", "--set", $"Silo:SiloPort={gateway - 1}", "--set", $"Silo:GatewayPort={gateway}");
+        var silo = new TestProcess(
+            "bash", "-c", "ulimit -n 1024 && exec \"$@\" 2>&1", "bash", "dotnet", HostProcess.HostAssembly, "run",
+            "--set", $"MultiDc:DataFolder={folder.Path}", "--set", $"Silo:SiloPort={gateway - 1}", "--set", $"Silo:GatewayPort={gateway}")
+            .Start();
         List<Socket> idle = [];
         List<Task> closed = [];
         try
         {
-            await ReadUntilAsync(silo, "serves on gateway");
+            await silo.WaitForLineAsync("serves on gateway");
             for (var i = 0; i < 900; i++)
             {
                 idle.Add(new(SocketType.Stream, ProtocolType.Tcp));
@@ -51,22 +41,21 @@ public sealed class ProcessLimitTests
             }
 
             // When the last one is closed, the silo has seen all of them.
-            await ReadUntilAsync(silo, "refuses connections");
+            await silo.WaitForLineAsync("refuses connections");
             await closed[^1];
             Assert.InRange(Directory.GetFileSystemEntries($"/proc/{silo.Id}/fd").Length, 1, 1024 - 256 - 128);
 
             await Task.WhenAll(closed);
             var put = await HostProcess.RunAsync("put", "k", "v", "--gateway", $"dc1=127.0.0.1:{gateway}", "--timeout", "120");
-            Assert.True(put.ExitCode == 0, put.Output);
+            Assert.True(put.ExitCode == 0, put.All);
         }
         finally
         {
             idle.ForEach(static socket => socket.Dispose());
-            silo.Kill();
-            await silo.WaitForExitAsync();
+            await silo.DisposeAsync();
         }
 
-        folder.Delete();
+        folder.Dispose();
     }
 
     // False if the silo has closed the connection so soon that connecting reports it.
@@ -97,20 +86,4 @@ public sealed class ProcessLimitTests
             // That closes it too.
         }
     }
-
-    private static async Task ReadUntilAsync(Process process, string text)
-    {
-        var said = "";
-        while (!said.Contains(text, StringComparison.Ordinal))
-        {
-            said += await process.StandardOutput.ReadLineAsync().WaitAsync(Patience)
-                ?? throw new InvalidOperationException($"the silo has ended: {said}");
-        }
-    }
-
-    private static Process Start(string program, params string[] arguments) =>
-        Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-
-    private static string Metadata(string key) => typeof(ProcessLimitTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
-        .Single(attribute => attribute.Key == key).Value!.Replace('\\', '/');
 }

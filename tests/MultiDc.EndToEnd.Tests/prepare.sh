@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
-# Makes the packages. Where a page tells its reader to make them, Walk/Newcomer.cs takes these.
+# Packs what is built: where a page tells its reader to make the packages, Walk/Newcomer.cs takes these. Installs what drives the browser.
 set -euo pipefail
+here=$(dirname "$0")
 
-# As "tests/run.sh --all" builds, or everything would be compiled again.
-export ContinuousIntegrationBuild=true
-"$(dirname "$0")/../../infra/pack.sh" "${TEST_RESULTS:?tests/run.sh sets it}/packages"
+"$here/../../infra/pack.sh" "${TEST_RESULTS:?tests/run.sh sets it}/packages" --no-build
+
+# Without npm, the tests of the console say why they are skipped.
+if command -v npm >/dev/null; then "$here/Console/install.sh"; fi

@@ -35,8 +35,10 @@ public sealed class AllocationTests(SmallSystem system, ITestOutputHelper output
 
     private static async Task<(double Servers, double Client)> MeasureAsync(LocalDatacenters local, string workload)
     {
-        var report = JsonSerializer.Deserialize<JsonElement>(
-            await local.DoAsync("multidc", "dc1", "bench", workload, "--clients", "64", "--warm-up", "4", "--seconds", "5", "--json"));
+        // The gets read what the puts have loaded.
+        string[] load = workload == "get" ? ["--no-load"] : [];
+        var report = JsonSerializer.Deserialize<JsonElement>(await local.DoAsync(
+            ["multidc", "dc1", "bench", workload, "--clients", "64", "--warm-up", "4", "--seconds", "5", "--json", .. load]));
         Assert.Equal(3, report.GetProperty("servers").GetProperty("processes").GetInt32());
         return (BytesOf("servers"), BytesOf("client"));
 

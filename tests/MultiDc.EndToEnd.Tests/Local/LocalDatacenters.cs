@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Reflection;
 using System.Text.Json;
 using Xunit.Abstractions;
 
@@ -8,8 +7,7 @@ namespace MultiDc.EndToEnd.Tests.Local;
 /// <summary>A trial of infra/local/local.sh in a folder of its own; taken down when it is disposed.</summary>
 internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDisposable
 {
-    private static readonly string Script = typeof(LocalDatacenters).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
-        .Single(static a => a.Key == "LocalScript").Value!.Replace('\\', '/');
+    private static readonly string Script = Repository.PathOf("infra", "local", "local.sh");
 
     // Linux may share the processors out by sessions, and each silo has one. In the session of all other tests, a client would starve.
     private static readonly string[] OwnSession = OperatingSystem.IsLinux() ? ["setsid", "--wait"] : [];
@@ -17,7 +15,8 @@ internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDispos
     private readonly TemporaryFolder folder = new();
 
     /// <summary>Why there can be no namespaces and no WAN here; null when there can.</summary>
-    public static string? NotPermitted { get; } = Run(null, ["check"]) is { ExitCode: not 0 } check ? check.Error.Trim() : null;
+    public static string? NotPermitted { get; } =
+        new TestProcess("bash", Script, "check").Run() is { ExitCode: not 0 } check ? check.Error.Trim() : null;
 
     /// <summary>The test that is told what is done. Null between the tests that share a trial.</summary>
     public ITestOutputHelper? Output { get; set; } = output;
@@ -26,33 +25,23 @@ internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDispos
     public string Folder => folder.File("run");
 
     /// <summary>Runs a verb that must succeed, and returns what it printed.</summary>
-    public async Task<string> DoAsync(params string[] arguments)
-    {
-        var (exitCode, text, error) = await TryAsync(arguments);
-        Assert.True(exitCode == 0, $"local.sh {string.Join(' ', arguments)} ended with {exitCode}: {text}{error}");
-        return text;
-    }
+    public async Task<string> DoAsync(params string[] arguments) => (await TryAsync(arguments)).EnsureSuccess().Output;
 
     /// <summary>Runs a verb.</summary>
-    public async Task<(int ExitCode, string Output, string Error)> TryAsync(params string[] arguments)
-    {
-        var result = await Task.Run(() => Run(Folder, arguments));
-        Output?.WriteLine($"local.sh {string.Join(' ', arguments)}: {result.ExitCode}\n{result.Output}{result.Error}");
-        return result;
-    }
+    public Task<ProcessResult> TryAsync(params string[] arguments) => RunAsync([.. OwnSession, "bash", Script, .. arguments]);
 
-    /// <summary>Runs <c>multidc drill</c> in this trial. It must come to a verdict.</summary>
-    public async Task<HostProcess> DrillAsync(params string[] arguments)
+    /// <summary>Runs <c>multidc drill</c> in this trial, and returns its report. Its exit code must agree with the verdict.</summary>
+    public async Task<JsonElement> DrillAsync(params string[] arguments)
     {
-        var drill = await HostProcess.RunProgramAsync(
-            new Dictionary<string, string> { ["MULTIDC_LOCAL"] = Folder },
-            [.. OwnSession, "dotnet", HostProcess.HostAssembly, "drill", .. arguments, "--script", Script]);
-        Output?.WriteLine(drill.Output);
+        var drill = await RunAsync(
+            [.. OwnSession, "dotnet", HostProcess.HostAssembly, "drill", .. arguments, "--json", "--script", Script]);
 
         // The report of a run has only the first lines of a failure.
-        var cause = drill.Output[Math.Max(0, drill.Output.IndexOf("multidc:", StringComparison.Ordinal))..];
+        var cause = drill.All[Math.Max(0, drill.All.IndexOf("multidc:", StringComparison.Ordinal))..];
         Assert.True(drill.ExitCode is 0 or 6, $"the drill ended with {drill.ExitCode}: {cause}");
-        return drill;
+        var report = JsonSerializer.Deserialize<JsonElement>(drill.Output);
+        Assert.Equal(report.GetProperty("kept").GetBoolean() ? 0 : 6, drill.ExitCode);
+        return report;
     }
 
     /// <summary>What <c>status --json</c> says.</summary>
@@ -61,27 +50,15 @@ internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDispos
     public async ValueTask DisposeAsync()
     {
         await DoAsync("down");
-        folder.Delete();
+        folder.Dispose();
     }
 
-    private static (int ExitCode, string Output, string Error) Run(string? folder, string[] arguments)
+    private async Task<ProcessResult> RunAsync(string[] command)
     {
-        string[] command = [.. OwnSession, "bash", Script, .. arguments];
-        var start = new ProcessStartInfo(command[0], command[1..])
-        {
-            RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true,
-        };
-        if (folder is not null)
-        {
-            start.Environment["MULTIDC_LOCAL"] = folder;
-        }
-
-        using var process = Process.Start(start)!;
-        process.StandardInput.Close();
-        var error = process.StandardError.ReadToEndAsync();
-        var said = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return (process.ExitCode, said, error.Result);
+        var startedAt = Stopwatch.GetTimestamp();
+        var result = await new TestProcess(command[0], command[1..]) { Environment = { ["MULTIDC_LOCAL"] = Folder } }.RunAsync();
+        Output?.WriteLine($"[{Stopwatch.GetElapsedTime(startedAt).TotalSeconds:0.0} s] {result}");
+        return result;
     }
 }
 

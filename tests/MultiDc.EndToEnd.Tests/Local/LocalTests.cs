@@ -1,17 +1,61 @@
+using System.Text.Json;
+using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
 
 namespace MultiDc.EndToEnd.Tests.Local;
 
-/// <summary>Three datacenters as an operator has them on one machine: silos, Redis and a WAN between them.</summary>
-public sealed class LocalTests(ITestOutputHelper output)
+/// <summary>Three datacenters as an operator has them on one machine: silos, Redis, the sample web app, and a WAN.</summary>
+[TestCaseOrderer("MultiDc.EndToEnd.Tests.Local.SourceOrder", "MultiDc.EndToEnd.Tests")]
+public sealed class LocalTests(FullSystem system, ITestOutputHelper output) : IClassFixture<FullSystem>
 {
     private const string Patience = "60";
+
+    // This comes first. The drill's restarts must raise the version of the emptied membership table above the one that the silos know, and
+    // each restart in another test raises that one.
+    [Fact]
+    public async Task Silos_live_on_when_another_one_restarts_after_their_Redis_came_back_empty()
+    {
+        var local = await system.UseAsync(output);
+        var before = Silos(await local.StatusAsync());
+
+        var report = await local.DrillAsync("redis-loss", "--forget", "--seconds", "1", "--workers", "1", "--brief");
+        Assert.True(report.GetProperty("kept").GetBoolean(), $"{report}");
+        Assert.Empty(report.GetProperty("restarted").EnumerateArray());
+
+        // One was restarted on purpose; all others are the processes that they were.
+        Assert.Single(before.Except(Silos(await local.StatusAsync())));
+    }
+
+    [Fact]
+    public async Task A_shop_goes_by_another_datacenter_when_its_own_is_killed_and_returns_and_carts_are_intact()
+    {
+        var local = await system.UseAsync(output);
+        var processes = ShopProcesses(await local.StatusAsync());
+
+        // A datacenter stays down until both shops have taken changes without it, and a second longer.
+        var report = await local.DrillAsync("shop", "--rounds", "2", "--seconds", "1", "--customers", "2", "--brief");
+        Assert.True(report.GetProperty("kept").GetBoolean(), $"{report}");
+        Assert.Empty(report.GetProperty("violations").EnumerateArray());
+        Assert.True(report.GetProperty("acknowledged").GetInt32() > 0);
+
+        // Each datacenter with a shop was killed once: that shop left it and returned, and is still the process that it was.
+        var faults = report.GetProperty("faults").EnumerateArray().ToArray();
+        Assert.Equal(2, faults.Length);
+        foreach (var (fault, own) in faults.Zip(["dc1", "dc2"]))
+        {
+            var shop = fault.GetProperty("shops").EnumerateArray().Single(each => each.GetProperty("shop").GetString() == own);
+            Assert.Equal(JsonValueKind.Number, shop.GetProperty("leftAfterSeconds").ValueKind);
+            Assert.Equal(JsonValueKind.Number, shop.GetProperty("returnedAfterSeconds").ValueKind);
+        }
+
+        Assert.Equal(2, processes.Length);
+        Assert.Equal(processes, ShopProcesses(await local.StatusAsync()));
+    }
 
     [NamespacesFact]
     public async Task A_datacenter_is_cut_off_and_the_others_go_on_and_a_silo_that_starts_without_its_Redis_waits_for_it()
     {
-        await using var local = new LocalDatacenters(output);
-        await local.DoAsync("up", "--no-build", "--shards", "2");
+        var local = await system.UseAsync(output);
         Assert.Contains("applied", await local.DoAsync("multidc", "dc1", "put", "greeting", "hello", "--timeout", Patience), StringComparison.Ordinal);
 
         await local.DoAsync("cut", "dc1");
@@ -24,15 +68,13 @@ public sealed class LocalTests(ITestOutputHelper output)
 
         await local.DoAsync("kill-redis", "dc1");
         await local.DoAsync("kill", "dc1-a");
-        await local.DoAsync("start", "dc1-a", "--no-wait");
         var log = Path.Combine(local.Folder, "dc1-a", "silo.log");
-        using (var saw = new CancellationTokenSource(TimeSpan.FromMinutes(2)))
-        {
-            while (!(await File.ReadAllTextAsync(log, saw.Token)).Contains("waiting for Redis at 10.77.1.1:11079 (Silo:Redis), which does not answer", StringComparison.Ordinal))
-            {
-                await Task.Delay(100, saw.Token);
-            }
-        }
+        var earlier = (await File.ReadAllTextAsync(log)).Length;
+        await local.DoAsync("start", "dc1-a", "--no-wait");
+        const string Waiting = "waiting for Redis at 10.77.1.1:11079 (Silo:Redis), which does not answer";
+        await Poll.UntilAsync(
+            Waiting, async () => (await File.ReadAllTextAsync(log))[earlier..],
+            static text => text.Contains(Waiting, StringComparison.Ordinal), static text => text, TimeSpan.FromMinutes(2));
 
         Assert.Contains("applied", await local.DoAsync("multidc", "dc1", "put", "greeting", "again", "--timeout", Patience), StringComparison.Ordinal);
         await local.DoAsync("kill", "dc1-a");
@@ -40,4 +82,12 @@ public sealed class LocalTests(ITestOutputHelper output)
         await local.DoAsync("start", "dc1-a");
         Assert.Equal("again\n", await local.DoAsync("multidc", "dc1", "get", "greeting", "--timeout", Patience));
     }
+
+    private static string[] Silos(JsonElement status) => [.. status.GetProperty("datacenters").EnumerateArray()
+        .SelectMany(static datacenter => datacenter.GetProperty("silos").EnumerateArray())
+        .Select(static silo => $"{silo.GetProperty("name")} {silo.GetProperty("pid")}")];
+
+    private static int[] ShopProcesses(JsonElement status) => [.. status.GetProperty("datacenters").EnumerateArray()
+        .Select(static datacenter => datacenter.GetProperty("shop")).Where(static shop => shop.ValueKind == JsonValueKind.Object)
+        .Select(static shop => shop.GetProperty("pid").GetInt32())];
 }

@@ -19,9 +19,9 @@ public sealed class WanTests(ITestOutputHelper output)
         await using (var local = new LocalDatacenters(output))
         {
             await local.DoAsync("up", "--no-build", "--wan-only", "--round-trip", "dc1:dc2=20", "--round-trip", "dc3:dc1=60", "--round-trip", "dc2:dc3=180");
-            var (status, _, error) = await local.TryAsync("up", "--no-build", "--wan-only");
-            Assert.Equal(75, status);
-            Assert.Contains("already up", error, StringComparison.Ordinal);
+            var again = await local.TryAsync("up", "--no-build", "--wan-only");
+            Assert.Equal(75, again.ExitCode);
+            Assert.Contains("already up", again.Error, StringComparison.Ordinal);
             namespaces = [.. (await local.StatusAsync()).GetProperty("datacenters").EnumerateArray().Select(static d => d.GetProperty("namespace").GetString()!)];
 
             // No packet is ever early. How late it is is the machine's, but not so late that the far is the near.

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Text.RegularExpressions;
@@ -6,7 +5,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
-using MultiDc.EndToEnd.Tests.Samples;
 using MultiDc.EndToEnd.Tests.Walk;
 using Xunit.Abstractions;
 
@@ -18,7 +16,7 @@ public sealed class PlaygroundPageTests(ITestOutputHelper output)
     // Where the playground leaves its lock. Clients in other test projects must not see it.
     private const string DataHome = "XDG_DATA_HOME";
 
-    private static readonly string Page = Path.Combine(SamplePage.Clone, "docs", "playground.md");
+    private static readonly string Page = Repository.PathOf("docs", "playground.md");
 
     [Fact]
     public async Task Programs_find_it_without_configuration_while_a_datacenter_is_killed_and_nothing_outlives_it()
@@ -28,7 +26,7 @@ public sealed class PlaygroundPageTests(ITestOutputHelper output)
         try
         {
             // A setting that is meant for another silo.
-            using var playground = await RunningPlayground.StartAsync(
+            await using var playground = await RunningPlayground.StartAsync(
                 new() { ["MULTIDC_MultiDc__DataFolder"] = home.File("other") });
             output.WriteLine(playground.Output);
             await CheckArrivalAsync(playground);
@@ -44,7 +42,7 @@ public sealed class PlaygroundPageTests(ITestOutputHelper output)
             Environment.SetEnvironmentVariable(DataHome, before);
         }
 
-        home.Delete();
+        home.Dispose();
     }
 
     private static async Task CheckArrivalAsync(RunningPlayground playground)
@@ -54,7 +52,7 @@ public sealed class PlaygroundPageTests(ITestOutputHelper output)
             ["console", "Consul's API", "connection string"],
             label => Assert.Contains($"{label,-17}  {playground.Said(label)}\n", page, StringComparison.Ordinal));
 
-        var golden = Path.Combine(SamplePage.Clone, "tests", "MultiDc.EndToEnd.Tests", "Playground", "playground.json");
+        var golden = Repository.PathOf("tests", "MultiDc.EndToEnd.Tests", "Playground", "playground.json");
         var described = Regex.Replace($"{await playground.DescribeAsync()}", "(?<=\"processId\":)\\d+", "1");
         Assert.Equal(string.Concat((await File.ReadAllTextAsync(golden)).Where(static one => !char.IsWhiteSpace(one))), described);
 
@@ -78,11 +76,9 @@ public sealed class PlaygroundPageTests(ITestOutputHelper output)
             {
                 var script = $"multidc() {{ dotnet '{HostProcess.HostAssembly}' \"$@\" --timeout 60; }}; "
                     + step.Text.Replace("curl ", "curl -s ");
-                using var shell = Process.Start(new ProcessStartInfo("sh", ["-c", script]) { RedirectStandardOutput = true })!;
-                var said = await shell.StandardOutput.ReadToEndAsync();
-                await shell.WaitForExitAsync();
-                output.WriteLine($"{step.Text}: {shell.ExitCode}: {said}");
-                return shell.ExitCode == 0 && (step.Answer is null || said.Trim() == step.Answer);
+                var shell = await new TestProcess("sh", "-c", script).RunAsync();
+                output.WriteLine($"{step.Text}: {shell.ExitCode}: {shell.All}");
+                return shell.ExitCode == 0 && (step.Answer is null || shell.Output.Trim() == step.Answer);
             });
         }
 
@@ -121,7 +117,7 @@ public sealed class PlaygroundPageTests(ITestOutputHelper output)
 
         var second = await HostProcess.RunAsync("playground");
         Assert.Equal(69, second.ExitCode);
-        Assert.Matches("port 30000 .* is in use: .*'multidc playground --port 30100'", second.Output);
+        Assert.Matches("port 30000 .* is in use: .*'multidc playground --port 30100'", second.All);
     }
 
     // A paused silo does not notice that its input has ended.
@@ -130,10 +126,10 @@ public sealed class PlaygroundPageTests(ITestOutputHelper output)
         var children = playground.FindChildren();
         Assert.Equal(4, children.Length);
         var paused = (await playground.DescribeAsync()).GetProperty("datacenters")[1].GetProperty("processId").GetInt32();
-        await RunningPlayground.SignalAsync("STOP", paused);
+        await TestProcess.SignalAsync(paused, "STOP");
         Assert.True(Directory.Exists(playground.Folder));
 
-        playground.Process.Kill();
+        await playground.EndAsync("KILL");
 
         await playground.UntilAsync("its children have ended", () => Task.FromResult(!children.Any(RunningPlayground.Runs)));
         Assert.False(Directory.Exists(playground.Folder));

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
@@ -7,63 +6,37 @@ using System.Text.RegularExpressions;
 namespace MultiDc.EndToEnd.Tests.Playground;
 
 /// <summary>The real <c>multidc playground</c>, when it has said that it is ready.</summary>
-internal sealed partial class RunningPlayground : IDisposable
+internal sealed partial class RunningPlayground : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
-    private readonly ConcurrentQueue<string> lines = new();
+    private RunningPlayground(Dictionary<string, string?> environment, string[] options) =>
+        Process = new TestProcess("dotnet", [HostProcess.HostAssembly, "playground", .. options]) { Environment = environment }.Start();
 
-    private RunningPlayground(Dictionary<string, string> environment, string[] options)
-    {
-        var start = new ProcessStartInfo("dotnet", [HostProcess.HostAssembly, "playground", .. options])
-        {
-            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
-        };
-        foreach (var (name, value) in environment)
-        {
-            start.Environment[name] = value;
-        }
-
-        Process = Process.Start(start)!;
-        Process.OutputDataReceived += (_, line) => lines.Enqueue(line.Data ?? "");
-        Process.ErrorDataReceived += (_, line) => lines.Enqueue(line.Data ?? "");
-        Process.BeginOutputReadLine();
-        Process.BeginErrorReadLine();
-    }
-
-    public Process Process { get; }
+    public RunningProcess Process { get; }
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false });
 
-    public string Output => string.Join('\n', lines);
+    public string Output => Process.All;
 
     public string Console => Said("console");
 
     public string Folder => Said("data and logs");
 
-    public static async Task<RunningPlayground> StartAsync(Dictionary<string, string> environment, params string[] options)
+    public static async Task<RunningPlayground> StartAsync(Dictionary<string, string?> environment, params string[] options)
     {
         var playground = new RunningPlayground(environment, options);
         try
         {
-            await playground.UntilAsync("it is ready", () => playground.Process.HasExited
-                ? throw new InvalidOperationException($"the playground has ended: {playground.Output}")
-                : Task.FromResult(playground.Output.Contains("The playground is ready", StringComparison.Ordinal)));
+            await playground.Process.WaitForLineAsync("The playground is ready");
             playground.Http.BaseAddress = new(playground.Console);
             return playground;
         }
         catch
         {
-            playground.Dispose();
+            await playground.DisposeAsync();
             throw;
         }
-    }
-
-    public static async Task SignalAsync(string signal, int processId)
-    {
-        using var kill = Process.Start("sh", ["-c", $"kill -{signal} {processId}"]);
-        await kill.WaitForExitAsync();
-        Assert.Equal(0, kill.ExitCode);
     }
 
     /// <summary>A process whose parent has died can stay in the table, if the first process of a container collects none.</summary>
@@ -101,12 +74,21 @@ internal sealed partial class RunningPlayground : IDisposable
         }
     }
 
-    public void Dispose()
+    /// <summary>Signals the playground alone. Its sweeper has the same output, so this waits for that too.</summary>
+    public async Task<ProcessResult> EndAsync(string signal)
     {
-        // Its sweeper has the same output, so this waits for that too.
-        Process.Kill();
-        Process.WaitForExit();
-        Process.Dispose();
+        await Process.SignalAsync(signal);
+        return await Process.WaitForExitAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (Runs(Process.Id))
+        {
+            await EndAsync("KILL");
+        }
+
+        await Process.DisposeAsync();
         Http.Dispose();
     }
 

@@ -12,14 +12,12 @@ public sealed class SharedPlayground : IAsyncLifetime
     {
         if (started.IsValueCreated)
         {
-            using var playground = await started.Value;
+            await using var playground = await started.Value;
             var children = playground.FindChildren();
 
             // As Ctrl-C. But SIGINT is ignored if a shell runs the tests in the background.
-            await RunningPlayground.SignalAsync("TERM", playground.Process.Id);
-            await playground.Process.WaitForExitAsync();
+            (await playground.EndAsync("TERM")).EnsureSuccess();
 
-            Assert.True(playground.Process.ExitCode == 0, playground.Output);
             Assert.DoesNotContain(children, RunningPlayground.Runs);
             Assert.False(Directory.Exists(playground.Folder));
         }

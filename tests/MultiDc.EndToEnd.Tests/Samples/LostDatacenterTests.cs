@@ -23,7 +23,7 @@ public sealed partial class LostDatacenterTests(ITestOutputHelper output)
     [Fact]
     public async Task Grains_keep_what_was_acknowledged_have_one_writer_and_get_each_tick_once()
     {
-        await using var newcomer = new Newcomer(Clone, output);
+        await using var newcomer = new Newcomer(output);
         try
         {
             // The fleet logs each tick at this level.
@@ -47,7 +47,7 @@ public sealed partial class LostDatacenterTests(ITestOutputHelper output)
         Array.ForEach(Devices, device => load.Start(device, datacenter: 1, other: 2));
         load.Start(Contested, datacenter: 1, other: 3);
         load.Start(Contested, datacenter: 2, other: 2);
-        await UntilAsync("dc1 fires all reminders", () => Devices.All(device => TicksIn(1).Any(tick => tick.Device == device)));
+        await UntilAsync("dc1 fires all reminders", () => !Devices.Except(TicksIn(1).Select(static tick => tick.Device)).Any());
         await UntilAsync("all devices have reported", () => Devices.All(device => Acknowledged(device).Any()));
         await UntilAsync("an activation that is behind is refused", () => load.Sent.Any(static sent => sent.IsRefused));
 
@@ -60,9 +60,9 @@ public sealed partial class LostDatacenterTests(ITestOutputHelper output)
         var answeredAt = Devices.Max(device => Acknowledged(device).First(sent => sent.SentAt > deadAt).AnsweredAt);
         output.WriteLine($"MEASURED: the kill took {Seconds(deadAt)}; all grains wrote again {Seconds(answeredAt)} after it began");
 
-        await UntilAsync("all reminders go on", () => Devices.All(device => TakenOver(device) > 0));
+        await UntilAsync("all reminders go on", () => TakenOver() > 0);
         output.WriteLine($"MEASURED: all reminders had fired again after {Seconds(Stopwatch.GetTimestamp())}");
-        await UntilAsync("more ticks", () => Devices.All(device => TakenOver(device) >= TicksAfterTakeover));
+        await UntilAsync("more ticks", () => TakenOver() >= TicksAfterTakeover);
         await newcomer.FollowAsync(StepsOf(Fleet, "### Lose a datacenter").TakeLast(1).ToArray());
         await ReadAsync("pump-dc1-1", static device => device.IsSilent);
         await load.StopAsync();
@@ -79,9 +79,13 @@ public sealed partial class LostDatacenterTests(ITestOutputHelper output)
 
         IEnumerable<SentReport> Acknowledged(string device) => load.Sent.Where(sent => sent.Device == device && sent.IsAcknowledged);
 
-        int TakenOver(string device) => TicksIn(2).Concat(TicksIn(3)).Count(tick => tick.Device == device && tick.Number > LastOfDc1(tick));
-
-        long LastOfDc1(Tick other) => TicksIn(1).Where(tick => tick.Device == other.Device).Max(static tick => tick.Number);
+        // Of the device with the fewest: its ticks after the last one of dc1.
+        int TakenOver()
+        {
+            var (before, after) = (TicksIn(1).ToLookup(static tick => tick.Device), TicksIn(2).Concat(TicksIn(3)).ToArray());
+            return Devices.Min(device =>
+                after.Count(tick => tick.Device == device && tick.Number > before[device].Max(static earlier => earlier.Number)));
+        }
 
         IEnumerable<Tick> TicksIn(int datacenter) => TickLine()
             .Matches(File.ReadAllText(newcomer.PathOf($"fleet-trial/dc{datacenter}.log")))

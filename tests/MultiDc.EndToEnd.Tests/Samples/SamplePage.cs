@@ -1,4 +1,3 @@
-using MultiDc.EndToEnd.Tests.Console;
 using MultiDc.EndToEnd.Tests.Walk;
 
 namespace MultiDc.EndToEnd.Tests.Samples;
@@ -6,11 +5,9 @@ namespace MultiDc.EndToEnd.Tests.Samples;
 /// <summary>Reads the README of a sample. Its commands use what is built, and keep their data in the home folder.</summary>
 internal static class SamplePage
 {
-    public static readonly string Clone = Path.GetFullPath(Browser.Clone);
-
     public static IReadOnlyList<Step> StepsOf(string project, string heading)
     {
-        var folder = Path.Combine(Clone, "src", "samples", project);
+        var folder = Repository.PathOf("src", "samples", project);
         var run = $"dotnet run --project src/samples/{project}";
         var built = $"RunWorkingDirectory=$HOME ASPNETCORE_CONTENTROOT='{folder}' {run} -c Release --no-build";
         return [.. PageWalk.StepsOf(Path.Combine(folder, "README.md"), heading).Select(step => step.Text switch

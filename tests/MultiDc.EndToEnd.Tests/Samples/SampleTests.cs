@@ -11,14 +11,14 @@ public sealed class SampleTests(ITestOutputHelper output)
     [Fact]
     public async Task The_shop_needs_nothing_else()
     {
-        await using var newcomer = new Newcomer(SamplePage.Clone, output);
+        await using var newcomer = new Newcomer(output);
         await newcomer.FollowAsync(SamplePage.StepsOf("MultiDc.Shop", "## Start"));
     }
 
     [Fact]
     public async Task The_fleet_needs_nothing_else_and_names_stay_text()
     {
-        await using var newcomer = new Newcomer(SamplePage.Clone, output);
+        await using var newcomer = new Newcomer(output);
         await newcomer.FollowAsync(SamplePage.Command("export Fleet__SilenceSeconds=2 Fleet__SimulatedDevices=1"));
         await newcomer.FollowAsync(SamplePage.StepsOf("MultiDc.Fleet", "## Start"));
 

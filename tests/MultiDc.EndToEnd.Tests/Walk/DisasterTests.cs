@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -9,6 +8,7 @@ using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.Client.Locks;
 using MultiDc.Testing.Postgres;
+using MultiDc.Trials.Launching;
 using Xunit.Abstractions;
 
 namespace MultiDc.EndToEnd.Tests.Walk;
@@ -19,12 +19,11 @@ namespace MultiDc.EndToEnd.Tests.Walk;
 /// </summary>
 public sealed partial class DisasterTests(ITestOutputHelper output)
 {
-    private const int FirstPort = 21101;
     private const int NewPort = 21104;
     private const int ToSiloPort = 10;
 
     private static readonly string[] Datacenters = ["east", "west", "north"];
-    private static readonly string Page = Path.Combine(MetadataOf("Clone"), "docs", "disaster.md");
+    private static readonly string Page = Repository.PathOf("docs", "disaster.md");
 
     [Theory]
     [InlineData("A data folder")]
@@ -32,9 +31,8 @@ public sealed partial class DisasterTests(ITestOutputHelper output)
     public async Task Each_shard_comes_back_as_a_prefix_of_its_log_and_tokens_go_on(string store)
     {
         await using var postgres = store.Contains("PostgreSQL", StringComparison.Ordinal) ? await PostgresServer.StartAsync() : null;
-        await using var newcomer = new Newcomer(MetadataOf("Clone"), output);
-        Directory.CreateDirectory(newcomer.PathOf(".dotnet/tools"));
-        File.CreateSymbolicLink(newcomer.PathOf(".dotnet/tools/multidc"), MetadataOf("HostAssembly")[..^".dll".Length]);
+        await using var newcomer = new Newcomer(output);
+        newcomer.LinkTool();
         var databases = new Dictionary<string, string>();
         foreach (var name in postgres is null ? [] : Datacenters.Append("new"))
         {
@@ -42,27 +40,36 @@ public sealed partial class DisasterTests(ITestOutputHelper output)
         }
 
         await DoAsync("cd");
-        foreach (var name in Datacenters)
+        using var silos = new SiloLauncher(newcomer.PathOf(""), "shop", Datacenters);
+        silos.Configure(["default"], DisasterLoad.Shards, (silo, settings) =>
         {
-            await WriteAsync(name, OldConfiguration(name));
-            await DoAsync($"multidc run --config {name}.json > {name}.log 2>&1 & {name}=$!");
+            // The survivor does not lead, so it is behind.
+            settings["MultiDc"]!["PreferredLeaderDatacenters"] = new JsonArray(JsonValue.Create("east"));
+            ChooseStore(silo.Datacenter, settings);
+        });
+        foreach (var silo in silos.Silos)
+        {
+            silo.Start(["dotnet", HostProcess.HostAssembly, "run", "--config"]);
         }
 
         var load = new DisasterLoad();
-        using (var old = await ConnectAsync(newcomer.PathOf("north.json")))
+        using (var old = await ConnectAsync(silos.ClientConfigurationOf("north")))
         {
-            await load.RunAsync(old.Services, () => DoAsync("kill -9 $east $west; kill -9 $north; wait"));
+            await load.RunAsync(old.Services, () => Task.WhenAll(silos.Silos.Select(static silo => silo.KillAsync())));
         }
 
         foreach (var name in Datacenters[..2])
         {
-            await (postgres?.PsqlAsync("postgres", $"DROP DATABASE {databases[name]} (FORCE)") ?? DoAsync($"rm -r {name}"));
+            await (postgres?.PsqlAsync("postgres", $"DROP DATABASE {databases[name]} (FORCE)")
+                ?? DoAsync($"rm -r '{silos[name].DataFolder}'"));
         }
 
         var survivor = await DescribeSurvivorAsync();
-        var configuration = Configuration().Match(await File.ReadAllTextAsync(Page)).Groups[1].Value
+        var configuration = Markdown.Blocks(await File.ReadAllTextAsync(Page), "json")[0]
             .Replace("30000", $"{NewPort}", StringComparison.Ordinal).Replace("11111", $"{NewPort + ToSiloPort}", StringComparison.Ordinal);
-        await WriteAsync("new", JsonNode.Parse(configuration)!);
+        var ofNew = JsonNode.Parse(configuration)!;
+        ChooseStore("new", ofNew);
+        await File.WriteAllTextAsync(newcomer.PathOf("new.json"), ofNew.ToJsonString());
         foreach (var heading in new[] { $"### {store}", "## 3. Assemble a backup", "## 4. Start a new system", "## 5. Restore" })
         {
             await newcomer.FollowAsync([.. PageWalk.StepsOf(Page, heading).Select(Here)]);
@@ -84,43 +91,24 @@ public sealed partial class DisasterTests(ITestOutputHelper output)
         Task DoAsync(string command) => newcomer.FollowAsync([new(command, IsProgram: false)]);
 
         Step Here(Step step) => new(
-            postgres is null ? step.Text.Replace("/var/lib/multidc", "north", StringComparison.Ordinal)
+            postgres is null ? step.Text.Replace("/var/lib/multidc", silos["north"].DataFolder, StringComparison.Ordinal)
                 : Connection().Replace(step.Text, postgres.ConnectionString(databases["north"])),
             IsProgram: false);
 
-        Task WriteAsync(string name, JsonNode settings)
+        void ChooseStore(string name, JsonNode settings)
         {
             if (postgres is not null)
             {
                 settings["Silo"]!["Store"] = "Postgres";
                 settings["Silo"]!["Postgres"] = postgres.ConnectionString(databases[name]);
             }
-
-            return File.WriteAllTextAsync(newcomer.PathOf($"{name}.json"), settings.ToJsonString());
         }
 
         async Task<string> DescribeSurvivorAsync() => postgres is null
-            ? string.Join('\n', Directory.GetFiles(newcomer.PathOf("north")).Order()
+            ? string.Join('\n', Directory.GetFiles(silos["north"].DataFolder).Order()
                 .Select(static file => $"{file} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))}"))
             : await postgres.PsqlAsync(databases["north"], "SELECT name, epoch FROM multidc.replica ORDER BY slot");
     }
-
-    // The survivor does not lead, so it is behind.
-    private static JsonNode OldConfiguration(string name) => JsonNode.Parse($$"""
-        {
-          "MultiDc": {
-            "ClusterId": "shop", "SiloKey": "for this machine only: it is no secret", "Datacenter": "{{name}}", "DataFolder": "{{name}}",
-            "Keyspaces": [ { "Name": "default", "ShardCount": {{DisasterLoad.Shards}} } ],
-            "PreferredLeaderDatacenters": [ "east" ],
-            "Datacenters": [ {{string.Join(',', Datacenters.Select(EntryOf))}} ]
-          },
-          "Silo": { "GatewayPort": {{PortOf(name)}}, "SiloPort": {{PortOf(name) + ToSiloPort}} }
-        }
-        """)!;
-
-    private static string EntryOf(string name) => $$"""{ "Name": "{{name}}", "Gateways": [ "127.0.0.1:{{PortOf(name)}}" ] }""";
-
-    private static int PortOf(string datacenter) => FirstPort + Array.IndexOf(Datacenters, datacenter);
 
     private static async Task<IHost> ConnectAsync(string file)
     {
@@ -131,12 +119,6 @@ public sealed partial class DisasterTests(ITestOutputHelper output)
         await host.StartAsync();
         return host;
     }
-
-    private static string MetadataOf(string key) => Path.GetFullPath(typeof(DisasterTests).Assembly
-        .GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == key).Value!.Replace('\\', '/'));
-
-    [GeneratedRegex("^```json\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex Configuration();
 
     [GeneratedRegex("Host=[^\"]*")]
     private static partial Regex Connection();

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Xunit.Abstractions;
 
 namespace MultiDc.EndToEnd.Tests.Walk;
@@ -6,15 +5,12 @@ namespace MultiDc.EndToEnd.Tests.Walk;
 /// <summary>The pages for newcomers, walked from an empty folder: packages, a first program, and the loss of a datacenter.</summary>
 public sealed class FirstHourTests(ITestOutputHelper output)
 {
-    private static readonly string Clone = Path.GetFullPath(typeof(FirstHourTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
-        .Single(static a => a.Key == "Clone").Value!.Replace('\\', '/'));
-
     [Fact]
     public async Task What_the_pages_tell_a_newcomer_to_do_leads_to_what_they_promise()
     {
-        await using var newcomer = new Newcomer(Clone, output);
-        await newcomer.FollowAsync(PageWalk.StepsOf(Path.Combine(Clone, "README.md"), "## Start"));
-        var application = Path.Combine(Clone, "docs", "application.md");
+        await using var newcomer = new Newcomer(output);
+        await newcomer.FollowAsync(PageWalk.StepsOf(Repository.PathOf("README.md"), "## Start"));
+        var application = Repository.PathOf("docs", "application.md");
         await newcomer.FollowAsync(PageWalk.StepsOf(application, "## Three datacenters on one machine"));
 
         // What comes with the packages.
@@ -30,7 +26,7 @@ public sealed class FirstHourTests(ITestOutputHelper output)
         Assert.Empty(Directory.GetDirectories(newcomer.Unpacked, "multidc*"));
         Assert.False(Directory.Exists(newcomer.PathOf("silo")) || Directory.Exists(newcomer.PathOf("web")));
 
-        await newcomer.FollowAsync(PageWalk.StepsOf(Path.Combine(Clone, "README.md"), "### Remove the example"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(Repository.PathOf("README.md"), "### Remove the example"));
         Assert.False(Directory.Exists(newcomer.PathOf("hello")) || Directory.Exists(newcomer.PathOf("multidc-packages")));
         Assert.Empty(Directory.GetFileSystemEntries(newcomer.PathOf(".dotnet/tools"), "multidc*"));
     }

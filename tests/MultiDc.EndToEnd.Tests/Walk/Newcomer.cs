@@ -13,6 +13,8 @@ internal sealed class Newcomer : IAsyncDisposable
     private const string Done = "the command has ended with";
     private const string Pack = "dotnet pack infra/packages.slnf -c Release -o ";
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
     // Under tests/run.sh, prepare.sh has run that command before all tests, by infra/pack.sh.
     private static readonly string? PreparedPackages =
@@ -20,11 +22,11 @@ internal sealed class Newcomer : IAsyncDisposable
 
     private readonly ITestOutputHelper output;
     private readonly TemporaryFolder home = new();
-    private readonly Process shell;
+    private readonly RunningProcess shell;
     private readonly string asBefore;
     private readonly List<string> staying = [];
 
-    public Newcomer(string clone, ITestOutputHelper output)
+    public Newcomer(ITestOutputHelper output)
     {
         this.output = output;
         var user = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
@@ -49,12 +51,7 @@ internal sealed class Newcomer : IAsyncDisposable
         // At a terminal curl shows its progress only when it writes to a file.
         File.WriteAllText(home.File(".curlrc"), "silent\nshow-error\n");
 
-        var start = new ProcessStartInfo("bash", ["--noprofile", "--norc"])
-        {
-            WorkingDirectory = clone,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        };
+        var start = new TestProcess("bash", "--noprofile", "--norc") { Folder = Repository.Root, Limit = Patience };
         start.Environment["HOME"] = home.Path;
         start.Environment["NUGET_PACKAGES"] = Unpacked;
         start.Environment["PATH"] = $"{home.File(".dotnet/tools")}:{Environment.GetEnvironmentVariable("PATH")}";
@@ -66,16 +63,22 @@ internal sealed class Newcomer : IAsyncDisposable
             ("MULTIDC_CONFIG", ""), ("MULTIDC_CONNECTION", ""),
 
             // What a build leaves running would hold on to this home.
-            ("MSBUILDDISABLENODEREUSE", "1"), ("UseSharedCompilation", "false"),
+            ("MSBUILDDISABLENODEREUSE", "1"),
+
+            // One compiler server for this home. The first "dotnet run" starts it, so it ends with the group of that job.
+            ("UseSharedCompilation", "true"), ("SharedCompilationId", $"{Path.GetFileName(home.Path)}-compiler"),
+
+            // Each new home would download the list of all vulnerabilities.
+            ("NuGetAudit", "false"),
         })
         {
             start.Environment[name] = value;
         }
 
-        shell = Process.Start(start)!;
+        shell = start.Start();
 
         // Jobs have groups of their own, as at a terminal.
-        shell.StandardInput.WriteLine("set -m; exec 2>&1");
+        shell.WriteLine("set -m; exec 2>&1");
     }
 
     /// <summary>Where NuGet unpacks packages for this home.</summary>
@@ -83,6 +86,13 @@ internal sealed class Newcomer : IAsyncDisposable
 
     /// <summary>Where a file in the home folder is.</summary>
     public string PathOf(string name) => home.File(name);
+
+    /// <summary>Puts the built <c>multidc</c> on the PATH, for pages whose reader has installed it before.</summary>
+    public void LinkTool()
+    {
+        Directory.CreateDirectory(home.File(".dotnet/tools"));
+        File.CreateSymbolicLink(home.File(".dotnet/tools/multidc"), Path.ChangeExtension(HostProcess.HostAssembly, null));
+    }
 
     /// <summary>Does all that a section says.</summary>
     public async Task FollowAsync(IReadOnlyList<Step> steps)
@@ -102,16 +112,17 @@ internal sealed class Newcomer : IAsyncDisposable
             {
                 await AskAsync(step.Text, answer);
             }
-            else if (step.Text.StartsWith(Pack, StringComparison.Ordinal) && Directory.Exists(PreparedPackages))
+            else if (step.Text.StartsWith(Pack, StringComparison.Ordinal))
             {
-                var (exitCode, text) = await DoAsync($"cp -R '{PreparedPackages}' {step.Text[Pack.Length..]}");
+                // No test builds in the clone, because others run its programs.
+                var (exitCode, text) = await DoAsync(Directory.Exists(PreparedPackages)
+                    ? $"cp -R '{PreparedPackages}' {step.Text[Pack.Length..]}"
+                    : $"{asBefore}{step.Text} --no-build");
                 Assert.True(exitCode == 0, text);
             }
             else
             {
-                // The clone was built before. With another home, all of it would be built anew, and come to depend on this one.
-                var inClone = step.Text.Contains("infra/", StringComparison.Ordinal) ? asBefore : "";
-                var (exitCode, text) = await DoAsync(inClone + step.Text);
+                var (exitCode, text) = await DoAsync(step.Text);
                 Assert.True(exitCode == 0, $"{step.Text} ended with {exitCode}: {text}");
             }
         }
@@ -131,42 +142,50 @@ internal sealed class Newcomer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await DoAsync("for group in $(jobs -p); do kill -9 -- \"-$group\"; done");
-        shell.StandardInput.Close();
+        shell.CloseInput();
         await shell.WaitForExitAsync();
-        shell.Dispose();
+        await shell.DisposeAsync();
         var near = new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 1 };
         foreach (var log in Directory.GetFiles(home.Path, "*.log", near))
         {
             output.WriteLine($"== {log}\n{string.Join('\n', (await File.ReadAllLinesAsync(log)).TakeLast(40))}");
         }
 
-        home.Delete();
+        home.Dispose();
     }
 
     // A program that was just started refuses or does not answer at first, and then nothing has happened: so the question is asked again.
     private async Task AskAsync(string question, string answer)
     {
         var startedAt = Stopwatch.GetTimestamp();
-        string text;
-        while (!(text = (await DoAsync(question)).Text).Split('\n').Any(line => line.StartsWith(answer, StringComparison.Ordinal)))
+        while (true)
         {
+            var askedAt = Stopwatch.GetTimestamp();
+            var (_, text) = await DoAsync(question);
+            if (text.Split('\n').Any(line => line.StartsWith(answer, StringComparison.Ordinal)))
+            {
+                return;
+            }
+
             Assert.True(Stopwatch.GetElapsedTime(startedAt) < Patience / 2, $"{question} did not answer {answer}, but {text}");
-            await Task.Delay(250);
+
+            // Each start of multidc takes a processor from the silos that it waits for. So a costly question is asked seldom.
+            var pause = 2 * Stopwatch.GetElapsedTime(askedAt);
+            await Task.Delay(TimeSpan.FromTicks(Math.Clamp(pause.Ticks, ShortestPause.Ticks, LongestPause.Ticks)));
         }
     }
 
     private async Task<(int ExitCode, string Text)> DoAsync(string command)
     {
         var quoted = command.Replace("'", "'\\''", StringComparison.Ordinal);
-        await shell.StandardInput.WriteLineAsync($"eval '{quoted}' </dev/null; printf '\\n{Done} %s\\n' $?");
-        await shell.StandardInput.FlushAsync();
-        using var limit = new CancellationTokenSource(Patience);
+        shell.WriteLine($"eval '{quoted}' </dev/null; printf '\\n{Done} %s\\n' $?");
+        var startedAt = Stopwatch.GetTimestamp();
         var said = new StringBuilder();
-        while (await shell.StandardOutput.ReadLineAsync(limit.Token) is { } line)
+        while (await shell.ReadLineAsync() is { } line)
         {
             if (line.StartsWith(Done, StringComparison.Ordinal))
             {
-                output.WriteLine($"$ {command}\n{said}");
+                output.WriteLine($"$ {command}  [{Stopwatch.GetElapsedTime(startedAt).TotalSeconds:0.0} s]\n{said}");
                 return (int.Parse(line[Done.Length..]), said.ToString());
             }
 

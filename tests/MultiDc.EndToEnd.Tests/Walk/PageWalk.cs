@@ -30,14 +30,12 @@ internal static partial class PageWalk
         var start = text.IndexOf($"\n{heading}\n", StringComparison.Ordinal);
         Assert.True(start >= 0, $"{page} has no section '{heading}'");
         var end = text.IndexOf("\n##", start + 1, StringComparison.Ordinal);
-        return [.. Blocks().Matches(text[start..(end < 0 ? text.Length : end)]).SelectMany(static block => block.Groups[1].Value == "csharp"
-            ? [new Step(block.Groups[2].Value, IsProgram: true)]
-            : LineBreak().Replace(block.Groups[2].Value, " ").Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        var blocks = Markdown.Blocks(text[start..(end < 0 ? text.Length : end)]).Where(static block => block.Language is "csharp" or "sh");
+        return [.. blocks.SelectMany(static block => block.Language == "csharp"
+            ? [new Step(block.Text, IsProgram: true)]
+            : LineBreak().Replace(block.Text, " ").Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 .Select(static line => new Step(line, IsProgram: false)))];
     }
-
-    [GeneratedRegex("^```(csharp|sh)\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex Blocks();
 
     // A command goes on in the next line.
     [GeneratedRegex(@" \\\n *")]
