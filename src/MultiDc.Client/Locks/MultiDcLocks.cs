@@ -216,7 +216,7 @@ public sealed class MultiDcLocks : IDisposable
 
         var startedAt = time.GetTimestamp();
         var attempt = NewAttempt(contest, ttl, holder);
-        var pause = FirstPause;
+        var backoff = new Backoff(FirstPause, LongestPause);
         DistributedLock? held = null;
         try
         {
@@ -248,8 +248,7 @@ public sealed class MultiDcLocks : IDisposable
 
                 if (problem is not null || !await WatchForReleaseAsync(contest, attempt.SeenAt, Least(left, LongestWatch * (0.5 + jitter())), cancellationToken).ConfigureAwait(false))
                 {
-                    await Task.Delay(Least(left, pause * (0.5 + jitter())), time, cancellationToken).ConfigureAwait(false);
-                    pause = Least(pause * 2, LongestPause);
+                    await Task.Delay(Least(left, backoff.Next() * (0.5 + jitter())), time, cancellationToken).ConfigureAwait(false);
                 }
             }
         }

@@ -41,7 +41,7 @@ internal sealed class ShardWatch
     private ReplicaChoice choice;
     private long servedAt;
     private long forgottenAt;
-    private TimeSpan pause = MinPause;
+    private Backoff backoff = new(MinPause, MaxPause);
 
     public ShardWatch(ShardId shard, IReadOnlyList<ReplicaPlace> replicas, WatchFilter filter, Revision? after, int pageBytes, ShardWatchContext context)
     {
@@ -74,7 +74,7 @@ internal sealed class ShardWatch
                 NoteDetour();
                 choice.Served();
                 forgotten.Clear();
-                (After, servedAt, pause) = (reply.UpTo, context.Time.GetTimestamp(), MinPause);
+                (After, servedAt, backoff) = (reply.UpTo, context.Time.GetTimestamp(), new(MinPause, MaxPause));
                 return reply;
             }
 
@@ -86,8 +86,7 @@ internal sealed class ShardWatch
                     throw new MultiDcUnavailableException(RejectionReason.UnknownKeyspace, $"shard {shard} does not exist any more");
                 }
 
-                await Task.Delay(pause * (0.5 + context.Jitter()), context.Time, cancellationToken).ConfigureAwait(false);
-                pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
+                await Task.Delay(backoff.Next() * (0.5 + context.Jitter()), context.Time, cancellationToken).ConfigureAwait(false);
             }
         }
     }

@@ -27,7 +27,7 @@ internal sealed partial class ShardRequest(
     private bool isAside;
     private bool hasFollowedSuccessor;
     private ReplicaPlace? successor;
-    private TimeSpan backoff = options.MinBackoff;
+    private Backoff backoff = new(options.MinBackoff, options.MaxBackoff);
 
     public ShardId Shard => shard;
 
@@ -264,8 +264,7 @@ internal sealed partial class ShardRequest(
         if (!atOnce)
         {
             // Never try earlier than the replica has asked for, and spread the attempts of many clients.
-            var pause = (backoff * (0.5 + jitter())) + retryAfter.GetValueOrDefault();
-            backoff = backoff * 2 < options.MaxBackoff ? backoff * 2 : options.MaxBackoff;
+            var pause = (backoff.Next() * (0.5 + jitter())) + retryAfter.GetValueOrDefault();
             if (pause >= Remaining)
             {
                 return false;
