@@ -9,9 +9,6 @@ namespace MultiDc.Backup;
 /// </summary>
 internal sealed class RestoredRevisions(BackupWork work)
 {
-    // See RingMember.Protocol.
-    private const int FirstProtocolThatResets = 3;
-
     /// <summary>True if each key gets a greater revision than it can have had in the backup.</summary>
     /// <param name="backup">The keyspace in the backup.</param>
     /// <param name="keyspace">The keyspace that gets its keys.</param>
@@ -42,7 +39,9 @@ internal sealed class RestoredRevisions(BackupWork work)
 
         var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
             ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells its ring");
-        if (ring.Members.FirstOrDefault(static member => member.Protocol < FirstProtocolThatResets) is { } earlier)
+
+        // If it is unknown, ask for the reset: the silo checks again, and its refusal ends the restore.
+        if (ReleaseGate.FirstIndex.Ask(ring).Earlier is { } earlier)
         {
             work.Progress.Notice(
                 $"{keyspace.Name}: its revisions and fencing tokens will be smaller than those in the backup, because silo {earlier.Silo} "

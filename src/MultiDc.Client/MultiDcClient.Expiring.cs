@@ -22,7 +22,7 @@ internal sealed partial class MultiDcClient
         }
 
         var sharing = operation is ExpiringPutOperation put && put.TimeToLive.Length <= SharedLeases.MaxLength ? put : null;
-        if (sharing is null || KeyExpiry.IsKnownToAll(ring.Known))
+        if (sharing is null || ReleaseGate.ShardClocks.Ask(ring.Known).IsYes)
         {
             var sent = ExpiringOperations.ForSilos(operation);
             var result = await WriteAsync(keyspace, sent, deadline.Remaining, cancellationToken).ConfigureAwait(false);

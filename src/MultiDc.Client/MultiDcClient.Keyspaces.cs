@@ -27,8 +27,8 @@ internal sealed partial class MultiDcClient
         return descriptor.DescribeProblem() is { } problem ? new Rejected(RejectionReason.InvalidArgument, problem)
             : descriptor.HasRegisters ? await CreateRegistersAsync(keyspace, cancellationToken).ConfigureAwait(false)
             : descriptor.HasTransactions ? await ChangeWithoutEarlierSilosAsync(
-                keyspace.Name, grain => grain.DefineKeyspaceAsync(descriptor), earlier => EarlierSilos.RefuseCreation(keyspace, earlier),
-                FindLackOfTransactions, cancellationToken).ConfigureAwait(false)
+                ReleaseGate.Transactions, keyspace.Name, grain => grain.DefineKeyspaceAsync(descriptor),
+                earlier => EarlierSilos.RefuseCreation(keyspace, earlier), FindLackOfTransactions, cancellationToken).ConfigureAwait(false)
             : descriptor.HasNoPolicy ? await ChangeRingAsync(grain => grain.CreateKeyspaceAsync(descriptor), cancellationToken).ConfigureAwait(false)
             : await ChangeRingAsync(grain => grain.DefineKeyspaceAsync(descriptor), cancellationToken).ConfigureAwait(false);
     }
@@ -38,6 +38,7 @@ internal sealed partial class MultiDcClient
         // Only silos know the witnesses, so they choose the default datacenters.
         var wanted = keyspace.Datacenters.IsDefault ? keyspace with { Datacenters = [] } : keyspace;
         return ChangeWithoutEarlierSilosAsync(
+            ReleaseGate.Registers,
             keyspace.Name,
             grain => grain.DefineKeyspaceAsync(wanted),
             earlier => EarlierSilos.RefuseCreation(keyspace, earlier),
@@ -51,9 +52,10 @@ internal sealed partial class MultiDcClient
         $"keyspace '{keyspace.Name}' has no transactions, as far as this client sees: a silo of an earlier release may have taken the "
         + "request. Upgrade all silos, and turn them on again");
 
-    // A silo of release 0.2.0 or earlier would overlook registers and transactions in a request, and answer that it is applied.
+    // A silo of release 0.2.0 or earlier would overlook registers and transactions in a request, and answer that it is applied. If it is
+    // unknown whether one runs, the request is sent, and the ring shows afterwards what it has done.
     private async Task<WriteResult> ChangeWithoutEarlierSilosAsync(
-        string keyspace, Func<IRingGrain, Task<WriteResult>> change, Func<string, Rejected> refuse,
+        ReleaseGate gate, string keyspace, Func<IRingGrain, Task<WriteResult>> change, Func<string, Rejected> refuse,
         Func<KeyspaceDescriptor, Unknown?> findLack, CancellationToken cancellationToken)
     {
         var (known, problem) = await ring.GetAsync(options.DefaultTimeout, cancellationToken).ConfigureAwait(false);
@@ -63,9 +65,9 @@ internal sealed partial class MultiDcClient
         }
 
         known = await ring.RefreshAsync(cancellationToken).ConfigureAwait(false) ?? known;
-        if (EarlierSilos.Find(known) is { } earlier && !(known.TryGetKeyspace(keyspace, out var present) && findLack(present) is null))
+        if (gate.Ask(known).Earlier is { } earlier && !(known.TryGetKeyspace(keyspace, out var present) && findLack(present) is null))
         {
-            return refuse(earlier);
+            return refuse(EarlierSilos.Describe(earlier));
         }
 
         var result = await ChangeRingAsync(change, cancellationToken).ConfigureAwait(false);
@@ -87,7 +89,7 @@ internal sealed partial class MultiDcClient
         ArgumentNullException.ThrowIfNull(change);
         return change.TurnsTransactionsOn
             ? ChangeWithoutEarlierSilosAsync(
-                keyspace, grain => grain.AlterKeyspaceAsync(keyspace, change),
+                ReleaseGate.Transactions, keyspace, grain => grain.AlterKeyspaceAsync(keyspace, change),
                 earlier => EarlierSilos.RefuseTransactions(keyspace, earlier), FindLackOfTransactions, cancellationToken)
             : ChangeRingAsync(grain => grain.AlterKeyspaceAsync(keyspace, change), cancellationToken);
     }

@@ -5,12 +5,7 @@ namespace MultiDc.Ring;
 /// </summary>
 internal static class EarlierSilos
 {
-    private const int FirstProtocolWithRegistersAndTransactions = 3;
-
-    /// <summary>Names such a silo of the ring. Null if there is none.</summary>
-    public static string? Find(RingSnapshot ring) =>
-        ring.Members.FirstOrDefault(static member => member.Protocol < FirstProtocolWithRegistersAndTransactions) is { } earlier
-            ? $"silo {earlier.Silo} of datacenter {earlier.Datacenter}" : null;
+    public static string Describe(RingMember silo) => $"silo {silo.Silo} of datacenter {silo.Datacenter}";
 
     public static Rejected RefuseCreation(KeyspaceDescriptor keyspace, string silo) =>
         Refuse($"keyspace '{keyspace.Name}' is not created", silo, keyspace.HasRegisters ? "registers" : "transactions");

@@ -3,9 +3,6 @@ namespace MultiDc.Consul.Following;
 /// <summary>Makes sure that the keyspace exists, and has one shard: indexes and transactions need one order of all changes.</summary>
 internal sealed class KeyspaceCheck(Store store)
 {
-    // Shards have a clock since then.
-    private const int FirstProtocol = 3;
-
     // Whoever drops the keyspace wants it gone, or wants to restore it.
     private bool mayCreate = true;
 
@@ -15,7 +12,9 @@ internal sealed class KeyspaceCheck(Store store)
         var advice = $"multidc keyspace create {name} --shards 1";
         var ring = await store.Client.GetRingAsync(cancellationToken)
             ?? throw RefusedException.Of(RejectionReason.Unavailable, "no datacenter tells which keyspaces there are");
-        if (ring.Members.FirstOrDefault(static silo => silo.Protocol < FirstProtocol) is { } earlier)
+
+        // If it is unknown, go on: shards refuse a time to live until they know.
+        if (ReleaseGate.ShardClocks.Ask(ring).Earlier is { } earlier)
         {
             throw Missing($"silo {earlier.Silo} is older than release 0.3.0, and cannot end sessions and checks. Upgrade it first");
         }

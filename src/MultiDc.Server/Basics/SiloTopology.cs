@@ -48,23 +48,10 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
     public const string TlsKey = "multidc.tls";
 
     /// <summary>
-    /// The protocol of this release. 1: silos send their credential with every request to a system shard. 2: they keep the data of dropped
-    /// keyspaces that can be restored. 3: they found replicas at the first index of their keyspace, know owners of leases, take
-    /// bundles, and keep a history.
+    /// The protocol of this release. Since 1, silos send their credential with every request to a system shard. <see cref="ReleaseGate"/>
+    /// lists what else each protocol brings.
     /// </summary>
     public const int Protocol = 3;
-
-    /// <summary>Silos with a lower protocol begin every log at zero.</summary>
-    public const int FirstProtocolWithFirstIndex = 3;
-
-    /// <summary>The gateway of a silo with a lower protocol cannot even pass a bundle on.</summary>
-    public const int FirstProtocolWithBundles = 3;
-
-    /// <summary>Silos with a lower protocol do not know the calls that ask for history.</summary>
-    public const int FirstProtocolWithHistory = 3;
-
-    /// <summary>Silos with a lower protocol would erase keyspaces that can be restored.</summary>
-    public const int FirstProtocolThatKeepsDropped = 2;
 
     /// <summary>What a silo says that does not check rights, or has no TLS.</summary>
     public const string Off = nameof(AccessMode.Off);

@@ -106,9 +106,21 @@ internal sealed partial class KeyspaceOrders(
 
     private Rejected? FindRefusal(RingSnapshot ring, KeyspaceDescriptor keyspace) => ring.TryGetKeyspace(keyspace.Name, out _)
         ? null
-        : (keyspace.HasRegisters || keyspace.HasTransactions) && FirstNumbers.FindEarlier(ring, links, topology) is { } earlier
+        : (keyspace.HasRegisters || keyspace.HasTransactions)
+            && FindEarlier(keyspace.HasRegisters ? ReleaseGate.Registers : ReleaseGate.Transactions, ring) is { } earlier
             ? EarlierSilos.RefuseCreation(keyspace, earlier)
         : KeyspaceAdmission.FindExcess(ring, keyspace) ?? KeyspaceAdmission.FindAbsence(keyspace, IsUp);
+
+    // Names a silo or datacenter that lacks a feature. At the first start, the ring lists no silos, or not those of the other datacenters.
+    // Then the membership table and the links tell.
+    private string? FindEarlier(ReleaseGate gate, RingSnapshot ring) => gate.Ask(ring).Earlier is { } earlier
+        ? EarlierSilos.Describe(earlier)
+        : links.Datacenters
+            .Where(datacenter => topology.SilosOf(datacenter).Any(silo => gate.Admits(silo.Protocol) == false)
+                || (ring.Members.All(member => member.Datacenter != datacenter)
+                    && links.TryGetLink(datacenter, out var link) && gate.Admits(link.System?.Protocol) == false))
+            .Select(static datacenter => $"a silo of datacenter {datacenter}")
+            .FirstOrDefault();
 
     // A link within this silo's own Orleans cluster is always up. There the membership table tells.
     private bool IsUp(DatacenterId datacenter) => datacenter == links.Local || topology.SilosOf(datacenter).Count > 0
@@ -118,7 +130,7 @@ internal sealed partial class KeyspaceOrders(
     public Task<WriteResult> ResetAsync(string keyspace, Revision above, RingChange change) => EndAsync(keyspace, "", change, ring =>
         !ring.TryGetKeyspace(keyspace, out var present) ? throw new KeyNotFoundException($"there is no keyspace '{keyspace}'")
         : present.FirstIndex > above.Value ? ring
-        : FirstNumbers.FindEarlier(ring, links, topology) is { } earlier
+        : FindEarlier(ReleaseGate.FirstIndex, ring) is { } earlier
             ? throw new ArgumentException($"{earlier} is of an earlier release. Upgrade all silos first")
         : KeyspaceAdmission.FindAbsence(present.Changed, IsUp) is { } absence ? throw new ArgumentException(absence.Detail)
         : WithNew(ring.WithDropped(keyspace, null, time.GetUtcNow()), present.Changed with { FirstIndex = above.Value }));
@@ -128,7 +140,7 @@ internal sealed partial class KeyspaceOrders(
             $"keyspace '{keyspace.Name}' cannot begin above revision {keyspace.FirstIndex}; at most {FirstNumbers.MaxAbove} is allowed")
         : ring.WithKeyspace(keyspace with
         {
-            FirstIndex = FirstNumbers.FindEarlier(ring, links, topology) is null
+            FirstIndex = FindEarlier(ReleaseGate.FirstIndex, ring) is null
                 ? FirstNumbers.IndexAt(ring, keyspace.FirstIndex, time.GetUtcNow())
                 : 0,
         });
@@ -143,7 +155,7 @@ internal sealed partial class KeyspaceOrders(
             {
                 var next = ring.WithChange(keyspace, altered);
                 refusal = altered.TurnsTransactionsOn && ring.TryGetKeyspace(keyspace, out var present) && !present.HasTransactions
-                    && FirstNumbers.FindEarlier(ring, links, topology) is { } earlier
+                    && FindEarlier(ReleaseGate.Transactions, ring) is { } earlier
                     ? EarlierSilos.RefuseTransactions(keyspace, earlier) : null;
                 return refusal is null ? next : ring;
             });
@@ -165,9 +177,9 @@ internal sealed partial class KeyspaceOrders(
 
     /// <summary>Drops a keyspace, so that it can be restored.</summary>
     public Task<WriteResult> DropAsync(string keyspace, ulong? incarnation, RingChange change) => DropAsync(keyspace, "", change, ring =>
-        ring.Members.FirstOrDefault(static member => member.Protocol < SiloTopology.FirstProtocolThatKeepsDropped) is { } earlier
+        FindEarlier(ReleaseGate.KeptDrops, ring) is { } earlier
             ? throw new ArgumentException(
-                $"silo {earlier.Silo} of datacenter {earlier.Datacenter} is of an earlier release. It would erase its data at once. "
+                $"{earlier} is of an earlier release. It would erase its data at once. "
                 + "Upgrade all silos first, or drop the keyspace for good, with --now")
             : ring.WithDropped(keyspace, incarnation, time.GetUtcNow()));
 

@@ -27,7 +27,7 @@ internal sealed class ReplicaMover(
         try
         {
             var ring = await records.GetRingAsync();
-            if (ring.Members.FirstOrDefault(static member => member.Protocol == 0) is { } earlier)
+            if (ReleaseGate.Growth.Ask(ring).Earlier is { } earlier)
             {
                 return Refuse(
                     RejectionReason.PreconditionFailed,

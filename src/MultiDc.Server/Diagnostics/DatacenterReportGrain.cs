@@ -55,7 +55,7 @@ internal sealed class DatacenterReportGrain(
     public async Task<DatacenterHistory> TellHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes, SiloCredential credential)
     {
         var keepsHistory = topology.SilosOf(new(this.GetPrimaryKeyString()))
-            .ToLookup(static silo => silo.Protocol >= SiloTopology.FirstProtocolWithHistory);
+            .ToLookup(static silo => ReleaseGate.History.Admits(silo.Protocol) == true);
         var told = await Task.WhenAll(keepsHistory[true].Select(silo => silos.GetHistoryAsync(silo, marks, wantsSizes)));
         return new([.. told.OfType<SiloHistory>()], [.. keepsHistory[false].Select(static silo => silo.Name)]);
     }

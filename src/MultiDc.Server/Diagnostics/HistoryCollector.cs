@@ -152,7 +152,7 @@ internal sealed partial class HistoryCollector(
         try
         {
             // The gateway of an earlier release cannot even read the call.
-            return link.IsUp && (link is not RemoteClusterLink || link.System?.Protocol >= SiloTopology.FirstProtocolWithHistory)
+            return link.IsUp && (link is not RemoteClusterLink || ReleaseGate.History.Admits(link.System?.Protocol) == true)
                 && link.TryGetGrain<IDatacenterReportGrain>(name, out var grain)
                 ? await grain.TellHistoryAsync(Archive.MarksOf(name), NowMs < Volatile.Read(ref sizesWantedUntilMs), gate.Own)
                     .WaitAsync(CallPatience, time, stoppingToken)

@@ -24,7 +24,7 @@ internal sealed class SystemGrain(IOptions<MultiDcOptions> options, IDatacenterL
     {
         Protocol = SiloTopology.Protocol,
         TakesBundles = !options.Value.ShowCallsToFilters
-            && links.Datacenters.SelectMany(topology.SilosOf).All(static silo => silo.Protocol >= SiloTopology.FirstProtocolWithBundles),
+            && links.Datacenters.SelectMany(topology.SilosOf).All(static silo => ReleaseGate.Bundles.Admits(silo.Protocol) == true),
         PreferredLeaders = [.. options.Value.PreferredLeaderDatacenters.Select(static name => new DatacenterId(name))],
         Open = ports.Describe(),
         Silos = [.. topology.SilosOf(links.Local).Select(static silo => silo.Security).OfType<SiloSecurity>()],

@@ -20,7 +20,7 @@ internal interface IUsageService : IGrainService
     [Alias("GetReport")]
     Task<SiloReport> GetReportAsync(ImmutableArray<ReportMark> marks);
 
-    /// <summary>Only for silos with <see cref="SiloTopology.FirstProtocolWithHistory"/>.</summary>
+    /// <summary>Only for silos with <see cref="ReleaseGate.History"/>.</summary>
     [Alias("GetHistory")]
     Task<SiloHistory> GetHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes);
 }

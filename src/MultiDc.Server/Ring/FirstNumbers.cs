@@ -1,6 +1,4 @@
 using MultiDc.Ring;
-using MultiDc.Routing.Links;
-using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Ring;
 
@@ -33,25 +31,6 @@ internal static class FirstNumbers
         var (clock, known) = (MillisecondsAt(now) * 1000, Math.Max(above, ring.DroppedFirstIndex));
         return clock > known ? clock : known + Gap;
     }
-
-    /// <summary>Names a silo or datacenter of a release that begins every log at zero. Null if there is none.</summary>
-    public static string? FindEarlier(RingSnapshot ring, IDatacenterLinks links, ISiloTopology topology)
-    {
-        if (ring.Members.FirstOrDefault(static member => IsEarlier(member.Protocol)) is { } earlier)
-        {
-            return $"silo {earlier.Silo} of datacenter {earlier.Datacenter}";
-        }
-
-        // At the first start, the ring does not list the other datacenters yet.
-        return links.Datacenters
-            .Where(datacenter => topology.SilosOf(datacenter).Any(static silo => IsEarlier(silo.Protocol))
-                || (ring.Members.All(member => member.Datacenter != datacenter)
-                    && links.TryGetLink(datacenter, out var link) && IsEarlier(link.System?.Protocol)))
-            .Select(static datacenter => $"a silo of datacenter {datacenter}")
-            .FirstOrDefault();
-    }
-
-    private static bool IsEarlier(int? protocol) => protocol < SiloTopology.FirstProtocolWithFirstIndex;
 
     private static ulong MillisecondsAt(DateTimeOffset now) => (ulong)Math.Max(0, (now - Epoch).Ticks / TimeSpan.TicksPerMillisecond);
 }

@@ -38,7 +38,7 @@ internal sealed partial class ReplicaSetChanger(
                 $"there is no datacenter '{unknown}'; there are {string.Join(", ", links.Datacenters.Order())}");
         }
 
-        if (ring.Members.FirstOrDefault(static member => member.Protocol == 0) is { } earlier)
+        if (ReleaseGate.Growth.Ask(ring).Earlier is { } earlier)
         {
             return Refuse(
                 $"silo {earlier.Silo} of datacenter {earlier.Datacenter} is of release 0.1.0, "

@@ -1,0 +1,83 @@
+using MultiDc.Ring;
+
+// These two packages see no internals of others, so they compile this file themselves.
+#if MULTIDC_BACKUP
+namespace MultiDc.Backup;
+#elif MULTIDC_CONSUL
+namespace MultiDc.Consul;
+#else
+namespace MultiDc;
+#endif
+
+/// <summary>The table of features that silos of earlier releases lack.</summary>
+/// <param name="FirstProtocol">The first <see cref="RingMember.Protocol"/> that has the feature.</param>
+internal readonly record struct ReleaseGate(int FirstProtocol)
+{
+    /// <summary>
+    /// Moved replicas, changed replicas and added datacenters. Unknown is as good as yes: the ring lists an earlier silo at once.
+    /// </summary>
+    public static ReleaseGate Growth => new(1);
+
+    /// <summary>Earlier silos would erase dropped keyspaces that can be restored.</summary>
+    public static ReleaseGate KeptDrops => new(2);
+
+    /// <summary>Earlier silos begin every log at zero, and cannot reset a keyspace.</summary>
+    public static ReleaseGate FirstIndex => new(3);
+
+    /// <summary>Earlier silos would create Raft shards instead.</summary>
+    public static ReleaseGate Registers => new(3);
+
+    /// <summary>Earlier silos cannot apply the steps of a transaction.</summary>
+    public static ReleaseGate Transactions => new(3);
+
+    /// <summary>The shards of earlier silos have no clock, so they cannot keep a time to live.</summary>
+    public static ReleaseGate ShardClocks => new(3);
+
+    /// <summary>Earlier silos cannot read owners of leases, or tickets that name their origin.</summary>
+    public static ReleaseGate Owners => new(3);
+
+    /// <summary>The gateway of an earlier silo cannot even pass a bundle on.</summary>
+    public static ReleaseGate Bundles => new(3);
+
+    /// <summary>Earlier silos do not know the calls that ask for history.</summary>
+    public static ReleaseGate History => new(3);
+
+    /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
+    public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;
+
+    /// <summary>Whether all silos that a ring lists have the feature. Unknown if there is no ring, or if it lists none.</summary>
+    public GateAnswer Ask(RingSnapshot? ring)
+    {
+        if (ring is null || ring.Members.IsEmpty)
+        {
+            return GateAnswer.Unknown;
+        }
+
+        foreach (var silo in ring.Members)
+        {
+            if (silo.Protocol < FirstProtocol)
+            {
+                return GateAnswer.No(silo);
+            }
+        }
+
+        return GateAnswer.Yes;
+    }
+}
+
+/// <summary>Yes, no with the silo, or unknown. Whoever goes on without a yes needs another check behind it.</summary>
+internal readonly record struct GateAnswer
+{
+    public static GateAnswer Yes => new() { IsYes = true };
+
+    public static GateAnswer Unknown => default;
+
+    public bool IsYes { get; private init; }
+
+    /// <summary>The first silo that lacks the feature. Null unless the answer is no.</summary>
+    public RingMember? Earlier { get; private init; }
+
+    public bool IsUnknown => !IsYes && Earlier is null;
+
+    public static GateAnswer No(RingMember earlier) => new() { Earlier = earlier };
+}
