@@ -25,7 +25,8 @@ internal sealed class ShardCheck(IDatacenterLinks links, ShardRouter router, Tim
                 .Select(one => $"the acceptor of keyspace {keyspace.Name} in {one.Datacenter} is {one.State ?? "unreachable"}"
                     + (one.State is "joining" or "refused" ? $", and needs 'multidc keyspace rebuild {keyspace.Name}'" : "")),
         ];
-        return (states.Length - problems.Length > states.Length / 2, problems);
+        var running = keyspace.Datacenters.Where((_, at) => states[at] is { State: "running" });
+        return (Majority.Exists([.. running.Select(static datacenter => new PresentMember(datacenter))], states.Length), problems);
     }
 
     /// <summary>Describes the problem of a shard without a leader. Null if it has one.</summary>
@@ -39,21 +40,21 @@ internal sealed class ShardCheck(IDatacenterLinks links, ShardRouter router, Tim
         // Asking for the status does not wake idle replicas.
         var deadline = new Deadline(time, patience);
         var places = keyspace.Places;
-        var asked = places.Select(place =>
-            GetStatusAsync(ReplicaAddress.Of(keyspace.ShardAt(number), place), patience / 2, cancellationToken)).ToList();
-        var (hasLeader, running) = (false, 0);
+        var asked = places.Select(async place => (place.Datacenter, Status: await GetStatusAsync(
+            ReplicaAddress.Of(keyspace.ShardAt(number), place), patience / 2, cancellationToken).ConfigureAwait(false))).ToList();
+        var (hasLeader, running) = (false, new List<PresentMember>());
         while (asked.Count > 0)
         {
             var answered = await Task.WhenAny(asked).ConfigureAwait(false);
             asked.Remove(answered);
-            if (await answered.ConfigureAwait(false) is { State: "running" } status)
+            if (await answered.ConfigureAwait(false) is (var datacenter, { State: "running" } status))
             {
-                running++;
+                running.Add(new(datacenter, IsWitness: status.Role == "Witness"));
                 hasLeader |= status.Role == "Leader";
             }
 
             // A leader that is idle does not notice that it has lost its majority.
-            if (hasLeader && running > places.Length / 2)
+            if (hasLeader && Majority.Exists([.. running], places.Length))
             {
                 return null;
             }

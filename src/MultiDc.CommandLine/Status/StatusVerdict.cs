@@ -81,7 +81,10 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
             [.. replicas.Select(one => AcceptorStatus.Of(ring, one)).OfType<AcceptorStatus>().Where(static one => !one.IsNext)];
         string[] stopped =
         [
-            .. present.GroupBy(static one => one.Keyspace).Where(static all => all.Count(one => one.Runs) <= all.Key.Datacenters.Length / 2)
+            .. present.GroupBy(static one => one.Keyspace)
+                .Where(static all => !Majority.Exists(
+                    [.. all.Where(static one => one.Runs).Select(static one => new PresentMember(one.Address.Datacenter))],
+                    all.Key.Datacenters.Length))
                 .Select(static all => all.Key.Name),
         ];
         if (stopped.Length > 0)
@@ -135,11 +138,9 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
     private static IEnumerable<string> FindWeak(RingSnapshot? ring, ILookup<ShardId, ReplicaStatus> shards)
     {
         // The ring lists the places of its own shard only after they were changed.
-        var places = (ring?.Keyspaces ?? [])
-            .Select(static one => (one.Name, Datacenters: one.Places.Select(static place => place.Datacenter).ToArray()))
-            .Append((ShardId.Ring.Keyspace, [.. shards[ShardId.Ring].Select(static one => AddressOf(one)!.Value.Datacenter)]));
-        return places.Where(static one => one.Item2.CountBy(static at => at).Any(at => 2 * at.Value >= one.Item2.Length))
-            .Select(static one => one.Item1);
+        var groups = (ring?.Keyspaces ?? []).Select(static one => (one.Name, Places: one.Places.ToArray()))
+            .Append((Name: ShardId.Ring.Keyspace, Places: [.. shards[ShardId.Ring].Select(static one => AddressOf(one)!.Value.Place)]));
+        return groups.Where(static one => Majority.FindVitalDatacenter(one.Places) is not null).Select(static one => one.Name);
     }
 
     private static ILookup<ShardId, ReplicaStatus> ByShard(IEnumerable<ReplicaStatus> replicas) =>

@@ -20,11 +20,7 @@ internal static class SurvivalChecks
         : OfDown(facts);
 
     /// <summary>True if the shards cannot survive the loss of a datacenter, whatever runs.</summary>
-    private static bool IsWeak(KeyspaceDescriptor keyspace)
-    {
-        var all = keyspace.Datacenters.Sum(keyspace.ReplicasIn);
-        return keyspace.Datacenters.Any(datacenter => all - keyspace.ReplicasIn(datacenter) <= all / 2);
-    }
+    private static bool IsWeak(KeyspaceDescriptor keyspace) => Majority.FindVitalDatacenter(keyspace.Places) is not null;
 
     /// <summary>The datacenters that do not answer, without what follows from it.</summary>
     private static IEnumerable<Finding> OfDown(SystemFacts facts)

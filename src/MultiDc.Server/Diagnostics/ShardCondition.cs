@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using MultiDc.Ring;
 using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Diagnostics;
@@ -135,7 +136,6 @@ internal sealed record ShardCondition
     private bool HasMajority(ShardPicture shard)
     {
         var voters = Voters > 0 ? Voters : shard.Replicas.Count + Lost.Count;
-        return shard.Replicas.Any(candidate => CanLead(candidate) && voters / 2 < shard.Replicas.Count(
-            other => other.Is(GroupPart.Voter) && !shard.Cuts.Contains((candidate.Datacenter, other.Datacenter))));
+        return Majority.Exists([.. shard.Replicas.Select(static one => one.AsMember())], voters, cuts: shard.Cuts);
     }
 }

@@ -110,10 +110,9 @@ internal sealed record SurvivalVerdict(bool Survives, ImmutableArray<string> Rea
     private static string? DescribeWeakness(KeyspaceDescriptor keyspace)
     {
         var all = keyspace.Datacenters.Sum(keyspace.ReplicasIn);
-        var heavy = keyspace.Datacenters.FirstOrDefault(datacenter => all - keyspace.ReplicasIn(datacenter) <= all / 2);
         return keyspace.Datacenters.Length < 3
                 ? $"has replicas in {Count(keyspace.Datacenters.Length, "datacenter")}, and needs three to survive the loss of one"
-            : heavy.Value is not null
+            : Majority.FindVitalDatacenter(keyspace.Places) is { } heavy
                 ? $"has {keyspace.ReplicasIn(heavy)} of {all} replicas in {heavy}, so no majority would remain without it"
             : null;
     }

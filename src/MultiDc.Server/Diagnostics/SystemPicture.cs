@@ -208,8 +208,8 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
     {
         if (HasRegisters)
         {
-            DatacenterId[] left = [.. Acceptors.Where(datacenter => datacenter != lost)];
-            return left.Any(proposer => left.Count(other => !Cuts.Contains((proposer, other))) > Keyspace!.Datacenters.Length / 2);
+            var left = Acceptors.Where(datacenter => datacenter != lost).Select(static datacenter => new PresentMember(datacenter));
+            return Majority.Exists([.. left], Keyspace!.Datacenters.Length, cuts: Cuts);
         }
 
         if (Leader is not { Report: var group })
@@ -217,28 +217,17 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
             return false;
         }
 
-        foreach (var candidate in Replicas)
+        // No LINQ: each look asks this for every shard and datacenter.
+        var (present, count) = (new PresentMember[Replicas.Count], 0);
+        foreach (var one in Replicas)
         {
-            if (IsLeft(candidate) && candidate.Is(GroupPart.Voter) && !candidate.Is(GroupPart.Witness))
+            if (IsLeft(one))
             {
-                var (voters, formerVoters) = (0, 0);
-                foreach (var other in Replicas)
-                {
-                    if (IsLeft(other) && (Cuts.Count == 0 || !Cuts.Contains((candidate.Datacenter, other.Datacenter))))
-                    {
-                        voters += other.Is(GroupPart.Voter) ? 1 : 0;
-                        formerVoters += other.Is(GroupPart.FormerVoter) ? 1 : 0;
-                    }
-                }
-
-                if (voters > group.Voters / 2 && (group.FormerVoters == 0 || formerVoters > group.FormerVoters / 2))
-                {
-                    return true;
-                }
+                present[count++] = one.AsMember();
             }
         }
 
-        return false;
+        return Majority.Exists(present.AsSpan(0, count), group.Voters, group.FormerVoters, Cuts);
 
         bool IsLeft(ReplicaPicture replica) =>
             replica.Datacenter != lost && replica.Is(GroupPart.HasLeader) && (lost is null || !IsBehind(replica));
@@ -309,4 +298,6 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
 internal sealed record ReplicaPicture(DatacenterId Datacenter, string Silo, ReplicaReport Report)
 {
     public bool Is(GroupPart part) => (Report.Part & part) != 0;
+
+    public PresentMember AsMember() => new(Datacenter, Is(GroupPart.Witness), Is(GroupPart.Voter), Is(GroupPart.FormerVoter));
 }
