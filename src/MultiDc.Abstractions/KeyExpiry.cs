@@ -13,16 +13,11 @@ internal static class KeyExpiry
     /// <summary>The longest time to live. Part of the replicated contract.</summary>
     public static readonly TimeSpan MaxLength = TimeSpan.FromDays(366);
 
-    private const int FirstProtocol = 3;
     private const int KindShift = 60;
     private const ulong MillisecondsMask = (1UL << KindShift) - 1;
     private const ulong LengthKind = 2;
     private const ulong LengthIfAbsentKind = 3;
     private const ulong DeadlineKind = 4;
-
-    /// <summary>True if the ring lists silos, and the shards of all of them have a clock.</summary>
-    public static bool IsKnownToAll(Ring.RingSnapshot? ring) =>
-        ring?.Members is { IsEmpty: false } silos && silos.All(static silo => silo.Protocol >= FirstProtocol);
 
     /// <summary>For a put: the key ends after this time.</summary>
     /// <param name="length">The time.</param>

@@ -53,9 +53,10 @@ internal sealed class ClientRequests(
 
     public async Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request)
     {
-        var applied = await ProposeAsync(OpenSessionCommand.Instance, await WaitForLeaderAsync(request.Timeout, isWrite: true));
-        CountFailures(IsFailure(applied.Result) ? 1 : 0);
-        return new(applied.Session, applied.Result);
+        var left = await WaitForLeaderAsync(request.Timeout, isWrite: true);
+        var reply = activation.Running is { } replica ? await replica.Transactions.OpenSessionAsync(left) : new(null, NotServed);
+        CountFailures(IsFailure(reply.Outcome) ? 1 : 0);
+        return reply;
     }
 
     public async Task<WriteResult> WriteAsync(WriteRequest request)
@@ -63,20 +64,14 @@ internal sealed class ClientRequests(
         // Wait first: only a leader knows whether the shard is full.
         var startedAt = time.GetTimestamp();
         var left = await WaitForLeaderAsync(request.Timeout, isWrite: true);
-        var refusal = RefusalOf(request);
-        if (refusal is { MustWait: false })
+        if (RefusalOf(request) is { } refusal)
         {
             return refusal;
         }
 
-        var command = CommandOf(request, request.Ticket);
-        var result = refusal ?? (await ProposeAsync(command, left, TraceOf(request))).Result;
-        if (result is Rejected { MustWait: true } && activation.Running is { } replica)
-        {
-            result = await replica.Transactions.WaitAndWriteAsync(
-                command, request.Timeout - time.GetElapsedTime(startedAt), refusal is null ? null : TraceOf(request));
-        }
-
+        var result = activation.Running is { } replica
+            ? await replica.Transactions.WriteAsync(CommandOf(request, request.Ticket), isAlone: true, left, TraceOf(request))
+            : NotServed;
         if (CountsRequests && IsAnswer(result) && request.Operation is not TransactionStep)
         {
             metrics.AnsweredWrites(1, time.GetElapsedTime(startedAt));
@@ -98,7 +93,7 @@ internal sealed class ClientRequests(
         var shortest = writes.Min(static write => write.Timeout);
         var waited = shortest - await WaitForLeaderAsync(shortest, isWrite: true);
         var decisions = new WriteDecisions(writes.Length);
-        var refusals = Array.ConvertAll(writes, RefusalOf);
+        var refusals = Array.ConvertAll(writes, RefusalInSharedCall);
         var commands = writes.Where((_, i) => refusals[i] is null).Select(write => CommandOf(write, request.Ticket)).ToArray();
         var payloads = KeyValueCommandCodec.Encode(commands);
         var target = Pump;
@@ -127,7 +122,7 @@ internal sealed class ClientRequests(
             // The writes that are not decided yet get this as their result.
         }
 
-        WriteResult[] results = [.. writes.Select((write, i) => decisions.Of(i) ?? NotCommittedWithin(write.Timeout))];
+        WriteResult[] results = [.. writes.Select((write, i) => decisions.Of(i) ?? ShardTransactions.NotCommittedWithin(write.Timeout))];
         if (CountsRequests && writes[0].Operation is not TransactionStep)
         {
             metrics.AnsweredWrites(results.Count(IsAnswer), time.GetElapsedTime(startedAt));
@@ -139,19 +134,11 @@ internal sealed class ClientRequests(
 
     public Task<ScanReply> ScanAsync(ScanRequest request)
     {
-        if (request.Cut == CutStep.Pause && Pump is { Status.Role: RaftRole.Leader } leader)
-        {
-            leader.Pause.Begin();
-        }
-        else if (request.Cut == CutStep.Resume)
-        {
-            Pump?.Pause.End();
-        }
-
+        activation.Running?.Transactions.Reads.PauseOrResume(request.Cut);
         return ReadAsync(
-            (held, state) => KeyValueReader.IsLook(request) ? new(held.Look(state)) : held.ScanAsync(state, request),
+            (held, state) => held.ScanAsync(state, request),
             static rejected => new ScanReply([], false, rejected),
-            (held, page, left) => page.Rejection is { MustWait: true } ? held.WaitAndScanAsync(request, left) : null,
+            (held, page, left) => held.WaitIfPageIsHeldAsync(page, request, left),
             request.Timeout);
     }
 
@@ -160,7 +147,7 @@ internal sealed class ClientRequests(
         : ReadAsync(
             (held, state) => GetAsync(held, state, request),
             static rejected => rejected,
-            (held, result, left) => result is ReadRejected { MustWait: true } ? WaitAndGetAsync(held, request, left) : null,
+            (held, result, left) => WaitIfHeldAsync(held, request, result, left),
             request.Timeout,
             [request]);
 
@@ -202,7 +189,7 @@ internal sealed class ClientRequests(
                 return [.. results];
             },
             rejected => [.. Enumerable.Repeat(rejected, reads.Length)],
-            mayWait ? (held, results, left) => WaitAndGetAsync(held, reads, results, left) : null,
+            mayWait ? (held, results, left) => WaitIfHeldAsync(held, reads, results, left) : null,
             reads.Max(static read => read.Timeout),
             reads);
     }
@@ -213,19 +200,15 @@ internal sealed class ClientRequests(
     private ValueTask<ReadResult> GetAsync(HeldReads held, IReplicaState state, Grains.ReadRequest request) =>
         held.GetAsync(state, request.Key, TimeSpan.Zero, address.Datacenter, ReadLevelKind.Linearizable);
 
-    private Task<ReadResult> WaitAndGetAsync(HeldReads held, Grains.ReadRequest request, TimeSpan left) =>
-        held.WaitAndGetAsync(request.Key, TimeSpan.Zero, address.Datacenter, ReadLevelKind.Linearizable, left);
+    private ValueTask<ReadResult> WaitIfHeldAsync(HeldReads held, Grains.ReadRequest request, ReadResult result, TimeSpan left) =>
+        held.WaitIfHeldAsync(result, request.Key, TimeSpan.Zero, address.Datacenter, ReadLevelKind.Linearizable, left);
 
-    private async Task<ReadResult[]> WaitAndGetAsync(HeldReads held, Grains.ReadRequest[] reads, ReadResult[] results, TimeSpan left)
+    private async ValueTask<ReadResult[]> WaitIfHeldAsync(HeldReads held, Grains.ReadRequest[] reads, ReadResult[] results, TimeSpan left)
     {
         var (limit, bytes, count) = (new TimeLimit(time, left), 0L, 0);
         for (; count < results.Length && bytes < MaxReplyBytesOfPart; count++)
         {
-            if (results[count] is ReadRejected { MustWait: true })
-            {
-                results[count] = await WaitAndGetAsync(held, reads[count], limit.Left);
-            }
-
+            results[count] = await WaitIfHeldAsync(held, reads[count], results[count], limit.Left);
             bytes += BytesOf(results[count]);
         }
 
@@ -241,46 +224,29 @@ internal sealed class ClientRequests(
         request.Operation is GrantLeaseOperation grant ? owners.WithOwner(grant, address.Shard, ticket) : request.Operation)
     {
         // Without the clock the write finds no such lease, on silos of every release.
-        ClockMilliseconds = KeyExpiry.IsUsedBy(request.Operation.Content) && KeyExpiry.IsKnownToAll(policies.Ring) ? 0 : null,
+        ClockMilliseconds = KeyExpiry.IsUsedBy(request.Operation.Content) && ReleaseGate.ShardClocks.Ask(policies.Ring).IsYes ? 0 : null,
     };
 
     private WriteTrace? TraceOf(WriteRequest request) => WriteTrace.Begin(request.TraceParent, address, time);
 
-    private static Unknown NotCommittedWithin(TimeSpan timeout) => new($"not committed within {timeout.TotalMilliseconds:0} ms");
+    private Rejected? RefusalInSharedCall(WriteRequest request) => RefusalOf(request)
+        ?? (activation.Running is { } here ? ShardTransactions.RefusalInSharedCall(here.Transactions.Route(request.Operation)) : null);
 
     private Rejected? RefusalOf(WriteRequest request) =>
-        (request.Operation is FinishOperation or AskOperation ? null : RefusalOf(request.Operation?.Content!))
-            ?? activation.Running?.Transactions.Screen(request.Operation!);
+        request.Operation is FinishOperation or AskOperation ? null : RefusalOf(request.Operation?.Content!);
 
     private Rejected? RefusalOf(WriteOperation operation) =>
         (OperationLimits.DescribeProblem(operation) ?? policies.DescribeProblem(address.Shard.Keyspace, operation)) is { } problem
             ? new(RejectionReason.InvalidArgument, problem)
         : DescribeOverQuota(operation) is { } full ? new(RejectionReason.QuotaExceeded, full)
-        : KeyExpiry.IsUsedBy(operation) && policies.Ring.Members.IsEmpty
+        : KeyExpiry.IsUsedBy(operation) && ReleaseGate.ShardClocks.Ask(policies.Ring).IsUnknown
             ? new(RejectionReason.NotReady, "this silo does not know yet whether all silos can keep a time to live")
         : null;
 
-    private async Task<ApplyResult> ProposeAsync(KeyValueCommand command, TimeSpan timeout, WriteTrace? trace = null)
-    {
-        if (Pump is not { } target)
-        {
-            return new(NotServed);
-        }
-
-        try
-        {
-            return await target.ProposeAsync(KeyValueCommandCodec.Encode(command), timeout, trace).WaitAsync(timeout, time);
-        }
-        catch (TimeoutException)
-        {
-            return new(NotCommittedWithin(timeout));
-        }
-    }
-
-    // "wait" completes a reply that has met a transaction, and returns null for any other.
+    // "wait" completes a reply that has met a transaction, and returns any other as it is.
     private async Task<TReply> ReadAsync<TReply>(
         Func<HeldReads, IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse,
-        Func<HeldReads, TReply, TimeSpan, Task<TReply>?>? wait, TimeSpan timeout, Grains.ReadRequest[]? gets = null)
+        Func<HeldReads, TReply, TimeSpan, ValueTask<TReply>>? wait, TimeSpan timeout, Grains.ReadRequest[]? gets = null)
     {
         var (startedAt, isRefused) = (time.GetTimestamp(), false);
         var left = await WaitForLeaderAsync(timeout, isWrite: false);
@@ -304,7 +270,7 @@ internal sealed class ClientRequests(
             }
 
             var reply = await target.ReadAsync(state => read(held, state), Refuse, left).WaitAsync(left, time);
-            return wait?.Invoke(held, reply, timeout - time.GetElapsedTime(startedAt)) is { } waiting ? await waiting : reply;
+            return wait is null ? reply : await wait(held, reply, timeout - time.GetElapsedTime(startedAt));
         }
         catch (TimeoutException)
         {

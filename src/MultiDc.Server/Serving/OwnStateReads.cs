@@ -173,22 +173,9 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
     }
 
     // Null if the state is older.
-    private async Task<ReadResult?> ReadOwnAsync(
-        RunningReplica replica, ReadOnlyMemory<byte> key, LogIndex atLeast, ReadLevelKind level, TimeSpan? staleness, TimeSpan left)
-    {
-        if (replica.Pump.ReadsFromDisk)
-        {
-            await replica.Pump.ReadAheadAsync([key]);
-        }
-
-        var held = replica.Transactions.Reads;
-        var result = await replica.Pump.ReadOwnStateAsync<ReadResult?>(
-            async state => state.Applied < atLeast ? null : await held.GetAsync(state, key, staleness, address.Datacenter, level),
-            static rejected => rejected);
-        return result is ReadRejected { MustWait: true }
-            ? await held.WaitAndGetAsync(key, staleness, address.Datacenter, level, left)
-            : result;
-    }
+    private Task<ReadResult?> ReadOwnAsync(
+        RunningReplica replica, ReadOnlyMemory<byte> key, LogIndex atLeast, ReadLevelKind level, TimeSpan? staleness, TimeSpan left) =>
+        replica.Transactions.Reads.GetOwnAsync(key, atLeast, staleness, address.Datacenter, level, left);
 
     // A read that accepts any age waits only for the replica, not for the leader.
     private ReadRejected NotInTime(RunningReplica replica, StaleReadRequest request) => request.MaxStaleness is { } max

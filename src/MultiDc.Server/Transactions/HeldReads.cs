@@ -17,18 +17,41 @@ internal sealed class HeldReads(TransactionSetup setup, TransactionWaits waiting
     public static string DescribeWait(Intent holder) =>
         $"a transaction holds a key, and has not ended in time. Shard {holder.Attempt.Decider} decides it, and needs a majority for that";
 
-    /// <summary>Reads a key from a state that is fresh enough, or says that it must wait for <see cref="WaitAndGetAsync"/>.</summary>
+    /// <summary>Reads a key from a state that is fresh enough, or says that it must wait for <see cref="WaitIfHeldAsync"/>.</summary>
     public async ValueTask<ReadResult> GetAsync(
         IReplicaState state, ReadOnlyMemory<byte> key, TimeSpan? staleness, DatacenterId datacenter, ReadLevelKind level) =>
         level != ReadLevelKind.Local && Open.FindWriter(key) is not null
             ? Held
             : new ReadServed(await KeyValueReader.GetAsync(state, key), new(state.Applied.Value), staleness, datacenter, level);
 
+    /// <summary>Reads a key from the replica's own state, and waits if it is held. Null if the state is older than the index.</summary>
+    public async Task<ReadResult?> GetOwnAsync(
+        ReadOnlyMemory<byte> key, LogIndex atLeast, TimeSpan? staleness, DatacenterId datacenter, ReadLevelKind level, TimeSpan timeout)
+    {
+        var begunAt = setup.Time.GetTimestamp();
+        if (setup.Pump.ReadsFromDisk)
+        {
+            await setup.Pump.ReadAheadAsync([key]);
+        }
+
+        var result = await setup.Pump.ReadOwnStateAsync<ReadResult?>(
+            async state => state.Applied < atLeast ? null : await GetAsync(state, key, staleness, datacenter, level),
+            static rejected => rejected);
+        return result is null ? null
+            : await WaitIfHeldAsync(result, key, staleness, datacenter, level, timeout - setup.Time.GetElapsedTime(begunAt));
+    }
+
+    /// <summary>Completes a result of <see cref="GetAsync"/>.</summary>
+    public async ValueTask<ReadResult> WaitIfHeldAsync(
+        ReadResult result, ReadOnlyMemory<byte> key, TimeSpan? staleness, DatacenterId datacenter, ReadLevelKind level, TimeSpan timeout) =>
+        result is ReadRejected { MustWait: true } ? await WaitAndGetAsync(key, staleness, datacenter, level, timeout) : result;
+
     /// <summary>Waits for the intent that writes the key now, and reads the key then.</summary>
-    public async Task<ReadResult> WaitAndGetAsync(
+    private async Task<ReadResult> WaitAndGetAsync(
         ReadOnlyMemory<byte> key, TimeSpan? staleness, DatacenterId datacenter, ReadLevelKind level, TimeSpan timeout)
     {
         var limit = new TimeLimit(setup.Time, timeout);
+        setup.OnWait?.Invoke(WaitingRequest.Get);
         using var place = waiting.TryEnter(key.Length);
         if (place is null)
         {
@@ -65,13 +88,33 @@ internal sealed class HeldReads(TransactionSetup setup, TransactionWaits waiting
         }
     }
 
-    /// <summary>Reads a page from a fresh state, or says that it must wait for <see cref="WaitAndScanAsync"/>.</summary>
-    public async ValueTask<ScanReply> ScanAsync(IReplicaState state, ScanRequest request) => (await ReadPageAsync(state, request)).Page;
+    /// <summary>Begins or ends the pause of writes that a scan asks for. It comes before the scan reads.</summary>
+    public void PauseOrResume(CutStep step)
+    {
+        if (step == CutStep.Pause && setup.Pump.Status.Role == RaftRole.Leader)
+        {
+            setup.Pump.Pause.Begin();
+        }
+        else if (step == CutStep.Resume)
+        {
+            setup.Pump.Pause.End();
+        }
+    }
+
+    /// <summary>Reads a page or one look of a <see cref="Cut"/> from a fresh state, or says that it must wait.</summary>
+    public async ValueTask<ScanReply> ScanAsync(IReplicaState state, ScanRequest request) => KeyValueReader.IsLook(request)
+        ? KeyValueReader.Look(state, Open, setup.Pump.LastChange)
+        : (await ReadPageAsync(state, request)).Page;
+
+    /// <summary>Completes a result of <see cref="ScanAsync"/>.</summary>
+    public ValueTask<ScanReply> WaitIfPageIsHeldAsync(ScanReply page, ScanRequest request, TimeSpan timeout) =>
+        page.Rejection is { MustWait: true } ? new(WaitAndScanAsync(request, timeout)) : new(page);
 
     /// <summary>Waits until no intent is before the first key of the page, and reads it then.</summary>
-    public async Task<ScanReply> WaitAndScanAsync(ScanRequest request, TimeSpan timeout)
+    private async Task<ScanReply> WaitAndScanAsync(ScanRequest request, TimeSpan timeout)
     {
         var limit = new TimeLimit(setup.Time, timeout);
+        setup.OnWait?.Invoke(WaitingRequest.Scan);
         using var place = waiting.TryEnter(request.Prefix.Length);
         while (place is not null)
         {
@@ -96,9 +139,6 @@ internal sealed class HeldReads(TransactionSetup setup, TransactionWaits waiting
 
         return new([], false, new(RejectionReason.Overloaded, waiting.Refusal));
     }
-
-    /// <summary>One look of a <see cref="Cut"/>, at a fresh state.</summary>
-    public ScanReply Look(IReplicaState state) => KeyValueReader.Look(state, Open, setup.Pump.LastChange);
 
     private static ReadRejected NotRead => new(RejectionReason.Unavailable, "the replica did not read in time, after a transaction");
 

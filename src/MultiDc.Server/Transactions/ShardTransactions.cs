@@ -6,9 +6,9 @@ using MultiDc.Server.StateMachine;
 namespace MultiDc.Server.Transactions;
 
 /// <summary>
-/// The writes of a replica beside transactions. A write is first proposed like any other, unless <see cref="Screen"/> refuses it. If its
-/// result says that it must wait, <see cref="WaitAndWriteAsync"/> takes over. Only a call with one request does that: in a shared call
-/// it would delay the others. Plain classes: they run on the caller's scheduler, so the simulator runs them unchanged.
+/// The writes of a replica beside transactions. <see cref="Route"/> decides, and <see cref="WriteAsync"/> acts. Only a call with one
+/// request waits or coordinates: in a shared call it would delay the others. Plain classes: they run on the caller's scheduler, so the
+/// simulator runs them unchanged.
 /// </summary>
 internal sealed class ShardTransactions
 {
@@ -33,38 +33,118 @@ internal sealed class ShardTransactions
 
     public HeldReads Reads { get; }
 
-    /// <summary>Why a well-formed write must not be proposed now. Null: hand it to the pump, which may refuse it too.</summary>
-    public Rejected? Screen(WriteOperation operation) => operation switch
+    public static Unknown NotCommittedWithin(TimeSpan timeout) => new($"not committed within {timeout.TotalMilliseconds:0} ms");
+
+    /// <summary>The answer to a write in a shared call. Null: propose it. <see cref="Rejected.MustWait"/> brings it back alone.</summary>
+    public static Rejected? RefusalInSharedCall(WriteRoute route) => route switch
+    {
+        WriteRoute.Propose => null,
+        WriteRoute.Refuse => Busy,
+        _ => KeyValueStateMachine.Held,
+    };
+
+    /// <summary>Decides on a well-formed write. Ask once for each: steps of transactions make and end their reservations here.</summary>
+    public WriteRoute Route(WriteOperation operation) => operation switch
     {
         // A question is logged behind the attempt's own entry, if there ever is one. So its answer is final.
-        AskOperation ask => coordinator.IsPreparing(ask.Attempt) ? Busy : null,
-        BatchOperation { SpansShards: true } => KeyValueStateMachine.Held,
+        AskOperation ask => coordinator.IsPreparing(ask.Attempt) ? WriteRoute.Refuse : WriteRoute.Propose,
+        BatchOperation { SpansShards: true } => WriteRoute.Coordinate,
         FinishOperation finish => EndReservations(finish),
 
         // The rest only saves log entries, or is fair to those who wait. The state machine decides.
-        _ when !(pump.Open.HasIntents || pump.Pause.IsOn || operation is PrepareOperation) || pump.Status.Role != RaftRole.Leader => null,
-        PrepareOperation prepare => HasItsTurn(prepare) ? null : Busy,
-        _ => IsPaused(operation) || pump.Open.FindHolders(KeyUse.Of(operation)).Length > 0 ? KeyValueStateMachine.Held : null,
+        _ when !(pump.Open.HasIntents || pump.Pause.IsOn || operation is PrepareOperation) || pump.Status.Role != RaftRole.Leader =>
+            WriteRoute.Propose,
+        PrepareOperation prepare => HasItsTurn(prepare) ? WriteRoute.Propose : WriteRoute.Refuse,
+        _ => IsPaused(operation) || pump.Open.FindHolders(KeyUse.Of(operation)).Length > 0 ? WriteRoute.Wait : WriteRoute.Propose,
     };
 
-    /// <summary>Coordinates a batch over several shards, or lets another write wait for its keys and proposes it then.</summary>
-    public async Task<WriteResult> WaitAndWriteAsync(WriteCommand command, TimeSpan timeout, WriteTrace? trace = null)
+    public async Task<OpenSessionReply> OpenSessionAsync(TimeSpan timeout)
     {
-        var limit = new TimeLimit(setup.Time, timeout);
-        if (pump.Status is { Role: not RaftRole.Leader } status)
+        try
         {
-            // The pump has not seen this request. A silent group would not notice the loss of its leader.
-            pump.Wake();
-            return Rejected.By(RejectionReason.NotLeader, "this replica does not lead", status.Leader?.Seat());
+            var applied = await ProposeAsync(OpenSessionCommand.Instance, timeout, trace: null);
+            return new(applied.Session, applied.Result);
+        }
+        catch (TimeoutException)
+        {
+            return new(null, NotCommittedWithin(timeout));
+        }
+    }
+
+    /// <summary>Takes a well-formed write along its route. It waits or coordinates only if it is alone in its call.</summary>
+    public async Task<WriteResult> WriteAsync(WriteCommand command, bool isAlone, TimeSpan timeout, WriteTrace? trace = null)
+    {
+        var begunAt = setup.Time.GetTimestamp();
+        var route = Route(command.Operation);
+        if (!isAlone && RefusalInSharedCall(route) is { } refusal)
+        {
+            return refusal;
+        }
+
+        switch (route)
+        {
+            case WriteRoute.Refuse:
+                return Busy;
+            case WriteRoute.Coordinate:
+                return await CoordinateAsync(command, (BatchOperation)command.Operation, new(setup.Time, timeout), trace);
+            case WriteRoute.Wait:
+                return await WaitAndWriteAsync(command, new(setup.Time, timeout), trace);
+        }
+
+        WriteResult result;
+        try
+        {
+            result = (await ProposeAsync(command, timeout, trace)).Result;
+        }
+        catch (TimeoutException)
+        {
+            return NotCommittedWithin(timeout);
+        }
+
+        // An intent may have come before it in the log. The trace has ended with that answer.
+        return isAlone && result is Rejected { MustWait: true }
+            ? await WaitAndWriteAsync(command, new(setup.Time, timeout - setup.Time.GetElapsedTime(begunAt)), trace: null)
+            : result;
+    }
+
+    // Not async, which would cost each write an allocation. So the callers catch the timeout.
+    private Task<ApplyResult> ProposeAsync(KeyValueCommand command, TimeSpan timeout, WriteTrace? trace) =>
+        setup.AwaitProposal(pump.ProposeAsync(KeyValueCommandCodec.Encode(command), timeout, trace), timeout, setup.Time);
+
+    private Rejected? RefuseUnlessLeader()
+    {
+        var status = pump.Status;
+        if (status.Role == RaftRole.Leader)
+        {
+            return null;
+        }
+
+        // The pump has not seen this request. A silent group would not notice the loss of its leader.
+        pump.Wake();
+        return Rejected.By(RejectionReason.NotLeader, "this replica does not lead", status.Leader?.Seat());
+    }
+
+    private async Task<WriteResult> WaitAndWriteAsync(WriteCommand command, TimeLimit limit, WriteTrace? trace)
+    {
+        setup.OnWait?.Invoke(WaitingRequest.Write);
+        if (RefuseUnlessLeader() is { } notLeader)
+        {
+            return notLeader;
         }
 
         using var place = waiting.TryEnter(OperationLimits.BytesOf(command.Operation));
-        if (command.Operation is not BatchOperation { SpansShards: true } batch)
+        return place is null
+            ? new Rejected(RejectionReason.Overloaded, waiting.Refusal) : await WriteWhenFreeAsync(command, place, limit, trace);
+    }
+
+    private async Task<WriteResult> CoordinateAsync(WriteCommand command, BatchOperation batch, TimeLimit limit, WriteTrace? trace)
+    {
+        if (RefuseUnlessLeader() is { } notLeader)
         {
-            return place is null
-                ? new Rejected(RejectionReason.Overloaded, waiting.Refusal) : await WriteAsync(command, place, limit, trace);
+            return notLeader;
         }
 
+        using var place = waiting.TryEnter(OperationLimits.BytesOf(batch));
         if (setup.Calls.Keyspace is not { HasTransactions: true } keyspace)
         {
             return new Rejected(RejectionReason.NotReady, "this silo does not know yet that the keyspace has transactions");
@@ -109,21 +189,22 @@ internal sealed class ShardTransactions
     }
 
     // A finish is never refused. After an abort, the next attempt needs the keys.
-    private Rejected? EndReservations(FinishOperation finish)
+    private WriteRoute EndReservations(FinishOperation finish)
     {
         if (finish.IsCommit)
         {
             reservations.End(finish.Attempt);
         }
 
-        return null;
+        return WriteRoute.Propose;
     }
 
     // Renewals go on, so that a pause costs nobody his lock.
     private bool IsPaused(WriteOperation operation) =>
         pump.Pause.IsOn && operation is not (TransactionStep or KeepAliveOperation or GrantLeaseOperation);
 
-    private async Task<WriteResult> WriteAsync(WriteCommand command, TransactionWaits.Place place, TimeLimit limit, WriteTrace? trace)
+    private async Task<WriteResult> WriteWhenFreeAsync(
+        WriteCommand command, TransactionWaits.Place place, TimeLimit limit, WriteTrace? trace)
     {
         while (true)
         {

@@ -1,5 +1,6 @@
 using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
+using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Transactions;
 
@@ -13,4 +14,22 @@ namespace MultiDc.Server.Transactions;
 /// <param name="Metrics">Counts attempts, waits and intents.</param>
 internal sealed record TransactionSetup(
     int Shard, ReplicaPump Pump, ITransactionCalls Calls, TransactionBudget Budget, TimeProvider Time, Func<double> Jitter,
-    ReplicaMetrics Metrics);
+    ReplicaMetrics Metrics)
+{
+    /// <summary>
+    /// Waits for a proposal, or throws a <see cref="TimeoutException"/>. The simulator replaces it, because it has no thread pool.
+    /// </summary>
+    public Func<Task<ApplyResult>, TimeSpan, TimeProvider, Task<ApplyResult>> AwaitProposal { get; init; } =
+        static (proposing, timeout, time) => proposing.WaitAsync(timeout, time);
+
+    /// <summary>Hears of each request that must wait. The simulator checks that its runs reach all kinds.</summary>
+    public Action<WaitingRequest>? OnWait { get; init; }
+}
+
+/// <summary>The kinds of requests that wait for transactions.</summary>
+internal enum WaitingRequest
+{
+    Write,
+    Get,
+    Scan,
+}

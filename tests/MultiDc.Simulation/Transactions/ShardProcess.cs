@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using MultiDc.Grains;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
@@ -41,6 +42,11 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
 
     public void Run(Func<Task> work) =>
         _ = Task.Factory.StartNew(() => world.WatchAsync(work), CancellationToken.None, TaskCreationOptions.DenyChildAttach, scheduler);
+
+    public Task<OpenSessionReply> OpenSessionAsync(TimeSpan timeout) => transactions!.OpenSessionAsync(timeout);
+
+    public Task<WriteResult> WriteAsync(WriteCommand write, bool isAlone, TimeSpan timeout) => transactions!.WriteAsync(
+        write with { ClockMilliseconds = KeyExpiry.IsUsedBy(write.Operation.Content) ? 0 : null }, isAlone, timeout);
 
     public void Pause() => scheduler.Pause();
 
@@ -121,7 +127,17 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
             AskAboutLeases = AskAboutLeasesAsync,
         });
         transactions = new(
-            new(Replica.Shard, pump, Router, new(plan.BudgetBytes), Replica.Clock, world.Random.NextFraction, world.Metrics));
+            new(Replica.Shard, pump, Router, new(plan.BudgetBytes), Replica.Clock, world.Random.NextFraction, world.Metrics)
+            {
+                AwaitProposal = static async (proposing, timeout, time) =>
+                    await new TimeLimit(time, timeout).WaitAsync(proposing, timeout) ? await proposing : throw new TimeoutException(),
+                OnWait = request => world.Counts.Hit(request switch
+                {
+                    WaitingRequest.Write => TransactionEvent.WriteWaited,
+                    WaitingRequest.Get => TransactionEvent.GetWaited,
+                    _ => TransactionEvent.ScanWaited,
+                }),
+            });
 
         // The pump's own task would end a WaitAsync on the thread pool.
         freshness = new(AskLeaderAsync, async index => await Pump.WaitUntilAppliedAsync(index, 2 * PeerPatience), Replica.Clock);
