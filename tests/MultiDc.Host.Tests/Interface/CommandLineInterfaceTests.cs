@@ -1,6 +1,5 @@
 using System.CommandLine;
 using MultiDc.CommandLine;
-using MultiDc.Host.Tests.Examples;
 
 namespace MultiDc.Host.Tests.Interface;
 

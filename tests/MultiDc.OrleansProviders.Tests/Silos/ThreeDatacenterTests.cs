@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
-
 using static MultiDc.OrleansProviders.Tests.Support.Given;
 
 namespace MultiDc.OrleansProviders.Tests.Silos;
