@@ -31,8 +31,9 @@ internal sealed partial class ReplicaUpkeep(
             return Task.CompletedTask;
         }
 
-        // They have ended. If their keyspace is restored, they must be called again.
-        foreach (var replica in ring.DroppedKeyspaces.SelectMany(dropped => ReplicasHere(dropped.Keyspace)))
+        // These may have ended. If their keyspace is restored, or gets a replica back that it gave up, they must be called again.
+        var changing = ring.AllGroups.Where(static keyspace => keyspace.IsChangingReplicas);
+        foreach (var replica in ring.DroppedKeyspaces.Select(static dropped => dropped.Keyspace).Concat(changing).SelectMany(ReplicasHere))
         {
             waker.Forget(replica);
         }

@@ -83,6 +83,13 @@ internal sealed partial class RingRefresher(
         if (outcome is not Applied)
         {
             LogNotRefreshed(logger, links.Local, outcome);
+
+            // The ring's shard may have got replicas of which only their own silos know.
+            if (await stores.GetNewestRingAsync(silos) is { RingShard: { } own } newest
+                && !own.Equals(view.Ring.RingShard))
+            {
+                view.Learn(newest);
+            }
         }
     }
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using MultiDc.Ring;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas.Placement;
@@ -50,8 +49,8 @@ internal sealed partial class ReplicaActivation(
     /// <summary>True if the keyspace can still be restored, so that the replica may run here again.</summary>
     public bool MayReturn => !policies.Ring.HasErased(address.Shard.Keyspace);
 
-    /// <summary>The newest ring that this silo knows.</summary>
-    public RingVersion KnownRing => policies.Ring.Version;
+    /// <summary>What this silo knows of the ring.</summary>
+    public RingView View => policies;
 
     /// <summary>What to say then.</summary>
     public KeyspaceDropped Drop => new($"keyspace '{Names.KeyspaceOf(address.Shard.Keyspace)}' was dropped");

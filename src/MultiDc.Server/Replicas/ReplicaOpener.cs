@@ -31,7 +31,7 @@ internal sealed class ReplicaOpener(ReplicaActivation activation, ReplicaFounder
     private async Task<OpenResult?> TryUntilDecidedAsync()
     {
         var begunAt = time.GetTimestamp();
-        var storeRetry = Retry;
+        var storeRetry = new Backoff(Retry, LongestStoreRetry);
         var foundingAttempts = 0;
 
         // Otherwise this opening would take a leader's store away in the middle of its work.
@@ -56,8 +56,7 @@ internal sealed class ReplicaOpener(ReplicaActivation activation, ReplicaFounder
                 case StoreAway away:
                     // Try without a time limit: nobody restarts the silo when the database is back, and perhaps nobody calls the replica.
                     activation.Enter(ReplicaPhase.Stopped, away.Detail);
-                    await activation.PauseAsync(storeRetry);
-                    storeRetry = storeRetry * 2 < LongestStoreRetry ? storeRetry * 2 : LongestStoreRetry;
+                    await activation.PauseAsync(storeRetry.Next());
                     begunAt = time.GetTimestamp();
                     break;
                 case NotYet notYet:
@@ -102,9 +101,9 @@ internal sealed class ReplicaOpener(ReplicaActivation activation, ReplicaFounder
         {
             return activation.IsDropped ? activation.Drop
                 : activation.Absence is { } absence ? absence
-                : await founder.IsRestingAsync(activation.Address, activation.KnownRing)
+                : await founder.IsRestingAsync(activation.Address, activation.View.Ring.Version)
                     ? new NotYet("its keyspace was dropped, and this silo does not know yet whether it was restored")
-                : await founder.TryOpenAsync(activation.Address);
+                : await founder.TryOpenAsync(activation.Address, activation.View);
         }
         catch (StoreFullException exception)
         {

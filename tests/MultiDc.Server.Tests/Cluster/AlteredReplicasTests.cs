@@ -1,5 +1,9 @@
+using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Grains;
 using MultiDc.Ring;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Control;
+using MultiDc.Server.Ring;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
 using static MultiDc.Testing.Cluster.ClusterSettling;
@@ -19,7 +23,8 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
     [Fact]
     public async Task One_replica_becomes_three_silos_then_three_datacenters_then_one_elsewhere_and_three_again()
     {
-        await using var cluster = await StartAsync(new() { ShardCount = 1, SilosPerDatacenter = 3 });
+        await using var cluster = await StartAsync(
+            new() { ShardCount = 1, SilosPerDatacenter = 3, InitiallyDown = ["dc2/silo-2", "dc2/silo-3", "dc3/silo-2", "dc3/silo-3"] });
         await cluster.WaitUntilAllRunAsync();
         await cluster.CreateKeyspaceAsync(new(Keyspace, 2, [Dc1]));
         var writes = new AcknowledgedWrites(Keyspace);
@@ -41,7 +46,7 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
         // The seats that were taken away are had by others now.
         await AlterAsync(cluster, writes, [Dc1, Dc2], [1, 1]);
         await UntilExactlyAsync(cluster, "dc1", "dc2", "dc3");
-        await Task.WhenAll(cluster.Silos.Where(static silo => silo.Datacenter == Dc3).Select(static silo => silo.CrashAsync()));
+        await cluster.Silo("dc3/silo-1").CrashAsync();
         await writes.WriteAsync(cluster.Client, 20);
         await writes.RequireAllAsync(cluster.Clients[Dc2]);
         output.WriteLine($"{writes.Count} acknowledged writes are all there");
@@ -62,8 +67,12 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
         await cluster.CreateKeyspaceAsync(new("later", 1, [Dc1]));
         await writes.WriteAsync(cluster.Client, 20);
 
-        // All restart, and the first one is still away.
+        // All restart, and the first one is still away. Orleans lets no silo start while one that is not declared dead does not answer.
         TestSilo[] others = [.. cluster.Silos.Where(silo => silo != first)];
+        await cluster.WaitAsync(
+            "the first one is declared dead",
+            () => Task.FromResult(others[0].Services.GetRequiredService<ISiloTopology>().SilosOf(Dc1).Count),
+            static count => count == 2, static count => $"there are {count} silos");
         await Task.WhenAll(others.Select(static silo => silo.CrashAsync()));
         await Task.WhenAll(others.Select(static silo => silo.StartAsync()));
         await cluster.CreateKeyspaceAsync(new("last", 1, [Dc1]));
@@ -79,13 +88,20 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
         await AlterAsync(cluster, writes, [Dc1], [3], "default");
         await AlterAsync(cluster, writes, [Dc1], [3], ShardId.Ring.Keyspace);
         var founder = cluster.Silo(before.Single(static s => s.Replica == "multidc.ring/0@dc1").Silo);
+
+        // Only a registered store is replaced. The founder registers as the ring's home last.
+        var register = founder.Services.GetRequiredService<SystemShards>().GetRegister(Patience);
+        await cluster.WaitAsync(
+            "the founder is registered", () => register.GetHomeAsync("multidc.ring/0@dc1"),
+            static home => home is not null, static _ => "it is not");
         await founder.CrashAsync();
         founder.Disk = NewDisk();
         await founder.StartAsync();
         await cluster.WaitAsync(
             "both replicas vote again on the new disk",
-            () => Task.FromResult(cluster.Log.Lines.Count(line =>
-                line.Contains($"votes again, now on store {founder.Disk.Identity.StoreId}", StringComparison.Ordinal))),
+            () => Task.FromResult(new[] { "default", ShardId.Ring.Keyspace }.Count(keyspace => cluster.Log.Lines.Any(line =>
+                line.Contains($"Replica {keyspace}/", StringComparison.Ordinal)
+                && line.Contains($"votes again, now on store {founder.Disk.Identity.StoreId}", StringComparison.Ordinal)))),
             static voting => voting == 2,
             static voting => $"{voting} do");
 
@@ -93,6 +109,51 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
         await cluster.Silos.First(silo => silo != founder).CrashAsync();
         await cluster.CreateKeyspaceAsync(new("later", 1, [Dc1]));
         await writes.RequireAllAsync(cluster.Client);
+    }
+
+    [Fact]
+    public async Task The_ring_outlives_a_founder_that_is_lost_before_any_other_silo_has_asked_for_the_ring()
+    {
+        // The ring grain is on the founder, and then on a silo without any replica.
+        string[] names = [.. new HashRing(Enumerable.Range(1, 4).Select(static i => ($"dc1/silo-{i}", 1)))
+            .OwnersFrom(HashRing.HashOf("dc1"))];
+        await using var cluster = await StartAsync(new()
+        {
+            ShardCount = 1,
+            Datacenters = ["dc1"],
+            SilosPerDatacenter = 4,
+            InitiallyDown = names[1..],
+            ConfigureSilo = static silo => silo.Services.Remove(silo.Services.Single(
+                static service => service.ServiceType == typeof(IBackgroundJob) && service.ImplementationType == typeof(RingWaker))),
+        });
+        var (founder, next) = (cluster.Silo(names[0]), cluster.Silo(names[1]));
+        var earlier = founder.Services.GetRequiredService<RingView>().Ring;
+        await Task.WhenAll(names[2..].Select(name => cluster.Silo(name).StartAsync()));
+        await AlterAsync(cluster, new(), [Dc1], [3], ShardId.Ring.Keyspace);
+        await next.StartAsync();
+        next.Services.GetRequiredService<RingView>().Learn(earlier);
+        await founder.CrashAsync();
+        await cluster.CreateKeyspaceAsync(new("later", 1, [Dc1]));
+    }
+
+    [Fact]
+    public async Task A_datacenter_gets_a_replica_back_although_no_client_calls_it()
+    {
+        await using var cluster = await StartAsync(new() { Datacenters = ["dc1", "dc2"], ShardCount = 1 });
+        var writes = new AcknowledgedWrites();
+        var records = cluster.Silo("dc2/silo-1").Services.GetRequiredService<ReplicaRecords>();
+
+        // When dc2 has woken this replica, it has also seen that the others run.
+        await cluster.CreateKeyspaceAsync(new(Keyspace, 1, [Dc2]));
+        await cluster.WaitAsync(
+            "a new replica is woken", () => records.GetDescriptorAsync(new(new(Keyspace, 0), Dc2)).AsTask(),
+            static founded => founded is not null, static _ => "it is not");
+        await AlterAsync(cluster, writes, [Dc2], [0], "default");
+        await cluster.WaitAsync(
+            "its copy is erased", () => records.IsErasedAsync(new(new("default", 0), Dc2)).AsTask(),
+            static isErased => isErased, static _ => "it is not");
+        await AlterAsync(cluster, writes, [Dc2], [1], "default");
+        await writes.RequireAllAsync(cluster.Clients[Dc2]);
     }
 
     [Fact]

@@ -66,7 +66,9 @@ internal sealed partial class ReplicaFounder(
         (await records.GetRestingAsync(replica)).Value > known.Value;
 
     /// <summary>Opens the replica if this store is its home or can become it.</summary>
-    public async Task<OpenResult> TryOpenAsync(ReplicaAddress replica)
+    /// <param name="replica">The replica.</param>
+    /// <param name="view">Learns and stores the ring by which the replica is created.</param>
+    public async Task<OpenResult> TryOpenAsync(ReplicaAddress replica, RingView? view = null)
     {
         if (await records.IsDroppedAsync(replica))
         {
@@ -89,7 +91,7 @@ internal sealed partial class ReplicaFounder(
         var descriptor = await records.GetDescriptorAsync(replica);
         if (descriptor is null)
         {
-            var (found, problem) = await DescribeAsync(replica);
+            var (found, problem) = await DescribeAsync(replica, view);
             if (found is null)
             {
                 return problem;
@@ -327,7 +329,7 @@ internal sealed partial class ReplicaFounder(
         }
     }
 
-    private async Task<(ShardDescriptor? Descriptor, OpenResult Problem)> DescribeAsync(ReplicaAddress replica)
+    private async Task<(ShardDescriptor? Descriptor, OpenResult Problem)> DescribeAsync(ReplicaAddress replica, RingView? view = null)
     {
         var shard = replica.Shard;
         if (shard == ShardId.Ring && replica.Place.Seat().IsFirst)
@@ -351,6 +353,18 @@ internal sealed partial class ReplicaFounder(
         if (ring is null)
         {
             return (null, new NotYet("this silo does not know the ring yet"));
+        }
+
+        // A replica may vote before its silo next asks for the ring. If the ring grain's silo is lost then, nobody else would know that the
+        // replica exists. For the ring's own shard that is final: only the ring says where to ask for the ring.
+        if (view is not null && ring.TryGetGroup(shard.Keyspace, out _))
+        {
+            view.Learn(ring);
+            await view.StoreAsync(ring);
+            if (shard == ShardId.Ring)
+            {
+                await records.SetRingSeenAsync();
+            }
         }
 
         return ring.HasDropped(shard.Keyspace) ? (null, KeyspaceDropped.Of(replica))
