@@ -290,7 +290,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     [Fact]
     public async Task A_replica_that_slept_while_another_one_moved_is_a_majority_with_it()
     {
-        await using var cluster = await StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 1 });
+        await using var cluster = await StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 1 });
         var writes = new AcknowledgedWrites();
         await writes.WriteAsync(cluster.Client, 20);
         var seat = new ReplicaAddress(new("default", 0), Dc2);
@@ -303,6 +303,52 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
         await Task.WhenAll(sleeping.Select(static silo => silo.StartAsync()));
         await writes.WriteAsync(cluster.Clients[Dc2], 20);
         await writes.RequireAllAsync(cluster.Clients[Dc2]);
+    }
+
+    // The simulator's seed 2000000440302. The replica that slept can learn of the new member only by asking at the seat.
+    [Fact]
+    public async Task A_replica_that_slept_is_a_majority_with_a_member_that_has_the_vote_but_not_yet_the_seat()
+    {
+        var hasVote = false;
+        await using var cluster = await StartAsync(new()
+        {
+            ExtraSiloIn = ["dc2"],
+            ShardCount = 1,
+            ConfigureSiloOptions = static options => options.ShowCallsToFilters = true,
+            ConfigureSilo = silo => silo.AddIncomingGrainCallFilter(async call =>
+            {
+                await call.Invoke();
+                if (call.MethodName == nameof(IReplicaPeerGrain.JoinAsync) && call.Result is JoinReply { Outcome: JoinOutcome.Settled })
+                {
+                    hasVote = true;
+                    throw new TimeoutException("the test loses this answer");
+                }
+            }),
+        });
+        var seat = new ReplicaAddress(new("default", 0), Dc2);
+        var from = cluster.Silo((await cluster.WaitUntilAllRunAsync()).Single(s => s.Replica == seat.ToString()).Silo);
+        var to = cluster.Silos.Single(silo => silo.Datacenter == Dc2 && silo != from);
+        var writes = new AcknowledgedWrites();
+        await cluster.KillAsync("dc1");
+        await writes.WriteAsync(cluster.Clients[Dc2], 10);
+
+        // A leader would give itself the seat.
+        cluster.Raft.KeepFromElection(seat);
+        cluster.Raft.KeepFromElection(seat.Member(1));
+        await BeginMoveAsync(cluster, seat, to);
+        await UntilAsync("the new member has the vote", () => Task.FromResult(hasVote));
+        var register = to.Services.GetRequiredService<SystemShards>().GetRegister(Patience);
+        await UntilAsync("the ring names the new member", () => register.CompleteMoveAsync(seat.Member(1), to.Disk.Identity.StoreId));
+        await UntilAsync("the old member has ended", () => from.Services.GetRequiredService<ReplicaRecords>().IsErasedAsync(seat).AsTask());
+        await cluster.KillAsync("dc3");
+        Assert.False(await to.Services.GetRequiredService<ReplicaRecords>().IsSeatedAsync(seat.Member(1)));
+
+        cluster.Raft.Heal();
+        await cluster.RestartAsync("dc1");
+        await writes.WriteAsync(cluster.Clients[Dc2], 10);
+        await writes.RequireAllAsync(cluster.Clients[Dc2]);
+
+        Task UntilAsync(string what, Func<Task<bool>> look) => cluster.WaitAsync(what, look, static isSo => isSo, static _ => "not yet");
     }
 
     [Fact]
@@ -357,13 +403,15 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
             "its copy is erased", () => records.IsErasedAsync(seat).AsTask(), static isErased => isErased, static _ => "it is not");
     }
 
+    private static Task<OperatorReply> BeginMoveAsync(MultiDcTestCluster cluster, ReplicaAddress seat, TestSilo to) => cluster.WaitAsync(
+        $"the move to {to.Name} begins",
+        () => to.Services.GetRequiredService<ReplicaMover>().MoveAsync(seat, to.Name),
+        static reply => reply.Failure is null,
+        static reply => $"{reply}");
+
     private async Task MoveAsync(MultiDcTestCluster cluster, ReplicaAddress seat, TestSilo to)
     {
-        await cluster.WaitAsync(
-            $"the move to {to.Name} begins",
-            () => to.Services.GetRequiredService<ReplicaMover>().MoveAsync(seat, to.Name),
-            static reply => reply.Failure is null,
-            static reply => $"{reply}");
+        await BeginMoveAsync(cluster, seat, to);
         await cluster.WaitForReplicasAsync(
             $"{seat} runs on {to.Name} and has caught up",
             all => all.Any(s => s.Replica == seat.ToString() && s.Silo == to.Name && s is { State: "running", Leader: not null }

@@ -59,11 +59,11 @@ internal sealed class SeatedGroup
     public string NameOf(SimulatedReplica silo) => $"{DatacenterAt(silo.Datacenter)}/{silos[silo.Number]}";
 
     /// <summary>
-    /// The running replica that calls for an address reach. Those for a seat reach whoever took it last.
+    /// The running replica that calls for an address reach. Those for a seat reach whoever took it last. If no such replica runs, they
+    /// reach a member that is still to take it, as by <see cref="ReplicaRecords.GetHoldingAsync(ReplicaAddress)"/>.
     /// </summary>
     public SimulatedReplica? Find(ReplicaAddress address) => World.Replicas
-        .Where(replica => replica.Process is not null
-            && (address.IsSeat() ? replica.SeatedAs > 0 && replica.Address.Seat() == address : replica.Address == address))
+        .Where(replica => replica.Process is not null && (address.IsSeat() ? replica.Address.Seat() : replica.Address) == address)
         .MaxBy(static replica => replica.SeatedAs);
 
     /// <summary>The replica has its seat from now on.</summary>

@@ -8,6 +8,9 @@ internal sealed class SimulationRun(ulong seed, TextWriter? conversation = null)
 {
     private static readonly TimeSpan LongestSafetyPhase = TimeSpan.FromMinutes(120);
 
+    // A group that has answered nothing for so long is stuck, and not just asked too little.
+    private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(30);
+
     /// <summary>Runs it. The same seed gives the same result, always and everywhere.</summary>
     public RunResult Go()
     {
@@ -87,12 +90,24 @@ internal sealed class SimulationRun(ulong seed, TextWriter? conversation = null)
 
     private static void SafetyPhase(SimulatedWorld world)
     {
+        var (answered, answeredAt) = (0, TimeSpan.Zero);
+
         // Long faults may have kept the clients from their work: then the run goes on until it has shown what it must.
         while (world.Events.Now < world.Plan.SafetyPhase
             || world.Answered < WorkloadPlan.LeastOperations
             || world.Faults.Total < FaultPlan.LeastFaults)
         {
-            if (world.Events.Now > LongestSafetyPhase)
+            if (world.Answered > answered)
+            {
+                (answered, answeredAt) = (world.Answered, world.Events.Now);
+            }
+
+            if (world.Events.Now > LongestSafetyPhase && world.Events.Now - answeredAt > LongestSilence)
+            {
+                world.Violations.Report(
+                    "Deadlock", $"no operation was answered after {answeredAt.TotalSeconds:0} s: {Convergence.Missing(world)}");
+            }
+            else if (world.Events.Now > LongestSafetyPhase)
             {
                 world.Violations.Report(
                     "Load", $"{world.Answered} operations were answered and {world.Faults.Total} faults begun within {LongestSafetyPhase.TotalMinutes} minutes");
