@@ -15,7 +15,8 @@ internal static class CheckCommand
             var bugs = KnownBugFile.ReadAll(repository);
             var build = new TestBuild(repository, bugs);
             await build.MakeAsync(Console.Out);
-            var problems = await new RecordCheck(new(build)).FindProblemsAsync(bugs.Only(parsed.GetValue(only)), parsed.GetValue(jobs));
+            using var hunter = new Hunter(build);
+            var problems = await new RecordCheck(hunter).FindProblemsAsync(bugs.Only(parsed.GetValue(only)), parsed.GetValue(jobs));
             foreach (var problem in problems)
             {
                 Console.WriteLine(problem);

@@ -16,8 +16,10 @@ internal static class SweepCommand
         {
             var bugs = KnownBugFile.ReadAll(repository);
             var build = new TestBuild(repository, bugs);
-            await build.MakeAsync(Console.Out);
-            var findings = await SweepAsync(new(build), bugs.Only(parsed.GetValue(only)), parsed.GetValue(seeds), parsed.GetValue(jobs));
+            var chosen = bugs.Only(parsed.GetValue(only));
+            await build.MakeAsync(Console.Out, withTests: chosen.Any(static bug => bug.TestProject is not null));
+            using var hunter = new Hunter(build);
+            var findings = await SweepAsync(hunter, chosen, parsed.GetValue(seeds), parsed.GetValue(jobs));
             foreach (var finding in findings.Where(_ => parsed.GetValue(record)))
             {
                 finding.Bug.Record(finding);

@@ -7,8 +7,8 @@ internal static class TableCommand
 {
     public static Command Create()
     {
-        var write = new Option<bool>("--write") { Description = "Put it into tests/README.md." };
-        var command = new Command("table", "Print what is recorded, as it stands in tests/README.md.") { write };
+        var write = new Option<bool>("--write") { Description = "Put it into this project's README.md." };
+        var command = new Command("table", "Print what is recorded, as it stands in this project's README.md.") { write };
         command.SetAction(parsed => KnownBugsCommand.RunAsync(repository =>
         {
             var bugs = KnownBugFile.ReadAll(repository);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
@@ -5,10 +6,14 @@ using System.Text.RegularExpressions;
 namespace MultiDc.KnownBugs;
 
 /// <summary>Runs the simulator, or the tests, of the test build with one bug awake or none.</summary>
-internal sealed partial class Hunter(TestBuild build)
+internal sealed partial class Hunter(TestBuild build) : IDisposable
 {
+    private const string Clean = "no violation";
+
     /// <summary>A run that takes so long has found nothing: the bug keeps the simulator itself from ending.</summary>
     private static readonly TimeSpan RunLimit = TimeSpan.FromMinutes(2);
+
+    private readonly ConcurrentStack<SimulatorProcess> idle = new();
 
     /// <summary>Looks for a bug seed by seed.</summary>
     public async Task<Finding> HuntAsync(KnownBugFile bug, int seeds)
@@ -19,19 +24,34 @@ internal sealed partial class Hunter(TestBuild build)
             return await TestAsync(bug, isAwake: true);
         }
 
-        var failures = Path.Combine(build.Folder, "failures", bug.Id);
-        string[] options = bug.World is not null ? [] : ["--again-one-in", "0", "--out", failures];
-        var (code, said) = await SimulateAsync(
-            bug, isAwake: true, TimeSpan.FromSeconds(60 + (3 * seeds)),
-            ["sweep", "--first", $"{bug.FirstSeed}", "--seeds", $"{seeds}", "--failures", "1", .. options]);
-        return Read(bug, code, said, startedAt);
+        var finding = await RunAsync(bug, bug.FirstSeed, isAwake: true);
+        for (var i = 1; i < seeds && finding is { IsFound: false, Detail: Clean }; i++)
+        {
+            finding = await RunAsync(bug, bug.FirstSeed + (ulong)i, isAwake: true);
+        }
+
+        return finding with { Elapsed = Stopwatch.GetElapsedTime(startedAt) };
     }
+
+    /// <summary>Runs the recorded seed. A change of the product changes what seeds draw, so the hunt begins anew if that fails.</summary>
+    public async Task<Finding> FindAgainAsync(KnownBugFile bug, int seeds) =>
+        bug.Seed is { } seed && await RunAsync(bug, seed, isAwake: true) is { IsFound: true } found ? found : await HuntAsync(bug, seeds);
 
     /// <summary>Runs one seed, with the bug awake or, to see that the bug is what is found, asleep.</summary>
     public async Task<Finding> RunAsync(KnownBugFile bug, ulong seed, bool isAwake)
     {
         var startedAt = Stopwatch.GetTimestamp();
-        var (code, said) = await SimulateAsync(bug, isAwake, RunLimit, "run", "--seed", $"{seed}");
+        var simulator = idle.TryPop(out var started) ? started : new(build);
+        var (code, said) = await simulator.RunAsync(isAwake ? bug.Id : null, $"{bug.World} run --seed {seed}", RunLimit);
+        if (simulator.HasExited)
+        {
+            simulator.Dispose();
+        }
+        else
+        {
+            idle.Push(simulator);
+        }
+
         return Read(bug, code, said, startedAt);
     }
 
@@ -51,10 +71,12 @@ internal sealed partial class Hunter(TestBuild build)
         return new(bug, null, code == 0 ? null : failed.Success ? NameOf(failed.Groups[1].Value) : "the tests did not end", said, Stopwatch.GetElapsedTime(startedAt));
     }
 
-    private async Task<(int Code, string Said)> SimulateAsync(KnownBugFile bug, bool isAwake, TimeSpan limit, params string[] arguments)
+    public void Dispose()
     {
-        string[] simulator = bug.World is { } world ? [build.Simulator, world] : [build.Simulator];
-        return await Child.RunAsync("dotnet", [.. simulator, .. arguments], build.Folder, isAwake ? bug.Id : null, limit);
+        while (idle.TryPop(out var simulator))
+        {
+            simulator.Dispose();
+        }
     }
 
     private static string NameOf(string test) => test.StartsWith("MultiDc.", StringComparison.Ordinal) ? test.Split('.')[^1] : test;
@@ -64,7 +86,7 @@ internal sealed partial class Hunter(TestBuild build)
         var elapsed = Stopwatch.GetElapsedTime(startedAt);
         var violation = Violation().Match(said);
         return violation.Success ? new(bug, ulong.Parse(violation.Groups["seed"].Value, CultureInfo.InvariantCulture), violation.Groups["check"].Value, violation.Groups["detail"].Value, elapsed)
-            : code is 0 or -1 ? new(bug, null, null, code == 0 ? "no violation" : "the run did not end", elapsed)
+            : code is 0 or -1 ? new(bug, null, null, code == 0 ? Clean : "the run did not end", elapsed)
             : throw new KnownBugException($"{bug.Name}: the simulator ended with {code}:\n{said}");
     }
 

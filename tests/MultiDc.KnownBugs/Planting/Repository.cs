@@ -11,7 +11,7 @@ internal sealed class Repository
     public string TestBuildFolder => Path.Combine(Root, "tests", "MultiDc.KnownBugs", "bin", "test-build");
 
     /// <summary>Where the table stands.</summary>
-    public string Readme => PathOf("tests/README.md");
+    public string Readme => PathOf("tests/MultiDc.KnownBugs/README.md");
 
     public static Repository Find()
     {

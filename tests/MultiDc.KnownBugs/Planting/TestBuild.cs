@@ -21,10 +21,30 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
         /// <summary>Which known bug this process has, if any. Only in the test build.</summary>
         public static class KnownBug
         {
-            private static readonly string? Active = System.Environment.GetEnvironmentVariable("{{ActiveVariable}}");
+            public static string? Active = System.Environment.GetEnvironmentVariable("{{ActiveVariable}}");
 
             public static bool Is(string id) => id == Active;
         }
+
+        """;
+
+    // Takes the place of the simulator's own, see SimulatorProcess.
+    private static readonly string SimulatorProgram = $$"""
+        using MultiDc.Simulation;
+
+        if (args.Length > 0)
+        {
+            return SimulationCommand.Create().Parse(args).Invoke();
+        }
+
+        Console.SetError(Console.Out);
+        while (Console.ReadLine()?.Split(' ', 2) is [var bug, var command])
+        {
+            {{string.Concat(Homes.Select(static home => $"{home}.KnownBug.Active = "))}}bug;
+            Console.WriteLine("{{SimulatorProcess.EndMark}}" + SimulationCommand.Create().Parse(command).Invoke());
+        }
+
+        return 0;
 
         """;
 
@@ -65,7 +85,7 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
             [
                 "build", Path.Combine(Folder, AllFile), "--configuration", "Release", "--verbosity", "quiet", "--nologo", "-clp:NoSummary",
                 "-p:RestoreLockedMode=true", "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false",
-                "-p:GenerateDocumentationFile=false",
+                "-p:GenerateDocumentationFile=false", "-p:DebugType=none", "-p:SatelliteResourceLanguages=en",
             ],
             Folder);
         if (code != 0)
@@ -91,7 +111,8 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
     private void Copy()
     {
         Directory.CreateDirectory(Path.GetDirectoryName(BuiltMark)!);
-        var planted = PlantedSources.Plant(repository, bugs);
+        var planted = PlantedSources.Plant(repository, bugs).ToDictionary();
+        planted.Add($"{SimulationProject}/Program.cs", SimulatorProgram);
         var wanted = new HashSet<string> { AllFile };
         foreach (var file in Everything.Concat(TestProjects).Distinct().SelectMany(FilesOf))
         {
@@ -127,10 +148,10 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
     }
 
     /// <summary>All files below a folder that no build made, by their paths from it.</summary>
-    private static IEnumerable<string> FilesBelow(string folder) => Directory
-        .EnumerateFiles(folder, "*", new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.None })
-        .Select(file => Path.GetRelativePath(folder, file).Replace(Path.DirectorySeparatorChar, '/'))
-        .Where(static file => !file.Split('/').Any(static part => part is "bin" or "obj" or "TestResults"));
+    private static IEnumerable<string> FilesBelow(string folder) => new DirectoryInfo(folder).EnumerateFileSystemInfos()
+        .Where(static entry => entry.Name is not ("bin" or "obj" or "TestResults" or "node_modules"))
+        .SelectMany(static entry =>
+            entry is DirectoryInfo ? FilesBelow(entry.FullName).Select(file => $"{entry.Name}/{file}") : [entry.Name]);
 
     private void WriteIfOther(string file, string text)
     {

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace MultiDc.KnownBugs;
 
-/// <summary>The table of <c>tests/README.md</c>: per pitfall and variant, how many seeds it took and which check found it, or why it is not found.</summary>
+/// <summary>The table of the README: per pitfall and variant, how many seeds it took and which check found it, or why it is not found.</summary>
 internal static class KnownBugTable
 {
     public const string Begin = "<!-- known bugs: begin (written by: dotnet run --project tests/MultiDc.KnownBugs -- table --write) -->";
