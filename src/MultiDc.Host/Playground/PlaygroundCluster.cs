@@ -1,6 +1,6 @@
-using System.Security.Cryptography;
 using MultiDc.CommandLine;
 using MultiDc.Trials;
+using MultiDc.Trials.Launching;
 
 namespace MultiDc.Host.Playground;
 
@@ -14,7 +14,7 @@ internal sealed class PlaygroundCluster(PlaygroundPorts ports, Sweeper sweeper, 
 
     private readonly Lock gate = new();
     private readonly SortedDictionary<int, PlaygroundSilo> silos = [];
-    private readonly string siloKey = Convert.ToHexString(RandomNumberGenerator.GetBytes(32));
+    private readonly SiloLauncher launcher = new(sweeper.Folder, "playground", PlaygroundPorts.Datacenters, ports.First);
     private PlaygroundSilo? serving;
     private int starts;
 
@@ -36,12 +36,14 @@ internal sealed class PlaygroundCluster(PlaygroundPorts ports, Sweeper sweeper, 
                 return;
             }
 
-            var name = PlaygroundPorts.Datacenters[datacenter];
-            var folder = Directory.CreateDirectory(Path.Combine(sweeper.Folder, name)).FullName;
-            var file = Path.Combine(folder, "appsettings.json");
-            File.WriteAllText(file, SiloSettings.Of(datacenter, ports, Path.Combine(folder, "store"), siloKey).ToString());
-            var process = new SiloProcess(name, file, LogOf(name)) { Command = PlaygroundSiloCommand.Name };
-            process.Start();
+            var process = launcher.Silos[datacenter];
+            if (!File.Exists(process.ConfigurationFile))
+            {
+                // This is the first start, or the user has deleted the datacenter's folder.
+                SiloSettings.Write(launcher, ports);
+            }
+
+            process.Start([.. ThisProgram.Command, PlaygroundSiloCommand.Name]);
             silos[datacenter] = new(process, datacenter, ++starts);
             TellSweeper();
         }
@@ -85,7 +87,7 @@ internal sealed class PlaygroundCluster(PlaygroundPorts ports, Sweeper sweeper, 
     {
         if (Describe().FirstOrDefault(static one => one.State == SiloState.Killed).Name is { } name)
         {
-            var said = string.Join(Environment.NewLine, File.ReadLines(LogOf(name)).TakeLast(ShownLogLines));
+            var said = string.Join(Environment.NewLine, File.ReadLines(launcher[name].LogFile).TakeLast(ShownLogLines));
             throw new CommandException(ExitCode.ServiceUnavailable, $"{name} has ended at its start. It said:{Environment.NewLine}{said}");
         }
     }
@@ -110,7 +112,7 @@ internal sealed class PlaygroundCluster(PlaygroundPorts ports, Sweeper sweeper, 
                 if (silo.HasDied)
                 {
                     Kill(datacenter);
-                    died($"{silo.Name} has ended. Its log is {LogOf(silo.Name)}. The console can restart it");
+                    died($"{silo.Name} has ended. Its log is {launcher[silo.Name].LogFile}. The console can restart it");
                 }
             }
 
@@ -143,6 +145,4 @@ internal sealed class PlaygroundCluster(PlaygroundPorts ports, Sweeper sweeper, 
     }
 
     private void TellSweeper() => sweeper.Guard(silos.Values.Select(static silo => silo.ProcessId).OfType<int>());
-
-    private string LogOf(string name) => Path.Combine(sweeper.Folder, name, "silo.log");
 }

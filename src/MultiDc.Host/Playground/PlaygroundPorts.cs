@@ -30,8 +30,7 @@ internal sealed record PlaygroundPorts(int First, int Console, int Consul)
 
     public int GatewayOf(int datacenter) => First + datacenter;
 
-    public int SiloOf(int datacenter) => First + 3 + datacenter;
-
+    // The launcher takes the first six: gateway ports, then silo ports.
     public int WebOf(int datacenter) => First + 6 + datacenter;
 
     public int ConsulOf(int datacenter) => First + 9 + datacenter;

@@ -1,4 +1,4 @@
-using MultiDc.Trials;
+using MultiDc.Trials.Launching;
 
 namespace MultiDc.Host.Playground;
 

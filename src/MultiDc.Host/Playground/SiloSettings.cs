@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using MultiDc.Trials.Launching;
 using static MultiDc.Host.Playground.PlaygroundPorts;
 
 namespace MultiDc.Host.Playground;
@@ -11,24 +12,15 @@ internal static class SiloSettings
 
     public static readonly IReadOnlyList<string> Keyspaces = [Samples.Keyspace, PlaygroundLoad.Keyspace];
 
-    public static JsonObject Of(int datacenter, PlaygroundPorts ports, string dataFolder, string siloKey) => new()
-    {
-        ["MultiDc"] = new JsonObject
+    /// <summary>Writes the configurations of all silos.</summary>
+    public static void Write(SiloLauncher launcher, PlaygroundPorts ports) =>
+        launcher.Configure(Keyspaces, ShardCount, (silo, settings) =>
         {
-            ["ClusterId"] = "playground",
-            ["SiloKey"] = siloKey,
-            ["Datacenter"] = Datacenters[datacenter],
-            ["Datacenters"] = new JsonArray([.. Datacenters.Select((name, i) => new JsonObject
-            {
-                ["Name"] = name,
-                ["Gateways"] = new JsonArray(At(ports.GatewayOf(i)).ToString()),
-            })]),
-            ["DataFolder"] = dataFolder,
-            ["Keyspaces"] = new JsonArray(
-                [.. Keyspaces.Select(static name => new JsonObject { ["Name"] = name, ["ShardCount"] = ShardCount })]),
-        },
-        ["Silo"] = new JsonObject { ["SiloPort"] = ports.SiloOf(datacenter), ["GatewayPort"] = ports.GatewayOf(datacenter) },
-        ["Web"] = new JsonObject { ["Address"] = At(ports.WebOf(datacenter)).ToString(), ["ShowData"] = true },
-        ["ConsulApi"] = new JsonObject { ["Address"] = At(ports.ConsulOf(datacenter)).ToString() },
-    };
+            var datacenter = Datacenters.ToList().IndexOf(silo.Datacenter);
+            settings["Web"] = new JsonObject { ["Address"] = At(ports.WebOf(datacenter)).ToString(), ["ShowData"] = true };
+            settings["ConsulApi"] = new JsonObject { ["Address"] = At(ports.ConsulOf(datacenter)).ToString() };
+
+            // It logs as 'multidc run' does.
+            settings.Remove("Logging");
+        });
 }

@@ -2,7 +2,7 @@ using System.CommandLine;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Host.Silo;
-using MultiDc.Trials;
+using MultiDc.Trials.Launching;
 
 namespace MultiDc.Host.Running;
 

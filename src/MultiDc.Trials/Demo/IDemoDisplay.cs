@@ -1,5 +1,6 @@
 using HdrHistogram;
 using MultiDc.Trials.Drills;
+using MultiDc.Trials.Launching;
 using Spectre.Console;
 
 namespace MultiDc.Trials.Demo;

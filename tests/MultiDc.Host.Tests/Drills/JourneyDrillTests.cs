@@ -42,6 +42,15 @@ public sealed class JourneyDrillTests
         Assert.Single(Holding.FindProblems(holdings.Append(new("d", 9, 50, 60))));
     }
 
+    [Theory]
+    [InlineData(true, "east=3", """{"datacenters":["east"],"replicas":[3]}""")]
+    [InlineData(false, "east=3", """{"datacenters":["east"]}""")]
+    [InlineData(true, "west=1,south=0", """{"datacenters":["east","west"]}""")]
+    [InlineData(false, "west=1,south=0", """{"datacenters":["east","south","west"]}""")]
+    [InlineData(false, "east=1", """{"datacenters":["east"]}""", "{}")]
+    public void A_stage_ends_when_the_replicas_are_as_ordered_and_change_no_more(bool hasEnded, string replicas, params string[] lines) =>
+        Assert.Equal(hasEnded, JourneyRun.HasReplicas(string.Join('\n', lines), replicas));
+
     // The watcher begins after revision 3.
     private static ToldComparison Compare(string[] told) => ToldComparison.Of([new ToldStream("w", [3], [told], 0, null)], Writes);
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using MultiDc.Linearizability;
 using MultiDc.Trials.Histories;
 
@@ -18,8 +19,7 @@ internal sealed class JourneyRun(JourneyOptions options, string folder, Action<s
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
-    private readonly JourneySystem system = new(
-        folder, time, new Dictionary<string, int> { ["east"] = 3, ["west"] = 1, ["north"] = 1, ["south"] = 1, ["centre"] = 1 });
+    private readonly JourneySystem system = new(folder, time, ["east", "east", "east", "west", "north", "south", "centre"]);
     private readonly long startedAt = time.GetTimestamp();
     private readonly List<DrillProcess> parts = [];
     private readonly List<JourneyStage> stages = [];
@@ -27,17 +27,18 @@ internal sealed class JourneyRun(JourneyOptions options, string folder, Action<s
 
     public async Task<JourneyReport> PlayAsync()
     {
-        system.Configure("east", "east");
-        system.Configure("west", "east", "west", "north");
-        system.Configure("north", "east", "west", "north");
-        system.Configure("south", "east", "west", "north", "south", "centre");
-        system.Configure("centre", "east", "west", "north", "south", "centre");
+        system.Configure(static datacenter => datacenter switch
+        {
+            "east" => ["east"],
+            "west" or "north" => ["east", "west", "north"],
+            _ => ["east", "west", "north", "south", "centre"],
+        });
 
         system.Start("east", 1);
         await DoAsync("put greeting hello");
         Tell("one silo");
-        await StartClientsAsync("east");
         StartEarlierClient();
+        await StartClientsAsync("east");
         await RestAsync();
 
         await StageAsync("three silos", async () =>
@@ -86,6 +87,22 @@ internal sealed class JourneyRun(JourneyOptions options, string folder, Action<s
         system.Dispose();
     }
 
+    /// <summary>True if the JSON of <c>keyspace show</c> has these replicas, as in east=1,west=0, and they change no more.</summary>
+    public static bool HasReplicas(string said, string replicas)
+    {
+        // While replicas change, a second line says what they wait for.
+        if (said.Trim().Split('\n') is not [var line])
+        {
+            return false;
+        }
+
+        // Right after the command, a silo may still show those of before.
+        var keyspace = JsonNode.Parse(line)!;
+        var counts = keyspace["datacenters"]!.AsArray().Index()
+            .ToDictionary(static at => (string)at.Item!, at => (int?)keyspace["replicas"]?[at.Index] ?? 1);
+        return replicas.Split(',').Select(static one => one.Split('=')).All(one => counts.GetValueOrDefault(one[0]) == int.Parse(one[1]));
+    }
+
     private long Now => time.NanosecondsSince(startedAt);
 
     private string HistoryOf(int part) => Path.Combine(folder, $"history-{part}.ndjson");
@@ -120,10 +137,9 @@ internal sealed class JourneyRun(JourneyOptions options, string folder, Action<s
         string[] altered = [DrillWorkload.Keyspace, "multidc.ring"];
         foreach (var keyspace in altered)
         {
-            // While replicas change, a second line says what they wait for.
             await system.RepeatAsync(
                 "east", $"keyspace show {keyspace} --json",
-                static (exitCode, said) => exitCode == 0 && said.Trim().Split('\n').Length == 1, Patience, stop);
+                (exitCode, said) => exitCode == 0 && HasReplicas(said, replicas), Patience, stop);
         }
     }
 
