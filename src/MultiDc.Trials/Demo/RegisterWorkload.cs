@@ -1,5 +1,4 @@
 using MultiDc.Linearizability;
-using MultiDc.Raft;
 using MultiDc.Trials.Drills;
 using MultiDc.Trials.Histories;
 
@@ -28,24 +27,19 @@ internal sealed class RegisterWorkload(HistoryRecorder recorder, IReadOnlyList<D
         datacenters.Select(FlagsOf).Max(flags => Pauses.OfWrites(history.Where(o => flags.Contains(o.Key)), 1).Longest([0], from, to));
 
     /// <summary>Reads and writes in every datacenter until it is cancelled.</summary>
-    public Task ReadAndWriteAsync(CancellationToken stop) => Task.WhenAll(Enumerable.Range(0, 2 * clients.Count).Select(worker => Task.Run(
-        () => WorkAsync(clients[worker / 2], writes: worker % 2 == 0, new((seed * 1_000) + (ulong)worker), stop), CancellationToken.None)));
+    public Task ReadAndWriteAsync(CancellationToken stop) => Task.WhenAll(
+        from worker in Enumerable.Range(0, 2 * clients.Count)
+        let client = clients[worker / 2]
+        let writes = worker % 2 == 0
+        let keys = writes ? FlagsOf(client.Datacenter) : AllFlags.ToArray()
+        select new RecordedWorker(recorder.NewClient(client.Client, Timeout), writes, seed, worker).RunAsync(
+            random => keys[random.Next(0, keys.Length)],
+            _ => Task.Delay(writes ? WriterRest : ReaderRest, time, CancellationToken.None),
+            stop));
 
     /// <summary>Reads every flag, after all writes have ended.</summary>
     public Task ReadAllAsync(CancellationToken stop) =>
         recorder.ReadAllAsync(AllFlags, [.. clients.Select(static client => client.Client)], Timeout, stop);
 
     private static string[] FlagsOf(string datacenter) => [.. Enumerable.Range(0, FlagsOfDatacenter).Select(i => $"{datacenter}/flag-{i}")];
-
-    private async Task WorkAsync(DemoClient client, bool writes, SeededRandomSource random, CancellationToken stop)
-    {
-        var worker = recorder.NewClient(client.Client, Timeout);
-        var keys = writes ? FlagsOf(client.Datacenter) : [.. AllFlags];
-        while (!stop.IsCancellationRequested)
-        {
-            var key = keys[random.Next(0, keys.Length)];
-            await (writes ? worker.WriteAsync(key, random) : worker.GetAsync(key));
-            await Task.Delay(writes ? WriterRest : ReaderRest, time, CancellationToken.None);
-        }
-    }
 }

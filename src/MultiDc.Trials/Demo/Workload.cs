@@ -1,4 +1,3 @@
-using MultiDc.Client;
 using MultiDc.Raft;
 using MultiDc.Trials.Histories;
 
@@ -51,8 +50,8 @@ internal sealed class Workload(
         from place in Enumerable.Range(0, clients.Count)
         from worker in Enumerable.Range(0, 2 * options.Workers)
         let writes = worker % 2 == 0
-        let random = new SeededRandomSource((options.Seed * 1_000) + (ulong)((place * 2 * options.Workers) + worker))
-        select Task.Run(() => WorkAsync((writes ? clients : readers)[place].Client, writes, random, stop), stop));
+        let client = recorder.NewClient((writes ? clients : readers)[place].Client, Timeout)
+        select new RecordedWorker(client, writes, options.Seed, (place * 2 * options.Workers) + worker).RunAsync(ChooseKey, null, stop));
 
     /// <summary>Reads every key that was or may have been written, after all writes have ended.</summary>
     public Task ReadAllAsync(CancellationToken stop) => recorder.ReadAllAsync(
@@ -63,14 +62,7 @@ internal sealed class Workload(
 
     private static string HotKey(int i) => $"demo/hot-{i:00}";
 
-    private async Task WorkAsync(IMultiDcClient client, bool writes, SeededRandomSource random, CancellationToken stop)
-    {
-        var worker = recorder.NewClient(client, Timeout);
-        while (!stop.IsCancellationRequested)
-        {
-            // Two thirds of the operations use a few hot keys, where a violation would show most easily.
-            var key = random.Next(0, 3) < 2 ? HotKey(random.Next(0, HotKeys)) : rows[random.Next(0, rows.Count)].Key;
-            await (writes ? worker.WriteAsync(key, random) : worker.GetAsync(key));
-        }
-    }
+    // Two thirds of the operations use a few hot keys, where a violation would show most easily.
+    private string ChooseKey(IRandomSource random) =>
+        random.Next(0, 3) < 2 ? HotKey(random.Next(0, HotKeys)) : rows[random.Next(0, rows.Count)].Key;
 }

@@ -27,8 +27,8 @@ internal sealed class DrillWorkload(
     private static readonly TimeSpan StaleTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs until it is stopped. Operations that have started are not cancelled.</summary>
-    public Task RunAsync(CancellationToken stop) => Task.WhenAll(Enumerable.Range(0, 2 * workers)
-        .Select(worker => Task.Run(() => WorkAsync(isReader: worker % 2 == 0, NewRandom(worker), stop), CancellationToken.None)));
+    public Task RunAsync(CancellationToken stop) =>
+        Task.WhenAll(Enumerable.Range(0, 2 * workers).Select(worker => WorkAsync(worker, stop)));
 
     /// <summary>
     /// Reads the local datacenter's state, of any age, until it is stopped. These reads are not linearizable, so they do not belong to the
@@ -36,7 +36,7 @@ internal sealed class DrillWorkload(
     /// </summary>
     public async Task ReadStaleAsync(StaleReads served, CancellationToken stop)
     {
-        for (var random = NewRandom(999); !stop.IsCancellationRequested; await PauseAsync(random))
+        for (var random = RecordedWorker.RandomOf(seed, 999); !stop.IsCancellationRequested; await PauseAsync(random))
         {
             var key = keys.Hot[random.Next(0, keys.Hot.Count)];
             if (await client.GetAsync(Keyspace, key, ReadLevel.Local, StaleTimeout, CancellationToken.None) is ReadServed read)
@@ -50,19 +50,13 @@ internal sealed class DrillWorkload(
     public Task ReadAllAsync(IEnumerable<string> others, CancellationToken stop) =>
         recorder.ReadAllAsync(keys.Hot.Concat(keys.Cold).Concat(others), [client], Timeout, stop);
 
-    private async Task WorkAsync(bool isReader, SeededRandomSource random, CancellationToken stop)
+    private Task WorkAsync(int worker, CancellationToken stop)
     {
-        var worker = recorder.NewClient(client, Timeout);
-        for (var turn = random.Next(0, keys.Cold.Count); !stop.IsCancellationRequested; turn++)
-        {
-            var key = keys.Choose(turn, random);
-            await (isReader ? worker.GetAsync(key) : worker.WriteAsync(key, random));
-            await PauseAsync(random);
-        }
+        var turn = RecordedWorker.RandomOf(seed, worker).Next(0, keys.Cold.Count);
+        return new RecordedWorker(recorder.NewClient(client, Timeout), writes: worker % 2 == 1, seed, worker)
+            .RunAsync(random => keys.Choose(turn++, random), PauseAsync, stop);
     }
 
-    private SeededRandomSource NewRandom(int worker) => new((seed * 1_000) + (ulong)worker);
-
-    private Task PauseAsync(SeededRandomSource random) =>
+    private Task PauseAsync(IRandomSource random) =>
         Task.Delay(LongestPause * (random.Next(0, 1_000) / 1_000.0), time, CancellationToken.None);
 }
