@@ -12,20 +12,8 @@ export MULTIDC_LOCAL=${MULTIDC_LOCAL:-$here/.run}
 # As local.sh has them.
 readonly wrong_usage=64 missing=69 broken=70 not_permitted=77 interrupted=130
 
-say() { printf '%s\n' "$*" >&2; }
-die() {
-    local code=$1
-    shift
-    printf 'compare.sh: %s\n' "$*" >&2
-    exit "$code"
-}
-
-is_one_of() {
-    local name=$1 each
-    shift
-    for each in "$@"; do [ "$each" != "$name" ] || return 0; done
-    return 1
-}
+# shellcheck source=infra/functions.sh
+source "$here/../functions.sh"
 
 # As .NET has them: see infra/local/runtime.sh.
 export DOTNET_TieredPGO=${DOTNET_TieredPGO:-1} DOTNET_TC_CallCountThreshold=${DOTNET_TC_CallCountThreshold:-1E}

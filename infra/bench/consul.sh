@@ -8,13 +8,8 @@ folder=$(realpath -m "${MULTIDC_LOCAL:-$here/.run}")
 readonly wrong_usage=64 missing=69 broken=70 interrupted=130
 readonly keys=10000 value_bytes=256 workloads=(put get get-consistent)
 
-say() { printf '%s\n' "$*" >&2; }
-die() {
-    local code=$1
-    shift
-    printf 'consul.sh: %s\n' "$*" >&2
-    exit "$code"
-}
+# shellcheck source=infra/functions.sh
+source "$here/../functions.sh"
 
 usage() {
     cat <<'END'

@@ -8,13 +8,8 @@ folder=${MULTIDC_LOCAL:-$here/.run}
 # As local.sh has them.
 readonly wrong_usage=64 broken=70 not_permitted=77 interrupted=130
 
-say() { printf '%s\n' "$*" >&2; }
-die() {
-    local code=$1
-    shift
-    printf 'costs.sh: %s\n' "$*" >&2
-    exit "$code"
-}
+# shellcheck source=infra/functions.sh
+source "$here/../functions.sh"
 
 usage() {
     cat <<'END'

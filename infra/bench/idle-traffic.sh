@@ -8,13 +8,8 @@ export MULTIDC_LOCAL=${MULTIDC_LOCAL:-$here/.run}
 # As local.sh has them.
 readonly wrong_usage=64 not_permitted=77 broken=70 interrupted=130
 
-say() { printf '%s\n' "$*" >&2; }
-die() {
-    local code=$1
-    shift
-    printf 'idle-traffic.sh: %s\n' "$*" >&2
-    exit "$code"
-}
+# shellcheck source=infra/functions.sh
+source "$here/../functions.sh"
 
 shard_counts=(16 512) seconds=60 settings=()
 

@@ -6,13 +6,8 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # As local.sh has them.
 readonly not_kept=6 wrong_usage=64 missing=69 broken=70 interrupted=130
 
-say() { printf '%s\n' "$*" >&2; }
-die() {
-    local code=$1
-    shift
-    printf 'memory.sh: %s\n' "$*" >&2
-    exit "$code"
-}
+# shellcheck source=infra/functions.sh
+source "$here/../functions.sh"
 
 usage() {
     cat <<'END'

@@ -10,7 +10,7 @@ usage() {
     cat <<'END'
 usage: patroni.sh [--rounds 20] [--first-port 26500] [--no-build]
 
-Starts three datacenters with one silo each, on 20 ports of 127.0.0.1. Patroni runs PostgreSQL in dc1 and in dc2, and reaches the silos
+Starts the three datacenters of a playground, on 20 ports of 127.0.0.1. Patroni runs PostgreSQL in dc1 and in dc2, and reaches the silos
 through Traefik. Their settings are those of docs/consul.md.
 
 Each round kills the silo that leads the keyspace consul, with SIGKILL, and starts it again. PostgreSQL's primary must stay. At the end, the
@@ -22,9 +22,9 @@ exit codes: 0 done; 64 wrong usage; 69 a program is missing; 70 a check failed, 
 END
 }
 
+# shellcheck source=infra/functions.sh
+source "$root/infra/functions.sh"
 say() { echo "$*"; }
-die() { echo "patroni.sh: $2" >&2 && exit "$1"; }
-is_one_of() { [[ " ${*:2} " == *" $1 "* ]]; }
 
 postgres_user=() postgres_programs=
 # shellcheck source=/dev/null
@@ -50,6 +50,9 @@ require_programs() {
 
 clean() {
     local code=$? each
+
+    # The playground's folder goes with its process.
+    for each in "$run"/multidc-playground-*/dc?; do cp "$each/silo.log" "$run/${each##*/}.log" 2>/dev/null || true; done
     for each in "${pids[@]}"; do kill -9 "$each" 2>/dev/null || true; done
     for each in "$run"/pg?/postmaster.pid; do kill -QUIT "$(head -n 1 "$each" 2>/dev/null)" 2>/dev/null || true; done
     if [ $code -eq $broken ]; then echo "the logs are in $run" >&2; else sleep 1 && rm -rf "$run"; fi
@@ -62,8 +65,6 @@ launch() {
     disown
 }
 
-kill_9() { kill -9 "${pids[$1]}" && unset "pids[$1]"; }
-
 # until_true WHAT CONDITION...
 until_true() {
     local began=$SECONDS
@@ -73,9 +74,9 @@ until_true() {
     done
 }
 
-# The port of a silo or server N, of 1 to 3: port KIND N
+# The port of a silo or server N, of 1 to 3: port KIND N. The first 14 are those of the playground.
 port() {
-    local -A offsets=([api]=0 [gateway]=3 [silo]=6 [postgres]=9 [patroni]=12 [proxy]=15)
+    local -A offsets=([api]=9 [console]=12 [postgres]=14 [patroni]=16 [proxy]=18)
     echo $((first_port + offsets[$1] + $2 - 1))
 }
 
@@ -86,10 +87,6 @@ block_of() {
 
 write_settings() {
     local n
-    jq -n --argjson port "$(port gateway 1)" '{ MultiDc: {
-        ClusterId: "patroni", SiloKey: "for this machine only: it is no secret", Datacenter: "dc1",
-        Keyspaces: [{ Name: "default", ShardCount: 1 }],
-        Datacenters: [range(3) | { Name: "dc\(. + 1)", Gateways: ["127.0.0.1:\($port + .)"] }] } }' >silos.json
     block_of silos | sed "s/:8501/:$(port proxy 1)/; s/:8500/:$(port api 1)/; s/:8510/:$(port api 2)/; s/:8520/:$(port api 3)/" >silos.yml
 
     # The proxy leads to all datacenters, so no service is registered.
@@ -99,17 +96,17 @@ write_settings() {
     done
 }
 
-start_silo() {
-    launch "dc$1" "$multidc" run --config silos.json --consul "127.0.0.1:$(port api "$1")" --set "MultiDc:Datacenter=dc$1" \
-        --set "MultiDc:DataFolder=dc$1" --set "Silo:Name=dc$1/silo-1" --set "Silo:GatewayPort=$(port gateway "$1")" \
-        --set "Silo:SiloPort=$(port silo "$1")"
+# datacenter kill|restart N
+datacenter() {
+    curl -fsS -m $patience -o /dev/null -X POST "127.0.0.1:$(port console 1)/api/playground/datacenters/dc$2/$1" ||
+        die $broken "the playground could not $1 dc$2"
 }
 
 serves() { [ "$(curl -s -m 5 -o /dev/null -w '%{http_code}' "127.0.0.1:$(port api "$1")/v1/kv/none")" = 404 ]; }
 
 # Waits until all replicas are up to date, and prints the number of the datacenter that leads.
 find_leader() {
-    "$multidc" status --config silos.json --wait safe --timeout $patience --json | tee status.log |
+    "$multidc" status --wait safe --timeout $patience --json | tee status.log |
         jq -ers 'map(select(.role == "Leader" and (.replica | startswith("consul/")))) | max_by(.term).replica[-1:]'
 }
 
@@ -122,10 +119,11 @@ loops() { count "$1" 'no action\. I am'; }
 has_looped() { [ "$(loops pg1)" -ge "$1" ] && [ "$(loops pg2)" -ge "$2" ]; }
 
 start_all() {
-    local n
-    for n in 1 2 3; do start_silo $n; done
+    TMPDIR=$run launch playground "$multidc" playground --port "$first_port"
     launch traefik "$tools/bin/traefik" --configfile silos.yml
-    for n in 1 2 3; do until_true "dc$n serves" serves $n; done
+    until_true "the playground is ready" curl -fs -m 5 -o playground.json "127.0.0.1:$(port console 1)/api/playground"
+    MULTIDC_CONNECTION=$(jq -r .connectionString playground.json)
+    export MULTIDC_CONNECTION
     launch pg1 "${postgres_user[@]}" patroni pg1.yml
     until_true "pg1 leads" grep -q 'the leader with the lock' pg1.log
     launch pg2 "${postgres_user[@]}" patroni pg2.yml
@@ -137,13 +135,13 @@ kill_leaders() {
     local round leader failovers demotions
     for ((round = 1; round <= rounds; round++)); do
         leader=$(find_leader) || die $broken "MultiDc has no leader"
-        kill_9 "dc$leader"
+        datacenter kill "$leader"
         until_true "both Patronis go on" has_looped $(($(loops pg1) + 2)) $(($(loops pg2) + 2))
         failovers=$(count pg2 'promoted self') demotions=$(count pg1 'demoting|demoted')
         say "round $round: killed the leader in dc$leader; $failovers failovers, $demotions demotions"
         [ $((failovers + demotions)) -eq 0 ] || die $broken "the primary has not stayed"
         sql 1 "insert into rounds values ($round)" || die $broken "the primary takes no writes"
-        start_silo "$leader"
+        datacenter restart "$leader"
         until_true "dc$leader serves again" serves "$leader"
     done
 }
@@ -154,9 +152,9 @@ kill_primary() {
     until_true "pg2 has all rows" has_rows 2 "$rounds"
     [ "$(count pg1 'demoting|demoted|session mismatch')" -eq 0 ] || die $broken "the primary has not kept its lock"
     began=$(date +%s%3N)
-    kill_9 dc1
-    kill_9 pg1
-    kill -9 "$(head -n 1 pg1/postmaster.pid)"
+    datacenter kill 1
+    kill -9 "${pids[pg1]}" "$(head -n 1 pg1/postmaster.pid)"
+    unset 'pids[pg1]'
     rm pg1/postmaster.pid
     until_true "pg2 takes a write" sql 2 'insert into rounds values (0)'
     say "killed dc1 with the primary, while dc$leader led: pg2 took a write after $(($(date +%s%3N) - began)) ms"

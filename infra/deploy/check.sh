@@ -20,10 +20,8 @@ exit codes: 0 done; 64 wrong usage; 69 a program is missing; 70 a check failed.
 END
 }
 
-die() {
-    echo "check.sh: $2" >&2
-    exit "$1"
-}
+# shellcheck source=infra/functions.sh
+source "$here/../functions.sh"
 
 require_programs() {
     PATH=$here/.tools/bin:$PATH

@@ -19,20 +19,9 @@ exit codes: 0 done; 64 wrong usage; 69 a package is missing; 70 a check failed; 
 EOF
 }
 
+# shellcheck source=infra/functions.sh
+source "$here/../functions.sh"
 say() { printf '%s\n' "$*"; }
-die() {
-    local code=$1
-    shift
-    printf 'check.sh: %s\n' "$*" >&2
-    exit "$code"
-}
-
-is_one_of() {
-    local name=$1 each
-    shift
-    for each in "$@"; do [ "$each" != "$name" ] || return 0; done
-    return 1
-}
 
 # That of infra/local: packages are installed without their services being started.
 # shellcheck source-path=SCRIPTDIR
