@@ -1,4 +1,4 @@
 [assembly: AssemblyTrait("Tier", "system")]
 
-// These tests mostly wait for other programs.
-[assembly: CollectionBehavior(MaxParallelThreads = 3)]
+// These tests mostly wait for other programs. All classes begin at once, or the longest, that of Patroni, could come last.
+[assembly: CollectionBehavior(MaxParallelThreads = 4)]

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.RegularExpressions;
 using MultiDc.ConsulClients.Tests.Page;
 
@@ -10,6 +11,9 @@ namespace MultiDc.ConsulClients.Tests.Support;
 internal sealed partial record SharedSilo(Shell Shell, int ApiPort, int GatewayPort)
 {
     private static readonly Lazy<Task<SharedSilo>> Started = new(StartAsync);
+
+    private static readonly string HostAssembly = typeof(SharedSilo).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+        .Single(static metadata => metadata.Key == nameof(HostAssembly)).Value!.Replace('\\', '/');
 
     /// <summary>The command of the page that starts it.</summary>
     public static string Command { get; } = ConsulPage.StepsOf("Checks").OfType<Command>().Single(static step => step.Stays).Text;
@@ -24,7 +28,7 @@ internal sealed partial record SharedSilo(Shell Shell, int ApiPort, int GatewayP
                 certs) ;;
                 *) set -- "$@" --gateway dc1=127.0.0.1:{{gatewayPort}} ;;
             esac
-            dotnet '{{Repository.HostAssembly}}' "$@"
+            dotnet '{{HostAssembly}}' "$@"
         }
         """;
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using MultiDc.Testing.Cluster;
 
@@ -30,7 +29,7 @@ internal sealed class Shell : IAsyncDisposable
         """;
 
     private readonly ITestOutputHelper? output;
-    private readonly Process bash;
+    private readonly RunningProcess bash;
 
     public Shell(ITestOutputHelper? output)
     {
@@ -38,23 +37,20 @@ internal sealed class Shell : IAsyncDisposable
 
         // At a terminal, curl shows its progress only when it writes to a file.
         File.WriteAllText(PathOf(".curlrc"), "silent\nshow-error\nmax-time = 90\n");
-        var start = new ProcessStartInfo("bash", ["--noprofile", "--norc"])
-        {
-            WorkingDirectory = Folder, RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
-        };
+        var start = new TestProcess("bash", "--noprofile", "--norc") { Folder = Folder, Limit = Patience };
 
         // The user's own settings could lead a client to another server.
-        foreach (var name in start.Environment.Keys.Where(IsSettingOfAClient).ToArray())
+        foreach (var name in Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(IsSettingOfAClient))
         {
-            start.Environment.Remove(name);
+            start.Environment[name] = null;
         }
 
         start.Environment["HOME"] = start.Environment["CURL_HOME"] = Folder;
         start.Environment["PATH"] = $"{Tools.Folder}/bin:{Environment.GetEnvironmentVariable("PATH")}";
         start.Environment["LC_ALL"] = "C.UTF-8";
         start.Environment["CHECKPOINT_DISABLE"] = "1";
-        bash = Process.Start(start)!;
-        bash.StandardInput.WriteLine(Prelude);
+        bash = start.Start();
+        bash.WriteLine(Prelude);
     }
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("multidc-consul-").FullName;
@@ -66,9 +62,9 @@ internal sealed class Shell : IAsyncDisposable
 
     public async Task<Outcome> TryAsync(string command)
     {
-        await bash.StandardInput.WriteLineAsync($"{{ {command}\n}} </dev/null; printf '\\n{Done}%s\\n' $?");
+        bash.WriteLine($"{{ {command}\n}} </dev/null; printf '\\n{Done}%s\\n' $?");
         var text = new StringBuilder();
-        while (await bash.StandardOutput.ReadLineAsync().WaitAsync(Patience) is { } line)
+        while (await bash.ReadLineAsync() is { } line)
         {
             if (line.StartsWith(Done, StringComparison.Ordinal))
             {
@@ -119,16 +115,11 @@ internal sealed class Shell : IAsyncDisposable
             output?.WriteLine($"== {Path.GetFileName(log)}\n{EndOf(Read(log))}");
         }
 
-        bash.StandardInput.Close();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        bash.CloseInput();
 
         // A command that hangs keeps the shell from seeing the end of its input.
-        await using (patience.Token.Register(() => bash.Kill(entireProcessTree: true)))
-        {
-            await bash.WaitForExitAsync();
-        }
-
-        bash.Dispose();
+        await Task.WhenAny(bash.WaitForExitAsync(), Task.Delay(TimeSpan.FromSeconds(30)));
+        await bash.DisposeAsync();
     }
 
     private static string EndOf(string text) => string.Join('\n', text.Split('\n').TakeLast(30));

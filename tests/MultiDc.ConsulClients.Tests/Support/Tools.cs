@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 
 namespace MultiDc.ConsulClients.Tests.Support;
 
@@ -32,11 +31,8 @@ internal static class Tools
 
     private static string? FailureOf(string program, params string[] arguments)
     {
-        using var process = Process.Start(
-            new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var error = process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0 ? null : error.TrimEnd().Split('\n')[^1];
+        var result = new TestProcess(program, arguments).Run();
+        return result.ExitCode == 0 ? null : result.Error.TrimEnd().Split('\n')[^1];
     }
 }
 
