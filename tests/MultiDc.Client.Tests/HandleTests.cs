@@ -58,6 +58,36 @@ public sealed class HandleTests : IDisposable
     }
 
     [Fact]
+    public async Task Each_write_takes_a_TimeToLive()
+    {
+        var life = new TimeToLive(Month);
+        await shop.PutAsync("a", "v", life);
+        await shop.PutAsync("b", new byte[1], life);
+        await shop.PutValueAsync("c", 1, life);
+        await shop.TryPutAsync("d", "v", null, life);
+        await shop.TryPutAsync("e", new byte[1], null, life);
+        await shop.TryPutValueAsync("f", 1, null, life);
+        await shop.UpdateAsync<int>("g", static number => number + 1, life);
+        await shop.UpdateStringAsync("h", static text => text + "v", life);
+        Assert.Equal(8, memory.Written.Count(static operation => KeyExpiry.IsUsedBy(operation)));
+
+        using var real = new InMemoryMultiDc(time);
+        var counters = real.Client.Keyspace("default");
+        Assert.Equal(2, await counters.AddAsync("n", 2, new TimeToLive(TimeSpan.FromMinutes(1))));
+        time.Advance(TimeSpan.FromMinutes(2));
+        Assert.Equal(0, await counters.GetNumberAsync("n"));
+    }
+
+    [Fact]
+    public async Task Calls_that_name_no_type_for_the_time_keep_their_meaning()
+    {
+        await shop.PutAsync("k", "v", null);
+        await shop.PutAsync("k", "v", default, default);
+        await shop.PutAsync("k", "v", timeToLive: new(30, 0, 0, 0));
+        Assert.Equal([default, default, KeyExpiry.OfLength(Month)], memory.Written.Cast<PutOperation>().Select(static put => put.Lease));
+    }
+
+    [Fact]
     public async Task Silos_without_clocks_get_a_shared_lease_or_the_caller_hears_what_to_do()
     {
         memory.Refuse = static operation => KeyExpiry.IsUsedBy(operation) ? new Rejected(RejectionReason.LeaseNotFound, "no") : null;

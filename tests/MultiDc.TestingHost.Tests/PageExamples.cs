@@ -18,7 +18,7 @@ public sealed class PageExamples
         using var multiDc = new InMemoryMultiDc(time);
         var data = multiDc.Client.Keyspace("default");
 
-        await data.PutAsync("session/7", "Ada", TimeSpan.FromMinutes(20));
+        await data.PutAsync("session/7", "Ada", new TimeToLive(TimeSpan.FromMinutes(20)));
         time.Advance(TimeSpan.FromMinutes(22));
         Assert.Null(await data.GetStringAsync("session/7"));
         #endregion

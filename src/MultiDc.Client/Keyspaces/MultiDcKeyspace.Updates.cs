@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using MultiDc.Grains;
 
 namespace MultiDc.Client;
@@ -32,6 +33,7 @@ public sealed partial class MultiDcKeyspace
     /// Like <see cref="UpdateAsync{T}(string, Func{T, T}, CancellationToken)"/>, and gives the key a new <see cref="TimeToLive"/>. Null:
     /// the key keeps its time.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<T> UpdateAsync<T>(string key, Func<T?, T> update, TimeSpan? timeToLive, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(update);
@@ -43,6 +45,7 @@ public sealed partial class MultiDcKeyspace
         UpdateStringAsync(key, update, null, cancellationToken);
 
     /// <summary>Like <see cref="UpdateAsync{T}(string, Func{T, T}, TimeSpan?, CancellationToken)"/>, for plain text.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<string> UpdateStringAsync(
         string key, Func<string?, string> update, TimeSpan? timeToLive, CancellationToken cancellationToken = default)
     {

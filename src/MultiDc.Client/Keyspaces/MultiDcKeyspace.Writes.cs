@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using MultiDc.Client.Values;
 using MultiDc.Grains;
 
@@ -11,6 +12,7 @@ public sealed partial class MultiDcKeyspace
         PutAsync(key, value, null, cancellationToken);
 
     /// <summary>Sets a key that is deleted after its <see cref="TimeToLive"/> (null: never), and returns its new revision.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<Revision> PutAsync(string key, string value, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
         PutAsync(key, UnicodeText.ToBytes(value), timeToLive, cancellationToken);
 
@@ -19,6 +21,7 @@ public sealed partial class MultiDcKeyspace
         PutAsync(key, value, null, cancellationToken);
 
     /// <inheritdoc cref="PutAsync(string, string, TimeSpan?, CancellationToken)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task<Revision> PutAsync(
         string key, ReadOnlyMemory<byte> value, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
         (await WriteAsync(Do.PutBytes(key, value, timeToLive), cancellationToken).ConfigureAwait(false)).Revision;
@@ -30,6 +33,7 @@ public sealed partial class MultiDcKeyspace
 
     /// <inheritdoc cref="PutAsync(string, string, TimeSpan?, CancellationToken)"/>
     /// <exception cref="ArgumentException">The value would not come back as it is. The message names the member.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<Revision> PutValueAsync<T>(string key, T value, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
         PutAsync(key, BytesOf(value), timeToLive, cancellationToken);
 
@@ -42,6 +46,7 @@ public sealed partial class MultiDcKeyspace
         TryPutAsync(key, value, expected, null, cancellationToken);
 
     /// <inheritdoc cref="TryPutAsync(string, string, Revision?, CancellationToken)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<Revision?> TryPutAsync(
         string key, string value, Revision? expected, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
         TryPutAsync(key, UnicodeText.ToBytes(value), expected, timeToLive, cancellationToken);
@@ -52,6 +57,7 @@ public sealed partial class MultiDcKeyspace
         TryPutAsync(key, value, expected, null, cancellationToken);
 
     /// <inheritdoc cref="TryPutAsync(string, string, Revision?, CancellationToken)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<Revision?> TryPutAsync(
         string key, ReadOnlyMemory<byte> value, Revision? expected, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
         TryWriteAsync(Do.PutBytes(key, value, timeToLive), expected, cancellationToken);
@@ -61,6 +67,7 @@ public sealed partial class MultiDcKeyspace
         TryPutValueAsync(key, value, expected, null, cancellationToken);
 
     /// <inheritdoc cref="TryPutAsync(string, string, Revision?, CancellationToken)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<Revision?> TryPutValueAsync<T>(
         string key, T value, Revision? expected, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
         TryPutAsync(key, BytesOf(value), expected, timeToLive, cancellationToken);
@@ -80,6 +87,7 @@ public sealed partial class MultiDcKeyspace
     /// Adds to a counter, and returns the sum. If this call creates the counter, it gets the <see cref="TimeToLive"/> (null: none). A
     /// counter that exists keeps its time. So it counts what happens in one window of time.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<long> AddAsync(string key, long delta, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
         WriteNumberAsync(timeToLive is { } length ? Do.Add(key, delta, length) : Do.Add(key, delta), cancellationToken);
 

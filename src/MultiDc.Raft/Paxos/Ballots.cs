@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace MultiDc.Raft.Paxos;
 
 /// <summary>
@@ -10,6 +12,7 @@ namespace MultiDc.Raft.Paxos;
 /// length tells a claim from a clock that is ahead. Acceptors only compare rounds.
 /// </remarks>
 /// <param name="proposer">The proposer's random number.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Ballots(ulong proposer)
 {
     private const int LengthShift = 10;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace MultiDc.Raft.Paxos;
 
@@ -13,6 +14,7 @@ namespace MultiDc.Raft.Paxos;
 /// 7 acceptor  promised ballot, accepted ballot, state
 /// </code>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PaxosCodec
 {
     private const byte Version = 1;

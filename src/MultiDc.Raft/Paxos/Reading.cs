@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace MultiDc.Raft.Paxos;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace MultiDc.Raft.Paxos;
 /// <see cref="Proposal{TResult}"/> that changes nothing.
 /// </summary>
 /// <param name="acceptors">The number of acceptors.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Reading(int acceptors)
 {
     private Replies? replies;
