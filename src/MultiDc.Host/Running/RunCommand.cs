@@ -59,6 +59,11 @@ internal static class RunCommand
 
             var configuration = RunConfiguration.Read(surroundings.WorkingFolder, parsed.GetValue(config)?.FullName, settings);
             await surroundings.Out.WriteLineAsync($"configuration: {string.Join(", then ", configuration.Sources)}").ConfigureAwait(false);
+            foreach (var warning in IdleSettings.FindUnprefixedVariables())
+            {
+                await surroundings.Error.WriteLineAsync($"multidc: {warning}").ConfigureAwait(false);
+            }
+
             try
             {
                 var (multiDc, silo) = SiloConfiguration.Read(configuration.Values);

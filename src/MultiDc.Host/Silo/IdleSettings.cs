@@ -4,12 +4,19 @@ using MultiDc.Server.Hosting;
 
 namespace MultiDc.Host.Silo;
 
-/// <summary>Finds the settings of security that <c>multidc run</c> would ignore.</summary>
+/// <summary>Finds the settings that <c>multidc run</c> would ignore.</summary>
 internal static class IdleSettings
 {
     // Applications read such variables, so operators expect that the executable does.
     private const string UsualPrefix = "MultiDc__";
 
+    /// <summary>A warning for each variable that lacks the prefix. It never has the value, which can be a secret.</summary>
+    public static IEnumerable<string> FindUnprefixedVariables() => Environment.GetEnvironmentVariables().Keys.Cast<string>()
+        .Where(static name => name.StartsWith(UsualPrefix, StringComparison.OrdinalIgnoreCase))
+        .Order(StringComparer.Ordinal)
+        .Select(HasNoEffect);
+
+    /// <summary>Finds those of security. A silo does not start with them.</summary>
     /// <param name="configuration">The whole configuration.</param>
     /// <param name="options">The options that were read from it.</param>
     /// <param name="areRead">False if a mistake has kept the options from being read.</param>
@@ -25,6 +32,8 @@ internal static class IdleSettings
         let value = variables[used.Key]
         where used.Value is "" or "Report" && !string.IsNullOrEmpty(value)
             && !value.Equals("Off", StringComparison.OrdinalIgnoreCase) && !value.Equals(used.Value, StringComparison.OrdinalIgnoreCase)
-        let name = UsualPrefix + used.Key.Replace(":", "__", StringComparison.Ordinal)
-        select $"the environment variable {name} has no effect. Name it {RunConfiguration.EnvironmentPrefix}{name}";
+        select HasNoEffect(UsualPrefix + used.Key.Replace(":", "__", StringComparison.Ordinal));
+
+    private static string HasNoEffect(string name) =>
+        $"the environment variable {name} has no effect. Name it {RunConfiguration.EnvironmentPrefix}{name}";
 }

@@ -52,6 +52,26 @@ public sealed class RunProblemTests : IDisposable
     }
 
     [Fact]
+    public async Task Each_variable_without_the_prefix_is_named_without_its_value()
+    {
+        string[] names = ["MultiDc__DataFolder", "multidc__clusterid", "MULTIDC_MultiDc__ClusterId"];
+        Array.ForEach(names, static name => Environment.SetEnvironmentVariable(name, "hush"));
+        try
+        {
+            var (_, output, error) = await RunningSilo.FailAsync(folder.Path, RunningSilo.Settings(ports, "x", "Silo:GatewayPort=0"));
+
+            Assert.Equal(
+                names.Take(2).Select(static name => $"multidc: the environment variable {name} has no effect. Name it MULTIDC_{name}"),
+                error.ReplaceLineEndings("\n").Split('\n').Where(static line => line.Contains("no effect", StringComparison.Ordinal)));
+            Assert.DoesNotContain("hush", output + error, StringComparison.Ordinal);
+        }
+        finally
+        {
+            Array.ForEach(names, static name => Environment.SetEnvironmentVariable(name, null));
+        }
+    }
+
+    [Fact]
     public async Task Every_wrong_setting_is_told_at_once()
     {
         var (_, _, error) = await RunningSilo.FailAsync(folder.Path, RunningSilo.Settings(ports, "x", "Silo:GatewayPort=0", "Silo:Address=?", "Silo:SiloPort=0"));
