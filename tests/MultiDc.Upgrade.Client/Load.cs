@@ -13,22 +13,27 @@ internal sealed class Load(IMultiDcClient client, int firstClient)
     private const int Workers = 4;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
+    // Without it, the load takes the processors from the silos that start.
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+
     private readonly ConcurrentQueue<Operation> operations = new();
     private int nextClient = firstClient;
 
-    /// <summary>Works until the input ends, then writes the history. Each line of the input is answered with how many operations were answered by then.</summary>
+    /// <summary>Works until the input ends, then writes the history. Each line of the input is an order.</summary>
     public async Task RunAsync(TextReader input, Stream history)
     {
         using var stop = new CancellationTokenSource();
-        var workers = Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => WorkAsync(stop.Token)));
+        Task[] workers = [.. Enumerable.Range(0, Workers).Select(_ => WorkAsync(stop.Token))];
         Console.WriteLine("running");
-        while (await input.ReadLineAsync(CancellationToken.None) is not null)
+        while (await Task.Run(input.ReadLine) is { } order)
         {
-            Console.WriteLine(operations.Count);
+            // A worker ends early only by an exception.
+            await await Task.WhenAny(workers.Append(ObeyAsync(order)));
+            Console.WriteLine($"done: {order}");
         }
 
         await stop.CancelAsync();
-        await workers;
+        await Task.WhenAll(workers);
         using var writer = new HistoryWriter(history);
         foreach (var operation in operations)
         {
@@ -38,6 +43,24 @@ internal sealed class Load(IMultiDcClient client, int firstClient)
 
     // The monotonic clock of the machine, which all processes share.
     private static long Now => (long)(Stopwatch.GetTimestamp() * (1e9 / Stopwatch.Frequency));
+
+    private Task ObeyAsync(string order) => order.Split(' ') switch
+    {
+        ["work", var count] => UntilCountAsync(operations.Count + int.Parse(count)),
+        ["tour"] => new Tour(client).RunAsync(),
+#if !RELEASE_0_1_0 && !RELEASE_0_2_0
+        ["values", var round] => StoredValues.AdvanceAsync(client, int.Parse(round)),
+#endif
+        _ => throw new ArgumentException($"'{order}' is no order", nameof(order)),
+    };
+
+    private async Task UntilCountAsync(int count)
+    {
+        while (operations.Count < count)
+        {
+            await Task.Delay(Pause);
+        }
+    }
 
     private async Task WorkAsync(CancellationToken stop)
     {
@@ -72,6 +95,7 @@ internal sealed class Load(IMultiDcClient client, int firstClient)
 
             // Operations of one client do not overlap, and one whose outcome is unknown has no end.
             number = isKnown ? number : Interlocked.Increment(ref nextClient);
+            await Task.Delay(Pause, CancellationToken.None);
         }
     }
 

@@ -8,7 +8,17 @@ using MultiDc.Upgrade.Client;
 
 // tour FILE: uses every member once and ends with 0, or tells what was not as promised.
 // load FILE HISTORY FIRST-CLIENT: reads and writes until standard input ends, then writes down what every operation came to.
+//   It takes orders meanwhile: "work COUNT" waits for so many operations, "tour" is as above, "values ROUND" runs StoredValues.
 // twice FILE keeps|forgets: writes, and again when standard input ends. Meanwhile the system restarts, and keeps or forgets its keys.
+// json: prints results in the form of release 0.2.0.
+#if RELEASE_0_2_0 || TODAY
+if (args is ["json"])
+{
+    ResultJson.Print();
+    return;
+}
+#endif
+
 var builder = Host.CreateEmptyApplicationBuilder(new());
 builder.Configuration.AddJsonFile(Path.GetFullPath(args[1]));
 builder.Logging.AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.Trace).SetMinimumLevel(LogLevel.Error);
@@ -19,7 +29,7 @@ var client = host.Services.GetRequiredService<IMultiDcClient>();
 switch (args[0])
 {
     case "tour":
-        await new Tour(client, $"{{tour-{Guid.NewGuid():n}}}").RunAsync();
+        await new Tour(client).RunAsync();
         Console.WriteLine("every member did what it promises");
         break;
     case "load":

@@ -7,11 +7,13 @@ using MultiDc.Ring;
 namespace MultiDc.Upgrade.Client;
 
 /// <summary>Uses every member of <see cref="IMultiDcClient"/>, its extensions and <see cref="MultiDcLocks"/> as a program of release 0.1.0 may.</summary>
-internal sealed class Tour(IMultiDcClient client, string tag)
+internal sealed class Tour(IMultiDcClient client)
 {
     private const string Keyspace = "default";
     private const int Attempts = 20;
     private static readonly TimeSpan Life = TimeSpan.FromSeconds(30);
+
+    private readonly string tag = $"{{tour-{Guid.NewGuid():n}}}";
 
     public async Task RunAsync()
     {

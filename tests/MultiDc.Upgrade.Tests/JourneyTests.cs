@@ -9,14 +9,13 @@ public sealed class JourneyTests(ITestOutputHelper output)
     [EarlierReleaseFact]
     public async Task No_client_notices_that_silos_and_datacenters_come_and_go()
     {
-        var earlier = await Release.EarlierAsync(Release.First);
-        using var drill = new TalkingProcess(
-            Release.Today.Silo, "drill", "journey", "--seconds", "1", "--workers", "1", "--earlier-client", earlier.Client, "--json");
-        await drill.ExitAsync();
-        output.WriteLine(drill.Said);
+        var earlier = await Release.EarlierAsync("0.1.0");
+        string[] journey = ["drill", "journey", "--seconds", "1", "--workers", "1", "--earlier-client", earlier.Client, "--json"];
+        var drill = await new TestProcess("dotnet", [Release.Today.Silo, .. journey]) { Limit = TimeSpan.FromMinutes(18) }.RunAsync();
+        output.WriteLine(drill.EnsureSuccess().All);
 
         // It saw something, or it would have proved nothing.
-        var report = JsonDocument.Parse(drill.Said.Split('\n').Single(static line => line.StartsWith('{'))).RootElement;
+        var report = JsonDocument.Parse(drill.Output.Split('\n').Single(static line => line.StartsWith('{'))).RootElement;
         Assert.Equal(4, report.GetProperty("stages").GetArrayLength());
         foreach (var (figure, least) in new[] { ("ok", 1_000), ("earlierOperations", 100), ("watchedChanges", 100), ("locksTaken", 10) })
         {

@@ -1,44 +1,39 @@
-using MultiDc.Testing.Cluster;
+using MultiDc.Client;
+using MultiDc.Ring;
 
 namespace MultiDc.Upgrade.Tests;
 
-/// <summary>Registers during and after an upgrade, through the command lines of two releases.</summary>
+/// <summary>Registers during and after an upgrade from a release that has none.</summary>
 internal static class RegisterSteps
 {
-    // A majority of these two needs the acceptor in dc3, whose store is PostgreSQL.
-    private const string Create = "keyspace create flags --registers --replicas dc2=1,dc3=1";
+    /// <summary>A majority of these two needs the acceptor in dc3, whose store is PostgreSQL.</summary>
+    public static readonly KeyspaceDescriptor Flags = KeyspaceDescriptor.OfRegisters("flags", [new("dc2"), new("dc3")]);
 
     /// <summary>The silo of dc1 must be of an earlier release, and the others of today's.</summary>
-    public static async Task RequireRefusedCreationAsync(ThreeDatacenters system) =>
-        RequireRefusal("is of an earlier release, which has no registers", await RunAsync(system, Release.Today, Create));
+    public static Task RequireRefusedCreationAsync(ThreeDatacenters system) => RequireRefusalAsync(
+        system, Release.Today, "keyspace create flags --registers --replicas dc2=1,dc3=1",
+        "is of an earlier release, which has no registers");
 
     /// <summary>All silos must be of today's release.</summary>
     public static async Task CreateAndUseAsync(ThreeDatacenters system)
     {
-        // The ring may learn late that the last silo was replaced.
-        await RepeatAsync(system, Create);
+        var client = await system.ClientAsync("dc2");
+        await Until.AppliedAsync(() => client.CreateKeyspaceAsync(Flags));
 
         // The silo of dc2 has connected to dc3 before that had acceptors.
-        await RepeatAsync(system, "put releases 7 --keyspace flags");
+        await Until.AppliedAsync(() => client.PutAsync("flags", "releases", "7"));
 
-        var last = await Release.EarlierAsync(Release.Last);
-        var refused = await Task.WhenAll(
-            RunAsync(system, last, "get releases --keyspace flags"), RunAsync(system, last, "put releases 0 --keyspace flags"));
-        Assert.All(refused, static ended => RequireRefusal("has registers, and needs a client of release 0.3.0", ended));
-
-        // An acceptor that had lost its writes would be refused now.
-        await system.ReplaceAsync("dc3", Release.Today);
-        var (exitCode, said) = await RunAsync(system, Release.Today, "get releases --keyspace flags");
-        Assert.Equal((0, "7"), (exitCode, said.Trim()));
+        const string Reason = "has registers, and needs a client of release 0.3.0";
+        var earlier = await Release.EarlierAsync("0.2.0");
+        await Task.WhenAll(
+            RequireRefusalAsync(system, earlier, "get releases --keyspace flags", Reason),
+            RequireRefusalAsync(system, earlier, "put releases 0 --keyspace flags", Reason));
+        Assert.Equal("7", await client.Keyspace("flags").GetStringAsync("releases"));
     }
 
-    private static async Task RepeatAsync(ThreeDatacenters system, string command) => await Poll.UntilAsync(
-        $"'{command}' succeeds", () => RunAsync(system, Release.Today, command), static ended => ended.ExitCode == 0,
-        static ended => ended.Said, TimeSpan.FromMinutes(2));
-
-    private static void RequireRefusal(string reason, (int ExitCode, string Said) ended) =>
-        Assert.True(ended.ExitCode != 0 && ended.Said.Contains(reason, StringComparison.Ordinal), $"it ended with {ended}");
-
-    private static Task<(int ExitCode, string Said)> RunAsync(ThreeDatacenters system, Release release, string command) =>
-        system.RunAsync(release, "dc2", command.Split(' '));
+    private static async Task RequireRefusalAsync(ThreeDatacenters system, Release release, string command, string reason)
+    {
+        var ended = await system.RunAsync(release, "dc2", command.Split(' '));
+        Assert.True(ended.ExitCode != 0 && ended.All.Contains(reason, StringComparison.Ordinal), ended.ToString());
+    }
 }

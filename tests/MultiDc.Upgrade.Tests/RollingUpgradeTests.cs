@@ -1,4 +1,4 @@
-using MultiDc.Linearizability;
+using MultiDc.Ring;
 using Xunit.Abstractions;
 
 namespace MultiDc.Upgrade.Tests;
@@ -8,31 +8,78 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
 {
     private const int Attempts = 3;
 
+    private static Release Today => Release.Today;
+
     [EarlierReleaseFact]
-    public Task Silos_of_the_last_release_are_replaced_one_by_one_under_load_and_one_goes_back() =>
-        RetriedAsync(() => ReplaceAllAsync(Environment.GetEnvironmentVariable("MULTIDC_UPGRADE_FROM") ?? Release.Last));
+    public async Task Silos_of_0_3_0_are_replaced_under_load_and_its_values_and_its_backup_are_read()
+    {
+        var earlier = await Release.EarlierAsync("0.3.0");
+        await using var system = new ThreeDatacenters { ServesConsul = true };
+        await system.FoundAsync(earlier);
+        await using var programs = new TwoPrograms(system, earlier);
+        var client = await system.ClientAsync("dc2");
+        var shop = new KeyspaceDescriptor("shop", 4, [new("dc1"), new("dc2"), new("dc3")]) { HasTransactions = true };
+        await Until.AppliedAsync(() => client.CreateKeyspaceAsync(shop));
+        await Until.AppliedAsync(() => client.CreateKeyspaceAsync(RegisterSteps.Flags));
+        await AdvanceAsync(earlier, 1);
+        var backup = system.File("backup");
+        (await system.RunAsync(earlier, "dc2", "backup", "create", backup, "-k", "shop", "-k", "flags", "-k", "consul")).EnsureSuccess();
+
+        // dc3 goes back, because it serves Consul's API, and because no register works if its acceptor has lost a write.
+        await programs.ReplaceAsync("dc3", Today);
+        await AdvanceAsync(Today, 2);
+        await programs.ReplaceAsync("dc2", Today);
+        await programs.ReplaceAsync("dc3", earlier);
+        await AdvanceAsync(earlier, 3);
+        await programs.ReplaceAsync("dc1", Today);
+        await AdvanceAsync(Today, 4);
+        await programs.ReplaceAsync("dc3", Today);
+        await AdvanceAsync(earlier, 5);
+        await programs.OrderAsync(earlier, "tour");
+
+        // The backup must bring back the kinds of these keyspaces too.
+        await DropAsync("shop");
+        await DropAsync("flags");
+        (await system.RunAsync(Today, "dc2", "backup", "restore", backup, "--overwrite")).EnsureSuccess();
+        await Until.SeenAsync(
+            () => client.ListKeyspacesAsync(), static all => all?.Count(static one => one.HasRegisters || one.HasTransactions) == 2);
+        await AdvanceAsync(Today, 2);
+        await programs.RequireFlawlessHistoryAsync();
+        await system.DeleteAsync();
+
+        Task AdvanceAsync(Release program, int round) =>
+            Task.WhenAll(programs.OrderAsync(program, $"values {round}"), ConsulSteps.AdvanceAsync(system, round));
+
+        Task DropAsync(string keyspace) => Until.SeenAsync(
+            () => client.DropKeyspaceAsync(keyspace),
+            static result => result is Applied or Rejected { Reason: RejectionReason.UnknownKeyspace });
+    }
+
+    [EarlierReleaseFact]
+    public Task Silos_of_0_2_0_are_replaced_one_by_one_under_load_and_one_goes_back() => ReplaceAllAsync("0.2.0");
+
+    [EarlierReleaseFact]
+    [Trait("Tier", "long")]
+    public Task Silos_of_0_1_0_are_replaced_one_by_one_under_load_and_one_goes_back() => RetriedAsync(() => ReplaceAllAsync("0.1.0"));
 
     [EarlierReleaseFact]
     public Task Stores_of_0_1_0_open_and_earlier_clients_go_on_in_a_system_that_is_founded_anew() => RetriedAsync(async () =>
     {
-        Release[] releases = [await Release.EarlierAsync(Release.First), await Release.EarlierAsync(Release.Last)];
-        using var system = await ThreeDatacenters.StartAsync(releases[0]);
-        using (var client = new TalkingProcess(releases[0].Client, "twice", system.ClientConfigurationOf("dc1"), "keeps"))
-        {
-            await client.HearAsync("written");
-            system.Dispose();
-            await system.StartAllAsync(Release.Today);
-            await client.CloseInputAsync();
-        }
+        Release[] releases = [await Release.EarlierAsync("0.1.0"), await Release.EarlierAsync("0.2.0")];
+        await using var system = new ThreeDatacenters();
+        await system.FoundAsync(releases[0]);
+        await using var client = releases[0].Program("twice", system.ClientConfigurationOf("dc1"), "keeps").Start();
+        await client.WaitForLineAsync("written");
+        await system.RestartAllAsync(Today);
+        await TwoPrograms.FinishAsync(client);
 
-        using var first = new TalkingProcess(releases[0].Client, "twice", system.ClientConfigurationOf("dc1"), "forgets");
-        using var last = new TalkingProcess(releases[1].Client, "twice", system.ClientConfigurationOf("dc3"), "forgets");
-        await Task.WhenAll(first.HearAsync("written"), last.HearAsync("written"));
-        await system.FoundAnewAsync(Release.Today);
-        await Task.WhenAll(first.CloseInputAsync(), last.CloseInputAsync());
-        await TourAsync(system, releases[1], "dc2");
-        system.Dispose();
-        system.Delete();
+        await using var first = releases[0].Program("twice", system.ClientConfigurationOf("dc1"), "forgets").Start();
+        await using var second = releases[1].Program("twice", system.ClientConfigurationOf("dc3"), "forgets").Start();
+        await Task.WhenAll(first.WaitForLineAsync("written"), second.WaitForLineAsync("written"));
+        await system.FoundAsync(Today);
+        await TwoPrograms.FinishAsync(first, second);
+        await TourAsync(system, releases[1]);
+        await system.DeleteAsync();
     });
 
     private async Task RetriedAsync(Func<Task> test)
@@ -46,7 +93,8 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
             }
             catch (Exception exception) when (attempt < Attempts && IsKnownFaultOfEarlierClient(exception))
             {
-                output.WriteLine($"attempt {attempt}: the client of 0.1.0 connected to a silo that had just started, and did not learn of its grains");
+                output.WriteLine(
+                    $"attempt {attempt}: the client of 0.1.0 connected to a silo that had just started, and did not learn of its grains");
             }
         }
     }
@@ -56,58 +104,29 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         exception.Message.Contains("Could not find an implementation for interface MultiDc.", StringComparison.Ordinal)
         && exception.Message.Contains("release-0.1.0", StringComparison.Ordinal);
 
-    private async Task ReplaceAllAsync(string from)
+    private static async Task ReplaceAllAsync(string from)
     {
         var earlier = await Release.EarlierAsync(from);
-        using var system = await ThreeDatacenters.StartAsync(earlier);
-        await TourAsync(system, earlier, "dc1");
+        await using var system = new ThreeDatacenters();
+        await system.FoundAsync(earlier);
+        await using var programs = new TwoPrograms(system, earlier);
+        await programs.OrderAsync(earlier, "tour");
 
-        using var then = Load(system, earlier, "dc1", firstClient: 1);
-        using var now = Load(system, Release.Today, "dc3", firstClient: 1_000_000);
-        await Task.WhenAll(then.HearAsync("running"), now.HearAsync("running"));
-        await ReplaceAsync("dc1", Release.Today);
-        await ReplaceAsync("dc2", Release.Today);
-        await ReplaceAsync("dc1", earlier);
-        await ReplaceAsync("dc3", Release.Today);
+        await programs.ReplaceAsync("dc1", Today);
+        await programs.ReplaceAsync("dc2", Today);
+        await programs.ReplaceAsync("dc1", earlier);
+        await programs.ReplaceAsync("dc3", Today);
         await RegisterSteps.RequireRefusedCreationAsync(system);
         await TransactionSteps.RequireRefusalAsync(system);
-        await ReplaceAsync("dc1", Release.Today);
-        await Task.WhenAll(then.CloseInputAsync(), now.CloseInputAsync());
+        await programs.ReplaceAsync("dc1", Today);
 
-        var operations = new[] { earlier, Release.Today }.SelectMany(release => HistoryOf(system, release)).ToList();
-        output.WriteLine($"{operations.Count} operations");
-        Assert.True(operations.Count > 1000, $"only {operations.Count} operations");
-        Assert.Equal([], operations.Where(static operation => operation.Result != OperationResult.Ok));
-        Assert.IsType<Linearizable>(LinearizabilityChecker.Check(operations));
-
-        await TourAsync(system, earlier, "dc2");
-        await TourAsync(system, Release.Today, "dc3");
+        await Task.WhenAll(TourAsync(system, earlier), programs.OrderAsync(Today, "tour"));
+        await programs.RequireFlawlessHistoryAsync();
         await TransactionSteps.UseAndGoBackAsync(system);
         await RegisterSteps.CreateAndUseAsync(system);
-        system.Dispose();
-        system.Delete();
-
-        async Task ReplaceAsync(string datacenter, Release release)
-        {
-            await system.ReplaceAsync(datacenter, release);
-            output.WriteLine($"{datacenter} is {release}");
-        }
+        await system.DeleteAsync();
     }
 
-    private static async Task TourAsync(ThreeDatacenters system, Release release, string datacenter)
-    {
-        using var tour = new TalkingProcess(release.Client, "tour", system.ClientConfigurationOf(datacenter));
-        await tour.ExitAsync();
-    }
-
-    private static TalkingProcess Load(ThreeDatacenters system, Release release, string datacenter, int firstClient) =>
-        new(release.Client, "load", system.ClientConfigurationOf(datacenter), HistoryFileOf(system, release), $"{firstClient}");
-
-    private static string HistoryFileOf(ThreeDatacenters system, Release release) => system.File(release == Release.Today ? "today.ndjson" : "earlier.ndjson");
-
-    private static List<Operation> HistoryOf(ThreeDatacenters system, Release release)
-    {
-        using var history = File.OpenRead(HistoryFileOf(system, release));
-        return [.. HistoryReader.Read(history)];
-    }
+    private static async Task TourAsync(ThreeDatacenters system, Release release) =>
+        (await release.Program("tour", system.ClientConfigurationOf("dc2")).RunAsync()).EnsureSuccess();
 }

@@ -1,125 +1,110 @@
-using System.Net;
-using System.Text.Json;
+using Microsoft.Extensions.Configuration;
+using MultiDc.Client;
 using MultiDc.Testing.Postgres;
+using MultiDc.Trials.Launching;
 
 namespace MultiDc.Upgrade.Tests;
 
-/// <summary>Three datacenters on this machine, each one silo of whatever release: two with embedded stores, one with its own in PostgreSQL.</summary>
-internal sealed class ThreeDatacenters : IDisposable
+/// <summary>Three datacenters on this machine, each one silo of whatever release. The store of dc3 is in PostgreSQL.</summary>
+internal sealed class ThreeDatacenters : IAsyncDisposable
 {
-    private static readonly string[] Names = ["dc1", "dc2", "dc3"];
-
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("multidc-upgrade-");
-    private readonly Dictionary<string, TalkingProcess> silos = [];
-    private readonly int[] ports = FreePorts(2 * Names.Length);
+    private readonly Dictionary<string, IMultiDcConnection> clients = [];
+    private readonly SiloLauncher silos;
 
-    private async Task ConfigureAsync()
-    {
-        var server = await PostgresServer.SharedAsync();
-        var postgres = server.ConnectionString(await server.CreateDatabaseAsync());
-        var disks = Guid.NewGuid().ToString("n");
-        var datacenters = Names.Select((name, i) => new { Name = name, Gateways = new[] { $"127.0.0.1:{ports[i]}" } }).ToArray();
-        for (var i = 0; i < Names.Length; i++)
-        {
-            var isLast = i == Names.Length - 1;
-            Write(ConfigurationOf(Names[i]), new
-            {
-                MultiDc = new
-                {
-                    ClusterId = "upgrade",
-                    SiloKey = new string('7', 64),
-                    Datacenter = Names[i],
-                    Datacenters = datacenters,
-                    DataFolder = Path.Combine(folder.FullName, disks, Names[i]),
-                    Keyspaces = new[] { new { Name = "default", ShardCount = 4 } },
-                },
-                Silo = new
-                {
-                    Name = $"{Names[i]}/silo-1",
-                    SiloPort = ports[Names.Length + i],
-                    GatewayPort = ports[i],
-                    Store = isLast ? "Postgres" : "Embedded",
-                    Postgres = isLast ? postgres : "",
-                },
-                Logging = new { LogLevel = new { Default = "Error", MultiDc = "Information" } },
-            });
-            Write(ClientConfigurationOf(Names[i]), new { MultiDc = new { ClusterId = "upgrade", Datacenter = Names[i], Datacenters = datacenters, DefaultTimeout = "00:01:00" } });
-        }
-    }
+    public ThreeDatacenters() => silos = new(folder.FullName, "upgrade", ["dc1", "dc2", "dc3"]);
 
-    /// <summary>Starts all three.</summary>
-    public static async Task<ThreeDatacenters> StartAsync(Release release)
-    {
-        var system = new ThreeDatacenters();
-        await system.FoundAnewAsync(release);
-        return system;
-    }
+    /// <summary>Whether dc3 serves Consul's API, which releases before 0.3.0 lack.</summary>
+    public bool ServesConsul { get; init; }
 
     /// <summary>Kills all silos, and starts others with empty stores at the same addresses.</summary>
-    public async Task FoundAnewAsync(Release release)
+    public async Task FoundAsync(Release release)
     {
-        Dispose();
-        await ConfigureAsync();
-        await StartAllAsync(release);
+        silos.Dispose();
+        var server = await PostgresServer.SharedAsync();
+        var postgres = server.ConnectionString(await server.CreateDatabaseAsync());
+        silos.Configure(
+            ["default"],
+            4,
+            (silo, json) =>
+            {
+                json["MultiDc"]!["DataFolder"] = $"{silo.DataFolder}-{Guid.NewGuid():n}";
+                if (silo.Datacenter == "dc3")
+                {
+                    json["Silo"]!["Store"] = "Postgres";
+                    json["Silo"]!["Postgres"] = postgres;
+                }
+            },
+            static client => client["MultiDc"]!["DefaultTimeout"] = "00:01:00");
+        await RestartAllAsync(release);
     }
 
-    /// <summary>Starts all three on their stores.</summary>
-    public Task StartAllAsync(Release release) => Task.WhenAll(Names.Select(name => StartAsync(name, release)));
-
-    public string File(string name) => Path.Combine(folder.FullName, name);
-
-    /// <summary>Where a client in that datacenter reads how to reach the system.</summary>
-    public string ClientConfigurationOf(string datacenter) => File($"client-{datacenter}.json");
+    /// <summary>Kills all silos, and starts others on their stores.</summary>
+    public Task RestartAllAsync(Release release)
+    {
+        silos.Dispose();
+        return Task.WhenAll(silos.Silos.Select(silo => StartAsync(silo, release)));
+    }
 
     /// <summary>Stops a datacenter's silo as an operator does and starts one of another release on its store.</summary>
     public async Task ReplaceAsync(string datacenter, Release release)
     {
-        using (var silo = silos[datacenter])
-        {
-            await silo.TerminateAsync();
-        }
-
-        await StartAsync(datacenter, release);
+        var silo = silos[datacenter];
+        await TestProcess.SignalAsync(silo.Id!.Value, "TERM");
+        Assert.True(await silo.WaitForExitAsync() == 0, $"{silo.DescribeExit()}:\n{silo.ReadLog()}");
+        await StartAsync(silo, release);
     }
+
+    public string File(string name) => Path.Combine(folder.FullName, name);
+
+    /// <summary>Where a client in that datacenter reads how to reach the system.</summary>
+    public string ClientConfigurationOf(string datacenter) => silos.ClientConfigurationOf(datacenter);
+
+    /// <summary>Today's client in that datacenter. It stays open, because a command costs seconds of processor time.</summary>
+    public async Task<IMultiDcClient> ClientAsync(string datacenter) => clients[datacenter] = clients.GetValueOrDefault(datacenter)
+        ?? await MultiDcConnection.ConnectAsync(new ConfigurationBuilder().AddJsonFile(ClientConfigurationOf(datacenter)).Build());
 
     /// <summary>Runs the command line of a release, as a client in that datacenter.</summary>
-    public async Task<(int ExitCode, string Said)> RunAsync(Release release, string datacenter, params string[] command)
-    {
-        using var process =
-            new TalkingProcess(release.Silo, [.. command, "--config", ClientConfigurationOf(datacenter), "--timeout", "60"]);
-        return await process.EndAsync();
-    }
+    public Task<ProcessResult> RunAsync(Release release, string datacenter, params string[] command) =>
+        release.Command([.. command, "--config", ClientConfigurationOf(datacenter), "--timeout", "60"]).RunAsync();
 
-    /// <summary>Waits until the datacenter's present silo has said this.</summary>
-    public Task HearAsync(string datacenter, string text) => silos[datacenter].HearAsync(text).WaitAsync(TimeSpan.FromMinutes(3));
-
-    public void Dispose()
+    /// <summary>Waits until the datacenter's present silo has said this, and returns the rest of that line.</summary>
+    public async Task<string> HearAsync(string datacenter, string text)
     {
-        foreach (var silo in silos.Values)
+        var silo = silos[datacenter];
+        using var limit = new CancellationTokenSource(Until.Limit);
+        try
         {
-            silo.Dispose();
+            await silo.HearAsync(text, limit.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            Assert.Fail($"{datacenter} never said '{text}':\n{silo.ReadLog()}");
         }
 
-        silos.Clear();
+        return silo.ReadLog().Split(text)[1].Split('\n')[0];
     }
 
-    /// <summary>Deletes what they stored; a failed test leaves it for examination.</summary>
-    public void Delete() => folder.Delete(recursive: true);
-
-    private async Task StartAsync(string datacenter, Release release)
+    /// <summary>Kills the silos and deletes what they stored. A failed test leaves that for examination.</summary>
+    public async Task DeleteAsync()
     {
-        var silo = new TalkingProcess(release.Silo, "run", "--config", ConfigurationOf(datacenter));
-        lock (silos)
-        {
-            silos[datacenter] = silo;
-        }
-
-        await silo.HearAsync("serves on gateway");
+        await DisposeAsync();
+        folder.Delete(recursive: true);
     }
 
-    private string ConfigurationOf(string datacenter) => File($"{datacenter}.json");
+    public async ValueTask DisposeAsync()
+    {
+        using (silos)
+        {
+            await Task.WhenAll(clients.Values.Select(static client => client.DisposeAsync().AsTask()));
+            clients.Clear();
+        }
+    }
 
-    private static void Write(string file, object configuration) => System.IO.File.WriteAllText(file, JsonSerializer.Serialize(configuration));
-
-    private static int[] FreePorts(int count) => [.. Enumerable.Range(0, count).Select(static _ => Testing.TestPorts.Next())];
+    private Task<string> StartAsync(SiloProcess silo, Release release)
+    {
+        string[] consul = ServesConsul && silo.Datacenter == "dc3" ? ["--consul", "127.0.0.1:0"] : [];
+        silo.Start(["dotnet", release.Silo, "run", .. consul, "--config"]);
+        return HearAsync(silo.Datacenter, "serves on gateway");
+    }
 }

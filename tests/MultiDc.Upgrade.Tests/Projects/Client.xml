@@ -1,0 +1,15 @@
+<Project Sdk="Microsoft.NET.Sdk">
+  <!-- With this project, prepare.sh compiles MultiDc.Upgrade.Client against the built libraries of a release. -->
+  <PropertyGroup>
+    <OutputType>Exe</OutputType>
+    <TargetFramework>net10.0</TargetFramework>
+    <Nullable>enable</Nullable>
+    <ImplicitUsings>enable</ImplicitUsings>
+    <InvariantGlobalization>true</InvariantGlobalization>
+  </PropertyGroup>
+  <ItemGroup>
+    <FrameworkReference Include="Microsoft.AspNetCore.App" />
+    <Reference Include="$(Libraries)/*.dll" Exclude="$(Libraries)/Libraries.dll" />
+    <Using Include="Orleans;Orleans.Hosting;Orleans.Runtime" />
+  </ItemGroup>
+</Project>
