@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
-using MultiDc.Host.Tests.Examples;
 
 namespace MultiDc.Host.Tests.Tidy;
 

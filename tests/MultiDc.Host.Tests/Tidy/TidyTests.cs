@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using MultiDc.Host.Tests.Examples;
 
 namespace MultiDc.Host.Tests.Tidy;
 

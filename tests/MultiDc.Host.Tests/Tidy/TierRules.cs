@@ -10,8 +10,8 @@ internal static partial class TierRules
     {
         var sources = files.Select(static text => Comment().Replace(text.ReplaceLineEndings("\n"), "")).ToArray();
         var unknown = sources.SelectMany(static text => Tier().Matches(text)).Select(static tier => tier.Groups["tier"].Value)
-            .Except(["quick", "cluster", "system"])
-            .Select(static tier => $"there is no tier '{tier}': take quick, cluster or system");
+            .Except(["quick", "cluster", "system", "long"])
+            .Select(static tier => $"there is no tier '{tier}': take quick, cluster, system or long");
         if (sources.Any(static text => TierOfAssembly().IsMatch(text)))
         {
             return unknown;
@@ -59,7 +59,8 @@ internal static partial class TierRules
         RegexOptions.Multiline)]
     private static partial Regex TopLevelType();
 
-    [GeneratedRegex(@"\bProcess\.Start\(|TestCluster\.Start|TestClusterBuilder|\bPostgresServer\.(Start|Shared)|\bRunningSilo\.")]
+    [GeneratedRegex(
+        @"\bProcess\.Start\(|\bTestProcess\b|TestCluster\.Start|TestClusterBuilder|\bPostgresServer\.(Start|Shared)|\bRunningSilo\.")]
     private static partial Regex Start();
 
     [GeneratedRegex(@"\bUseOrleans\(|\bSiloHost\.Build")]

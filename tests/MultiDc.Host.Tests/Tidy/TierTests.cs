@@ -1,5 +1,3 @@
-using MultiDc.Host.Tests.Examples;
-
 namespace MultiDc.Host.Tests.Tidy;
 
 /// <summary>A test without a tier is in the quick one. So whoever starts a silo or a process must choose: see tests/README.md.</summary>
