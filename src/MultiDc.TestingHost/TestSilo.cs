@@ -96,6 +96,7 @@ public sealed class TestSilo
 
         cluster.Connections.Revive([SiloPort, GatewayPort]);
         cluster.Membership.DeclareCrashedDead(joiningPort: SiloPort);
+        table?.Cut(); // of a start that has failed
         table = new(cluster.Membership);
         store = cluster.Options.OpenStore is { } open ? await open(Datacenter.Value) : new MemoryReplicaStore(Disk);
         process = new object();
@@ -177,6 +178,7 @@ public sealed class TestSilo
             throw new TimeoutException($"{Name} has not stopped after {DisposePatience}. {cluster.Log.DescribeEnd()}", exception);
         }
 
+        table!.Cut();
         var stoppedAfter = Stopwatch.GetElapsedTime(startedAt);
         await ((IAsyncDisposable)host).DisposeAsync().AsTask().WaitAsync(DisposePatience, CancellationToken.None);
         cluster.Log.Add($"{Name} stopped after {stoppedAfter.TotalSeconds:0.0} s, "

@@ -32,6 +32,16 @@ public sealed class ClusterTests(SharedCluster shared) : IClassFixture<SharedClu
     public Task It_answers_as_the_system_in_memory_does() => Conversation.HaveAsync(cluster.Client);
 
     [Fact]
+    public async Task A_silo_that_runs_is_not_voted_dead()
+    {
+        var slow = cluster.Silo("dc2/silo-1").Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        var membership = cluster.Silo("dc1/silo-1").Services.GetRequiredService<IClusterMembershipService>();
+        await membership.TryKill(slow);
+        await membership.Refresh();
+        Assert.Equal(SiloStatus.Active, membership.CurrentSnapshot.GetSiloStatus(slow));
+    }
+
+    [Fact]
     public async Task An_isolated_leader_is_replaced_and_its_client_reaches_no_majority()
     {
         var isolated = await cluster.FindLeaderAsync("default", "cut");

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Orleans.Messaging;
 
@@ -13,6 +14,9 @@ internal sealed class MembershipTable
     private readonly List<SiloAddress> crashed = [];
     private int version;
     private int nextETag;
+
+    /// <summary>The silos whose processes run.</summary>
+    public ConcurrentDictionary<SiloAddress, byte> Running { get; } = new();
 
     /// <summary>A table of its own that begins as this one is now.</summary>
     public MembershipTable Fork()
@@ -117,8 +121,17 @@ internal sealed class MembershipTable
 internal sealed class SiloMembershipTable(MembershipTable shared) : IMembershipTable
 {
     private volatile MembershipTable table = shared;
+    private volatile SiloAddress? own;
 
-    public void Cut() => table = table.Fork();
+    public void Cut()
+    {
+        var left = table;
+        table = left.Fork();
+        if (own is { } silo)
+        {
+            left.Running.TryRemove(silo, out _);
+        }
+    }
 
     public Task InitializeMembershipTable(bool tryInitTableVersion) => Task.CompletedTask;
 
@@ -130,11 +143,16 @@ internal sealed class SiloMembershipTable(MembershipTable shared) : IMembershipT
 
     public Task<MembershipTableData> ReadAll() => Task.FromResult(table.Read());
 
-    public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) =>
-        Task.FromResult(table.Write(entry, null, tableVersion));
+    public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion)
+    {
+        // A silo first inserts its own row.
+        table.Running[own ??= entry.SiloAddress] = 0;
+        return Task.FromResult(table.Write(entry, null, tableVersion));
+    }
 
-    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) =>
-        Task.FromResult(table.Write(entry, etag, tableVersion));
+    // Probes are short here, so a busy machine misses them. Nobody would restart a silo that is voted dead. So such votes get lost.
+    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => Task.FromResult(
+        (!entry.SiloAddress.Equals(own) && table.Running.ContainsKey(entry.SiloAddress)) || table.Write(entry, etag, tableVersion));
 
     public Task UpdateIAmAlive(MembershipEntry entry)
     {
