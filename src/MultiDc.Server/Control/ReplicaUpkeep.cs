@@ -31,13 +31,14 @@ internal sealed partial class ReplicaUpkeep(
             return Task.CompletedTask;
         }
 
-        // These may have ended. If their keyspace is restored, or gets a replica back that it gave up, they must be called again.
-        var changing = ring.AllGroups.Where(static keyspace => keyspace.IsChangingReplicas);
-        foreach (var replica in ring.DroppedKeyspaces.Select(static dropped => dropped.Keyspace).Concat(changing).SelectMany(ReplicasHere))
+        // They have ended. If their keyspace is restored, they must be called again.
+        foreach (var replica in ring.DroppedKeyspaces.SelectMany(dropped => ReplicasHere(dropped.Keyspace)))
         {
             waker.Forget(replica);
         }
 
+        // A datacenter may get a replica back that it gave up, and that has ended since it was seen.
+        waker.ForgetSome([.. ring.AllGroups.Where(static keyspace => keyspace.IsChangingReplicas).SelectMany(ReplicasHere)]);
         return waker.WakeAsync(ring.AllGroups.SelectMany(ReplicasHere));
     }
 

@@ -18,6 +18,7 @@ internal sealed partial class ReplicaWaker(
     private const int AtOnce = 64;
 
     private readonly Dictionary<ReplicaAddress, SiloAddress> awake = [];
+    private int nextToForget;
 
     /// <summary>Calls the replicas that are not known to be active.</summary>
     public async Task WakeAsync(IEnumerable<ReplicaAddress> replicas)
@@ -52,6 +53,16 @@ internal sealed partial class ReplicaWaker(
 
     /// <summary>The next <see cref="WakeAsync"/> calls this replica again.</summary>
     public void Forget(ReplicaAddress replica) => awake.Remove(replica);
+
+    /// <summary>Forgets one batch of these, and the next batch next time. So many replicas do not prolong one waking.</summary>
+    public void ForgetSome(IReadOnlyList<ReplicaAddress> replicas)
+    {
+        for (var count = Math.Min(AtOnce, replicas.Count); count > 0; count--)
+        {
+            nextToForget %= replicas.Count;
+            Forget(replicas[nextToForget++]);
+        }
+    }
 
     [LoggerMessage(1103, LogLevel.Debug, "Cannot activate replica {Replica}: {Reason}")]
     private static partial void LogNotWoken(ILogger logger, ReplicaAddress replica, string reason);

@@ -57,6 +57,21 @@ public sealed class ReplicaWakerTests
         Assert.Equal([One], await WakeAsync());
     }
 
+    [Fact]
+    public async Task Of_many_that_may_have_ended_each_waking_asks_the_next_batch()
+    {
+        ReplicaAddress[] many = [.. Enumerable.Range(0, 128).Select(static number => new ReplicaAddress(new("many", number), Here))];
+        Array.ForEach(many, replica => replicas[replica] = ("s1", "running"));
+        await waker.WakeAsync(many);
+        foreach (var batch in new[] { many[..64], many[64..], many[..64] })
+        {
+            asked.Clear();
+            waker.ForgetSome(many);
+            await waker.WakeAsync(many);
+            Assert.Equal(batch, asked);
+        }
+    }
+
     private async Task<ReplicaAddress[]> WakeAsync()
     {
         asked.Clear();
