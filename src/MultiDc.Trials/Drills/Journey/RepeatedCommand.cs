@@ -40,6 +40,10 @@ internal sealed class RepeatedCommand(string[] arguments) : IAsyncDisposable
         {
             return ((int)exception.ExitCode, exception.Message);
         }
+        catch (Exception exception) when (!stop.IsCancellationRequested)
+        {
+            return ((int)ExitCode.InternalError, exception.ToString());
+        }
     }
 
     public ValueTask DisposeAsync() => connection?.DisposeAsync() ?? ValueTask.CompletedTask;
