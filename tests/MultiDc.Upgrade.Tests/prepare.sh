@@ -34,6 +34,7 @@ build_release() {
     build "$work/tests/Libraries"
     mv "$work/src/MultiDc.Host/bin/Release/net10.0" "$work/built/silo"
     mv "$work/tests/Libraries/bin/Release/net10.0" "$work/built/libraries"
+    tests/scripts/precompile.sh "$work/built/silo" >&2
 }
 
 build_client() {
@@ -41,6 +42,7 @@ build_client() {
     cp $here/Projects/Client.xml "$work/MultiDc.Upgrade.Client.csproj"
     build "$work" -p:Libraries="$release/libraries" -p:DefineConstants="RELEASE_${version//./_}"
     mv "$work/bin/Release/net10.0" "$work/built/client"
+    tests/scripts/precompile.sh "$work/built/client" >&2
     ln -s ../silo "$work/built/silo"
 }
 

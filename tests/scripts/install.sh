@@ -6,9 +6,8 @@ cd "$(dirname "$0")/../.."
 
 # What install_packages expects of its caller. It starts none of the packages' services.
 export missing=69
-say() { echo "$*"; }
-die() { echo "tests/scripts/install.sh: $2. Tests that need them will be skipped, or fail" >&2; exit "$1"; }
-is_one_of() { [[ " ${*:2} " == *" $1 "* ]]; }
+# shellcheck source=infra/functions.sh
+source infra/functions.sh
 # shellcheck source=/dev/null
 source infra/local/packages.sh
 

@@ -1,4 +1,12 @@
 # Reads TRX files. Prints the ten slowest tests, why tests were skipped, each failure, and the counts. Fails if no test has passed.
+# With -v allowedSkips=FILE, a skipped test counts as failed unless its reason begins with a line of that file.
+
+BEGIN { while (allowedSkips != "" && (getline line <allowedSkips) > 0) if (line ~ /^[^#]/) allowed[line] }
+
+function maySkip(reason,    start) {
+    for (start in allowed) if (index(reason, start) == 1) return 1
+    return allowedSkips == ""
+}
 
 function plain(text) {
     gsub(/&lt;/, "<", text); gsub(/&gt;/, ">", text); gsub(/&quot;/, "\"", text); gsub(/&#x[dD];|\r/, "", text); gsub(/&amp;/, "\\&", text)
@@ -11,12 +19,12 @@ function attribute(key) {
 
 /<UnitTestResult / {
     outcome = attribute("outcome")
-    count[outcome]++
     names[++tests] = plain(attribute("testName"))
+    outcomes[tests] = outcome
     split(attribute("duration"), time, ":")
     seconds[tests] = time[1] * 3600 + time[2] * 60 + time[3]
     lines = 0
-    if (outcome == "Failed") failures = failures "failed: " substr(names[tests], 1, 300) "\n"
+    if (outcome == "Failed") failures = failures substr(names[tests], 1, 300) "\n"
 }
 
 /<\/Results>/ { outcome = "" }
@@ -25,6 +33,7 @@ outcome != "" && /<Message>/ { isMessage = 1; sub(/.*<Message>/, "") }
 
 isMessage {
     isMessage = !sub(/<\/Message>.*/, "")
+    if (outcome == "NotExecuted") whySkipped[tests] = whySkipped[tests] plain($0)
     if (outcome == "NotExecuted" && !told[$0]++) reasons = reasons "skipped: " plain($0) "\n"
     if (outcome == "Failed" && ++lines <= 6 && $0 != "") failures = failures "    " substr(plain($0), 1, 200) "\n"
 }
@@ -32,7 +41,7 @@ isMessage {
 # Tests that a crash or a hang has cut off have no result. The runner tells of them.
 /<Text>.*(aborted|crashed|inactivity)/ && !/\[FAIL\]|\[SKIP\]/ {
     sub(/.*<Text>/, ""); sub(/<\/Text>.*/, "")
-    failures = failures "cut off: " FILENAME ": " substr(plain($0), 1, 200) "\n"
+    cutOff = cutOff "cut off: " FILENAME ": " substr(plain($0), 1, 200) "\n"
 }
 
 END {
@@ -46,6 +55,17 @@ END {
         seconds[slowest] = -1
     }
 
-    printf "%s%s%d passed, %d failed, %d skipped\n", reasons, failures, count["Passed"], count["Failed"], count["NotExecuted"]
-    exit count["Passed"] == 0 || count["Failed"] > 0
+    printf "%s%s%s", reasons, failures, cutOff
+    for (test = 1; test <= tests; test++) {
+        isSkipped = outcomes[test] == "NotExecuted"
+        if (outcomes[test] == "Passed") passed++
+        else if (isSkipped && maySkip(whySkipped[test])) skipped++
+        else {
+            failed++
+            print (isSkipped ? "failed, because CI may not skip it: " : "failed: ") substr(names[test], 1, 300)
+        }
+    }
+
+    printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
+    exit passed == 0 || failed > 0
 }

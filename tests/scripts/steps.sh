@@ -1,21 +1,33 @@
 # shellcheck shell=bash
 # The steps of tests/run.sh. A project's name is what stands between "MultiDc." and ".Tests". Lists have one name in each line.
 
-die() {
-    echo "tests/run.sh: $2" >&2
-    exit "$1"
-}
+# shellcheck source=infra/functions.sh
+source infra/functions.sh
 
 # The longest come first, so that the lanes end together.
 all_projects() {
-    printf '%s\n' Server EndToEnd Upgrade Simulation Host Storage tests/MultiDc.*.Tests/*.csproj | sed 's|^tests/MultiDc\.||; s|\.Tests/.*||' | awk '!seen[$0]++'
+    printf '%s\n' EndToEnd Upgrade Server Simulation KnownBugs Host ConsulClients Storage tests/MultiDc.*.Tests/*.csproj | sed 's|^tests/MultiDc\.||; s|\.Tests/.*||' | awk '!seen[$0]++'
 }
 
-# A project that gives a slow tier to its whole assembly is not even built.
-projects_with_quick_tests() {
+is_ci() { [ "${CI:-}" = true ]; }
+
+is_all_slow() { grep -qsE 'AssemblyTrait\("Tier", "(cluster|system)"\)' "tests/MultiDc.$1.Tests/TestAssembly.cs"; }
+
+# names_tier NAME TIERS
+names_tier() { grep -rqE --include='*.cs' --exclude-dir={bin,obj,node_modules} "Trait\(\"Tier\", \"($2)\"\)" "tests/MultiDc.$1.Tests"; }
+
+# jobs_of MODE NAMES. A job, such as Server.slow, is one process of tests. Quick tests compute, so they get no process with slow ones.
+jobs_of() {
     local name
-    for name in $(all_projects); do
-        grep -qsE 'AssemblyTrait\("Tier", "(cluster|system)"\)' "tests/MultiDc.$name.Tests/TestAssembly.cs" || echo "$name"
+    for name in $2; do
+        case $1 in
+            quick) is_all_slow "$name" || echo "$name.quick" ;;
+            long) ! names_tier "$name" long || echo "$name.long" ;;
+            *)
+                if is_all_slow "$name" || ! names_tier "$name" 'cluster|system'; then echo "$name.all"
+                else printf '%s\n' "$name.slow" "$name.quick"; fi
+                ;;
+        esac
     done
 }
 
@@ -30,7 +42,8 @@ solution_of() {
 build() {
     local began=$SECONDS
     echo "building, which takes some minutes the first time"
-    dotnet build "$@" --configuration Release --verbosity quiet --nologo -clp:NoSummary -p:RestoreLockedMode=true
+    # The compiler allocates much, and gains from seldom collections.
+    DOTNET_GCgen0size=0x10000000 dotnet build "$@" --configuration Release --verbosity quiet --nologo -clp:NoSummary -p:RestoreLockedMode=true
     echo "built in $((SECONDS - began)) s"
 }
 
@@ -41,13 +54,14 @@ lint_scripts() {
         xargs shellcheck --external-sources tests/run.sh <<<"$scripts"
     else
         echo "skipped: without shellcheck and the repository's history, the scripts are not checked"
+        ! is_ci || die 1 "CI may not skip that"
     fi
 }
 
-# in_lanes STEP NAMES: does a step for each project, two at a time. Fails at the end if one of them has failed.
+# in_lanes STEP LINES: does a step for each line, two at a time. Fails at the end if one of them has failed.
 in_lanes() {
     # shellcheck disable=SC2016 # the inner shell expands it
-    [ -z "$2" ] || xargs -n 1 -P "${TEST_LANES:-2}" bash -c 'source tests/scripts/steps.sh; "$0" "$1" || exit 1' "$1" <<<"$2"
+    [ -z "$2" ] || xargs -L 1 -P "${TEST_LANES:-2}" bash -c 'source tests/scripts/steps.sh; "$0" "$@" || exit 1' "$1" <<<"$2"
 }
 
 # A project's prepare.sh builds what its slow tests need besides the solution.
@@ -58,27 +72,42 @@ prepare() {
     echo "prepared $1 in $SECONDS s"
 }
 
-# Quick tests compute, so more threads than processors would only starve the few silos among them.
-run_quick() { run_tests "$1" quick 'Tier!=cluster&Tier!=system' xUnit.MaxParallelThreads=1x; }
-
-run_slow() { run_tests "$1" slow 'Tier=cluster|Tier=system'; }
-
-# run_tests NAME PART FILTER [SETTING]. A test that hangs is named and fails.
-run_tests() {
-    local job=$1.$2 outcome=passed count
-    dotnet test "tests/MultiDc.$1.Tests/bin/Release/net10.0/MultiDc.$1.Tests.dll" --filter "$3" --results-directory "$TEST_RESULTS" \
-        --logger "console;verbosity=minimal" --logger "trx;LogFileName=$job.trx" --blame-hang-timeout 20min --blame-hang-dump-type none \
-        ${4:+-- "$4"} >"$TEST_RESULTS/$job.log" 2>&1 || outcome=FAILED
-    [ $outcome = passed ] || mv "$TEST_RESULTS/$job.log" "$TEST_RESULTS/$job.failed.log"
-    count=$(count_tests "$1" "$2")
-    [ "$outcome $count" = "passed 0" ] || printf '%-20s %-5s %5d tests %5d s  %s\n' "$1" "$2" "$count" $SECONDS $outcome
-    [ $outcome = passed ]
+# precompile NAMES: their tests, and the programs that tests start.
+precompile() {
+    local began=$SECONDS name folder folders=() log=$TEST_RESULTS/precompile.log
+    for name in $1; do folders+=("tests/MultiDc.$name.Tests/bin/Release/net10.0"); done
+    for folder in {src/MultiDc.Host,src/samples/*,infra/wan,tests/MultiDc.Upgrade.Client}/bin/Release/net10.0; do
+        [ ! -d "$folder" ] || folders+=("$folder")
+    done
+    tests/scripts/precompile.sh "${folders[@]}" >"$log" 2>&1 || { cat "$log"; return 1; }
+    echo "precompiled in $((SECONDS - began)) s"
 }
 
-# count_tests NAME [PART]
-count_tests() {
-    local part
-    for part in ${2:-quick slow}; do cat "$TEST_RESULTS/$1.$part.trx" 2>/dev/null || true; done | grep -c '<UnitTestResult ' || true
+# run_jobs JOB...: one after the other.
+run_jobs() {
+    local job code=0
+    for job; do run_job "$job" || code=1; done
+    return $code
+}
+
+# A test that hangs is named and fails. The processor time lacks processes that leave their parent, such as those of local.sh.
+run_job() {
+    local name=${1%.*} outcome=passed filter hang=20min settings=() count times TIMEFORMAT='%0R %0U %0S' wall user system
+    case ${1##*.} in
+        # More threads than processors would only starve the few silos among the quick tests.
+        quick) filter='Tier!=cluster&Tier!=system&Tier!=long' settings=(-- xUnit.MaxParallelThreads=1x) ;;
+        slow) filter='(Tier=cluster|Tier=system)&Tier!=long' ;;
+        all) filter='Tier!=long' ;;
+        long) filter='Tier=long' hang=4h ;;
+    esac
+    times=$({ time dotnet test "tests/MultiDc.$name.Tests/bin/Release/net10.0/MultiDc.$name.Tests.dll" --filter "$filter" \
+        --results-directory "$TEST_RESULTS" --logger "console;verbosity=minimal" --logger "trx;LogFileName=$1.trx" \
+        --blame-hang-timeout $hang --blame-hang-dump-type none "${settings[@]}" >"$TEST_RESULTS/$1.log" 2>&1; } 2>&1) || outcome=FAILED
+    count=$(grep -sc '<UnitTestResult ' "$TEST_RESULTS/$1.trx") || outcome='FAILED: it ran no test'
+    [ "$outcome" = passed ] || mv "$TEST_RESULTS/$1.log" "$TEST_RESULTS/$1.failed.log"
+    read -r wall user system <<<"${times##*$'\n'}"
+    printf '%-24s %5d tests %5d s, processor %4d s  %s\n' "$1" "${count:-0}" "$wall" $((user + system)) "$outcome"
+    [ "$outcome" = passed ]
 }
 
 # print_etcd_figures NAMES: how far our Raft agrees with the cases of etcd's library.
@@ -90,5 +119,5 @@ report() {
     for log in "$TEST_RESULTS"/*.failed.log; do
         [ ! -f "$log" ] || { echo "== ${log##*/}"; cat "$log"; }
     done
-    awk -f tests/scripts/report.awk "$TEST_RESULTS"/*.trx
+    awk -v allowedSkips="$(! is_ci || echo tests/scripts/allowed-skips.txt)" -f tests/scripts/report.awk "$TEST_RESULTS"/*.trx
 }
