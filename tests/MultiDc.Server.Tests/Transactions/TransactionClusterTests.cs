@@ -111,9 +111,20 @@ public sealed class TransactionClusterTests(HeldCluster shared, ITestOutputHelpe
 
         // A batch that comes before the scan holds its key, so each one takes a new key.
         var tries = 0;
+        Task longScan = Task.CompletedTask;
         await Cluster.WaitAsync(
             "a batch gives way",
-            () => Client.BatchAsync(Bank, null, [Do.Put("a/7", "2"), Do.Put($"z/7/b{tries++}", "1")], timeout: Briefly),
+            async () =>
+            {
+                // The client's scan claims nothing between its attempts. Batches that slip in then leave finishes, which fill the router.
+                if (longScan.IsCompleted)
+                {
+                    var leader = Cluster.ReplicaAsSilo((await Cluster.LeaderOfAsync(shared.Keyspace.ShardAt(2))).Replica);
+                    longScan = leader.ScanAsync(new(Bytes("z/7/"), null, 10, TimeSpan.FromSeconds(20)));
+                }
+
+                return await Client.BatchAsync(Bank, null, [Do.Put("a/7", "2"), Do.Put($"z/7/b{tries++}", "1")], timeout: Briefly);
+            },
             static result => result is Rejected no && no.Detail.Contains("held its keys", StringComparison.Ordinal),
             static result => $"{result}");
 
