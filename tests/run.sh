@@ -65,12 +65,15 @@ if [ $mode = long ]; then
     TEST_LANES=1 in_lanes run_jobs "$jobs" || code=1
 else
     in_lanes run_jobs "$(only "$computing")" || code=1
-    # Precompiled code is fast enough for all but the hottest methods. The number is hexadecimal.
-    [ $mode = quick ] || export DOTNET_TC_CallCountThreshold=2000
-    in_lanes run_jobs "$(only "$crowded" | xargs -r && without "$computing|$crowded")" || code=1
+    # .NET optimizes nothing while new methods keep appearing, and in tests they always do. So count calls at once, to 0x400.
+    export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=400
+    in_lanes run_jobs "$(only "$crowded" | xargs | grep .; without "$computing|$crowded")" || code=1
     [ $mode = quick ] || print_etcd_figures "$names" || code=1
 fi
 
+for job in $jobs; do
+    [ -f "$TEST_RESULTS/$job.trx" ] || { echo "$job has no results"; code=1; }
+done
 report || code=1
 echo "$([ $code -eq 0 ] && echo passed || echo FAILED) after $((SECONDS / 60)) min $((SECONDS % 60)) s. Logs are in tests/TestResults"
 exit $code

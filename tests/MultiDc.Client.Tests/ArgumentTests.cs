@@ -227,6 +227,7 @@ public sealed class ArgumentTests : IDisposable
         { Name: "ttl" } => TimeSpan.FromSeconds(10),
         { Name: "places", ParameterType: var type } when type == typeof(int) => 2,
         { Name: "limit" } => 10,
+        { ParameterType: var type } when type == typeof(MultiDcKeyspace) => client.Keyspace("orders"),
         { Name: "keyspace" } => "orders",
         { HasDefaultValue: true } => parameter.ParameterType.IsValueType && Nullable.GetUnderlyingType(parameter.ParameterType) is null
             ? Activator.CreateInstance(parameter.ParameterType) : null,

@@ -6,7 +6,6 @@ using MultiDc.TestingHost;
 namespace MultiDc.Shop.Tests;
 
 /// <summary>What it takes that carts are grains: several activations, failed writes, and the carts of former releases.</summary>
-[Trait("Tier", "cluster")]
 public sealed class CartGrainTests
 {
     [Fact]

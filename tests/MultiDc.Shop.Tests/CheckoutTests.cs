@@ -4,7 +4,6 @@ using MultiDc.TestingHost;
 namespace MultiDc.Shop.Tests;
 
 /// <summary>A checkout of articles in several shards.</summary>
-[Trait("Tier", "cluster")]
 public sealed class CheckoutTests
 {
     private const string Bought = """{"cart":"ann","checkedOut":true,"lines":{"apple":2,"fig":2,"pear":2,"plum":2}}""";

@@ -5,7 +5,6 @@ using MultiDc.TestingHost;
 namespace MultiDc.Shop.Tests;
 
 /// <summary>The shop as its callers see it: over HTTP, with a keyspace whose writes fare as the test says.</summary>
-[Trait("Tier", "cluster")]
 public sealed class ShopTests(EmptyShops empty) : IClassFixture<EmptyShops>
 {
     [Fact]
