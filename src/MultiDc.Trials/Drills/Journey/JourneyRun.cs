@@ -165,8 +165,13 @@ internal sealed class JourneyRun(JourneyOptions options, string folder, Action<s
     {
         if (options.EarlierClient is { } program)
         {
+            // A client of 0.1.0 reaches only leaders in the datacenters that it lists. The last datacenter's clients list all.
+            var settings = JsonNode.Parse(File.ReadAllText(system.ClientConfigurationOf("centre")))!;
+            settings["MultiDc"]!["Datacenter"] = "east";
+            var file = Path.Combine(folder, "client-earlier.json");
+            File.WriteAllText(file, settings.ToJsonString());
             earlier = Process.Start(new ProcessStartInfo(
-                "dotnet", [program, "load", system.ClientConfigurationOf("east"), EarlierHistory, $"{FirstEarlierClient}"])
+                "dotnet", [program, "load", file, EarlierHistory, $"{FirstEarlierClient}"])
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
