@@ -6,7 +6,8 @@ source infra/functions.sh
 
 # The longest come first, so that the lanes end together.
 all_projects() {
-    printf '%s\n' EndToEnd Upgrade Server Simulation KnownBugs Host ConsulClients Storage tests/MultiDc.*.Tests/*.csproj | sed 's|^tests/MultiDc\.||; s|\.Tests/.*||' | awk '!seen[$0]++'
+    printf '%s\n' EndToEnd Upgrade Server Simulation KnownBugs Host Storage.Postgres Storage ConsulClients Consul Registers \
+        tests/MultiDc.*.Tests/*.csproj | sed 's|^tests/MultiDc\.||; s|\.Tests/.*||' | awk '!seen[$0]++'
 }
 
 is_ci() { [ "${CI:-}" = true ]; }
