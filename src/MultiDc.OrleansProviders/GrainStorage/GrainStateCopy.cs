@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.Hosting;
 using Orleans.Storage;
 
 namespace MultiDc.OrleansProviders;
@@ -35,16 +36,20 @@ public static class GrainStateCopy
     {
         var target = services.GetKeyedService<IGrainStorage>(to) as MultiDcGrainStorage ?? throw new ArgumentException(
             $"No MultiDc grain storage is named '{to}'. Add it with AddMultiDcGrainStorage. The default one is 'Default'.", nameof(to));
-        var source = services.GetKeyedService<IGrainStorage>(from) is { } found && found != target ? found : throw new ArgumentException(
-            $"No other grain storage is named '{from}'. Add the former provider under this name.", nameof(from));
+        if (services.GetKeyedService<IGrainStorage>(from) is not { } source || source == target)
+        {
+            throw new ArgumentException(
+                $"No other grain storage is named '{from}'. Add the former provider under this name.", nameof(from));
+        }
 
+        var copier = new StateCopier(services, from, target, services.OptionsOf<MultiDcStorageOptions>(to));
         var counts = new long[Enum.GetValues<CopyOutcome>().Length];
         await Parallel.ForEachAsync(
             grains,
             new ParallelOptions { MaxDegreeOfParallelism = GrainsAtOnce, CancellationToken = cancellationToken },
             async (grain, stop) =>
             {
-                var outcome = await target.CopyAsync<TState>(source, stateName, grain, stop).ConfigureAwait(false);
+                var outcome = await copier.CopyAsync<TState>(stateName, grain, stop).ConfigureAwait(false);
                 Interlocked.Increment(ref counts[(int)outcome]);
             }).ConfigureAwait(false);
         return new(counts[(int)CopyOutcome.Copied], counts[(int)CopyOutcome.Skipped], counts[(int)CopyOutcome.NotInSource]);

@@ -17,6 +17,8 @@ internal sealed class MultiDcGrainStorage(IServiceProvider services, MultiDcStor
 
     private bool IsCopying => !string.IsNullOrEmpty(options.CopyFrom);
 
+    private StateCopier Copier => field ??= new(services, options.CopyFrom!, this, options);
+
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadStateAsync(stateName, grainId, grainState, CancellationToken.None);
 
@@ -31,13 +33,9 @@ internal sealed class MultiDcGrainStorage(IServiceProvider services, MultiDcStor
         cancellationToken.ThrowIfCancellationRequested();
         var key = connection.Keys.State(grainId, stateName);
         var entry = await connection.Keyspace.GetEntryAsync(key, cancellationToken);
-        if (entry is null && IsCopying)
+        if (entry is null && IsCopying && await Copier.CopyAsync<T>(stateName, grainId, cancellationToken) != CopyOutcome.NotInSource)
         {
-            var source = services.GetRequiredKeyedService<IGrainStorage>(options.CopyFrom);
-            if (await CopyAsync<T>(source, stateName, grainId, cancellationToken) != CopyOutcome.NotInSource)
-            {
-                entry = await connection.Keyspace.GetEntryAsync(key, cancellationToken);
-            }
+            entry = await connection.Keyspace.GetEntryAsync(key, cancellationToken);
         }
 
         var state = entry is null ? New<T>() : options.GrainStorageSerializer.Deserialize<T>(StoredValue.ContentOf(entry));
@@ -49,7 +47,8 @@ internal sealed class MultiDcGrainStorage(IServiceProvider services, MultiDcStor
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var key = connection.Keys.State(grainId, stateName);
-        var revision = await ChangeAsync(key, grainState.ETag, [Put(key, grainState.State)], cancellationToken);
+        var content = Serialize(stateName, grainId, grainState.State);
+        var revision = await ChangeAsync(key, grainState.ETag, [Put(key, content)], cancellationToken);
         grainState.ETag = revision.ToString();
         grainState.RecordExists = true;
     }
@@ -64,27 +63,15 @@ internal sealed class MultiDcGrainStorage(IServiceProvider services, MultiDcStor
         grainState.RecordExists = false;
     }
 
-    /// <summary>Copies a state at most once, and only while MultiDc has none. The mark keeps a cleared state away.</summary>
-    public async Task<CopyOutcome> CopyAsync<T>(
-        IGrainStorage source, string stateName, GrainId grainId, CancellationToken cancellationToken)
+    /// <summary>Stores a copied state, unless MultiDc has one or its mark. The mark keeps a cleared state away.</summary>
+    public async Task<bool> ImportAsync(
+        string stateName, GrainId grainId, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
         var (key, mark) = (connection.Keys.State(grainId, stateName), connection.Keys.CopyMark(grainId, stateName));
-        if (await connection.Keyspace.GetEntryAsync(mark, cancellationToken) is not null)
-        {
-            return CopyOutcome.Skipped;
-        }
-
-        var former = new GrainState<T>(New<T>());
-        await source.ReadStateAsync(stateName, grainId, former, cancellationToken);
-        if (!former.RecordExists)
-        {
-            return CopyOutcome.NotInSource;
-        }
-
         var result = await connection.Keyspace.BatchAsync(
-            [Conditions.Unchanged(key, null), Conditions.Unchanged(mark, null)], [Put(key, former.State), Mark(mark)], [Mark(mark)],
+            [Conditions.Unchanged(key, null), Conditions.Unchanged(mark, null)], [Put(key, content), Mark(mark)], [Mark(mark)],
             cancellationToken);
-        return result.Succeeded ? CopyOutcome.Copied : CopyOutcome.Skipped;
+        return result.Succeeded;
     }
 
     // Only InconsistentStateException makes Orleans drop the activation and read again. A refusal must not be one: it would come again.
@@ -113,7 +100,8 @@ internal sealed class MultiDcGrainStorage(IServiceProvider services, MultiDcStor
             + "perhaps in another cluster. Repeat the call: the next activation reads what is stored.", null, etag);
     }
 
-    private WriteOperation Put<T>(string key, T state)
+    /// <summary>The bytes of a state. It throws if they cannot be stored, and makes no call to MultiDc.</summary>
+    public ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, T state)
     {
         var content = options.GrainStorageSerializer.Serialize(state).ToMemory();
         metrics.StateBytes.Record(content.Length);
@@ -121,21 +109,16 @@ internal sealed class MultiDcGrainStorage(IServiceProvider services, MultiDcStor
         {
             var detail = $"the state has {content.Length} bytes; at most {StoredValue.MaxContentBytes} are allowed. "
                 + "Split it into several states or grains, or set a GrainStorageSerializer that writes less";
-            throw new Rejected(RejectionReason.InvalidArgument, detail).ToException(options.Keyspace, key);
+            throw new Rejected(RejectionReason.InvalidArgument, detail)
+                .ToException(options.Keyspace, connection.Keys.State(grainId, stateName));
         }
 
-        return Do.PutBytes(key, StoredValue.Of(content.Span));
+        return content;
     }
+
+    private static WriteOperation Put(string key, ReadOnlyMemory<byte> content) => Do.PutBytes(key, StoredValue.Of(content.Span));
 
     private static WriteOperation Mark(string key) => Do.PutBytes(key, StoredValue.Of([]));
 
     private T New<T>() => activators.GetActivator<T>().Create();
-}
-
-/// <summary>What became of one state that was to be copied.</summary>
-internal enum CopyOutcome
-{
-    Copied,
-    Skipped,
-    NotInSource,
 }
