@@ -22,6 +22,9 @@ internal enum NoteKind
 
     /// <summary>The replicas of a datacenter or silo that was silent have caught up.</summary>
     CaughtUp = 5,
+
+    /// <summary>The silo's console has seen that shards were down.</summary>
+    ShardsDown = 6,
 }
 
 /// <summary>A datacenter, or one silo of it.</summary>
@@ -56,7 +59,7 @@ internal sealed record HistoryNote(
     [Id(7)]
     public string? Text { get; init; }
 
-    /// <summary>The number of elections.</summary>
+    /// <summary>The number of shards that were elected, or down. One that is not in <see cref="ShardHashes"/> may count twice.</summary>
     [Id(8)]
     public int Count { get; init; }
 
@@ -68,9 +71,17 @@ internal sealed record HistoryNote(
     [Id(10)]
     public bool HasLeft { get; init; }
 
+    /// <summary>The first shards that were elected. Null from release 0.3.0.</summary>
+    [Id(11)]
+    public uint[]? ShardHashes { get; init; }
+
+    /// <summary>The number of all shards during a downtime.</summary>
+    [Id(12)]
+    public int AllShards { get; init; }
+
     public HistoryParty Party => new(Datacenter ?? "", Silo);
 
-    public bool IsOutage => Kind == NoteKind.Silence || (Kind == NoteKind.Stall && ToMs - FromMs >= LongStallMs);
+    public bool IsOutage => Kind is NoteKind.Silence or NoteKind.ShardsDown || (Kind == NoteKind.Stall && ToMs - FromMs >= LongStallMs);
 }
 
 /// <summary>The requests of one step of time.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using MultiDc.Ring;
 
 namespace MultiDc.Server.Basics;
 
@@ -14,6 +15,7 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
     public const int MaxNotes = 400;
 
     private const int MaxTextLength = 300;
+    private const int MaxShardHashes = 256;
     private const int StepsOfAnswer = 240;
 
     // Elections that follow each other more quickly share a note.
@@ -150,17 +152,22 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
     }
 
     /// <summary>A replica of this silo was elected.</summary>
+    /// <param name="shard">Its shard.</param>
     /// <param name="former">The datacenter of the last leader that it knew.</param>
     /// <returns>What to pass to <see cref="NoteFirstCommit"/>.</returns>
-    public long NoteElection(string? former)
+    public long NoteElection(ShardId shard, string? former)
     {
+        var hash = unchecked((uint)HashRing.HashOf(shard.ToString()));
         lock (access)
         {
             var now = NowMs;
-            return lastElections[former ?? ""] = Put(
-                shelf.Find(process, lastElections.GetValueOrDefault(former ?? "")) is { } last && now - last.ToMs < ElectionGapMs
-                    ? last with { ToMs = now, Count = last.Count + 1 }
-                    : new(NoteKind.Elections, now, now, former) { Count = 1 });
+            var note = shelf.Find(process, lastElections.GetValueOrDefault(former ?? "")) is { } last && now - last.ToMs < ElectionGapMs
+                ? last with { ToMs = now }
+                : new(NoteKind.Elections, now, now, former);
+            var hashes = note.ShardHashes ?? [];
+            return lastElections[former ?? ""] = Put(hashes.Contains(hash)
+                ? note
+                : note with { Count = note.Count + 1, ShardHashes = hashes.Length < MaxShardHashes ? [.. hashes, hash] : hashes });
         }
     }
 
@@ -182,6 +189,15 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
         lock (access)
         {
             Put(new(NoteKind.CaughtUp, atMs, atMs, party.Datacenter, party.Silo));
+        }
+    }
+
+    /// <summary>Shards are down, or were. To change the note, pass a copy of the one that this returns.</summary>
+    public HistoryNote NoteDowntime(HistoryNote note)
+    {
+        lock (access)
+        {
+            return note with { Number = Put(note) };
         }
     }
 

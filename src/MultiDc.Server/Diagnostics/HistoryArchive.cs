@@ -26,6 +26,7 @@ internal sealed class HistoryArchive(TimeProvider time)
     private readonly Dictionary<(string Datacenter, long AtMs), FigureStep> steps = [];
     private HistoryStory? story;
     private long completeUntilMs;
+    private int? mostShards;
 
     /// <summary>The incidents and events.</summary>
     public HistoryStory Story
@@ -34,7 +35,7 @@ internal sealed class HistoryArchive(TimeProvider time)
         {
             lock (access)
             {
-                return story ??= HistoryStory.Of(shelf.All);
+                return story ??= HistoryStory.Of(shelf.All, mostShards ?? int.MaxValue);
             }
         }
     }
@@ -74,6 +75,18 @@ internal sealed class HistoryArchive(TimeProvider time)
 
             sources[process] = new(
                 author, new(process, Math.Max(had.Version, history.Mark.Version), Math.Max(had.StepMs, history.Mark.StepMs)), now);
+        }
+    }
+
+    /// <summary>Takes the number of all shards. No event counts more than there ever were.</summary>
+    public void LearnShardCount(int shards)
+    {
+        lock (access)
+        {
+            if (shards > mostShards.GetValueOrDefault())
+            {
+                (mostShards, story) = (shards, null);
+            }
         }
     }
 

@@ -10,6 +10,8 @@ namespace MultiDc.Server.Diagnostics;
 internal sealed partial class HistoryCollector(
     IDatacenterLinks links, SiloAuthenticator gate, SiloJournal journal, TimeProvider time, ILogger<HistoryCollector> logger)
 {
+    private const long CloseWatchMs = 60_000;
+
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CallPatience = TimeSpan.FromSeconds(1.5);
 
@@ -18,7 +20,9 @@ internal sealed partial class HistoryCollector(
     private static readonly TimeSpan SizesWanted = TimeSpan.FromSeconds(15);
 
     private readonly long startedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+    private readonly DowntimeRecorder downtimes = new(journal);
     private long sizesWantedUntilMs;
+    private volatile bool hasSeenAllServe;
 
     public HistoryArchive Archive { get; } = new(time);
 
@@ -29,6 +33,10 @@ internal sealed partial class HistoryCollector(
     public bool IsAfterStall => journal.IsAfterStall();
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    // Also while nobody watches. Only shards that were seen to serve can be seen to stop.
+    private bool MaySeeDowntime => downtimes.IsDown || (!hasSeenAllServe && NowMs - startedMs < CloseWatchMs)
+        || Archive.Story.Incidents.Any(incident => incident.Back is null && NowMs - incident.LastHeard < CloseWatchMs);
 
     // A console that has started much later cannot tell when it happened.
     private IEnumerable<SystemIncident> CatchingUp =>
@@ -48,12 +56,19 @@ internal sealed partial class HistoryCollector(
         Archive.Story.Incidents.FirstOrDefault(one => one.Back is null && one.Party == new HistoryParty(datacenter.Value))?.LastHeard
         ?? (journal.ListHeard().TryGetValue(new(datacenter.Value), out var at) ? at : null);
 
-    /// <summary>Notes who has caught up, and forgets the silos that nobody needs any more.</summary>
+    /// <summary>Notes downtimes and who has caught up, and forgets the silos that nobody needs any more.</summary>
     public void Learn(SystemPicture picture)
     {
         if (!picture.Table.IsWhole)
         {
             Volatile.Write(ref sizesWantedUntilMs, 0);
+        }
+
+        if (picture.Ring.Version != default)
+        {
+            hasSeenAllServe |= picture.Table.Unavailable == 0;
+            Archive.LearnShardCount(picture.Shards.Count);
+            downtimes.Learn(picture);
         }
 
         var at = picture.At.ToUnixTimeMilliseconds();
@@ -81,7 +96,7 @@ internal sealed partial class HistoryCollector(
                 CopyOwn();
                 var heard = journal.ListHeard();
                 Archive.EndRound(askedAt, party => IsAwaited(party, heard, askedAt));
-                if (AwaitsCatchingUp)
+                if (AwaitsCatchingUp || MaySeeDowntime)
                 {
                     look();
                 }

@@ -13,14 +13,24 @@ internal sealed record HistoryStory(ImmutableArray<SystemIncident> Incidents, Im
     public const int MaxIncidents = 20;
     public const int MaxEvents = 200;
 
-    public static HistoryStory Of(IEnumerable<ShelvedNote> all)
+    /// <summary>The last times without service, latest first.</summary>
+    public ImmutableArray<Downtime> Downtimes { get; private init; } = [];
+
+    /// <param name="all">The notes.</param>
+    /// <param name="mostShards">The most shards that the system has had.</param>
+    public static HistoryStory Of(IEnumerable<ShelvedNote> all, int mostShards)
     {
         var notes = all.OrderBy(static one => one.Note.FromMs).ToArray();
         var told = new HashSet<ShelvedNote>(ReferenceEqualityComparer.Instance);
+        var outages = Outage.AllIn(notes).ToArray();
+        ImmutableArray<Downtime> downtimes = [.. Downtime.AllIn(notes, outages).Take(MaxIncidents)];
         ImmutableArray<SystemIncident> incidents =
         [
-            .. Outage.AllIn(notes).OrderBy(static outage => outage.ToMs is not null).Take(MaxIncidents)
-                .OrderByDescending(static outage => outage.FromMs).Select(outage => SystemIncident.Of(outage, notes, told)),
+            .. outages.OrderBy(static outage => outage.ToMs is not null).Where(IsBelieved).Take(MaxIncidents)
+                .OrderByDescending(static outage => outage.FromMs).Select(outage => SystemIncident.Of(outage, notes, told, mostShards) with
+                {
+                    StoppedService = downtimes.Any(downtime => downtime.BeganWith(outage)),
+                }),
         ];
 
         // Every silo notes that a datacenter was added.
@@ -29,20 +39,26 @@ internal sealed record HistoryStory(ImmutableArray<SystemIncident> Incidents, Im
         foreach (var note in notes.Where(note => !told.Contains(note)))
         {
             var isRepeated = note.Note.Text is { } text && lastSaid.TryGetValue(text, out var at) && note.Note.FromMs - at < 60_000;
-            if (!isRepeated && HistoryEvent.Of(note) is { } one)
+            var bounded = note.Note.Count > mostShards ? note with { Note = note.Note with { Count = mostShards } } : note;
+            if (!isRepeated && HistoryEvent.Of(bounded) is { } one)
             {
                 lastSaid[one.Text] = one.At;
                 others.Add(one);
             }
         }
 
-        return new(incidents, [.. others.OrderByDescending(static one => one.At).Take(MaxEvents)]);
+        return new(incidents, [.. others.OrderByDescending(static one => one.At).Take(MaxEvents)]) { Downtimes = downtimes };
+
+        // A silo that says that it stood still or has restarted was silent indeed.
+        bool IsBelieved(Outage outage) => !outage.BlamesSurvivor(outages)
+            || notes.Any(one => one.Note.Kind is NoteKind.Stall or NoteKind.Start && outage.Covers(one.Note));
     }
 
     /// <summary>The last events, latest first. Half of the places are kept for those of incidents.</summary>
     public IEnumerable<HistoryEvent> ListEvents(int most)
     {
-        var ofIncidents = Incidents.SelectMany(static one => one.Timeline.Reverse()).Distinct()
+        var ofIncidents = Downtimes.SelectMany(static one => one.Timeline)
+            .Concat(Incidents.SelectMany(static one => one.Timeline.Reverse())).Distinct()
             .OrderByDescending(static one => one.At).ToArray();
         var kept = Math.Min(most / 2, ofIncidents.Length);
         return ofIncidents[..kept].Concat(ofIncidents[kept..].Concat(Others).OrderByDescending(static one => one.At))

@@ -9,6 +9,9 @@ internal sealed class Outage(ShelvedNote first)
     // All who miss somebody begin at about the same time. So do both sides of a cut.
     private const long SameCutMs = 10_000;
 
+    // For so long after its return, a silo may be too busy to take answers in time.
+    private const long RecoveryMs = 120_000;
+
     private readonly List<ShelvedNote> notes = [first];
 
     public HistoryParty Party { get; } = first.Note.Party;
@@ -26,7 +29,11 @@ internal sealed class Outage(ShelvedNote first)
 
     public string? LastError => notes.Select(static one => one.Note.Text).LastOrDefault(static text => text is not null);
 
-    private HashSet<string> Witnesses { get; } = [first.Author.Datacenter];
+    /// <summary>The datacenters that have missed it.</summary>
+    public HashSet<string> Witnesses { get; } = [first.Author.Datacenter];
+
+    // Single silos are asked more rarely.
+    private bool IsBrief => ToMs - FromMs < (Party.Silo is null ? 5000 : 10_000);
 
     /// <summary>Finds the outages, latest first.</summary>
     public static IEnumerable<Outage> AllIn(IEnumerable<ShelvedNote> notes)
@@ -36,9 +43,9 @@ internal sealed class Outage(ShelvedNote first)
         foreach (var ofParty in losses.Where(static one => one.Note.Kind == NoteKind.Silence).GroupBy(static one => one.Note.Party))
         {
             Outage? last = null;
-            foreach (var note in ofParty)
+            foreach (var (index, note) in ofParty.Index())
             {
-                if (last is not null && note.Note.FromMs - last.FromMs < SameCutMs && !(note.Note.FromMs >= last.ToMs))
+                if (last is not null && last.Takes(note.Note, ofParty.ElementAtOrDefault(index + 1)?.Note))
                 {
                     last.Add(note);
                 }
@@ -67,8 +74,19 @@ internal sealed class Outage(ShelvedNote first)
     }
 
     /// <summary>True if a silo's note about itself falls into this outage of it or its datacenter.</summary>
-    public bool Covers(HistoryNote own) => own.Datacenter == Party.Datacenter && (Party.Silo is null || own.Silo == Party.Silo)
-        && own.ToMs >= FromMs && !(own.FromMs > ToMs);
+    public bool Covers(HistoryNote own) => Includes(own.Party) && own.ToMs >= FromMs && !(own.FromMs > ToMs);
+
+    /// <summary>True if this is an outage of a silo or of its datacenter.</summary>
+    public bool Includes(HistoryParty silo) => silo.Datacenter == Party.Datacenter && (Party.Silo is null || silo.Silo == Party.Silo);
+
+    /// <summary>True if it was brief, and was noted only by silos that were recovering from an outage which this party survived.</summary>
+    public bool BlamesSurvivor(IReadOnlyList<Outage> all) => IsBrief && notes.All(note => note.Note.Kind == NoteKind.Silence && all.Any(
+        away => away.FromMs < FromMs && !(away.ToMs + RecoveryMs < FromMs) && away is { IsBrief: false, CutFrom: null }
+            && away.Includes(note.Author) && away.Witnesses.Contains(Party.Datacenter)));
+
+    // A hiccup that ends just before the next outage must not take a witness from that one.
+    private bool Takes(HistoryNote note, HistoryNote? next) => note.FromMs - FromMs < SameCutMs && !(note.FromMs >= ToMs)
+        && !(next is not null && next.FromMs >= ToMs && !(next.FromMs >= note.ToMs) && next.FromMs - note.FromMs < note.FromMs - FromMs);
 
     private void Add(ShelvedNote note)
     {
@@ -81,8 +99,9 @@ internal sealed class Outage(ShelvedNote first)
     // A datacenter that is cut off misses all others. The side that fewer have missed is not to blame. Returns false for that side.
     private bool Judge(ILookup<string, Outage> datacenters)
     {
-        var opposite = Witnesses.Select(witness => datacenters[witness].FirstOrDefault(
-            other => other.Witnesses.Contains(Party.Datacenter) && Math.Abs(other.FromMs - FromMs) < SameCutMs)).ToArray();
+        var opposite = Witnesses.Select(witness => datacenters[witness]
+            .Where(other => other.Witnesses.Contains(Party.Datacenter) && Math.Abs(other.FromMs - FromMs) < SameCutMs)
+            .MinBy(other => Math.Abs(other.FromMs - FromMs))).ToArray();
         if (Party.Silo is not null || opposite.Contains(null))
         {
             return true;

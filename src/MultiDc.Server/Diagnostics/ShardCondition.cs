@@ -45,6 +45,9 @@ internal sealed record ShardCondition
     /// <summary>True if it has a leader with a majority. Otherwise its numbers are the last known ones.</summary>
     public bool Serves { get; private init; }
 
+    /// <summary>True if it has served at this look or an earlier one.</summary>
+    public bool HasServed { get; private init; }
+
     public ulong Term { get; private init; }
 
     public ulong Commit { get; private init; }
@@ -61,8 +64,6 @@ internal sealed record ShardCondition
     public bool IsElecting => State != ServiceState.Down && StoppedAt is not null;
 
     private DateTimeOffset? StoppedAt { get; init; }
-
-    private bool HasServed { get; init; }
 
     private bool IsNew { get; init; }
 

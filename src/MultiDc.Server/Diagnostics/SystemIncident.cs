@@ -13,7 +13,7 @@ namespace MultiDc.Server.Diagnostics;
 /// <param name="FirstCommit">When the first of these leaders had committed an entry.</param>
 /// <param name="Back">When anybody has heard it again, or it has left.</param>
 /// <param name="CaughtUp">When its replicas had caught up.</param>
-/// <param name="ShardsElected">The number of these elections.</param>
+/// <param name="ShardsElected">The number of these shards.</param>
 /// <param name="Cause">What the silent one has said afterwards, or else the last error.</param>
 /// <param name="Timeline">The same as events, oldest first.</param>
 internal sealed record SystemIncident(
@@ -32,10 +32,14 @@ internal sealed record SystemIncident(
     [JsonIgnore]
     public bool HasLeft { get; init; }
 
+    /// <summary>True if a <see cref="Downtime"/> began with it.</summary>
+    public bool StoppedService { get; init; }
+
     /// <param name="outage">The outage.</param>
     /// <param name="notes">All notes, oldest first.</param>
     /// <param name="told">Gets those that the timeline tells of.</param>
-    public static SystemIncident Of(Outage outage, IReadOnlyList<ShelvedNote> notes, ISet<ShelvedNote> told)
+    /// <param name="mostShards">The most shards that the system has had.</param>
+    public static SystemIncident Of(Outage outage, IReadOnlyList<ShelvedNote> notes, ISet<ShelvedNote> told, int mostShards)
     {
         var (party, from, back) = (outage.Party, outage.FromMs, outage.ToMs);
         var elections = FindElections(back);
@@ -44,7 +48,9 @@ internal sealed record SystemIncident(
             .OrderByDescending(static one => one.Note.ToMs - one.Note.FromMs).Take(OwnNotes).ToArray();
         told.UnionWith(elections.Concat(own));
 
-        var count = elections.Sum(static one => one.Note.Count);
+        // A shard may elect several times. Long notes, and those of release 0.3.0, do not name all their shards.
+        var named = elections.SelectMany(static one => one.Note.ShardHashes ?? []).ToArray();
+        var count = Math.Min(mostShards, elections.Sum(static one => one.Note.Count) - named.Length + named.Distinct().Count());
         var shards = HistoryEvent.CountShards(count);
         var elected = elections.Min(one => (long?)Math.Max(from, one.Note.FromMs));
         long? firstCommit = elections.Min(static one => one.Note.FirstCommitMs) is { } commit ? Math.Max(commit, elected!.Value) : null;

@@ -57,7 +57,8 @@ internal sealed class PublishedStatus
             setup.Metrics.LeadershipsWon.Add(1);
             lostLeadership = lostLeadership.Task.IsCompleted ? new(TaskCreationOptions.RunContinuationsAsynchronously) : lostLeadership;
             PumpLog.Leading(setup.Logger, setup.Sender.Address, now.Term);
-            uncommittedElection = setup.Journal is { } journal ? (journal.NoteElection(lastLeader?.Datacenter.Value), now.Last) : null;
+            uncommittedElection = setup.Journal is { } journal
+                ? (journal.NoteElection(setup.Sender.Address.Shard, lastLeader?.Datacenter.Value), now.Last) : null;
         }
         else if (now.Role != RaftRole.Leader && before.Role == RaftRole.Leader)
         {

@@ -62,7 +62,7 @@ internal sealed class ConsoleEndpoints
         group.MapGet("/api/history", Guard(context => AnswerAsync(
             context, HistoryPage.Of(history.Archive), ConsoleJson.Default.HistoryPage)));
         group.MapGet("/api/incidents", Guard(context => AnswerAsync(
-            context, new(history.Archive.Story.Incidents), ConsoleJson.Default.IncidentPage)));
+            context, IncidentPage.Of(history.Archive.Story), ConsoleJson.Default.IncidentPage)));
         DataEndpoints.Map(group, services, door, GuardForUsers, console.endings);
         group.MapGet("/api/doctor", Guard(DoctorEndpoint.Of(endpoints.ServiceProvider, services).AnswerAsync));
         return group;

@@ -7,7 +7,7 @@ namespace MultiDc.Web.Console;
 internal sealed record HistoryPage(
     long StepMs, long[] At, double?[] ReadsPerSecond, double?[] WritesPerSecond, double?[] ErrorsPerSecond, double?[] ReadP50,
     double?[] ReadP99, double?[] WriteP50, double?[] WriteP99, IReadOnlyList<DatacenterColumn> Datacenters,
-    IReadOnlyList<OutageSpan> Outages, IReadOnlyList<HistoryEvent> Events)
+    IReadOnlyList<OutageSpan> Outages, IReadOnlyList<HistoryEvent> Events, IReadOnlyList<Downtime> Downtimes)
 {
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(FigureStep.LengthMs);
 
@@ -30,7 +30,7 @@ internal sealed record HistoryPage(
                     .Select(name => new DatacenterColumn(name, Column(ms => RequestsOf(steps.GetValueOrDefault((name, ms)))))),
             ],
             [.. story.Incidents.Select(static incident => new OutageSpan(incident.Title, incident.LastHeard, incident.Back))],
-            [.. story.ListEvents(HistoryStory.MaxEvents)]);
+            [.. story.ListEvents(HistoryStory.MaxEvents)], story.Downtimes);
 
         static double? RequestsOf(FigureStep? step) => (step?.Reads.Sum() + step?.Writes.Sum()) / Step.TotalSeconds;
 
@@ -46,5 +46,8 @@ internal sealed record DatacenterColumn(string Name, double?[] RequestsPerSecond
 /// <summary>The time of an incident.</summary>
 internal sealed record OutageSpan(string What, long From, long? To);
 
-/// <summary>The last incidents, latest first.</summary>
-internal sealed record IncidentPage(IReadOnlyList<SystemIncident> Incidents);
+/// <summary>The last incidents and downtimes, latest first.</summary>
+internal sealed record IncidentPage(IReadOnlyList<SystemIncident> Incidents, IReadOnlyList<Downtime> Downtimes)
+{
+    public static IncidentPage Of(HistoryStory story) => new(story.Incidents, story.Downtimes);
+}

@@ -40,6 +40,7 @@ await withPage('losses', '#/', async page => {
 
   await button(page, `Kill ${second}`).click();
   await reach('down', [first, second], `the kill of ${second} (the aim is 3 s)`);
+  const downAt = Date.now();
   await checkAccess(page, 'down');
 
   // Old data give no verdict, and the page connects again by itself.
@@ -49,6 +50,13 @@ await withPage('losses', '#/', async page => {
     await checkAccess(page, 'no-data', ['light']);
   });
   await reach('down', [first, second], 'the last silo went on');
+
+  // Who looks for the incident finds the time without service.
+  await page.locator('.events').getByText(/The service stopped/).first().waitFor();
+  await page.getByRole('link', { name: 'Incidents', exact: true }).click();
+  await page.locator('#downtime:not([data-to])').waitFor();
+  await page.locator('.incidents li:first-child [aria-current=true]', { hasText: 'No service' }).waitFor();
+  await page.goBack();
 
   const restartedAt = Date.now();
   for (const name of [first, second]) await button(page, `Restart ${name}`).click();
@@ -65,6 +73,18 @@ await withPage('losses', '#/', async page => {
   });
   console.log(JSON.stringify(load));
   assert.equal(load.lost, 0);
+
+  const { from } = await eventually(async () => {
+    const [{ incidents, downtimes }, { shards }] = [await ask('api/incidents'), await readOverview()];
+    assert.deepEqual(incidents.filter(one => one.shardsElected > shards), []);
+    const found = downtimes.find(one => one.from < restartedAt && one.to > downAt);
+    assert.ok(found, `no service at ${downAt}, but the downtimes are ${JSON.stringify(downtimes)}`);
+    return found;
+  });
+  await page.evaluate(from => { location.hash = `#/incident/down/${from}`; }, from);
+  await page.locator('#downtime[data-to]').waitFor();
+  await page.locator('figure[data-chart=requests]').waitFor();
+  await checkAccess(page, 'downtime', ['light']);
 
   // The doctor must not go by what the silos told while they started.
   await eventually(async () => assert.deepEqual((await ask('api/doctor')).findings.filter(one => one.severity === 'critical'), []));

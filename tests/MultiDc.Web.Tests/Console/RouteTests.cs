@@ -27,7 +27,9 @@ public sealed class RouteTests(ITestOutputHelper output)
         var system = new Journals();
         system.Run(5);
         system.Pause();
-        system.Run(5);
+        system.Watch(1, new(), "dc1");
+        system.Watch(3, new() { Broken = ["dc2", "dc3"] }, "dc1");
+        system.Watch(1, new(), "dc1");
         system.Collect();
         var whole = new Pictures
         {
@@ -48,6 +50,10 @@ public sealed class RouteTests(ITestOutputHelper output)
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var serializer = services.GetRequiredService<Serializer>();
         HistoryNote note = new(NoteKind.Silence, 1, 2, "dc", "a") { Number = 3, Version = 4, Text = "x", Count = 5, FirstCommitMs = 6 };
+        var released = File.ReadAllText(Repository.PathOf("tests", "MultiDc.Web.Tests", "Console", "Golden", "wire-0.3.0.txt")).Trim();
+        Assert.Equal(note, serializer.Deserialize<DatacenterHistory>(Convert.FromHexString(released))!.Silos[0].Notes[0]);
+
+        note = note with { ShardHashes = [7], AllShards = 8 };
         DatacenterHistory history = new([new("a", new(new(1, 2, 3, new byte[8]), 4, 5), [note], [new(5, [6], [], 7)])], ["b"]);
         ReplicaReport replica = new("orders", 1, 0, GroupPart.Leader, 2, 3, 4, 3, 0) { Bytes = 5 };
         SiloReport report = new("a", new(default, true, [replica]), [], []) { Details = Details };
@@ -138,7 +144,7 @@ public sealed class RouteTests(ITestOutputHelper output)
         ("ring", JsonSerializer.SerializeToUtf8Bytes(RingPage.Of(now, keyspace)!, ConsoleJson.Default.RingPage)),
         ("silos", JsonSerializer.SerializeToUtf8Bytes(SiloPage.Of(now, 0), ConsoleJson.Default.SiloPage)),
         ("history", JsonSerializer.SerializeToUtf8Bytes(HistoryPage.Of(archive), ConsoleJson.Default.HistoryPage)),
-        ("incidents", JsonSerializer.SerializeToUtf8Bytes(new(archive.Story.Incidents), ConsoleJson.Default.IncidentPage)),
+        ("incidents", JsonSerializer.SerializeToUtf8Bytes(IncidentPage.Of(archive.Story), ConsoleJson.Default.IncidentPage)),
     ];
 
     private static void AssertGolden(string name, string text)

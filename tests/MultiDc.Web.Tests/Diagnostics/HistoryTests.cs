@@ -80,6 +80,18 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public void A_hiccup_just_before_a_cut_does_not_move_the_blame()
+    {
+        system.IsCut = static (from, to) => (from, to) == ("dc1", "dc3");
+        system.Run(4);
+        system.IsCut = static (from, to) => (from, to) == ("dc2", "dc3");
+        system.Run(1);
+        system.IsCut = static (from, to) => from == "dc3" || to == "dc3";
+        system.Run(10);
+        Assert.Equal("datacenter dc3 does not answer", Assert.Single(system.Collect().Incidents, static one => one.Back is null).Title);
+    }
+
+    [Fact]
     public void A_late_ping_is_no_incident_nor_is_a_datacenter_that_starts_later()
     {
         system.Still = ["dc3"];
@@ -95,7 +107,7 @@ public sealed class HistoryTests
     public void With_a_majority_killed_the_console_keeps_what_they_had_recorded()
     {
         system.Still = ["dc3"];
-        system.Of["dc2"].NoteElection("dc3");
+        system.Of["dc2"].NoteElection(ShardId.Ring, "dc3");
         system.Run(10);
         system.Collect();
         system.Still = ["dc2", "dc3"];
@@ -115,6 +127,55 @@ public sealed class HistoryTests
 
         IEnumerable<(string, long?, int)> Summarize() =>
             system.Collect().Incidents.Select(static one => (one.Datacenter, one.Back, one.ShardsElected));
+    }
+
+    [Theory]
+    [InlineData(11, 14, 11)]
+    [InlineData(1000, 1000, 1000)]
+    public void A_shard_that_elects_again_counts_once(int led, int all, int counted)
+    {
+        system.Archive.LearnShardCount(all);
+        system.Still = ["dc1"];
+        foreach (var winner in "dc2 dc2 dc3".Split(' '))
+        {
+            system.Run(2);
+            for (var i = 0; i < 2 * led; i++)
+            {
+                system.Of[winner].NoteElection(new("orders", i % led), "dc1");
+            }
+        }
+
+        var incident = Assert.Single(system.Collect().Incidents);
+        Assert.Equal(counted, incident.ShardsElected);
+        Assert.Equal($"{counted} shards that dc1 led got a leader in dc2, dc3", incident.Timeline[1].Text);
+    }
+
+    [Fact]
+    public void Elections_without_names_count_no_more_shards_than_there_are()
+    {
+        HistoryNote note = new(NoteKind.Elections, system.NowMs, system.NowMs, "dc1") { Number = 1, Version = 1, Count = 22 };
+        system.Archive.Add("dc2", new("old", new(Guid.NewGuid(), 1, 0), [note], []));
+        system.Archive.LearnShardCount(14);
+        Assert.Equal("dc2 leads 14 shards that dc1 led", system.Collect().Others[0].Text);
+    }
+
+    [Theory]
+    [InlineData(15, 2, false, false)]
+    [InlineData(15, 2, true, true)]
+    [InlineData(15, 20, false, true)]
+    [InlineData(300, 2, false, true)]
+    public void Those_who_recover_do_not_blame_the_survivor_for_a_hiccup(int secondsBack, int seconds, bool standsStill, bool isBlamed)
+    {
+        system.Still = ["dc2", "dc3"];
+        system.Run(80);
+        Array.ForEach(system.Still, system.Start);
+        system.Still = [];
+        system.Run(secondsBack);
+        (system.Still, system.IsCut) = (standsStill ? ["dc1"] : [], static (_, to) => to == "dc1");
+        system.Run(seconds);
+        (system.Still, system.IsCut) = ([], static (_, _) => false);
+        system.Run(1);
+        Assert.Equal(isBlamed ? "dc1 dc2 dc3" : "dc2 dc3", string.Join(' ', system.Collect().Incidents.Select(one => one.Datacenter)));
     }
 
     [Fact]
@@ -163,7 +224,7 @@ public sealed class HistoryTests
         for (var i = 0; i < 10_000; i++)
         {
             system.Run(secondsBetween);
-            system.Of["dc1"].NoteElection(i % 2 == 0 ? "dc2" : "dc3");
+            system.Of["dc1"].NoteElection(new("orders", i), i % 2 == 0 ? "dc2" : "dc3");
             if (isWatched && i % 100 == 0)
             {
                 system.Archive.Add("dc1", system.Of["dc1"].Since(system.Archive.MarksOf("dc1")));

@@ -10,6 +10,7 @@ internal sealed class Journals : TimeProvider
     private const int TickMs = 250;
 
     private readonly Dictionary<string, DurationCounts> answered = [];
+    private readonly Dictionary<SiloJournal, (DowntimeRecorder Recorder, SystemPicture? Seen)> consoles = [];
 
     public Journals()
     {
@@ -64,6 +65,22 @@ internal sealed class Journals : TimeProvider
         }
     }
 
+    /// <summary>Lets time pass. The consoles of these datacenters see the same after each second.</summary>
+    public void Watch(int seconds, Pictures seen, params string[] datacenters)
+    {
+        for (var i = 0; i < seconds; i++)
+        {
+            Run(1);
+            foreach (var journal in datacenters.Select(name => Of[name]))
+            {
+                var (recorder, before) = consoles.GetValueOrDefault(journal, (new(journal), null));
+                var now = (seen with { At = GetUtcNow() }).Take().After(before);
+                recorder.Learn(now);
+                consoles[journal] = (recorder, now);
+            }
+        }
+    }
+
     /// <summary>The console asks those that run.</summary>
     public HistoryStory Collect()
     {
@@ -83,8 +100,8 @@ internal sealed class Journals : TimeProvider
         var pausedAt = NowMs;
         Still = ["dc3"];
         Run(0.5);
-        var election = Of["dc1"].NoteElection("dc3");
-        Of["dc1"].NoteElection("dc3");
+        var election = Of["dc1"].NoteElection(new("orders", 0), "dc3");
+        Of["dc1"].NoteElection(new("orders", 1), "dc3");
         Run(0.25);
         Of["dc1"].NoteFirstCommit(election);
         Run(19.25);

@@ -197,6 +197,8 @@ export interface History {
   outages: { what: string; from: number; to: number | null }[];
   /** Latest first. They can be older than the figures. */
   events: HistoryEvent[];
+  /** As in Incidents. */
+  downtimes?: Downtime[];
 }
 
 export type EventKind =
@@ -213,8 +215,22 @@ export interface HistoryEvent {
   datacenter: string | null;
 }
 
-/** GET api/incidents: the last 20, latest first. */
-export interface Incidents { incidents: Incident[] }
+/** GET api/incidents: the last 20 of each, latest first. A silo of 0.3.0 tells no downtimes. */
+export interface Incidents { incidents: Incident[]; downtimes?: Downtime[] }
+
+/** A time in which the state was "down". */
+export interface Downtime {
+  from: number;
+  /** Null while it lasts. */
+  to: number | null;
+  /** The most shards that were down at once, and all shards then. */
+  shardsDown: number;
+  shards: number;
+  /** The datacenters whose consoles have seen it. */
+  seenFrom: string[];
+  /** Its start and its end. */
+  timeline: HistoryEvent[];
+}
 
 export interface Incident {
   /** Such as "datacenter west did not answer", "silo w2 of west does not answer", "east and west did not reach each other". */
@@ -234,4 +250,6 @@ export interface Incident {
   cause: string | null;
   /** The steps and what else belongs to it, oldest first, at most 20. */
   timeline: HistoryEvent[];
+  /** True if a downtime began with it. */
+  stoppedService?: boolean;
 }

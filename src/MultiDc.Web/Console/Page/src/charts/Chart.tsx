@@ -38,6 +38,7 @@ export function Chart({ id, title, scene, format, label }: Props) {
   useEffect(() => plot.current?.setData([at, ...lines.map(line => line.values)]), [scene]);
 
   const pointedAt = pointed === undefined ? undefined : at[pointed];
+  const shownAt = pointedAt ?? at.at(-1);
   const reach = Math.max((to - from) / 80, (at[1] ?? 0) - (at[0] ?? 0));
   const near = pointedAt === undefined ? [] : events.filter(event => Math.abs(event.at - pointedAt) <= reach).reverse().slice(0, 4);
   return (
@@ -47,7 +48,7 @@ export function Chart({ id, title, scene, format, label }: Props) {
       data-points={at.filter((_, i) => lines.some(line => line.values[i] != null)).length}
     >
       <figcaption>
-        <span class="spread"><strong>{title}</strong><span class="quiet">{pointedAt !== undefined && time(pointedAt)}</span></span>
+        <span class="spread"><strong>{title}</strong><span class="quiet">{shownAt !== undefined && time(shownAt)}</span></span>
         <span class="legend">
           {lines.map(({ name, colour, dash, values }) => (
             <span key={name}>

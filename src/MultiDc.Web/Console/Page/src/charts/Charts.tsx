@@ -16,6 +16,7 @@ function scenesOf(history: History, from: number, to: number) {
     from, to, at: cut(middles),
     lines: lines.map((line, i) => ({ ...line, dash: dashes[i % dashes.length] ?? [], values: cut(line.values) })),
     outages: history.outages.filter(outage => outage.from <= to && (outage.to ?? to) >= from),
+    downtimes: history.downtimes?.filter(downtime => downtime.from <= to && (downtime.to ?? to) >= from) ?? [],
     events: history.events.filter(event => event.at >= from && event.at <= to),
   });
   return {
@@ -43,7 +44,8 @@ export function Charts({ history, from, to }: { history: History; from: number; 
         <Chart id="errors" title="Errors per second" scene={scenes.errors} format={rate} label={brief} />
       </div>
       <p class="key">
-        <span><i class="key-outage" />Outage</span><span><i class="key-loss" />Fell silent</span><span><i />Other event</span>
+        <span><i class="key-downtime" />No service</span><span><i class="key-outage" />A datacenter or silo is silent</span>
+        <span><i class="key-loss" />Loss</span><span><i />Other event</span>
       </p>
     </>
   );

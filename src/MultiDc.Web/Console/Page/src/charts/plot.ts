@@ -13,20 +13,35 @@ export interface Line {
 }
 
 /** What a chart shows now. Times are Unix milliseconds. */
-export interface Scene extends Pick<History, 'at' | 'outages' | 'events'> { from: number; to: number; lines: Line[] }
+export interface Scene extends Required<Pick<History, 'at' | 'outages' | 'downtimes' | 'events'>> {
+  from: number;
+  to: number;
+  lines: Line[];
+}
 
 const seconds = [5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];
 
-/** Shades the outages, and puts a mark above each event: a triangle for a loss, a dot for all else. */
-function drawMarks(plot: uPlot, { outages, events, to }: Scene, colour: (name: string) => string) {
+/** Shades outages and downtimes, and puts a mark above each event: a triangle for a loss, a dot for all else. */
+function drawMarks(plot: uPlot, { outages, downtimes, events, to }: Scene, colour: (name: string) => string) {
   const { ctx, bbox: { left, top, width, height } } = plot;
   const unit = uPlot.pxRatio;
   const xOf = (at: number) => Math.min(left + width, Math.max(left, plot.valToPos(at, 'x', true)));
   ctx.save();
-  ctx.fillStyle = `${colour('--bad-mark')}1c`;
+  ctx.fillStyle = `${colour('--warn-mark')}24`;
   ctx.beginPath();
   for (const outage of outages) ctx.rect(xOf(outage.from), top, Math.max(unit, xOf(outage.to ?? to) - xOf(outage.from)), height);
   ctx.fill();
+  for (const downtime of downtimes) {
+    const [x, length] = [xOf(downtime.from), Math.max(unit, xOf(downtime.to ?? to) - xOf(downtime.from))];
+    ctx.clearRect(x, top, length, height);
+    ctx.fillStyle = `${colour('--bad-mark')}33`;
+    ctx.fillRect(x, top, length, height);
+
+    // The bar tells it from an outage without colour.
+    ctx.fillStyle = colour('--bad-mark');
+    ctx.fillRect(x, top, length, 3 * unit);
+  }
+
   for (const { at, isLoss } of events.toSorted((a, b) => Number(a.isLoss) - Number(b.isLoss))) {
     const [x, y] = [xOf(at), top - 6 * unit];
     ctx.fillStyle = colour(isLoss ? '--bad-mark' : '--faint');

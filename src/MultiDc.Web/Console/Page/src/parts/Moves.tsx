@@ -1,31 +1,26 @@
-import { ArrowRightLeft } from 'lucide-preact';
 import { count } from '../format';
 import { overview } from '../state/live';
-import { Empty } from './Answered';
 import { Card, Scrolls } from './Card';
 import { Meter } from './Meter';
 
 export function Moves() {
   const moves = overview.value?.moves ?? [];
   const changing = overview.value?.keyspaces.filter(one => one.isChanging) ?? [];
+  if (moves.length + changing.length === 0) return null;
   return (
     <Card title="Moves">
-      {moves.length + changing.length === 0
-        ? <Empty title="No replica moves" Icon={ArrowRightLeft}>Replicas move when a silo joins, is drained or is lost.</Empty>
-        : (
-          <Scrolls name="Moves">
-            <ul class="list">
-              {changing.map(({ name }) => <li key={name}>Keyspace <strong>{name}</strong> gets other replicas</li>)}
-              {moves.map(({ replica, from, to, detail, part }) => (
-                <li key={replica}>
-                  <p class="spread"><strong>{replica}</strong><span>{from ?? 'a lost silo'} to {to ?? 'a lost silo'}</span></p>
-                  {part !== null && <Meter part={part} />}
-                  <p class="quiet">{part === null ? detail : `${count(100 * part)} % copied`}</p>
-                </li>
-              ))}
-            </ul>
-          </Scrolls>
-        )}
+      <Scrolls name="Moves">
+        <ul class="list">
+          {changing.map(({ name }) => <li key={name}>Keyspace <strong>{name}</strong> gets other replicas</li>)}
+          {moves.map(({ replica, from, to, detail, part }) => (
+            <li key={replica}>
+              <p class="spread"><strong>{replica}</strong><span>{from ?? 'a lost silo'} to {to ?? 'a lost silo'}</span></p>
+              {part !== null && <Meter part={part} />}
+              <p class="quiet">{part === null ? detail : `${count(100 * part)} % copied`}</p>
+            </li>
+          ))}
+        </ul>
+      </Scrolls>
     </Card>
   );
 }

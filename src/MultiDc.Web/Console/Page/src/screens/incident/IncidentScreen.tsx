@@ -1,48 +1,69 @@
 import { ShieldCheck } from 'lucide-preact';
-import type { History, Incident, Incidents } from '../../api/history';
+import type { Downtime, History, Incident, Incidents } from '../../api/history';
 import { Charts } from '../../charts/Charts';
 import { age, capital, day, time } from '../../format';
 import { Answered, Empty } from '../../parts/Answered';
+import { Badge } from '../../parts/Badge';
 import { Card, Scrolls } from '../../parts/Card';
 import { Events } from '../../parts/Events';
 import { siloTime } from '../../state/live';
 import { playground } from '../../state/playground';
 import { addressOf, route } from '../../state/route';
 import { useAnswer } from '../../state/useAnswer';
+import { choose, overlaps } from './choose';
+import { DowntimeCard, titleOf } from './DowntimeCard';
 import { Steps } from './Steps';
 
 const leastMarginMs = 30_000;
 
-function Around({ incident: { lastHeard, back, caughtUp } }: { incident: Incident }) {
+function Around({ start, until }: { start: number; until: number | null }) {
   const answer = useAnswer<History>('api/history', { everyMs: 2_500 });
   return (
     <Card title="Traffic around it">
       <Answered answer={answer}>
         {history => {
           const [first, last] = [history.at[0] ?? Infinity, history.at.at(-1) ?? 0];
-          const end = caughtUp ?? back ?? last;
+          const end = until ?? last;
           if (end < first) return <Empty title="No figures of that time">Silos keep those of the last hour.</Empty>;
-          const margin = Math.max(leastMarginMs, (end - lastHeard) / 2);
-          const from = Math.max(lastHeard - margin, first - leastMarginMs);
-          return <Charts history={history} from={from} to={Math.max(end, lastHeard, Math.min(last, end + margin))} />;
+          const margin = Math.max(leastMarginMs, (end - start) / 2);
+          const from = Math.max(start - margin, first - leastMarginMs);
+          return <Charts history={history} from={from} to={Math.max(end, start, Math.min(last, end + margin))} />;
         }}
       </Answered>
     </Card>
   );
 }
 
-function Others({ incidents, chosen }: { incidents: Incident[]; chosen: Incident }) {
+function Span({ from, to }: { from: number; to: number | null }) {
+  return (
+    <small class="spread">
+      <span>{day(from)}, {time(from)}</span>
+      <span>{age((to ?? siloTime.value) - from)}{to === null && ' so far'}</span>
+    </small>
+  );
+}
+
+function Others({ all: { incidents, downtimes = [] }, chosen }: { all: Incidents; chosen: Downtime | Incident }) {
   return (
     <Card title="All incidents">
       <Scrolls name="All incidents">
         <ul class="list incidents">
+          {downtimes.map(one => (
+            <li key={one.from}>
+              <p class="spread">
+                <a href={addressOf('incident', 'down', one.from)} aria-current={one === chosen}>{titleOf(one)}</a>
+                <Badge tone="bad">Downtime</Badge>
+              </p>
+              <Span from={one.from} to={one.to} />
+            </li>
+          ))}
           {incidents.map(one => (
             <li key={`${one.lastHeard} ${one.title}`}>
-              <a href={addressOf('incident', one.lastHeard, one.datacenter)} aria-current={one === chosen}>{capital(one.title)}</a>
-              <small class="spread">
-                <span>{day(one.lastHeard)}, {time(one.lastHeard)}</span>
-                <span>{age((one.back ?? siloTime.value) - one.lastHeard)}{one.back === null && ' so far'}</span>
-              </small>
+              <p class="spread">
+                <a href={addressOf('incident', one.lastHeard, one.datacenter)} aria-current={one === chosen}>{capital(one.title)}</a>
+                {one.stoppedService && <Badge tone="bad">Stopped the service</Badge>}
+              </p>
+              <Span from={one.lastHeard} to={one.back} />
             </li>
           ))}
         </ul>
@@ -51,21 +72,24 @@ function Others({ incidents, chosen }: { incidents: Incident[]; chosen: Incident
   );
 }
 
-/** The one that the address names, or the latest. Another silo may know it by a slightly different time. */
-function choose(incidents: Incident[]) {
-  const [, at, datacenter] = route.value;
-  const distance = (one: Incident) => Math.abs(one.lastHeard - Number(at));
-  const near = incidents.filter(one => distance(one) < 5_000 && one.datacenter === (datacenter ?? one.datacenter));
-  return near.sort((a, b) => distance(a) - distance(b))[0] ?? incidents[0];
+/** The chosen one's card and span, and what belongs into its timeline too. */
+function describe(chosen: Downtime | Incident, { incidents, downtimes = [] }: Incidents) {
+  if ('from' in chosen) {
+    const related = incidents.filter(one => overlaps(chosen, one));
+    return { card: <DowntimeCard downtime={chosen} incidents={related} />, start: chosen.from, end: chosen.to, related };
+  }
+
+  const related = downtimes.filter(one => overlaps(one, chosen));
+  return { card: <Steps incident={chosen} all={incidents} />, start: chosen.lastHeard, end: chosen.caughtUp ?? chosen.back, related };
 }
 
 export function IncidentScreen() {
   const answer = useAnswer<Incidents>('api/incidents', { everyMs: 1_000 });
   return (
     <Answered answer={answer}>
-      {({ incidents }) => {
-        const incident = choose(incidents);
-        if (!incident) {
+      {all => {
+        const chosen = choose(all, route.value);
+        if (!chosen) {
           return (
             <div class="card">
               <Empty title="No incident" Icon={ShieldCheck}>
@@ -76,14 +100,17 @@ export function IncidentScreen() {
           );
         }
 
+        const { card, start, end, related } = describe(chosen, all);
+        const events = [...related, chosen].flatMap(one => one.timeline)
+          .sort((a, b) => a.at - b.at || Number(a.kind === 'change') - Number(b.kind === 'change'));
         return (
           <>
-            <Steps incident={incident} all={incidents} />
+            {card}
             <div class="columns wide-first">
-              <Card title="Timeline"><Events events={incident.timeline} since={incident.lastHeard} /></Card>
-              <Others incidents={incidents} chosen={incident} />
+              <Card title="Timeline"><Events events={events} since={start} /></Card>
+              <Others all={all} chosen={chosen} />
             </div>
-            <Around incident={incident} />
+            <Around start={start} until={end} />
           </>
         );
       }}

@@ -21,7 +21,8 @@ function Progress({ incident: { lastHeard, back, caughtUp } }: { incident: Incid
 
 /** The five steps from the loss to the recovery. */
 export function Steps({ incident, all }: { incident: Incident; all: Incident[] }) {
-  const { title, datacenter, lastHeard, back, caughtUp, shardsElected, cause } = incident;
+  const { title, datacenter, lastHeard, back, caughtUp, shardsElected, cause, stoppedService } = incident;
+  const heading = `${capital(title)}${stoppedService ? ', and service stopped' : ''}`;
 
   // Without a majority, the election comes only after the return.
   const ordered = steps.every(([step]) => incident[step] !== null)
@@ -30,7 +31,7 @@ export function Steps({ incident, all }: { incident: Incident; all: Incident[] }
   const meanwhile = all.filter(one => one !== incident && one.lastHeard < (back ?? Infinity) && lastHeard < (one.back ?? Infinity));
   return (
     <div id="incident" data-datacenter={datacenter}>
-      <Card title={capital(title)} note={day(lastHeard)} tools={<Progress incident={incident} />}>
+      <Card title={heading} note={day(lastHeard)} tools={<Progress incident={incident} />}>
         <ol class="steps">
           {ordered.map(([step, name, tone]) => {
             const [at, Icon] = [incident[step], eventIcons[step]];

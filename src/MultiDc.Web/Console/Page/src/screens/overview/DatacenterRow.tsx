@@ -34,7 +34,7 @@ export function DatacenterRow({ datacenter }: { datacenter: Datacenter }) {
       <div class="spread">
         <h3><DatacenterName name={name} /></h3>
         {answers
-          ? <LiveBadge tone={isDispensable ? 'good' : needed}>{isDispensable ? 'Can be lost now' : 'Cannot be lost now'}</LiveBadge>
+          ? <LiveBadge tone={isDispensable ? 'good' : needed}>{isDispensable ? 'Safe to stop' : 'Must stay up'}</LiveBadge>
           : <LiveBadge tone="bad">Does not answer</LiveBadge>}
       </div>
       <Facts of={answers

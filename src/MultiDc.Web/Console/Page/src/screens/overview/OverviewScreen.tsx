@@ -39,7 +39,7 @@ export function OverviewScreen() {
   const seen = overview.value;
   return (
     <>
-      <Verdict />
+      <Verdict writeP99={history.value?.writeP99.at(-1)} />
       <section class="card datacenters" aria-labelledby="datacenters-title">
         <div class="map-side">
           <h2 id="datacenters-title">Datacenters</h2>
@@ -49,7 +49,7 @@ export function OverviewScreen() {
       </section>
       <Traffic history={history} />
       <div class="columns wide-first">
-        <Card title="Events" tools={<a href={addressOf('incident')}>Last incident</a>}>
+        <Card title="Events" tools={<a href={addressOf('incident')}>Incidents</a>}>
           <Answered answer={history}>
             {({ events }) => (events.length
               ? <Scrolls name="Events"><Events events={events} /></Scrolls>

@@ -4,7 +4,7 @@ import { icons, looks } from '../../parts/Badge';
 import { Facts } from '../../parts/Card';
 import { isStale, overview, state } from '../../state/live';
 
-const answers = { safe: 'Yes, safe', noReserve: 'No, serving without reserve', down: 'No, shards are down', unknown: 'Not known' };
+const answers = { safe: 'Yes, safe', noReserve: 'Serving without reserve', down: 'Shards are down', unknown: 'Not known' };
 const lines = 3;
 
 function reasonsOf(seen: Overview | undefined): string[] {
@@ -16,7 +16,8 @@ function reasonsOf(seen: Overview | undefined): string[] {
 
 const share = (part: number, all: number) => <>{count(part)}<small> / {count(all)}</small></>;
 
-export function Verdict() {
+/** The latency is the chart's last one, so that the screen has one figure for it. */
+export function Verdict({ writeP99 }: { writeP99: number | null | undefined }) {
   const seen = isStale.value ? undefined : overview.value;
   const tone = seen?.isAsBuilt ? 'plain' : looks[state.value].tone;
   const Icon = icons[tone];
@@ -38,7 +39,7 @@ export function Verdict() {
         ['Datacenters', seen ? share(seen.datacenters.filter(one => one.answers).length, seen.datacenters.length) : none],
         ['Shards serving', seen ? share(seen.shards - seen.unavailableShards, seen.shards) : none],
         ['Requests/s', rate(seen && seen.traffic.readsPerSecond + seen.traffic.writesPerSecond)],
-        ['Write p99', duration(seen?.traffic.writeP99)],
+        ['Write p99', duration(seen && writeP99)],
       ]} />
     </section>
   );
