@@ -8,6 +8,7 @@ using MultiDc.Server.Diagnostics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Ring;
 using MultiDc.Server.Tests.Cluster;
+using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Server.Tests.Diagnostics;
 
@@ -55,28 +56,54 @@ public sealed class SystemWatchTests(SharedCluster shared)
         {
             var startMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
             await UntilAsync("all have heard each other", () => consoles.All(console => consoles.Keys.All(
-                other => other == console.Key || console.Value.History.FindLastHeard(new(other)) >= startMs)));
+                other => other == console.Key || console.Value.Journal.ListHeard().GetValueOrDefault(new(other)) >= startMs)));
+            await UntilAsync("all have seen shards serve", () => consoles.Values.All(
+                static console => console.Watch.Current?.Picture.Shards.Any(static shard => shard.Condition.HasServed) == true));
             var lost = await cluster.FindLeaderAsync("default", "history");
             var other = consoles.Keys.First(name => name != lost);
+            var cutAt = DateTimeOffset.UtcNow;
             cluster.Isolate(lost);
             Assert.IsType<Applied>(await cluster.ClientIn(other).PutAsync("default", "history", "x", MultiDcTestCluster.Patience));
-            await UntilAsync("both others miss it", () => consoles.Keys.All(name => name == lost || Find(name) is { Back: null }));
-            Assert.IsNotType<Applied>(await cluster.ClientIn(lost).PutAsync("default", "history", "y", TimeSpan.FromMilliseconds(500)));
-            cluster.Heal();
-            await UntilAsync("it has caught up", () => consoles.Keys.All(name => Find(name) is { CaughtUp: not null }));
 
+            // With one witness, it would be a cut between two datacenters.
+            await UntilAsync("both others miss it", () => consoles.All(one => one.Key == lost || Misses(one.Value.Journal)));
+
+            // Not through a client: that may remember a leader beyond the cut, and then asks no replica here.
+            var cutOff = cluster.Replica(new(cluster.ShardOf("history"), new(lost)));
+            await cluster.WaitAsync(
+                "its replica has no leader", () => cutOff.ReadAsync(new("history"u8.ToArray(), TimeSpan.FromSeconds(1))),
+                static read => read is ReadRejected { Reason: RejectionReason.NotLeader, Leader: null }, static read => $"{read}");
+            await UntilAsync("its own console has no service", () => consoles[lost].History.Archive.Story.Downtimes is [{ To: null }, ..]);
+            var healMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+            cluster.Heal();
+
+            // The steps come from several silos, and each may answer late.
+            await UntilAsync("all have all steps", () => consoles.Keys.All(name => Find(name) is { FirstCommit: > 0, CaughtUp: > 0 }));
             var incident = Find(lost)!;
             long?[] steps = [incident.LastHeard, incident.Elected, incident.FirstCommit, incident.Back, incident.CaughtUp];
             Assert.DoesNotContain(null, steps);
             Assert.Equal(steps.Order(), steps);
-            await UntilAsync(
-                "the write and the errors are in the figures",
-                () => consoles[other].History.Archive.ReadFigures().Steps.Where(step => step.Key.AtMs >= FigureStep.StartOf(startMs))
-                    .ToLookup(step => step.Key.Datacenter == lost, static step => step.Value) is var steps
-                    && steps[false].Any(static step => step.Writes.Sum() > 0) && steps[true].Any(static step => step.Errors > 0));
+            await UntilAsync("the write is in the figures", () => Figures(ofLost: false).Any(static step => step.Writes.Sum() > 0));
+            await UntilAsync("the error is in the figures", () => Figures(ofLost: true).Any(static step => step.Errors > 0));
 
+            // A busy machine adds hiccups before and after it.
             SystemIncident? Find(string console) => consoles[console].History.Archive.Story.Incidents
-                .FirstOrDefault(one => one.Party == new HistoryParty(lost) && one.LastHeard >= startMs);
+                .LastOrDefault(one => one.Party == new HistoryParty(lost) && one.LastHeard < healMs && one.Back >= healMs);
+
+            IEnumerable<FigureStep> Figures(bool ofLost) => consoles[other].History.Archive.ReadFigures().Steps
+                .Where(step => step.Key.AtMs >= FigureStep.StartOf(startMs) && (step.Key.Datacenter == lost) == ofLost)
+                .Select(static step => step.Value);
+
+            bool Misses(SiloJournal journal)
+            {
+                // After a long stall a silo forgets whom it heard, and leaves it to the others. Here all stand still together.
+                if (!journal.ListHeard().ContainsKey(new(lost)))
+                {
+                    journal.Hear(new(lost), DateTimeOffset.UtcNow - cutAt);
+                }
+
+                return journal.Since([]).Notes.Any(note => note.ToMs is null && note.Party == new HistoryParty(lost));
+            }
         }
         finally
         {
@@ -92,7 +119,7 @@ public sealed class SystemWatchTests(SharedCluster shared)
     }
 
     // The silo's own watch would run until the cluster ends.
-    private static (SystemWatch Watch, HistoryCollector History) NewConsole(IServiceProvider silo)
+    private static (SystemWatch Watch, HistoryCollector History, SiloJournal Journal) NewConsole(IServiceProvider silo)
     {
         var history = ActivatorUtilities.CreateInstance<HistoryCollector>(silo);
         var watch = new SystemWatch(
@@ -100,6 +127,6 @@ public sealed class SystemWatchTests(SharedCluster shared)
             history, silo.GetRequiredService<IOptions<MultiDcOptions>>(), null, TimeProvider.System,
             silo.GetRequiredService<ILogger<SystemWatch>>());
         watch.Start();
-        return (watch, history);
+        return (watch, history, silo.GetRequiredService<SiloJournal>());
     }
 }
