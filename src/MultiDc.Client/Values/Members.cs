@@ -20,8 +20,19 @@ internal static class Members
     /// <summary>Returns the fields, with inherited ones, except events and those for which the type has decided otherwise.</summary>
     public static Member[] Of(Type type) => Known.GetValue(type, static type => [.. Find(type)]);
 
+    // Some libraries put their types into namespaces of .NET.
     public static bool IsOfFramework(Type type) =>
-        type.Namespace is "System" || type.Namespace?.StartsWith("System.", StringComparison.Ordinal) == true;
+        (type.Namespace is "System" || type.Namespace?.StartsWith("System.", StringComparison.Ordinal) == true)
+        && type.Assembly.FullName!.StartsWith("System.", StringComparison.Ordinal);
+
+    // What objects keep in private fields for their own work.
+    public static bool IsHelper(object? value) =>
+        value is Lock or SemaphoreSlim or ReaderWriterLockSlim or Random or Delegate or Type or Task
+        || (value is not null && IsGeneric(value.GetType(), typeof(Lazy<>)));
+
+    public static bool IsGeneric(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
+
+    public static string BareName(string name) => name.StartsWith("m_", StringComparison.Ordinal) ? name[2..] : name.TrimStart('_');
 
     public static bool IsIgnored(MemberInfo member) => member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
         is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading or JsonIgnoreCondition.WhenWriting;
@@ -39,7 +50,7 @@ internal static class Members
         {
             // The compiler writes <Name>k__BackingField. People write name, _name or m_name.
             var name = field.Name.StartsWith('<') ? field.Name[1..field.Name.IndexOf('>', StringComparison.Ordinal)] : field.Name;
-            var bare = name.StartsWith("m_", StringComparison.Ordinal) ? name[2..] : name.TrimStart('_');
+            var bare = BareName(name);
             var property = Array.Find(properties, one => one.Name.Equals(bare, StringComparison.OrdinalIgnoreCase));
             if (!field.FieldType.IsAssignableTo(typeof(Delegate)) && !field.FieldType.IsPointer && !IsDecided(field)
                 && !field.IsDefined(typeof(NonSerializedAttribute)) && (property is null || !IsDecided(property)))

@@ -7,11 +7,12 @@ namespace MultiDc.Client.Values;
 
 /// <summary>
 /// Compares a value with what its JSON is read as. System.Text.Json leaves out what it cannot reach, and says nothing. Objects are compared
-/// by their fields, so computed properties do not matter. Collections are compared by their elements.
+/// by their fields, so computed properties do not matter. Collections are compared by their elements, and by what else they hold.
 /// </summary>
 internal sealed class RoundTrip(JsonSerializerOptions options)
 {
     private const string Changed = " would come back with another value";
+    private const string OnlyElements = ", because JSON stores only the elements of a collection";
 
     private readonly HashSet<object> entered = new(ReferenceEqualityComparer.Instance);
 
@@ -25,15 +26,18 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            throw new ArgumentException($"{NameOf(typeof(T))} could not be read back: {exception.Message}", nameof(value), exception);
+            var remedy = exception is NotSupportedException ? " Use types that JSON can create, such as a List of a record." : "";
+            throw new ArgumentException(
+                $"{NameOf(typeof(T))} could not be read back: {exception.Message}{remedy}", nameof(value), exception);
         }
 
         if (loss is not null)
         {
+            var remedy = loss.EndsWith(OnlyElements, StringComparison.Ordinal)
+                ? "Put it beside the elements into a class that is no collection"
+                : "Give JSON a way to restore it, such as [JsonInclude] or [JsonDerivedType]";
             throw new ArgumentException(
-                $"{NameOf(typeof(T))}{loss}. Give JSON a way to restore it, such as [JsonInclude] or [JsonDerivedType], "
-                + "or mark it [JsonIgnore] if it need not be stored",
-                nameof(value));
+                $"{NameOf(typeof(T))}{loss}. {remedy}, or mark it [JsonIgnore] if it need not be stored", nameof(value));
         }
     }
 
@@ -44,15 +48,9 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         {
             copy = readBack();
         }
-        catch (NotSupportedException) when (json.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary)
+        catch (NotSupportedException) when (value is IEnumerable collection && FindExtra(collection) is { } loss)
         {
-            // Nobody can create a query, or a view of a collection. Readers take a list or a dictionary, so only the elements count.
-            var stored = JsonSerializer.SerializeToElement(value, json);
-            (IEnumerable elements, IEnumerable<JsonElement> copies) = value is IDictionary entries
-                ? ((IEnumerable)entries.Values, stored.EnumerateObject().Select(static entry => entry.Value))
-                : ((IEnumerable)value!, stored.EnumerateArray().AsEnumerable());
-            return new RoundTrip(json.Options).FindLossOfElements(
-                elements.Cast<object?>(), copies.Select(static one => one.ValueKind == JsonValueKind.Null ? null : (object)one));
+            return loss;
         }
 
         if (new RoundTrip(json.Options).FindLoss(value, copy) is null)
@@ -82,7 +80,14 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         if (back is JsonElement element && put is not JsonElement)
         {
             // The member is declared as object. Its reader must name the type.
-            return FindLoss(put, element.Deserialize(options.GetTypeInfo(type)));
+            try
+            {
+                return FindLoss(put, element.Deserialize(WholeValues.ReadingWith(options).GetTypeInfo(type)));
+            }
+            catch (NotSupportedException) when (put is IEnumerable collection && FindExtra(collection) is { } loss)
+            {
+                return loss;
+            }
         }
 
         if (put is string)
@@ -118,13 +123,13 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
     private string? FindLossOfObject(object put, object back)
     {
         var type = put.GetType();
-        if (!Members.IsOfFramework(type) || put is ITuple || IsGeneric(type, typeof(KeyValuePair<,>)))
+        if (!Members.IsOfFramework(type) || put is ITuple || Members.IsGeneric(type, typeof(KeyValuePair<,>)))
         {
             return FindLossOfMembers(put, back, Members.Of(type));
         }
 
         // The fields of other types of .NET mean nothing to the programmer. Memory<T> is a collection without an enumerator.
-        var isSame = put.Equals(back) || (IsGeneric(type, typeof(Memory<>)) || IsGeneric(type, typeof(ReadOnlyMemory<>))
+        var isSame = put.Equals(back) || (Members.IsGeneric(type, typeof(Memory<>)) || Members.IsGeneric(type, typeof(ReadOnlyMemory<>))
             ? JsonOf(put, type) == JsonOf(back, type)
             : FindLossOfMembers(put, back, Members.Of(type)) is null);
         return isSame ? null : Changed;
@@ -135,7 +140,7 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         foreach (var member in members)
         {
             var value = member.Field.GetValue(put);
-            if ((member.IsPublic || !IsHelper(value)) && FindLoss(value, member.Field.GetValue(back)) is { } loss)
+            if ((member.IsPublic || !Members.IsHelper(value)) && FindLoss(value, member.Field.GetValue(back)) is { } loss)
             {
                 return $".{member.Name}{loss}";
             }
@@ -153,11 +158,17 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
             loss = FindLossOfElements(Sorted(elements), Sorted(copies));
         }
 
-        // JSON has only the elements of a collection. Iterators and collection expressions have types that the compiler has made.
-        var type = put.GetType();
-        var further = Members.Of(type).Where(static member => member.IsPublic && !Members.IsOfFramework(member.Field.DeclaringType!));
-        return loss ?? (type == back.GetType() ? FindLossOfMembers(put, back, further) : null);
+        if (loss is not null || put.GetType() != back.GetType())
+        {
+            return loss ?? FindExtra(put);
+        }
+
+        loss = FindLossOfMembers(put, back, CollectionContent.ExtraMembers(put).Union(CollectionContent.ExtraMembers(back)));
+        return loss is null || loss.EndsWith(OnlyElements, StringComparison.Ordinal) ? loss : loss + OnlyElements;
     }
+
+    private static string? FindExtra(IEnumerable collection) =>
+        CollectionContent.FindExtra(collection) is { } name ? $".{name} would be lost{OnlyElements}" : null;
 
     private string? FindLossOfElements(IEnumerable<object?> elements, IEnumerable<object?> copies)
     {
@@ -180,7 +191,7 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
 
     // The entries of a dictionary are sorted by their keys.
     private IEnumerable<object?> Sorted(IEnumerable<object?> elements) => elements.OrderBy(
-        element => (element is not null && IsGeneric(element.GetType(), typeof(KeyValuePair<,>))
+        element => (element is not null && Members.IsGeneric(element.GetType(), typeof(KeyValuePair<,>))
             ? element.GetType().GetProperty("Key")!.GetValue(element)
             : element) is { } key ? JsonOf(key, key.GetType()) : null,
         StringComparer.Ordinal);
@@ -202,17 +213,11 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         }
     }
 
-    // What objects keep in private fields for their own work.
-    private static bool IsHelper(object? value) =>
-        value is Lock or SemaphoreSlim or ReaderWriterLockSlim or Random or Delegate or Type or Task
-        || (value is not null && IsGeneric(value.GetType(), typeof(Lazy<>)));
-
     private static bool HasNoOrder(IEnumerable collection) => collection is IDictionary
-        || IsGeneric(collection.GetType(), typeof(System.Collections.Concurrent.ConcurrentBag<>))
-        || collection.GetType().GetInterfaces().Any(static one => IsGeneric(one, typeof(ISet<>)) || IsGeneric(one, typeof(IReadOnlySet<>))
-            || IsGeneric(one, typeof(IDictionary<,>)) || IsGeneric(one, typeof(IReadOnlyDictionary<,>)));
-
-    private static bool IsGeneric(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
+        || Members.IsGeneric(collection.GetType(), typeof(System.Collections.Concurrent.ConcurrentBag<>))
+        || CollectionContent.Implements(collection, typeof(ISet<>)) || CollectionContent.Implements(collection, typeof(IReadOnlySet<>))
+        || CollectionContent.Implements(collection, typeof(IDictionary<,>))
+        || CollectionContent.Implements(collection, typeof(IReadOnlyDictionary<,>));
 
     private static string NameOf(Type type) => type.Name.Split('`')[0];
 }

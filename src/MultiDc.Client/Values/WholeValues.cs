@@ -24,6 +24,12 @@ internal static class WholeValues
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { Complete } },
     };
 
+    // Not for writing: a converter would hide the elements from the comparison.
+    private static JsonSerializerOptions Reading { get; } = new(Options) { Converters = { new CollectionReaders() } };
+
+    /// <summary>The options that read what the given ones write.</summary>
+    public static JsonSerializerOptions ReadingWith(JsonSerializerOptions writing) => writing == Options ? Reading : writing;
+
     /// <returns>The JSON, and the options that have written it.</returns>
     public static (byte[] Bytes, JsonSerializerOptions Used) Write<T>(T value)
     {
@@ -42,7 +48,7 @@ internal static class WholeValues
         var before = restored;
         try
         {
-            var whole = JsonSerializer.Deserialize<T>(bytes.Span, Options);
+            var whole = JsonSerializer.Deserialize<T>(bytes.Span, Reading);
             return restored == before ? whole : Better(whole, bytes);
         }
         catch (Exception exception) when (IsOfType(exception))

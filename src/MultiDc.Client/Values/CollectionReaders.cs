@@ -1,0 +1,86 @@
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.Collections.ObjectModel;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace MultiDc.Client.Values;
+
+/// <summary>Reads the collections of .NET that System.Text.Json writes, but cannot create.</summary>
+internal sealed class CollectionReaders : JsonConverterFactory
+{
+    private static readonly Dictionary<Type, MethodInfo> Creators = typeof(Create).GetMethods(BindingFlags.Public | BindingFlags.Static)
+        .ToDictionary(static method => method.ReturnType.GetGenericTypeDefinition());
+
+    public override bool CanConvert(Type typeToConvert) =>
+        typeToConvert.IsGenericType && Creators.ContainsKey(typeToConvert.GetGenericTypeDefinition());
+
+    public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options)
+    {
+        var create = Creators[typeToConvert.GetGenericTypeDefinition()].MakeGenericMethod(typeToConvert.GenericTypeArguments);
+        var reader = typeof(Reader<,>).MakeGenericType(create.GetParameters()[0].ParameterType, typeToConvert);
+        return (JsonConverter)Activator.CreateInstance(reader, create)!;
+    }
+
+    // Each method takes what JSON can read, and returns one type of collection.
+    private static class Create
+    {
+        public static ReadOnlyCollection<T> ReadOnly<T>(List<T> items) => new(items);
+
+        public static ReadOnlySet<T> ReadOnly<T>(HashSet<T> items) => new(items);
+
+        public static ReadOnlyObservableCollection<T> ReadOnly<T>(ObservableCollection<T> items) => new(items);
+
+        public static ReadOnlyDictionary<TKey, T> ReadOnly<TKey, T>(Dictionary<TKey, T> entries)
+            where TKey : notnull => new(entries);
+
+        public static FrozenSet<T> Frozen<T>(List<T> items) => items.ToFrozenSet();
+
+        public static FrozenDictionary<TKey, T> Frozen<TKey, T>(Dictionary<TKey, T> entries)
+            where TKey : notnull => entries.ToFrozenDictionary();
+
+        public static ArraySegment<T> Segment<T>(List<T> items) => new([.. items]);
+
+        public static ConcurrentBag<T> Bag<T>(List<T> items) => [.. items];
+
+#pragma warning disable CA1859 // The declared result says which type the method reads.
+        public static IReadOnlySet<T> Set<T>(HashSet<T> items) => items;
+
+        public static IOrderedEnumerable<T> Ordered<T>(List<T> items) => new OrderedList<T>(items);
+
+        public static IQueryable<T> Query<T>(List<T> items) => items.AsQueryable();
+
+        public static IOrderedQueryable<T> OrderedQuery<T>(List<T> items) => new EnumerableQuery<T>(new OrderedList<T>(items));
+#pragma warning restore CA1859
+
+        public static Dictionary<TKey, T?>.KeyCollection Keys<TKey, T>(List<TKey> keys)
+            where TKey : notnull => keys.ToDictionary(static key => key, static _ => default(T)).Keys;
+
+        // The view needs a dictionary, but never shows its keys. So one key serves for all, and never equals itself.
+        public static Dictionary<TKey, T>.ValueCollection Values<TKey, T>(List<T> values)
+            where TKey : notnull
+        {
+            var (key, hash) = ((TKey)(typeof(TKey) == typeof(string) ? "" : RuntimeHelpers.GetUninitializedObject(typeof(TKey))), 0);
+            return values.ToDictionary(_ => key, EqualityComparer<TKey>.Create(static (_, _) => false, _ => hash++)).Values;
+        }
+    }
+
+    private sealed class OrderedList<T>(List<T> items) : List<T>(items), IOrderedEnumerable<T>
+    {
+        public IOrderedEnumerable<T> CreateOrderedEnumerable<TKey>(Func<T, TKey> keySelector, IComparer<TKey>? comparer, bool descending) =>
+            throw new NotSupportedException("A stored query has its order, but not the keys that it was sorted by. Call OrderBy again.");
+    }
+
+    private sealed class Reader<TStored, T>(MethodInfo method) : JsonConverter<T>
+    {
+        private readonly Func<TStored, T> create = method.CreateDelegate<Func<TStored, T>>();
+
+        public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            create(JsonSerializer.Deserialize<TStored>(ref reader, options) ?? throw new JsonException());
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value, WholeValues.Options);
+    }
+}
