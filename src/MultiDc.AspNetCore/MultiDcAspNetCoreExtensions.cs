@@ -49,7 +49,8 @@ public static class MultiDcAspNetCoreExtensions
     /// </summary>
     /// <remarks>
     /// Outside development, the application needs a name (<see cref="MultiDcApplicationOptions.Application"/>). It is also the default of
-    /// <see cref="DataProtectionBuilderExtensions.SetApplicationName"/>.
+    /// <see cref="DataProtectionBuilderExtensions.SetApplicationName"/>. What was protected under ASP.NET Core's default, the
+    /// application's folder, is still read.
     /// </remarks>
     /// <param name="builder">The result of <c>AddDataProtection</c>.</param>
     /// <param name="configure">Sets the options.</param>
@@ -66,18 +67,7 @@ public static class MultiDcAspNetCoreExtensions
         builder.Services.AddOptions<KeyManagementOptions>().Configure<IServiceProvider, IOptions<MultiDcDataProtectionOptions>>(
             static (keys, provider, options) => keys.XmlRepository = new MultiDcXmlRepository(
                 options.Value.KeyspaceIn(provider), options.Value.Application!, LoggerOf<MultiDcXmlRepository>(provider)));
-
-        // ASP.NET Core's default is the application's folder, so processes in different folders would reject each other's cookies.
-        // Applications without a name keep that default: it is all that separates them.
-        builder.Services.AddOptions<DataProtectionOptions>().PostConfigure<IServiceProvider, IOptions<MultiDcDataProtectionOptions>>(
-            static (protection, provider, options) =>
-            {
-                var isDefault = protection.ApplicationDiscriminator == provider.GetApplicationUniqueIdentifier();
-                if (isDefault && options.Value.Application != ApplicationKeys.Unnamed)
-                {
-                    protection.ApplicationDiscriminator = options.Value.Application;
-                }
-            });
+        ApplicationName.AddTo(builder.Services);
         return builder;
     }
 

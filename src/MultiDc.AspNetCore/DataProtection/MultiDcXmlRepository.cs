@@ -57,7 +57,11 @@ internal sealed partial class MultiDcXmlRepository(MultiDcKeyspace keyspace, str
         {
             foreach (var stored in elements.Where(static one => one.DeletionOrder is not null).OrderBy(static one => one.DeletionOrder))
             {
-                Blocking.Wait(() => keyspace.DeleteAsync(stored.Key));
+                if (!stored.Copies.All(copy => Blocking.Wait(() => copy.File.TryDeleteAsync(keyspace, copy.Element))))
+                {
+                    LogNotDeleted(logger, "another process has changed their file meanwhile");
+                    return false;
+                }
             }
 
             return true;
@@ -97,7 +101,7 @@ internal sealed partial class MultiDcXmlRepository(MultiDcKeyspace keyspace, str
     // Returns all elements or throws, because one that is left out may be a revocation.
     private async Task<(List<StoredElement> Elements, Revision Newest)> ReadAsync()
     {
-        var (elements, newest) = (new List<StoredElement>(), default(Revision));
+        var (files, newest) = (new List<KeyFile>(), default(Revision));
         await foreach (var entry in keyspace.ScanAsync(prefix).ConfigureAwait(false))
         {
             var key = Encoding.UTF8.GetString(entry.Key.Span);
@@ -107,11 +111,15 @@ internal sealed partial class MultiDcXmlRepository(MultiDcKeyspace keyspace, str
             }
             else
             {
-                elements.Add(new(key, Parse(key, entry.Value)));
+                files.Add(new(key, entry.ModifyRevision, Parse(key, entry.Value)));
             }
         }
 
-        return (elements, newest);
+        // A key may be both in a list and by itself, and the key manager refuses an id that comes twice.
+        var elements = files.OrderBy(static file => file.IsList)
+            .SelectMany(static file => file.Elements, static (file, element) => (File: file, Element: element))
+            .GroupBy(static copy => IsKey(copy.Element) && copy.Element.Attribute("id") is { } id ? id.Value : (object)copy.Element);
+        return ([.. elements.Select(static copies => new StoredElement([.. copies]))], newest);
     }
 
     private XElement Parse(string key, ReadOnlyMemory<byte> value)
@@ -141,8 +149,10 @@ internal sealed partial class MultiDcXmlRepository(MultiDcKeyspace keyspace, str
     [LoggerMessage(6411, LogLevel.Warning, "Not all chosen DataProtection keys were deleted: {Problem}")]
     private static partial void LogNotDeleted(ILogger logger, string problem);
 
-    private sealed record StoredElement(string Key, XElement Element) : IDeletableElement
+    private sealed record StoredElement((KeyFile File, XElement Element)[] Copies) : IDeletableElement
     {
+        public XElement Element => Copies[0].Element;
+
         public int? DeletionOrder { get; set; }
     }
 }
