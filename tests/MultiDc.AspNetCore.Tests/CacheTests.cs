@@ -1,8 +1,10 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using CsCheck;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.Time.Testing;
+using MultiDc.Grains;
 
 namespace MultiDc.AspNetCore.Tests;
 
@@ -146,6 +148,69 @@ public sealed class CacheTests : IDisposable
 
         await cache.RefreshAsync("a");
         Assert.Equal(removes ? null : [2], await cache.GetAsync("a"));
+    }
+
+    [Fact]
+    public async Task Simultaneous_readers_share_one_slide_even_if_their_answers_come_after_it()
+    {
+        var (writes, answers) = (0, new ConcurrentQueue<TaskCompletionSource>());
+        var client = WrappedClient.Around(farm.MultiDc.Client, (arguments, result) =>
+        {
+            Interlocked.Add(ref writes, arguments.OfType<WriteOperation>().Count());
+            return result is Task<ReadResult> read ? HoldAsync(read) : result;
+        });
+        var reader = farm.Build(host => host.Services.AddSingleton(client).AddMultiDcCache()).Get<IDistributedCache>();
+        await cache.SetAsync("a", new byte[200_000], Sliding);
+        for (var round = 0; round < 5; round++)
+        {
+            clock.Advance(TimeSpan.FromSeconds(1));
+            Task[] reads = [.. Enumerable.Range(0, 100).Select(i => i % 2 == 0 ? reader.GetAsync("a") : reader.RefreshAsync("a"))];
+            await Eventually.HoldsAsync(() => answers.Count == 100);
+            while (answers.TryDequeue(out var answer))
+            {
+                answer.SetResult();
+                await (answers.Count == 50 ? Task.WhenAny(reads) : Task.CompletedTask);
+            }
+
+            await Task.WhenAll(reads);
+        }
+
+        Assert.Equal((5, 6UL), (writes, (await farm.Keys.GetEntryAsync("shop/cache/a"))!.Version));
+
+        async Task<ReadResult> HoldAsync(Task<ReadResult> read)
+        {
+            var (result, answer) = (await read, new TaskCompletionSource());
+            answers.Enqueue(answer);
+            await answer.Task;
+            return result;
+        }
+    }
+
+    [Fact]
+    public async Task A_slide_outlives_the_reader_that_began_it()
+    {
+        await cache.SetAsync("a", [1], Sliding);
+        clock.Advance(Window / 2);
+        using var leaving = new CancellationTokenSource();
+        var (begun, goOn) = (new TaskCompletionSource(), new TaskCompletionSource());
+        process.Faults.NextWrites(
+            WriteFault.Custom(async send =>
+            {
+                begun.SetResult();
+                await goOn.Task;
+                return await send();
+            }),
+            WriteFault.Reject(RejectionReason.QuotaExceeded));
+
+        var first = cache.GetAsync("a", leaving.Token);
+        await begun.Task.WaitAsync(Eventually.Patience);
+        var second = cache.RefreshAsync("a");
+        await leaving.CancelAsync();
+        goOn.SetResult();
+
+        await second;
+        await Task.WhenAny(first);
+        Assert.Equal(2UL, (await farm.Keys.GetEntryAsync("shop/cache/a"))!.Version);
     }
 
     [Fact]

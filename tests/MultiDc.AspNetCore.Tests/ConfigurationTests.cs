@@ -43,7 +43,7 @@ public sealed class ConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Any_bytes_are_text_or_null_or_refused() => Gen.Byte.Array[0, 3].Sample(
+    public void Any_bytes_are_text_or_null_or_refused() => Gen.Byte.Array[0, 3].Where(static b => b is not [0xEF, 0xBB, 0xBF]).Sample(
         bytes =>
         {
             farm.Keys.PutAsync(Prefix + "A", bytes).GetAwaiter().GetResult();
@@ -212,6 +212,54 @@ public sealed class ConfigurationTests : IDisposable
         await Eventually.HoldsAsync(() => log.Has(6423));
         await SetAsync("A=2");
         await Eventually.HoldsAsync(() => settings["A"] == "2");
+    }
+
+    [Fact]
+    public async Task A_byte_order_mark_is_no_part_of_a_setting()
+    {
+        await SetAsync("Port=\uFEFF587", "Empty=\uFEFF", "Inner=a\uFEFF");
+        using var settings = Load();
+        Assert.Equal((587, 0, 2), (settings.GetValue<int>("Port"), settings["Empty"]!.Length, settings["Inner"]!.Length));
+    }
+
+    [Fact]
+    public async Task Changes_that_one_reload_has_seen_cause_no_other()
+    {
+        var (scans, scansOfChanges) = (0, new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously));
+        var client = WrappedClient.Around(farm.MultiDc.Client, (_, result) =>
+        {
+            scans += result is IAsyncEnumerable<KeyValueEntry> ? 1 : 0;
+            return result is IAsyncEnumerable<WatchBatch> batches ? ChangeAsync(batches) : result;
+        });
+        await SetAsync("Old=1");
+        using var settings = (ConfigurationRoot)new ConfigurationBuilder().AddMultiDc(client, static o => o.Application = "shop").Build();
+
+        // A reload scans twice.
+        Assert.Equal(2, await scansOfChanges.Task.WaitAsync(Eventually.Patience));
+        Assert.Equal(("19", null), (settings["A"], settings["Old"]));
+
+        async IAsyncEnumerable<WatchBatch> ChangeAsync(IAsyncEnumerable<WatchBatch> batches)
+        {
+            var isFirst = true;
+            await foreach (var batch in batches)
+            {
+                yield return batch;
+                if (isFirst)
+                {
+                    (isFirst, scans) = (false, 0);
+                    for (var i = 0; i < 20; i++)
+                    {
+                        await SetAsync($"A={i}");
+                    }
+
+                    await farm.Keys.DeleteAsync(Prefix + "Old");
+                }
+                else if (batch.Events.Any(static one => one.Entry is null))
+                {
+                    scansOfChanges.SetResult(scans);
+                }
+            }
+        }
     }
 
     private Task<AppliedBatch> SetAsync(params string[] settings) =>

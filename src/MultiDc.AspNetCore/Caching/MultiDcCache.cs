@@ -14,6 +14,7 @@ internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCach
     : IBufferDistributedCache
 {
     private readonly string prefix = $"{options.Application}/cache/";
+    private readonly EntryReaders readers = new();
     private readonly MultiDcKeyspace reader =
         keyspace.WithReadLevel(options.MaxStaleness is { } bound ? ReadLevel.BoundedStaleness(bound) : ReadLevel.Linearizable);
 
@@ -77,6 +78,19 @@ internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCach
     private async Task<CacheValue?> ReadAsync(string key, bool isRefresh, CancellationToken token)
     {
         var stored = KeyOf(key, token);
+        readers.Enter(stored);
+        try
+        {
+            return await ReadAndSlideAsync(stored, isRefresh, token).ConfigureAwait(false);
+        }
+        finally
+        {
+            readers.Leave(stored);
+        }
+    }
+
+    private async Task<CacheValue?> ReadAndSlideAsync(string stored, bool isRefresh, CancellationToken token)
+    {
         if (await reader.GetEntryAsync(stored, token).ConfigureAwait(false) is not { } entry)
         {
             return null;
@@ -96,19 +110,32 @@ internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCach
 
         if (value.Expiry.SlidAt(now) is { } slid)
         {
-            try
+            var read = entry.ModifyRevision;
+            var slide = readers.SlideAsync(stored, read, () => SlideAsync(stored, read, value with { Expiry = slid }, now));
+            if (await slide.WaitAsync(token).ConfigureAwait(false) is { } failure && isRefresh)
             {
-                // If the revision has changed, another caller has set, slid or removed the entry, and that must stay.
-                var bytes = CacheValue.Encode(slid, new(value.Payload));
-                await keyspace.TryPutAsync(stored, bytes, entry.ModifyRevision, slid.TimeToLiveAt(now), token).ConfigureAwait(false);
-            }
-            catch (MultiDcException exception) when (!isRefresh)
-            {
-                LogNotSlid(logger, exception.Message);
+                throw failure;
             }
         }
 
         return value;
+    }
+
+    // Several readers wait for it, so none of them may cancel it.
+    private async Task<MultiDcException?> SlideAsync(string stored, Revision read, CacheValue slid, DateTimeOffset now)
+    {
+        try
+        {
+            // If the revision has changed, another caller has set, slid or removed the entry, and that must stay.
+            var bytes = CacheValue.Encode(slid.Expiry, new(slid.Payload));
+            await keyspace.TryPutAsync(stored, bytes, read, slid.Expiry.TimeToLiveAt(now)).ConfigureAwait(false);
+            return null;
+        }
+        catch (MultiDcException exception)
+        {
+            LogNotSlid(logger, exception.Message);
+            return exception;
+        }
     }
 
     private string KeyOf(string key, CancellationToken token)

@@ -19,6 +19,7 @@ internal partial class MultiDcSettings(MultiDcConfigurationOptions options) : Co
     private long publishedRead;
     private string? startProblem;
     private volatile MultiDcKeyspace? followed;
+    private volatile Dictionary<string, ulong> publishedRevisions = [];
 
     public override string ToString() => $"MultiDc '{prefix}' in keyspace '{options.Keyspace}'";
 
@@ -61,13 +62,14 @@ internal partial class MultiDcSettings(MultiDcConfigurationOptions options) : Co
                 await ReloadAsync(keyspace, retry, logger, stopping).ConfigureAwait(false);
 
                 // The first batch has no events. The watch reports all changes after it, and a read covers those before.
-                var isFirst = true;
+                var (isFirst, isLoaded) = (true, false);
                 await foreach (var batch in keyspace.WatchPrefixAsync(prefix, stopping).ConfigureAwait(false))
                 {
-                    if (isFirst || !batch.IsProgress)
+                    // After a burst of changes, the first read has seen them all.
+                    if (isFirst || batch.Events.Any(change => !isLoaded || !HasSeen(change)))
                     {
-                        isFirst = false;
-                        if (await ReloadAsync(keyspace, retry, logger, stopping).ConfigureAwait(false) && retry.Succeed())
+                        (isFirst, isLoaded) = (false, await ReloadAsync(keyspace, retry, logger, stopping).ConfigureAwait(false));
+                        if (isLoaded && retry.Succeed())
                         {
                             LogFollowing(logger, prefix);
                         }
@@ -150,7 +152,7 @@ internal partial class MultiDcSettings(MultiDcConfigurationOptions options) : Co
             var again = await keyspace.ScanAsync(prefix, cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false);
             if (again.Count == entries.Count && again.Zip(entries).All(static pair => IsSame(pair.First, pair.Second)))
             {
-                return Publish(number, StoredSettings.Parse(prefix, entries));
+                return Publish(number, entries);
             }
 
             entries = Stopwatch.GetElapsedTime(startedAt) < Retry.LongestPause ? again : throw new TimeoutException(
@@ -161,8 +163,15 @@ internal partial class MultiDcSettings(MultiDcConfigurationOptions options) : Co
     private static bool IsSame(KeyValueEntry one, KeyValueEntry other) =>
         one.ModifyRevision == other.ModifyRevision && one.Key.Span.SequenceEqual(other.Key.Span);
 
-    private bool Publish(long number, Dictionary<string, string?> settings)
+    private static string IdOf(ReadOnlyMemory<byte> key) => Convert.ToBase64String(key.Span);
+
+    private bool HasSeen(WatchEvent change) => publishedRevisions.TryGetValue(IdOf(change.Key), out var revision)
+        ? change.Entry?.ModifyRevision.Value <= revision
+        : change.Entry is null;
+
+    private bool Publish(long number, List<KeyValueEntry> entries)
     {
+        var settings = StoredSettings.Parse(prefix, entries);
         lock (publishing)
         {
             // A read for Load can run beside one for the watch. The older one must not have the last word.
@@ -172,6 +181,7 @@ internal partial class MultiDcSettings(MultiDcConfigurationOptions options) : Co
             }
 
             publishedRead = number;
+            publishedRevisions = entries.ToDictionary(static one => IdOf(one.Key), static one => one.ModifyRevision.Value);
             if (settings.Count == Data.Count && settings.All(one => Data.TryGetValue(one.Key, out var value) && value == one.Value))
             {
                 return false;

@@ -26,7 +26,7 @@ internal static class StoredSettings
                 throw new FormatException($"The setting '{prefix}{name}' is not text in UTF-8. Put it again as text, or delete it.");
             }
 
-            if (!settings.TryAdd(name, isNull ? null : Encoding.UTF8.GetString(entry.Value.Span)))
+            if (!settings.TryAdd(name, isNull ? null : TextOf(entry.Value.Span)))
             {
                 var other = settings.Keys.First(key => settings.Comparer.Equals(key, name));
                 throw new FormatException($"The settings '{prefix}{other}' and '{prefix}{name}' differ only in case. Delete one of them.");
@@ -35,4 +35,8 @@ internal static class StoredSettings
 
         return settings;
     }
+
+    // Editors and shells of Windows begin a file with a byte-order mark.
+    private static string TextOf(ReadOnlySpan<byte> value) =>
+        Encoding.UTF8.GetString(value.StartsWith(Encoding.UTF8.Preamble) ? value[Encoding.UTF8.Preamble.Length..] : value);
 }
