@@ -142,7 +142,7 @@ internal sealed class BackupRestore(BackupWork work)
 
                 while (hasExisting && existing.Current.Key.Span.SequenceCompareTo(entry.Key.Span) < 0)
                 {
-                    await DeleteAsync(existing.Current.Key).ConfigureAwait(false);
+                    await DeleteAsync(existing.Current).ConfigureAwait(false);
                     hasExisting = await existing.MoveNextAsync().ConfigureAwait(false);
                 }
 
@@ -153,7 +153,7 @@ internal sealed class BackupRestore(BackupWork work)
 
             for (; hasExisting; hasExisting = await existing.MoveNextAsync().ConfigureAwait(false))
             {
-                await DeleteAsync(existing.Current.Key).ConfigureAwait(false);
+                await DeleteAsync(existing.Current).ConfigureAwait(false);
             }
 
             after = part.Last;
@@ -163,16 +163,16 @@ internal sealed class BackupRestore(BackupWork work)
         {
             await foreach (var entry in Existing(keyspace, null, null, cancellationToken).ConfigureAwait(false))
             {
-                await DeleteAsync(entry.Key).ConfigureAwait(false);
+                await DeleteAsync(entry).ConfigureAwait(false);
             }
         }
 
         await writes.CompleteAsync().ConfigureAwait(false);
 
-        async ValueTask DeleteAsync(ReadOnlyMemory<byte> key)
+        async ValueTask DeleteAsync(KeyValueEntry present)
         {
             counts.Deleted++;
-            await writes.AddAsync(new DeleteOperation(key)).ConfigureAwait(false);
+            await writes.AddAsync(new DeleteOperation(present.Key), present).ConfigureAwait(false);
         }
 
         async ValueTask RestoreAsync(BackupEntry entry, KeyValueEntry? present)
@@ -185,7 +185,7 @@ internal sealed class BackupRestore(BackupWork work)
                 counts.Expired += onlyDeletes ? 0 : 1;
                 if (present is not null)
                 {
-                    await DeleteAsync(entry.Key).ConfigureAwait(false);
+                    await DeleteAsync(present).ConfigureAwait(false);
                 }
 
                 return;
@@ -208,9 +208,10 @@ internal sealed class BackupRestore(BackupWork work)
 
             // Copies: a key that waits for others of its shard would keep its whole part in memory.
             var (key, value) = (entry.Key.ToArray(), entry.Value!.Value.ToArray());
-            await writes.AddAsync(left is { } life
+            WriteOperation put = left is { } life
                 ? new ExpiringPutOperation(key, value, new(life < TimeToLive.MaxLength ? life : TimeToLive.MaxLength))
-                : new PutOperation(key, value)).ConfigureAwait(false);
+                : new PutOperation(key, value);
+            await writes.AddAsync(put, present).ConfigureAwait(false);
         }
     }
 

@@ -26,13 +26,15 @@ internal sealed class ShardBatches(
     private long waitingBytes;
 
     /// <summary>Adds an operation. It is written when enough others of its shard are there, or with <see cref="CompleteAsync"/>.</summary>
+    /// <param name="operation">The put or deletion.</param>
+    /// <param name="present">The key as it was read. Null if it was absent.</param>
     /// <exception cref="BackupException">An earlier operation failed.</exception>
-    public async ValueTask AddAsync(WriteOperation operation)
+    public async ValueTask AddAsync(WriteOperation operation, KeyValueEntry? present)
     {
         // A time to live needs more than one operation. Registers have no batches.
         if (operation is ExpiringPutOperation || keyspace.HasRegisters)
         {
-            await BeginAsync(operation).ConfigureAwait(false);
+            await BeginAsync(operation is ExpiringPutOperation ? operation : IfUnchanged(operation, present)).ConfigureAwait(false);
             return;
         }
 
@@ -91,15 +93,28 @@ internal sealed class ShardBatches(
     {
         try
         {
-            for (var attempt = 1; ; attempt++)
+            var (attempts, conflicts) = (0, 0);
+            while (true)
             {
                 var result = await client.WriteAsync(keyspace.Name, operation, timeout, cancellationToken).ConfigureAwait(false);
+                if (result is AppliedBatch { Succeeded: false, Results: [var found] } && operation is BatchOperation { Then: [var step] })
+                {
+                    // An earlier attempt or an application has written the register.
+                    if (++conflicts < MultiDcKeyspace.MaxUpdateAttempts)
+                    {
+                        operation = IfUnchanged(step, found.Entry);
+                        continue;
+                    }
+
+                    result = new Rejected(RejectionReason.PreconditionFailed, "others keep writing a key. Stop them during the restore");
+                }
+
                 if (result is Applied)
                 {
                     return;
                 }
 
-                if (attempt == MostAttempts || !MayHelpToRepeat(result))
+                if (++attempts == MostAttempts || !MayHelpToRepeat(result))
                 {
                     failure ??= BackupProblem.Of(keyspace.Name, result);
                     return;
@@ -121,6 +136,12 @@ internal sealed class ShardBatches(
             free.Release();
         }
     }
+
+    // An attempt without an answer can arrive after the restore has ended. Only its condition keeps it from undoing newer writes.
+    private static BatchOperation IfUnchanged(WriteOperation step, KeyValueEntry? present) => BatchOperation.Of(
+        [Compare.ModifyRevision(step.Key, CompareRelation.Equal, present?.ModifyRevision ?? default)],
+        [step],
+        [new GetOperation(step.Key)]);
 
     private static bool MayHelpToRepeat(WriteResult result) => result is Unknown
         || (result is Rejected rejected && Outcomes.IsUnavailable(rejected.Reason));

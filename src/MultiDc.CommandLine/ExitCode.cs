@@ -15,7 +15,7 @@ internal enum ExitCode
     /// <summary>The operation was refused, did not happen and never will, for example because a compare-and-set found another value.</summary>
     Rejected = 3,
 
-    /// <summary>The write may have happened or not; read to find out, or repeat it.</summary>
+    /// <summary>The write may have happened, or may still happen.</summary>
     UnknownOutcome = 4,
 
     /// <summary>Nothing happened, because nothing answered in time or everything is too busy; try again.</summary>

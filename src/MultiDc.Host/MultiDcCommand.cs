@@ -47,7 +47,8 @@ internal static class MultiDcCommand
           3    rejected: it did not happen and never will. For example, cas found another value, a
                condition of batch does not hold, the keyspace does not exist, or watch asks for
                changes that are no longer in memory; lock: it stays taken
-          4    unknown: the write may have happened. Read the key to find out, or repeat the write
+          4    unknown: the write may have happened, or may still happen. Only if it was a batch with
+               the condition 'modified KEY = REVISION' does the next put of that key settle it
           5    unavailable: nothing happened, because no answer came in time. Try again
           6    demo, drill: clients saw a violation of what MultiDc promises; drill: or the trial was
                too weak to prove anything

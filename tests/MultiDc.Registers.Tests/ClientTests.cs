@@ -1,4 +1,6 @@
 using MultiDc.Access;
+using MultiDc.Backup;
+using MultiDc.Testing.Tools;
 
 namespace MultiDc.Registers.Tests;
 
@@ -120,6 +122,41 @@ public sealed class ClientTests(FlagsCluster shared) : IClassFixture<FlagsCluste
             Assert.Equal(RejectionReason.InvalidArgument, rejected.Reason);
             Assert.Contains(reason, rejected.Detail);
         }
+    }
+
+    [Theory]
+    [InlineData("primary/1", null)]
+    [InlineData("primary/2", "before")]
+    public async Task A_write_that_another_datacenter_has_settled_changes_nothing_when_it_arrives(string key, string? before)
+    {
+        await (before is null ? Task.CompletedTask : FlagsIn("dc1").PutAsync(key, before));
+        var (paused, arriveAsync) = LateClient.Around(Cluster.ClientIn("dc1"));
+        await Assert.ThrowsAsync<MultiDcOutcomeUnknownException>(() => paused.Keyspace("flags").UpdateStringAsync(key, _ => "given up"));
+        await FlagsIn("dc2").UpdateStringAsync(key, static value => value ?? "settled");
+
+        Assert.False(Assert.IsType<AppliedBatch>(await arriveAsync()).Succeeded);
+        Assert.Equal(before ?? "settled", await FlagsIn("dc3").GetStringAsync(key));
+    }
+
+    [Theory]
+    [InlineData("deleted", "saved", null)]
+    [InlineData("changed", "saved", "since")]
+    [InlineData("added", null, "since")]
+    public async Task A_late_write_of_a_restore_does_not_undo_what_came_after_it(string key, string? saved, string? since)
+    {
+        using var folder = new TemporaryFolder();
+        var (repository, flags) = (new BackupRepository(folder.New()), FlagsIn("dc2"));
+        await (saved is null ? Task.CompletedTask : flags.PutAsync(key, saved));
+        await repository.CreateAsync(Cluster.Client, new() { Keyspaces = ["flags"] });
+        await (since is null ? flags.DeleteAsync(key) : flags.PutAsync(key, since));
+
+        var (paused, arriveAsync) = LateClient.Around(Cluster.ClientIn("dc1"), answersToLose: 1);
+        await repository.RestoreAsync(paused, new() { Overwrite = true });
+        Assert.Equal(saved, await flags.GetStringAsync(key));
+
+        await flags.PutAsync(key, "after");
+        Assert.IsAssignableFrom<Applied>(await arriveAsync());
+        Assert.Equal("after", await flags.GetStringAsync(key));
     }
 
     private MultiDcKeyspace FlagsIn(string datacenter) => Cluster.ClientIn(datacenter).Keyspace("flags");

@@ -70,7 +70,8 @@ public sealed record Rejected(
 }
 
 /// <summary>
-/// The write may have happened, may still happen, or may never happen. Only a read, or a retry in the same session, can tell.
+/// The write may have happened, may still happen, or may never happen. Neither waiting nor a read settles it. A write that is conditional
+/// on the key's revision is settled by the next write of that key. If it expects an absent key, the key must not be deleted afterwards.
 /// </summary>
 /// <param name="Detail">What went wrong, in a sentence for people.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.Unknown")]

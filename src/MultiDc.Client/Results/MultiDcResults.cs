@@ -58,7 +58,8 @@ public static class MultiDcResults
         ArgumentNullException.ThrowIfNull(unknown);
         return new(
             $"MultiDc cannot tell whether it wrote {Place(keyspace, key)}: {unknown.Detail.TrimEnd('.')}. The write may have happened, or "
-            + "may still happen. Repeat it only if it does no harm twice, or make it conditional on the key's revision.");
+            + "may still happen, even after later writes. Only if it was conditional on the key's revision, as UpdateAsync and TryPutAsync "
+            + "are, does the next put of the key settle it.");
     }
 
     private static MultiDcRejectedException Of(

@@ -51,7 +51,7 @@ public sealed partial class RegistersPageTests : IDisposable
         (await client.CreateKeyspaceAsync(KeyspaceDescriptor.OfRegisters("roles"))).EnsureApplied("roles");
 
         var roles = client.Keyspace("roles");
-        await roles.PutAsync("primary", "db-1");
+        await roles.TryPutAsync("primary", "db-1", expected: null);
         await roles.UpdateStringAsync("primary", primary => primary == "db-1" ? "db-2" : primary!);
         var failovers = await roles.AddAsync("failovers", 1);
         #endregion

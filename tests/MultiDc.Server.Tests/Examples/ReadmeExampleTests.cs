@@ -19,6 +19,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         "tests/MultiDc.Host.Tests/Backups/BackupPageTests.cs",
         "tests/MultiDc.Host.Tests/Examples/ReadmeHostingExamples.cs",
         "tests/MultiDc.Host.Tests/Examples/RegistersPageTests.cs",
+        "tests/MultiDc.Registers.Tests/LateWriteTests.cs",
         "tests/MultiDc.Storage.Postgres.Tests/ReadmeExampleTests.cs",
         "tests/MultiDc.OrleansProviders.Tests/Silos/Page.cs",
         "tests/MultiDc.TestingHost.Tests/PageExamples.cs",

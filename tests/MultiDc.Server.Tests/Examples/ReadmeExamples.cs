@@ -63,7 +63,7 @@ internal sealed class ReadmeExamples(IMultiDcClient carts, MultiDcLocks election
         {
             case Applied applied:   /* happened, once, durably */ break;
             case Rejected rejected: /* did not and never will: rejected.Reason */ break;
-            case Unknown unknown:   /* may have happened: read to find out */ break;
+            case Unknown unknown:   /* may have happened, or may still happen */ break;
         }
 
         switch (await client.GetAsync("default", "state"))
