@@ -45,7 +45,6 @@ internal sealed class CollectionReaders : JsonConverterFactory
 
         public static ConcurrentBag<T> Bag<T>(List<T> items) => [.. items];
 
-#pragma warning disable CA1859 // The declared result says which type the method reads.
         public static IReadOnlySet<T> Set<T>(HashSet<T> items) => items;
 
         public static IOrderedEnumerable<T> Ordered<T>(List<T> items) => new OrderedList<T>(items);
@@ -53,7 +52,6 @@ internal sealed class CollectionReaders : JsonConverterFactory
         public static IQueryable<T> Query<T>(List<T> items) => items.AsQueryable();
 
         public static IOrderedQueryable<T> OrderedQuery<T>(List<T> items) => new EnumerableQuery<T>(new OrderedList<T>(items));
-#pragma warning restore CA1859
 
         public static Dictionary<TKey, T?>.KeyCollection Keys<TKey, T>(List<TKey> keys)
             where TKey : notnull => keys.ToDictionary(static key => key, static _ => default(T)).Keys;
