@@ -37,8 +37,13 @@ internal static partial class ApplicationFilters
                     return filter;
                 }
 
-                var logger = provider.GetRequiredService<ILogger<Incoming>>();
-                LogSkipped(logger, isGuarded ? LogLevel.Information : LogLevel.Warning, filter.GetType());
+                // Nobody takes the grain storage's filter for a guard.
+                if (filter.GetType().Assembly.GetName().Name != "MultiDc.OrleansProviders")
+                {
+                    var logger = provider.GetRequiredService<ILogger<Incoming>>();
+                    LogSkipped(logger, isGuarded ? LogLevel.Information : LogLevel.Warning, filter.GetType());
+                }
+
                 return new Incoming(filter, server);
             })));
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.OrleansProviders.Shared;
@@ -7,13 +8,31 @@ using Orleans.Storage;
 
 namespace MultiDc.OrleansProviders.GrainStorage;
 
-/// <summary>Keeps each state under one key. Every write is conditional on the revision that the activation has last seen.</summary>
+/// <summary>Orleans' grain storage. Every write is conditional on the revision that the activation has last seen.</summary>
 /// <remarks>It continues on the caller's scheduler after each await, because a reentrant grain may use its state meanwhile.</remarks>
-internal sealed class MultiDcGrainStorage(IServiceProvider services, MultiDcStorageOptions options) : IGrainStorage
+internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant<ISiloLifecycle>
 {
-    private readonly ProviderConnection connection = new(services, options);
-    private readonly IActivatorProvider activators = services.GetRequiredService<IActivatorProvider>();
-    private readonly ProviderMetrics metrics = services.GetRequiredService<ProviderMetrics>();
+    private readonly IServiceProvider services;
+    private readonly MultiDcStorageOptions options;
+    private readonly ProviderConnection connection;
+    private readonly IActivatorProvider activators;
+    private readonly ProviderMetrics metrics;
+    private readonly StateStore store;
+    private readonly StateHolds holds;
+    private readonly UploadSweeper sweeper;
+
+    public MultiDcGrainStorage(IServiceProvider services, MultiDcStorageOptions options)
+    {
+        (this.services, this.options) = (services, options);
+        connection = new(services, options);
+        activators = services.GetRequiredService<IActivatorProvider>();
+        metrics = services.GetRequiredService<ProviderMetrics>();
+        var logger = services.GetRequiredService<ILogger<MultiDcGrainStorage>>();
+        var uploads = new StateUploads(connection, logger);
+        store = new(connection, uploads);
+        holds = new(services, connection, store, options.Time, logger);
+        sweeper = new(uploads, options.Time, logger);
+    }
 
     private bool IsCopying => !string.IsNullOrEmpty(options.CopyFrom);
 
@@ -32,35 +51,60 @@ internal sealed class MultiDcGrainStorage(IServiceProvider services, MultiDcStor
     {
         cancellationToken.ThrowIfCancellationRequested();
         var key = connection.Keys.State(grainId, stateName);
-        var entry = await connection.Keyspace.GetEntryAsync(key, cancellationToken);
-        if (entry is null && IsCopying && await Copier.CopyAsync<T>(stateName, grainId, cancellationToken) != CopyOutcome.NotInSource)
+        if (TransactionalGrain<T>(grainId) is { } grain && TransactionFence.BeginLoad(grain, stateName, holds, key) is { } load)
         {
-            entry = await connection.Keyspace.GetEntryAsync(key, cancellationToken);
+            await load.WriteAsync(() => LoadAsync(stateName, grain, grainState, cancellationToken));
+            return;
         }
 
-        var state = entry is null ? New<T>() : options.GrainStorageSerializer.Deserialize<T>(StoredValue.ContentOf(entry));
-        grainState.State = state ?? New<T>();
-        grainState.ETag = entry?.ModifyRevision.ToString();
-        grainState.RecordExists = entry is not null;
+        var journal = JournalOf<T>(grainId);
+        try
+        {
+            var stored = await ReadOrCopyAsync<T>(key, stateName, grainId, cancellationToken);
+            var etag = stored?.ETag ?? default;
+            if (journal?.Repeating is { } expected && expected != etag)
+            {
+                throw Conflict(key, expected.Text);
+            }
+
+            Fill(grainState, etag, stored?.Content ?? default);
+        }
+        catch (Exception exception) when (journal is not null && !MayRepeat(exception))
+        {
+            await journal.EndAsync(exception);
+        }
     }
 
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        var key = connection.Keys.State(grainId, stateName);
-        var content = Serialize(stateName, grainId, grainState.State);
-        var revision = await ChangeAsync(key, grainState.ETag, [Put(key, content)], cancellationToken);
-        grainState.ETag = revision.ToString();
-        grainState.RecordExists = true;
+        var (key, etag) = (connection.Keys.State(grainId, stateName), StateETag.Parse(grainState.ETag));
+        var load = TransactionalGrain<T>(grainId)?.GetComponent<TransactionFence>()?.LoadOf(stateName);
+        var journal = JournalOf<T>(grainId);
+        try
+        {
+            journal?.Repeating = options.MergeJournals ? null : etag;
+            var change = new StateChange(key, etag, Serialize(stateName, grainId, grainState.State));
+            var written = load is null
+                ? await ChangeAsync(change, grainState.ETag, cancellationToken)
+                : await load.WriteAsync(() => ChangeAsync(change with { Then = [holds.Renew(key)] }, grainState.ETag, cancellationToken));
+            journal?.Repeating = null;
+            grainState.ETag = written.Text;
+            grainState.RecordExists = true;
+        }
+        catch (Exception exception) when (journal is not null && !MayRepeat(exception))
+        {
+            await journal.EndAsync(exception);
+        }
     }
 
     public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        var key = connection.Keys.State(grainId, stateName);
-        WriteOperation[] steps = IsCopying ? [Do.Delete(key), Mark(connection.Keys.CopyMark(grainId, stateName))] : [Do.Delete(key)];
-        await ChangeAsync(key, grainState.ETag, steps, cancellationToken);
-        grainState.State = New<T>();
-        grainState.ETag = null;
-        grainState.RecordExists = false;
+        var change = new StateChange(connection.Keys.State(grainId, stateName), StateETag.Parse(grainState.ETag), default)
+        {
+            Clears = true,
+            Then = IsCopying ? [Mark(connection.Keys.CopyMark(grainId, stateName))] : [],
+        };
+        Fill(grainState, await ChangeAsync(change, grainState.ETag, cancellationToken), default);
     }
 
     /// <summary>Stores a copied state, unless MultiDc has one or its mark. The mark keeps a cleared state away.</summary>
@@ -68,34 +112,60 @@ internal sealed class MultiDcGrainStorage(IServiceProvider services, MultiDcStor
         string stateName, GrainId grainId, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
         var (key, mark) = (connection.Keys.State(grainId, stateName), connection.Keys.CopyMark(grainId, stateName));
-        var result = await connection.Keyspace.BatchAsync(
-            [Conditions.Unchanged(key, null), Conditions.Unchanged(mark, null)], [Put(key, content), Mark(mark)], [Mark(mark)],
-            cancellationToken);
-        return result.Succeeded;
+        StateChange change = new(key, default, content) { If = [When.Absent(mark)], Then = [Mark(mark)], Else = [Mark(mark)] };
+        return await store.ChangeAsync(change, cancellationToken) is not null;
+    }
+
+    public void Participate(ISiloLifecycle lifecycle) => sweeper.RunDuring(lifecycle);
+
+    private async Task<StoredState?> ReadOrCopyAsync<T>(string key, string stateName, GrainId grainId, CancellationToken cancellationToken)
+    {
+        var stored = await store.ReadAsync(key, cancellationToken);
+        return stored is null && IsCopying && await Copier.CopyAsync<T>(stateName, grainId, cancellationToken) != CopyOutcome.NotInSource
+            ? await store.ReadAsync(key, cancellationToken)
+            : stored;
+    }
+
+    private async Task<StateETag> LoadAsync<T>(
+        string stateName, IGrainContext grain, IGrainState<T> grainState, CancellationToken cancellationToken)
+    {
+        var key = connection.Keys.State(grain.GrainId, stateName);
+        var read = await ReadOrCopyAsync<T>(key, stateName, grain.GrainId, cancellationToken);
+        try
+        {
+            var (etag, content) = await holds.TakeAsync(key, read, () => Serialize(stateName, grain.GrainId, New<T>()), cancellationToken);
+            Fill(grainState, etag, content);
+            return etag;
+        }
+        catch (MultiDcRejectedException held) when (held.Reason == RejectionReason.PreconditionFailed)
+        {
+            // Orleans would let the callers of a failed activation wait for 5 s, with the locks of their transactions.
+            grain.Deactivate(new(DeactivationReasonCode.ActivationFailed, held, held.Message), CancellationToken.None);
+            throw;
+        }
     }
 
     // Only InconsistentStateException makes Orleans drop the activation and read again. A refusal must not be one: it would come again.
-    private async Task<Revision> ChangeAsync(string key, string? etag, WriteOperation[] steps, CancellationToken cancellationToken)
+    private async Task<StateETag> ChangeAsync(StateChange change, string? etag, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            var result = await connection.Keyspace.BatchAsync([Conditions.HasETag(key, etag)], steps, cancellationToken);
-            if (result.Succeeded)
-            {
-                return result.Revision;
-            }
+            return await store.ChangeAsync(change, cancellationToken) ?? throw Conflict(change.Key, etag);
         }
         catch (MultiDcOutcomeUnknownException unknown)
         {
             metrics.UnknownWrites.Add(1);
             throw new InconsistentStateException(
-                $"It is unknown whether the state '{key}' was changed, or still will be. The next activation reads again.",
+                $"It is unknown whether the state '{change.Key}' was changed, or still will be. The next activation reads again.",
                 null, etag, unknown);
         }
+    }
 
+    private InconsistentStateException Conflict(string key, string? etag)
+    {
         metrics.Conflicts.Add(1);
-        throw new InconsistentStateException(
+        return new(
             $"The state '{key}' was not changed, because it is no longer as this activation read it. Another activation has written it, "
             + "perhaps in another cluster. Repeat the call: the next activation reads what is stored.", null, etag);
     }
@@ -105,9 +175,9 @@ internal sealed class MultiDcGrainStorage(IServiceProvider services, MultiDcStor
     {
         var content = options.GrainStorageSerializer.Serialize(state).ToMemory();
         metrics.StateBytes.Record(content.Length);
-        if (content.Length > StoredValue.MaxContentBytes)
+        if (content.Length > LargeState.MaxBytes)
         {
-            var detail = $"the state has {content.Length} bytes; at most {StoredValue.MaxContentBytes} are allowed. "
+            var detail = $"the state of grain {grainId} has {content.Length} bytes; at most {LargeState.MaxBytes} are allowed. "
                 + "Split it into several states or grains, or set a GrainStorageSerializer that writes less";
             throw new Rejected(RejectionReason.InvalidArgument, detail)
                 .ToException(options.Keyspace, connection.Keys.State(grainId, stateName));
@@ -116,7 +186,26 @@ internal sealed class MultiDcGrainStorage(IServiceProvider services, MultiDcStor
         return content;
     }
 
-    private static WriteOperation Put(string key, ReadOnlyMemory<byte> content) => Do.PutBytes(key, StoredValue.Of(content.Span));
+    private void Fill<T>(IGrainState<T> grainState, StateETag etag, ReadOnlyMemory<byte> content)
+    {
+        var exists = etag != default;
+        grainState.State = (exists ? options.GrainStorageSerializer.Deserialize<T>(content) : New<T>()) ?? New<T>();
+        grainState.ETag = etag.Text;
+        grainState.RecordExists = exists;
+    }
+
+    private bool MayRepeat(Exception exception) => exception is MultiDcRejectedException { IsTransient: true }
+        || (options.MergeJournals && exception is InconsistentStateException);
+
+    private JournalFailure? JournalOf<T>(GrainId grainId) =>
+        OrleansTypes.IsJournal(typeof(T)) ? ActivationOf(grainId)?.GetComponent<JournalFailure>() : null;
+
+    private IGrainContext? TransactionalGrain<T>(GrainId grainId) =>
+        OrleansTypes.IsTransactionalState(typeof(T)) ? ActivationOf(grainId) : null;
+
+    // Null for a tool that reads the state of a grain. It must not disturb the grain.
+    private IGrainContext? ActivationOf(GrainId grainId) =>
+        services.GetService<IGrainContextAccessor>()?.GrainContext is { } grain && grain.GrainId == grainId ? grain : null;
 
     private static WriteOperation Mark(string key) => Do.PutBytes(key, StoredValue.Of([]));
 

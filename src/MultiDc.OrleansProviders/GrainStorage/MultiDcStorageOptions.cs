@@ -17,6 +17,15 @@ public sealed class MultiDcStorageOptions : MultiDcProviderOptions, IStorageProv
     /// </summary>
     public string? CopyFrom { get; set; }
 
+    /// <summary>
+    /// True lets a <c>JournaledGrain</c> repeat its events after a conflict or a write without an answer, on top of what others have
+    /// written. That is right only for events that are conditional or do not depend on the state, and only if each cluster has its own
+    /// <c>ClusterId</c>. Default: false, which ends the activation and fails its calls.
+    /// </summary>
+    public bool MergeJournals { get; set; }
+
+    internal TimeProvider Time { get; set; } = TimeProvider.System;
+
     internal override IEnumerable<string> OwnProblems(IServiceProvider services, string name)
     {
         if (name == "multidc" && services.HostsMultiDc())

@@ -73,6 +73,8 @@ public static class MultiDcGrainStorageExtensions
         services.ConfigureNamedOptionForLogging<MultiDcStorageOptions>(name);
         services.TryAddEnumerable(ServiceDescriptor.Transient<
             IPostConfigureOptions<MultiDcStorageOptions>, DefaultStorageProviderSerializerOptionsConfigurator<MultiDcStorageOptions>>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, StorageCallFilter>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureGrainContextProvider, StorageCallFilter>());
         services.AddOrderedDeactivation();
         return services.AddGrainStorage(
             name, static (provider, name) => new MultiDcGrainStorage(provider, provider.OptionsOf<MultiDcStorageOptions>(name)));

@@ -21,6 +21,23 @@ internal sealed class ApplicationKeys(string application)
 
     public string AllTicks => $"{application}/ticks/";
 
+    public string AllUploads => $"{application}/uploads/";
+
+    private string AllStates => $"{application}/state/";
+
+    /// <summary>What belongs to a state follows its key, so that a keyspace of ranges has it in the same shard too.</summary>
+    public static string PartsOf(string stateKey, Guid id) => $"{stateKey}/{id:N}";
+
+    public static string StatePart(string parts, int number) => $"{parts}/{number:D2}";
+
+    public static string OpenUpload(string parts) => $"{parts}/open";
+
+    public static string HolderOf(string stateKey) => $"{stateKey}/holder";
+
+    public string UploadOf(string parts) => AllUploads + parts[AllStates.Length..];
+
+    public string PartsOfUpload(string upload) => AllStates + upload[AllUploads.Length..];
+
     public string State(GrainId grain, string name) => $"{application}/state/{{{Part(grain)}}}/{Part(name)}";
 
     /// <summary>Exists if this state must not be copied from another provider any more.</summary>

@@ -18,16 +18,20 @@ internal static class StoredValue
 
     public static byte[] Of(ReadOnlySpan<byte> content) => [.. Header, .. content];
 
-    public static byte[] OfJson<T>(T content) => Of(JsonSerializer.SerializeToUtf8Bytes(content, Json));
+    public static byte[] OfJson<T>(T content) => Of(ToJson(content));
+
+    public static byte[] ToJson<T>(T content) => JsonSerializer.SerializeToUtf8Bytes(content, Json);
 
     public static ReadOnlyMemory<byte> ContentOf(KeyValueEntry entry) =>
         entry.Value.Span.StartsWith(Header) ? entry.Value[Header.Length..] : throw Unreadable(entry, "its format is not version 1");
 
-    public static T JsonOf<T>(KeyValueEntry entry)
+    public static T JsonOf<T>(KeyValueEntry entry) => JsonOf<T>(entry, ContentOf(entry).Span);
+
+    public static T JsonOf<T>(KeyValueEntry entry, ReadOnlySpan<byte> content)
     {
         try
         {
-            return JsonSerializer.Deserialize<T>(ContentOf(entry).Span, Json) ?? throw Unreadable(entry, "it is null");
+            return JsonSerializer.Deserialize<T>(content, Json) ?? throw Unreadable(entry, "it is null");
         }
         catch (Exception exception) when (exception is JsonException or FormatException)
         {
@@ -41,7 +45,7 @@ internal static class StoredValue
 
     public static string KeyOf(KeyValueEntry entry) => Encoding.UTF8.GetString(entry.Key.Span);
 
-    private static OrleansException Unreadable(KeyValueEntry entry, string why) => new(
+    public static OrleansException Unreadable(KeyValueEntry entry, string why) => new(
         $"The value of key '{KeyOf(entry)}' in MultiDc cannot be read: {why}. If a newer release of MultiDc.OrleansProviders wrote it, "
         + "upgrade this silo. If another program wrote it, delete the key.");
 }

@@ -203,11 +203,11 @@ public sealed class StorageTests : ProviderTests
     {
         var plain = Silo(static silo => silo.AddMultiDcGrainStorageAsDefault(static o => o.GrainStorageSerializer = new PlainJson()))
             .Storage();
-        var largest = new string('x', 1_048_574 - """{"Item":""}""".Length);
+        var largest = new string('x', 16_777_216 - """{"Item":""}""".Length);
         await plain.SetAsync(Ada, largest);
         Faults.OnWrite = static (_, _) => throw new InvalidOperationException("it was sent");
         var exception = await Assert.ThrowsAsync<MultiDcRejectedException>(() => plain.SetAsync(Ada, largest + "x"));
-        Assert.Matches("cart/ada.*1048575 bytes; at most 1048574.*Split it", exception.Message);
+        Assert.Matches("cart/ada.*16777217 bytes; at most 16777216.*Split it", exception.Message);
         Assert.Equal(largest, await plain.ItemAsync(Ada));
     }
 

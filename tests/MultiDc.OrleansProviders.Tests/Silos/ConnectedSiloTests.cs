@@ -24,7 +24,7 @@ public sealed class ConnectedSiloTests : ProviderTests
         Assert.Equal("coffee", await berlin.Grain(key).GetAsync());
 
         // A refusal keeps the activation, so that nothing goes in circles.
-        var tooLarge = await Assert.ThrowsAsync<MultiDcRejectedException>(() => berlin.Grain(key).SetAsync(new('x', 1 << 20)));
+        var tooLarge = await Assert.ThrowsAsync<MultiDcRejectedException>(() => berlin.Grain(key).SetAsync(new('x', 1 << 24)));
         Assert.Contains("Split it", tooLarge.Message);
         await berlin.Grain(key).SetAsync("milk");
         Assert.Equal(2, berlin.Received.Activations.Count);

@@ -21,6 +21,7 @@ public sealed class DevelopmentSiloTests
             await first.Grain("ada").RemindAsync(TimeSpan.FromMilliseconds(300));
             await Task.WhenAll(Enumerable.Range(0, 10).Select(number => first.Grain($"{number}").SetWhenDeactivatedAsync("farewell")));
             await UntilAsync(() => !first.Received.Ticks.IsEmpty, first.Log.Warnings);
+            Assert.Empty(first.Log.Of(4020));
             await first.StopAsync();
         }
 

@@ -75,6 +75,8 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
         await second.Services.GetRequiredService<IMembershipTable>().CleanupDefunctSiloEntriesAsync(DateTimeOffset.UtcNow.AddDays(1));
         var storage = second.Services.Storage("copying");
         await storage.ClearStateAsync("state", Ada, await storage.SetAsync(Ada, "tea"));
+        await storage.ClearStateAsync("state", Ada, await storage.SetAsync(Ada, new('x', 1_100_000)));
+        Assert.DoesNotContain(second.Log.Of(6331), static line => line.Contains("AccessDenied"));
         var denied = await Assert.ThrowsAsync<MultiDcRejectedException>(() => second.Services.Storage("foreign").ReadAsync(Ada));
         Assert.Contains("multidc access grant", denied.Message);
         Assert.DoesNotContain("AccessDenied", second.Log.Warnings() + third.Log.Warnings());
@@ -92,6 +94,23 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
         await grain.SetWhenDeactivatedAsync("farewell");
         await stopping.StopAsync();
         Assert.Equal("farewell", await Cluster.Silos[1].Services.Storage().ItemAsync(grain.GetGrainId(), "basket"));
+    }
+
+    [Fact, Trait("Tier", "long")]
+    public async Task A_state_of_16_MB_is_read_beside_its_writer_and_outlives_a_datacenter()
+    {
+        var (writer, reader) = (Cluster.Silos[1].Services.Storage(), Cluster.Silos[2].Services.Storage());
+        await writer.SetAsync(Ada, new('a', 16_700_000));
+        var writing = writer.SetAsync(Ada, new('b', 16_700_000));
+        while (!writing.IsCompleted)
+        {
+            var item = (await reader.ItemAsync(Ada))!;
+            Assert.Equal(16_700_000, item.AsSpan().Count(item[0]));
+        }
+
+        await writing;
+        await Cluster.KillAsync("dc1");
+        Assert.Equal(16_700_000, (await reader.ItemAsync(Ada)).AsSpan().Count('b'));
     }
 
     private static bool IsDead(AppHost observer, SiloAddress silo) =>

@@ -1,0 +1,119 @@
+using MultiDc.Client;
+using MultiDc.Grains;
+using MultiDc.OrleansProviders.Shared;
+
+namespace MultiDc.OrleansProviders.GrainStorage;
+
+/// <summary>A state as it was read. The value of its key is the content with a header, or a <see cref="LargeState"/>.</summary>
+internal sealed record StoredState(StateETag ETag, ReadOnlyMemory<byte> Value, ReadOnlyMemory<byte> Content);
+
+/// <summary>Replaces the state that has this ETag. Further conditions and steps go into the same batch.</summary>
+internal sealed record StateChange(string Key, StateETag ETag, ReadOnlyMemory<byte> Content)
+{
+    public bool Clears { get; init; }
+
+    public Compare[] If { get; init; } = [];
+
+    public WriteOperation[] Then { get; init; } = [];
+
+    public WriteOperation[] Else { get; init; } = [];
+}
+
+/// <summary>
+/// Reads and changes the bytes of states. A large state's parts are written first. Then one batch sets its key and deletes the former
+/// parts. All are in one shard, so each revision of that shard, and so each backup, has the state whole.
+/// </summary>
+internal sealed class StateStore(ProviderConnection connection, StateUploads uploads)
+{
+    public const int MaxReadAttempts = 10;
+
+    // A reader must be faster than a writer, which sends one part at a time.
+    private const int PartsAtOnce = 4;
+
+    private MultiDcKeyspace Keyspace => connection.Keyspace;
+
+    /// <summary>Null if the state is absent.</summary>
+    public async Task<StoredState?> ReadAsync(string key, CancellationToken cancellationToken)
+    {
+        Revision? incomplete = null;
+        for (var attempt = 0; attempt < MaxReadAttempts; attempt++)
+        {
+            if (await Keyspace.GetEntryAsync(key, cancellationToken).ConfigureAwait(false) is not { } entry)
+            {
+                return null;
+            }
+
+            if (LargeState.In(entry) is not { } large)
+            {
+                return new(new(entry.ModifyRevision.Value, null), entry.Value, StoredValue.ContentOf(entry));
+            }
+
+            if (entry.ModifyRevision == incomplete)
+            {
+                throw new OrleansException(
+                    $"The state '{key}' cannot be read: a part under '{ApplicationKeys.PartsOf(key, large.Id)}' is missing or was "
+                    + "changed. If a restore is running, wait for its end. Otherwise restore the state from a backup.");
+            }
+
+            if (await ReadPartsAsync(key, large, cancellationToken).ConfigureAwait(false) is { } content)
+            {
+                return new(new(entry.ModifyRevision.Value, large.Id), entry.Value, content);
+            }
+
+            incomplete = entry.ModifyRevision;
+        }
+
+        throw KeepsChanging(key);
+    }
+
+    /// <summary>Returns the new ETag. Null if a condition did not hold.</summary>
+    public async Task<StateETag?> ChangeAsync(StateChange change, CancellationToken cancellationToken)
+    {
+        var (key, etag, content) = change;
+        var large = content.Length > StoredValue.MaxContentBytes ? LargeState.Of(content.Span) : null;
+        Compare[] conditions = [etag.IsOf(key), .. change.If];
+        WriteOperation[] steps =
+        [
+            change.Clears ? Do.Delete(key) : Do.PutBytes(key, large?.ToValue() ?? StoredValue.Of(content.Span)),
+            .. etag.Parts is { } former ? LargeState.DeleteParts(ApplicationKeys.PartsOf(key, former)) : [],
+            .. change.Then,
+        ];
+        var result = await (large is null
+            ? Keyspace.BatchAsync(conditions, steps, change.Else, cancellationToken)
+            : uploads.WriteAsync(change, large, conditions, steps, cancellationToken)).ConfigureAwait(false);
+        if (!result.Succeeded)
+        {
+            return null;
+        }
+
+        if (large is not null || etag.Parts is not null)
+        {
+            await uploads.DiscardOlderAsync(key, result.Revision).ConfigureAwait(false);
+        }
+
+        return change.Clears ? default(StateETag) : new StateETag(result.Revision.Value, large?.Id);
+    }
+
+    public static MultiDcRejectedException KeepsChanging(string key) => new(
+        RejectionReason.Overloaded,
+        $"The state '{key}' was not read, because another activation changed it during each of {MaxReadAttempts} attempts.");
+
+    private async Task<byte[]?> ReadPartsAsync(string key, LargeState large, CancellationToken cancellationToken)
+    {
+        var content = new byte[large.Bytes];
+        foreach (var parts in large.Parts(key).Chunk(PartsAtOnce))
+        {
+            var entries = await Task.WhenAll(parts.Select(part => Keyspace.GetEntryAsync(part.Key, cancellationToken)))
+                .ConfigureAwait(false);
+            foreach (var (part, entry) in parts.Zip(entries))
+            {
+                if (entry is null || !entry.Value.TryCopyTo(content.AsMemory(part.Range)))
+                {
+                    return null;
+                }
+            }
+        }
+
+        return large.Matches(content) ? content : null;
+    }
+}
