@@ -248,10 +248,10 @@ internal sealed class ConnectOptions
         var silo = new SiloGateway();
         try
         {
-            configuration.GetSection("MultiDc").Bind(topology);
+            ClientSection.BindValues(configuration.GetSection("MultiDc"), topology);
             configuration.GetSection("Silo").Bind(silo);
         }
-        catch (InvalidOperationException exception)
+        catch (Exception exception) when (exception is InvalidOperationException or OptionsValidationException)
         {
             throw new CommandException(ExitCode.WrongConfiguration, $"{path}: {exception.Message}", exception);
         }

@@ -34,7 +34,7 @@ public class MultiDcTopologyOptions
 public sealed class DatacenterOptions
 {
     /// <summary>Its name: 1 to 63 characters of a-z, 0-9 and <c>-</c>. It begins with a letter. No default.</summary>
-    public string Name { get; set; } = "";
+    public string Name { get; set => field = value ?? ""; } = "";
 
     /// <summary>
     /// The gateways of the datacenter's own Orleans cluster, as <c>host:port</c>. The address may be translated on the way, but not the
@@ -50,8 +50,8 @@ public sealed class DatacenterOptions
     public bool Witness { get; set; }
 
     /// <summary>The Orleans <c>ClusterId</c> of its cluster. Default: the datacenter's name.</summary>
-    public string? OrleansClusterId { get; set; }
+    public string? OrleansClusterId { get; set => field = value is "" ? null : value; }
 
     /// <summary>The Orleans <c>ServiceId</c> of its cluster. Default: <see cref="MultiDcTopologyOptions.ClusterId"/>.</summary>
-    public string? OrleansServiceId { get; set; }
+    public string? OrleansServiceId { get; set => field = value is "" ? null : value; }
 }

@@ -32,7 +32,7 @@ public static class TopologyValidation
                 yield return $"'{datacenter.Name}' is not a valid datacenter name: {Names.Rule}";
             }
 
-            foreach (var gateway in datacenter.Gateways.Where(static g => !TryParseGateway(g, out _, out _)))
+            foreach (var gateway in datacenter.Gateways.Where(static g => g is null || !TryParseGateway(g, out _, out _)))
             {
                 yield return $"datacenter '{datacenter.Name}': gateway '{gateway}' is not of the form host:port";
             }

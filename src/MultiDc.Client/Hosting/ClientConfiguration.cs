@@ -88,7 +88,7 @@ internal static class ClientConfiguration
             throw MultiDcClientServices.Invalid([.. mistakes]);
         }
 
-        section.Bind(options);
+        ClientSection.BindValues(section, options);
         return options;
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using MultiDc.Routing;
 using MultiDc.Routing.Settings;
 using MultiDc.Routing.Tls;
 
@@ -28,8 +29,19 @@ internal static class ClientSection
     public static IReadOnlyList<string> Bind(IConfiguration configuration, MultiDcClientOptions options)
     {
         var section = configuration.GetSection("MultiDc");
-        section.Bind(options);
+        BindValues(section, options);
         return SettingsSection.Ignored(section, typeof(MultiDcClientOptions), SettingsOfSilos);
+    }
+
+    /// <summary>Sets the options from any section. Throws if a setting that needs a value is empty.</summary>
+    public static void BindValues(IConfigurationSection section, MultiDcTopologyOptions options)
+    {
+        if (SettingsSection.FindEmpty(section, options).ToArray() is [_, ..] empty)
+        {
+            throw MultiDcClientServices.Invalid(empty);
+        }
+
+        section.Bind(options);
     }
 
     /// <summary>The settings of TLS that have no effect, with the place where they belong.</summary>

@@ -16,12 +16,12 @@ internal sealed class ConsulApiOptions
     /// The address and port on which it listens, such as <c>127.0.0.1:8500</c>. Port 0: any free one. An address that other machines can
     /// reach needs TLS and enforced rights, and serves HTTPS. Default: none, it is off.
     /// </summary>
-    public string Address { get; set; } = "";
+    public string Address { get; set => field = value ?? ""; } = "";
 
     /// <summary>
     /// The keyspace for keys, sessions and services. It must have one shard. It is created if it does not exist. Default: <c>consul</c>.
     /// </summary>
-    public string Keyspace { get; set; } = DefaultKeyspace;
+    public string Keyspace { get; set => field = value ?? ""; } = DefaultKeyspace;
 
     /// <summary>
     /// The list of networks to which HTTP and TCP checks may connect, such as <c>10.1.0.0/16</c>. Default: none, such checks are refused.
@@ -32,8 +32,8 @@ internal sealed class ConsulApiOptions
     /// The certificate for HTTPS in PEM format, then the CAs between it and the root, and the private key. Default: plain HTTP on the
     /// loopback address, and elsewhere the certificate of the silo (<c>MultiDc:Tls</c>).
     /// </summary>
-    public string CertificateFile { get; set; } = "";
+    public string CertificateFile { get; set => field = value ?? ""; } = "";
 
     /// <summary>The private key, if it is not in <see cref="CertificateFile"/>.</summary>
-    public string KeyFile { get; set; } = "";
+    public string KeyFile { get; set => field = value ?? ""; } = "";
 }

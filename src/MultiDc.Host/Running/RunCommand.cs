@@ -23,6 +23,7 @@ internal static class RunCommand
           2. the file of --config
           3. environment variables that begin with MULTIDC_, such as MULTIDC_MultiDc__Datacenter=dc1
           4. --set
+          5. the address after --web or --consul
 
         The silo waits for its address, its PostgreSQL and its Redis, and until its certificate is valid.
         """;
@@ -33,13 +34,15 @@ internal static class RunCommand
         var set = SetOption("A setting, such as Silo:GatewayPort=30001. An empty Web:Address or ConsulApi:Address closes that port.");
         var web = new Option<string?>("--web")
         {
-            Description = $"Serve the console, metrics and health over HTTP. Without an address: on {WebOptions.DefaultAddress}.",
+            Description = "Serve the console, metrics and health over HTTP. "
+                + $"Without an address: on Web:Address, or else on {WebOptions.DefaultAddress}.",
             HelpName = "address:port",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var consul = new Option<string?>("--consul")
         {
-            Description = $"Serve Consul's HTTP API: keys, sessions and services. Without an address: on {ConsulApiOptions.DefaultAddress}.",
+            Description = "Serve Consul's HTTP API: keys, sessions and services. "
+                + $"Without an address: on {ConsulSettings.AddressName}, or else on {ConsulApiOptions.DefaultAddress}.",
             HelpName = "address:port",
             Arity = ArgumentArity.ZeroOrOne,
         };
@@ -47,17 +50,9 @@ internal static class RunCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var settings = (parsed.GetValue(set) ?? []).Select(ParseSetting).ToList();
-            if (parsed.GetResult(web) is not null)
-            {
-                settings.Add(new("Web:Address", parsed.GetValue(web) ?? WebOptions.DefaultAddress));
-            }
-
-            if (parsed.GetResult(consul) is not null)
-            {
-                settings.Add(new(ConsulSettings.AddressName, parsed.GetValue(consul) ?? ConsulApiOptions.DefaultAddress));
-            }
-
             var configuration = RunConfiguration.Read(surroundings.WorkingFolder, parsed.GetValue(config)?.FullName, settings);
+            OpenPort(web, "Web:Address", WebOptions.DefaultAddress);
+            OpenPort(consul, ConsulSettings.AddressName, ConsulApiOptions.DefaultAddress);
             await surroundings.Out.WriteLineAsync($"configuration: {string.Join(", then ", configuration.Sources)}").ConfigureAwait(false);
             foreach (var warning in IdleSettings.FindUnprefixedVariables())
             {
@@ -80,6 +75,24 @@ internal static class RunCommand
             }
 
             return (int)ExitCode.Done;
+
+            void OpenPort(Option<string?> flag, string setting, string usual)
+            {
+                if (parsed.GetResult(flag) is null)
+                {
+                    return;
+                }
+
+                var configured = configuration.Values[setting];
+                var address = parsed.GetValue(flag) ?? (string.IsNullOrEmpty(configured) ? usual : configured);
+                if (configured is not null && configured != address)
+                {
+                    surroundings.Error.WriteLine($"multidc: {flag.Name} overrides {setting} '{configured}' with {address}");
+                }
+
+                configuration.Values[setting] = address;
+                configuration = configuration with { Sources = [.. configuration.Sources, flag.Name] };
+            }
         });
         return command;
     }

@@ -4,10 +4,10 @@ namespace MultiDc.Host.Silo;
 internal sealed class SiloOptions
 {
     /// <summary>The silo's name. It must stay the same after a restart. Default: <c>datacenter/silo-1</c>.</summary>
-    public string Name { get; set; } = "";
+    public string Name { get; set => field = value ?? ""; } = "";
 
     /// <summary>The address on which the silo listens, and which it reports to others. Default: the loopback address.</summary>
-    public string Address { get; set; } = "127.0.0.1";
+    public string Address { get; set => field = value ?? ""; } = "127.0.0.1";
 
     /// <summary>The port for other silos of the cluster. Default: 11111.</summary>
     public int SiloPort { get; set; } = 11111;
@@ -26,7 +26,7 @@ internal sealed class SiloOptions
     /// If Redis is down, a silo that starts waits for it and says so. Running silos continue. But until Redis is back, they do not notice
     /// when other silos start or fail.
     /// </remarks>
-    public string Redis { get; set; } = "";
+    public string Redis { get; set => field = value ?? ""; } = "";
 
     /// <summary>
     /// Where replicas are stored: <c>Embedded</c> (in <c>MultiDc:DataFolder</c>, which belongs to this silo alone) or <c>Postgres</c> (in a
@@ -39,7 +39,7 @@ internal sealed class SiloOptions
     /// <c>infra/postgres/apply.sh</c>. It also stores the application's grains (the default grain storage). If the string contains a
     /// password, set it in the environment.
     /// </summary>
-    public string Postgres { get; set; } = "";
+    public string Postgres { get; set => field = value ?? ""; } = "";
 
     /// <summary>
     /// True if a thread that is woken does not interrupt other threads of the silo (SCHED_BATCH on Linux). More work is then done together,

@@ -9,7 +9,7 @@ internal sealed class WebOptions
     /// <summary>
     /// The address and port on which it listens, such as <c>127.0.0.1:8090</c>. Port 0: any free one. Default: none, it is off.
     /// </summary>
-    public string Address { get; set; } = "";
+    public string Address { get; set => field = value ?? ""; } = "";
 
     /// <summary>
     /// True if everybody who reaches the address may see the console and the metrics. Not needed on the loopback address, or if TLS is on
@@ -27,8 +27,8 @@ internal sealed class WebOptions
     /// The certificate for browsers in PEM format, then the CAs between it and the root, and the private key. Default: that of the silo
     /// (<c>MultiDc:Tls</c>), whose name is not the address that browsers ask for.
     /// </summary>
-    public string CertificateFile { get; set; } = "";
+    public string CertificateFile { get; set => field = value ?? ""; } = "";
 
     /// <summary>The private key, if it is not in <see cref="CertificateFile"/>.</summary>
-    public string KeyFile { get; set; } = "";
+    public string KeyFile { get; set => field = value ?? ""; } = "";
 }

@@ -19,6 +19,14 @@ internal abstract class ProviderBuilder
     protected static Action<OptionsBuilder<TOptions>> From<TOptions>(IConfigurationSection section)
         where TOptions : MultiDcProviderOptions => builder => builder.Configure<IServiceProvider>((options, services) =>
     {
+        // The binder would turn a null into zero or false.
+        var needValues = typeof(TOptions).GetProperties().Where(property => property.GetValue(options) is ValueType and not false);
+        if (section.GetChildren().FirstOrDefault(child => string.IsNullOrWhiteSpace(child.Value)
+            && needValues.Any(property => property.Name.Equals(child.Key, StringComparison.OrdinalIgnoreCase))) is { } empty)
+        {
+            throw new OrleansConfigurationException($"{empty.Path} is empty: give it a value, or remove it.");
+        }
+
         section.Bind(options);
         List<string> known = ["ProviderType", .. typeof(TOptions).GetProperties().Select(static property => property.Name)];
         if (options is MultiDcStorageOptions storage)

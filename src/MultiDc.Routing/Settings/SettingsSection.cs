@@ -22,11 +22,13 @@ internal static class SettingsSection
     {
         Type[] types = [.. WithProviders(options.GetType()), .. others];
         var problems = section.GetChildren().SelectMany(setting => Mistakes(setting, types, DescribeWithAllKnown)).ToList();
+        var own = SettingsOf(section, options.GetType());
+        problems.AddRange(FindEmpty(own, options));
         if (problems.Count == 0)
         {
             try
             {
-                SettingsOf(section, options.GetType()).Bind(options, Strict);
+                own.Bind(options, Strict);
             }
             catch (InvalidOperationException exception)
             {
@@ -55,6 +57,32 @@ internal static class SettingsSection
             return $"{setting.Path} is not a setting (did you mean {nearest}?)";
         }
     }
+
+    /// <summary>Finds empty numbers, times and switches. The binder would turn them into zero, or drop their list element.</summary>
+    /// <param name="section">The section.</param>
+    /// <param name="defaults">The options, before they are read.</param>
+    /// <returns>A sentence for each.</returns>
+    public static IEnumerable<string> FindEmpty(IConfiguration section, object defaults) => section.GetChildren().SelectMany(setting =>
+    {
+        if (Find(defaults.GetType(), setting.Key) is not { PropertyType: var type } found || found.GetValue(defaults) is not { } usual)
+        {
+            return [];
+        }
+
+        if (ElementOf(type) is { } element && HasSettings(element))
+        {
+            return setting.GetChildren().SelectMany(each => FindEmpty(each, Activator.CreateInstance(element)!));
+        }
+
+        return HasSettings(type) ? FindEmpty(setting, usual)
+            : type.IsValueType && LosesDefault(setting, usual) ? [$"{setting.Path} is empty: give it a value, or remove it to get {usual}"]
+            : Enumerable.Empty<string>();
+    });
+
+    // A null does no harm where zero is the default.
+    private static bool LosesDefault(IConfigurationSection setting, object usual) =>
+        setting is ConfigurationSection given && given.TryGetValue(null, out var text)
+        && (text is null ? !usual.Equals(Activator.CreateInstance(usual.GetType())) : string.IsNullOrWhiteSpace(text));
 
     private static Type[] WithProviders(Type type) =>
         type.IsAssignableTo(typeof(MultiDcTopologyOptions)) ? [type, typeof(ProviderSettings)] : [type];

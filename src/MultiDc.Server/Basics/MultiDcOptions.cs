@@ -14,7 +14,7 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     /// <summary>
     /// The folder of the silo's store. It is created if it does not exist. No default. Not used if a store is registered in code.
     /// </summary>
-    public string DataFolder { get; set; } = "";
+    public string DataFolder { get; set => field = value ?? ""; } = "";
 
     /// <summary>
     /// A secret that only the silos of the system know. It must be the same on all silos in all datacenters, and have at least 32
@@ -22,7 +22,7 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     /// grain. Set it in the environment or in a secret store, rather than in a file. No default. May be empty if there is only one
     /// datacenter.
     /// </summary>
-    public string SiloKey { get; set; } = "";
+    public string SiloKey { get; set => field = value ?? ""; } = "";
 
     /// <summary>Whether the silo checks what its callers may do. Default: it does not.</summary>
     public AccessOptions Access { get; init; } = new();
@@ -194,7 +194,7 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
 public sealed class KeyspaceOptions
 {
     /// <summary>Its name: 1 to 63 characters of a-z, 0-9, <c>-</c> and <c>.</c>. It begins with a letter. No default.</summary>
-    public string Name { get; set; } = "";
+    public string Name { get; set => field = value ?? ""; } = "";
 
     /// <summary>The number of shards, 1 to <see cref="KeyspaceDescriptor.MaxShardCount"/>. It cannot be changed. Default: 8.</summary>
     public int ShardCount { get; set; } = 8;

@@ -29,6 +29,11 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
         LastWord.Configure(options, configure);
         LastWord.RemoveReplaced(options.Keyspaces, keyspaces, static keyspace => keyspace.Name);
         LastWord.RemoveReplaced(options.PreferredLeaderDatacenters, preferred, static name => name);
+        foreach (var empty in options.Access.OrleansInterfaces.Where(string.IsNullOrEmpty).ToArray())
+        {
+            options.Access.OrleansInterfaces.Remove(empty);
+        }
+
         Require([.. SiloSecuritySettings.FindIdle(configuration, options, isShared: true)]);
         if (options.Keyspaces.Count == 0)
         {

@@ -62,6 +62,12 @@ internal sealed class ClusterCertificates : IDisposable
     {
         var path = Path.Combine(folder, $"{Guid.NewGuid():N}.pem");
         File.WriteAllText(path, pem);
+        if (!OperatingSystem.IsWindows())
+        {
+            // The folder is private already, but a silo looks only at the file.
+            File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        }
+
         return path;
     }
 }

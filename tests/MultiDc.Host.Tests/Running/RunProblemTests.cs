@@ -16,6 +16,8 @@ public sealed class RunProblemTests : IDisposable
     [Theory]
     [InlineData("MultiDc:Datacenter=dc9", "MultiDc options: Datacenter 'dc9' is not one of 'dc1'")]
     [InlineData("MultiDc:DataFolder=", "MultiDc:DataFolder is empty")]
+    [InlineData("MultiDc:Datacenters:1:Name=", "'' is not a valid datacenter name")]
+    [InlineData("MultiDc:Datacenters:0:Gateways:0=", "gateway '' is not of the form host:port")]
     [InlineData("MultiDc:DataFoler=x", "MultiDc:DataFoler is not a setting (did you mean DataFolder?). Known settings: ")]
     [InlineData("MultiDc:Datacenters:0:Gateway=x", "MultiDc:Datacenters:0:Gateway is not a setting (did you mean Gateways?). Known settings: Gateways, ")]
     [InlineData("MultiDc:Weight=17", "MultiDc options: Weight 17 must be between 1 and 16")]
@@ -40,6 +42,19 @@ public sealed class RunProblemTests : IDisposable
         Assert.Contains(reason, error, StringComparison.Ordinal);
         Assert.DoesNotContain("   at ", error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(data));
+    }
+
+    // The wrong weight ends a silo that has taken another address.
+    [Theory]
+    [InlineData("--web --set Web:Address=set", "Web:Address 'set' is no address")]
+    [InlineData("--consul --set consulapi:address=set", "ConsulApi:Address 'set' is no address")]
+    [InlineData("--web --set Web:Address=", "multidc: --web overrides Web:Address '' with 127.0.0.1:8090")]
+    [InlineData("--consul flag --set ConsulApi:Address=set", "multidc: --consul overrides ConsulApi:Address 'set' with flag")]
+    public async Task A_flag_overrides_no_address_silently(string line, string told)
+    {
+        var (_, _, error) =
+            await RunningSilo.FailAsync(folder.Path, [.. RunningSilo.Settings(ports, "x", "MultiDc:Weight=17"), .. line.Split(' ')]);
+        Assert.Contains(told, error, StringComparison.Ordinal);
     }
 
     [Fact]
