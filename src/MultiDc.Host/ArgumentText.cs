@@ -1,4 +1,5 @@
 using System.Text.Unicode;
+using MultiDc.Host.Locking;
 
 namespace MultiDc.Host;
 
@@ -13,9 +14,10 @@ internal static class ArgumentText
     /// <summary>Describes the first argument that is not valid text. Null if all are.</summary>
     /// <param name="arguments">The arguments as .NET has converted them.</param>
     /// <param name="typed">The command line in bytes. Null if the system does not provide it.</param>
-    public static string? DescribeProblem(IReadOnlyList<string> arguments, byte[]? typed)
+    /// <param name="rawCount">How many of the last arguments may have any bytes.</param>
+    public static string? DescribeProblem(IReadOnlyList<string> arguments, byte[]? typed, int rawCount = 0)
     {
-        for (var i = 0; i < arguments.Count; i++)
+        for (var i = 0; i < arguments.Count - rawCount; i++)
         {
             if (UnicodeText.DescribeProblem(arguments[i]) is { } problem)
             {
@@ -23,10 +25,11 @@ internal static class ArgumentText
             }
 
             // The user may also have typed this character itself.
-            if (arguments[i].Contains(Replacement) && typed is not null && !Utf8.IsValid(typed))
+            if (arguments[i].Contains(Replacement) && typed is not null
+                && !Utf8.IsValid(RawText.Terminated(RawText.Split(typed)[^(arguments.Count - i)])))
             {
-                return $"argument {i + 1}, '{arguments[i]}', is not valid UTF-8. Was an emoji cut in two? "
-                    + "A value of other bytes can be put from standard input";
+                return $"argument {i + 1}, '{arguments[i]}', is not valid UTF-8. Is it in another encoding, such as Latin-1, "
+                    + "or was a character cut in two? A value of other bytes can be put from standard input";
             }
         }
 

@@ -140,7 +140,7 @@ internal static class MultiDcCommand
             Error = surroundings.Error,
             EnableDefaultExceptionHandler = false,
         };
-        if (ArgumentText.DescribeProblem(arguments, surroundings.TypedArguments) is { } noText)
+        if (ArgumentText.DescribeProblem(arguments, surroundings.TypedArguments, LockCommand.CountRawWords(root, arguments)) is { } noText)
         {
             Tell(surroundings, $"multidc: {noText}");
             return (int)ExitCode.WrongUsage;

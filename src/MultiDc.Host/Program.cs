@@ -1,7 +1,14 @@
 using MultiDc.CommandLine;
 using MultiDc.Host;
+using MultiDc.Host.Locking;
 using MultiDc.Host.Running;
 using MultiDc.Host.Shell;
+
+// It must start fast, and leave the terminal alone.
+if (args is [Watchdog.Name, ..] && OperatingSystem.IsLinux())
+{
+    return Watchdog.Run(args);
+}
 
 ProcessEnd.HandleCrashes();
 PipedText.UseUtf8();

@@ -1,134 +1,43 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using MultiDc.CommandLine;
-using MultiDc.CommandLine.Output;
 using MultiDc.Host.Shell;
 
 namespace MultiDc.Host.Locking;
 
-/// <summary>
-/// The command of <c>multidc lock</c>. It has our standard streams. Signals cancel <see cref="Stop"/> until it starts, and then go to it
-/// and its descendants. This process must hold the lock until all of these have ended.
-/// </summary>
+/// <summary>Runs the command of <c>multidc lock</c>. Signals cancel <see cref="Stop"/> until it starts, and then go to its job.</summary>
 internal sealed class ChildProcess : IDisposable
 {
-    private static readonly PosixSignal[] Signals = [PosixSignal.SIGHUP, PosixSignal.SIGINT, PosixSignal.SIGQUIT, PosixSignal.SIGTERM];
-
-    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(100);
-
-    private readonly Descendants signalled = new();
-    private readonly Surroundings surroundings;
     private readonly CancellationToken cancellationToken;
     private readonly CancellationTokenSource stop;
     private readonly PosixSignalRegistration[] registrations;
     private readonly Lock gate = new();
-    private Process? process;
+    private IJob? job;
     private bool isDisposed;
 
-    /// <param name="surroundings">This process.</param>
     /// <param name="cancellationToken">Kills the command.</param>
-    public ChildProcess(Surroundings surroundings, CancellationToken cancellationToken)
+    public ChildProcess(CancellationToken cancellationToken)
     {
-        (this.surroundings, this.cancellationToken) = (surroundings, cancellationToken);
+        this.cancellationToken = cancellationToken;
         stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        registrations = [.. Signals.Select(signal => PosixSignalRegistration.Create(signal, OnSignal))];
+        if (!OperatingSystem.IsWindows())
+        {
+            Posix.LetChildrenEndAtBrokenPipes();
+
+            // The runtime's handler would end the process before ours runs. A real abort() still ends it.
+            Posix.RemoveHandler(Signals.Abort);
+        }
+
+        registrations = [.. Signals.Passed.Select(signal => PosixSignalRegistration.Create(NameOf(signal), got => OnSignal(got, signal)))];
     }
 
     /// <summary>Cancelled if the command shall not start any more.</summary>
     public CancellationToken Stop => stop.Token;
 
-    /// <summary>Finds a program as a shell does. .NET would look beside multidc and in the working folder first.</summary>
-    /// <exception cref="CommandException">There is none.</exception>
-    public static string Find(string program, Surroundings surroundings)
-    {
-        if (OperatingSystem.IsWindows())
-        {
-            return program;
-        }
-
-        const UnixFileMode executable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
-        string[] folders = program.Contains('/') ? [""] : (surroundings.Variable("PATH") ?? "/usr/bin:/bin").Split(':');
-        foreach (var path in folders.Select(folder => Path.Combine(surroundings.WorkingFolder, folder, program)))
-        {
-            if (File.Exists(path) && (File.GetUnixFileMode(path) & executable) != 0)
-            {
-                return path;
-            }
-        }
-
-        var hint = program.Contains(' ') ? ". For a line of the shell, write: -- sh -c LINE" : "";
-        throw new CommandException(ExitCode.ProgramNotStarted, $"there is no executable program {Shown.Quoted(program)}{hint}");
-    }
-
+    /// <summary>Starts the job, and returns the command's exit code. Null if the lock was lost first: then it was killed.</summary>
     /// <exception cref="OperationCanceledException">A signal came first.</exception>
-    /// <exception cref="CommandException">The system cannot start it.</exception>
-    public void Start(string program, IEnumerable<string> arguments, (string Name, string Value) variable)
-    {
-        if (!OperatingSystem.IsWindows())
-        {
-            Posix.LetChildrenEndAtBrokenPipes();
-        }
-
-        var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = surroundings.WorkingFolder };
-        start.Environment[variable.Name] = variable.Value;
-        lock (gate)
-        {
-            Stop.ThrowIfCancellationRequested();
-            try
-            {
-                process = Process.Start(start);
-            }
-            catch (Win32Exception exception)
-            {
-                var reason = Marshal.GetPInvokeErrorMessage(exception.NativeErrorCode);
-                throw new CommandException(ExitCode.ProgramNotStarted, $"{Shown.Quoted(program)} cannot be started: {reason}", exception);
-            }
-        }
-    }
-
-    /// <summary>Waits for the command's end, and returns its exit code. Null if the lock was lost first: then it was killed.</summary>
-    public async Task<int?> WaitOrKillAsync(CancellationToken lost)
-    {
-        var running = process ?? throw new InvalidOperationException("the command was not started");
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(lost, cancellationToken);
-        await running.WaitForExitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        while (!either.IsCancellationRequested)
-        {
-            lock (gate)
-            {
-                signalled.Refresh(null);
-                if (signalled.IsEmpty)
-                {
-                    return running.ExitCode;
-                }
-            }
-
-            await Task.Delay(PollPeriod, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        lock (gate)
-        {
-            signalled.Refresh(null);
-            signalled.Kill();
-        }
-
-        try
-        {
-            running.Kill(entireProcessTree: true);
-        }
-        catch (Exception exception) when (exception is AggregateException or Win32Exception)
-        {
-            throw new CommandException(
-                ExitCode.LockLost,
-                $"the lock is lost, and process {running.Id} or a child of it cannot be killed: {exception.GetBaseException().Message}",
-                exception);
-        }
-
-        await running.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
-        cancellationToken.ThrowIfCancellationRequested();
-        return null;
-    }
+    /// <exception cref="CommandException">The system cannot start or kill it.</exception>
+    public Task<int?> RunAsync(Func<IJob> start, CancellationToken lost) =>
+        Task.Factory.StartNew(() => Run(start, lost), Stop, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     public void Dispose()
     {
@@ -136,39 +45,64 @@ internal sealed class ChildProcess : IDisposable
         lock (gate)
         {
             isDisposed = true;
-            process?.Dispose();
             stop.Dispose();
         }
     }
 
-    private void OnSignal(PosixSignalContext context)
+    // Windows takes no numbers.
+    private static PosixSignal NameOf(int signal) => signal switch
     {
-        context.Cancel = true;
+        Signals.HangUp => PosixSignal.SIGHUP,
+        Signals.Interrupt => PosixSignal.SIGINT,
+        Signals.Quit => PosixSignal.SIGQUIT,
+        Signals.Terminate => PosixSignal.SIGTERM,
+        _ => (PosixSignal)signal,
+    };
 
-        // A terminal sends the signals of its keys to the command too. Many programs take a second one as an order to hurry.
-        var hasGotIt = surroundings.ErrorIsTerminal && context.Signal is PosixSignal.SIGINT or PosixSignal.SIGQUIT;
+    private int? Run(Func<IJob> start, CancellationToken lost)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(lost, cancellationToken);
+        IJob started;
         lock (gate)
         {
-            if (isDisposed)
+            Stop.ThrowIfCancellationRequested();
+            if (lost.IsCancellationRequested)
             {
-                return;
+                return null;
             }
 
-            if (process is null)
+            job = started = start();
+        }
+
+        try
+        {
+            var exitCode = started.WaitOrKill(either.Token);
+            cancellationToken.ThrowIfCancellationRequested();
+            return exitCode;
+        }
+        finally
+        {
+            lock (gate)
+            {
+                job = null;
+            }
+
+            started.Dispose();
+        }
+    }
+
+    private void OnSignal(PosixSignalContext context, int signal)
+    {
+        context.Cancel = true;
+        lock (gate)
+        {
+            if (job is not null)
+            {
+                job.Pass(signal);
+            }
+            else if (!isDisposed)
             {
                 _ = stop.CancelAsync();
-                return;
-            }
-
-            signalled.Refresh(process.HasExited ? null : process.Id);
-            if (!OperatingSystem.IsWindows() && !hasGotIt)
-            {
-                if (!process.HasExited)
-                {
-                    Posix.Send(process.Id, context.Signal);
-                }
-
-                signalled.Send(context.Signal);
             }
         }
     }

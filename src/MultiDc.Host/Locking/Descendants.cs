@@ -1,56 +1,53 @@
-using System.Globalization;
-using System.Runtime.InteropServices;
 using MultiDc.Host.Shell;
 
 namespace MultiDc.Host.Locking;
 
-/// <summary>
-/// Remembers the processes below a command. A shell ends at a signal and leaves its children behind, and then nobody can tell whose they
-/// were. Only Linux lists them. Not safe for concurrent use.
-/// </summary>
-internal sealed class Descendants
+/// <summary>Finds a command and the processes below it, also those that have left their parent. Not safe for concurrent use.</summary>
+/// <param name="holder">The process of multidc.</param>
+/// <param name="ownsChildren">True if the holder adopts orphans, and has no children but the command's and its own helpers.</param>
+/// <param name="mark">A variable that only the command has got. It tells its orphans when the holder cannot.</param>
+/// <param name="isHelper">Tells the holder's helpers by their ids.</param>
+internal sealed class Descendants(ProcessKey holder, bool ownsChildren, string mark, Func<int, bool> isHelper)
 {
-    // The start tells a process from a later one with the same number.
-    private readonly HashSet<(int Id, string Start)> known = [];
+    private const int MaxSearches = 20;
 
-    public bool IsEmpty => known.Count == 0;
+    private HashSet<ProcessKey> known = [];
 
-    /// <summary>Forgets those that have ended, and adds the children of the others.</summary>
-    /// <param name="command">The command's process. Null if it has ended.</param>
-    public void Refresh(int? command)
+    public void Add(ProcessKey command) => known.Add(command);
+
+    /// <summary>Those that run now, the oldest first.</summary>
+    public ProcessEntry[] Find()
     {
-        if (!OperatingSystem.IsLinux() || (command is null && IsEmpty))
+        var running = ProcessEntry.All().Where(one => one.Key.Start >= holder.Start && !isHelper(one.Id)).ToArray();
+        var adopter = ownsChildren && running.Any(one => one.Key == holder) ? holder.Id : -1;
+        var found = running.Where(one => known.Contains(one.Key) || one.Parent == adopter || HasMark(one)).ToList();
+        known = [.. found.Select(static one => one.Key)];
+        var children = running.ToLookup(static one => one.Parent);
+        for (var i = 0; i < found.Count; i++)
         {
-            return;
+            found.AddRange(children[found[i].Id].Where(child => known.Add(child.Key)));
         }
 
-        var running = Directory.EnumerateDirectories("/proc").SelectMany(Read).ToArray();
-        known.IntersectWith(running.Select(static one => (one.Id, one.Start)));
-        for (var before = -1; before != known.Count;)
-        {
-            before = known.Count;
-            var parents = known.Select(static one => one.Id).ToHashSet();
-            known.UnionWith(running.Where(one => one.Parent == command || parents.Contains(one.Parent)).Select(one => (one.Id, one.Start)));
-        }
+        return [.. found.OrderBy(static one => one.Key.Start)];
     }
 
-    public void Send(PosixSignal signal) => known.ToList().ForEach(one => Posix.Send(one.Id, signal));
-
-    public void Kill() => known.ToList().ForEach(static one => Posix.Kill(one.Id));
-
-    // proc(5): the name in brackets, then the state and the parent. The start is the 22nd field.
-    private static (int Id, int Parent, string Start)[] Read(string folder)
+    /// <summary>Kills all, and returns the ids of those that this user may not kill.</summary>
+    public int[] Kill()
     {
-        try
+        // All are stopped first. Then no script goes on to its next line, and no child is born that the last search has missed.
+        // The limit is for a process that cannot be stopped, and starts ever more.
+        HashSet<ProcessKey> stopped = [];
+        for (var (round, before) = (0, -1); round < MaxSearches && (round < 2 || before != stopped.Count); round++)
         {
-            return int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var id)
-                && File.ReadAllText(Path.Combine(folder, "stat")).Split(") ")[^1].Split(' ') is [not "Z", var parent, ..] fields
-                ? [(id, int.Parse(parent, CultureInfo.InvariantCulture), fields[19])] : [];
+            before = stopped.Count;
+            foreach (var one in Find().Where(one => stopped.Add(one.Key)))
+            {
+                Posix.Send(one.Id, Linux.StopSignal);
+            }
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            // It has just ended, or belongs to another user.
-            return [];
-        }
+
+        return [.. stopped.Select(static one => one.Id).Where(static id => !Posix.Send(id, Signals.Kill))];
     }
+
+    private bool HasMark(ProcessEntry process) => ProcessEntry.Read(process.Id, "environ").Split('\0').Contains(mark);
 }

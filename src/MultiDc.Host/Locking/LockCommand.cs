@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using System.Diagnostics;
 using MultiDc.Client;
 using MultiDc.Client.Locks;
 using MultiDc.CommandLine;
@@ -14,12 +15,12 @@ internal static class LockCommand
 {
     public const string Name = "lock";
 
-    private const string TokenVariable = "MULTIDC_LOCK_TOKEN";
+    private const string WordsName = "COMMAND";
 
     private const string Description = $"""
         Run a command while holding a lock. The command stands after '--', and no shell reads it. It finds the fencing token in
-        {TokenVariable}, and gets the signals that would end multidc. If the lock is lost, the command and its children are killed at once,
-        because the next holder may already run.
+        {LockedCommand.TokenVariable}, and gets each signal that would end multidc, once. If the lock is lost, the command and its children
+        are killed at once, because the next holder may already run. On Linux that also happens if multidc is killed or stays paused.
 
         Ends with the command's exit code. Otherwise with 3 if the lock stays taken, 9 if it was lost, and 127 if the command cannot be
         started.
@@ -28,14 +29,22 @@ internal static class LockCommand
     public static Command Create(Surroundings surroundings)
     {
         var name = new Argument<string>("NAME") { Description = "The name of the lock, as in IMultiDcLocks." };
-        var words = new Argument<string[]>("COMMAND") { Description = "The program and its arguments.", Arity = ArgumentArity.ZeroOrMore };
+        var words = new Argument<string[]>(WordsName) { Description = "The program and its arguments.", Arity = ArgumentArity.ZeroOrMore };
         var keyspace = ClientCommand.KeyspaceOption();
         var wait = DurationOption.Optional(
             "--wait", "How long to wait for the lock. 0: try once. Default: no limit.", 0, TimeSpan.FromDays(30).TotalSeconds);
         var timeToLive = DurationOption.Create(
             "--ttl", "How long the lock stays taken if multidc dies or is cut off.", TimeUnit.Seconds, 10,
             LeaseLimits.MinTtl.TotalSeconds, LeaseLimits.MaxTtl.TotalSeconds);
-        var command = new Command(Name, Description) { name, words, keyspace, wait, timeToLive };
+        var commandOnly = new Option<bool>("--signal-command-only")
+        {
+            Description = "Pass no signal to the processes below the command, so that it can let its running step finish.",
+        };
+        var waitForAll = new Option<bool>("--wait-for-all")
+        {
+            Description = "Keep the lock until the processes that the command leaves behind have ended too. Only on Linux.",
+        };
+        var command = new Command(Name, Description) { name, words, keyspace, wait, timeToLive, commandOnly, waitForAll };
         return command.Connected(surroundings, parsed =>
         {
             // Before '--', an option of the command could pass as one of ours.
@@ -45,7 +54,12 @@ internal static class LockCommand
                 throw new CommandException(ExitCode.WrongUsage, "the command stands after '--', as in: multidc lock NAME -- ls -l");
             }
 
-            var program = ChildProcess.Find(given[0], surroundings);
+            var job = new LockedCommand(Executable.WordsOf(given, surroundings), parsed.GetValue(commandOnly), parsed.GetValue(waitForAll));
+            if (job.WaitsForAll && !LinuxJob.IsPossible)
+            {
+                throw new CommandException(ExitCode.WrongUsage, $"{waitForAll.Name} needs Linux's list of processes in /proc");
+            }
+
             var options = new LockOptions
             {
                 Keyspace = parsed.GetRequiredValue(keyspace),
@@ -55,14 +69,14 @@ internal static class LockCommand
             var patience = parsed.GetValue(wait) is { } seconds ? TimeSpan.FromSeconds(seconds) : Timeout.InfiniteTimeSpan;
             return async (work, cancellationToken) =>
             {
-                using var child = new ChildProcess(surroundings, cancellationToken);
+                using var child = new ChildProcess(cancellationToken);
                 using var locks = new MultiDcLocks(work.Client, surroundings.Time, Random.Shared.NextDouble);
                 var held = await AcquireAsync(
                     locks.WithoutGuards(options), parsed.GetRequiredValue(name), patience, surroundings, child.Stop).ConfigureAwait(false);
                 try
                 {
-                    child.Start(program, given[1..], (TokenVariable, $"{held.Token.Value}"));
-                    return await child.WaitOrKillAsync(held.Lost).ConfigureAwait(false) is { } exitCode ? (ExitCode)exitCode
+                    var running = child.RunAsync(() => Start(job, (DistributedLock)held, options.TimeToLive, surroundings), held.Lost);
+                    return await running.ConfigureAwait(false) is { } exitCode ? (ExitCode)exitCode
                         : throw new CommandException(
                             ExitCode.LockLost, $"lock {Shown.Quoted(held.Name)} was lost while the command ran. The command is ended");
                 }
@@ -72,6 +86,21 @@ internal static class LockCommand
                 }
             };
         });
+    }
+
+    /// <summary>How many of the last arguments go to a command as they are, whatever their bytes.</summary>
+    public static int CountRawWords(RootCommand root, IReadOnlyList<string> arguments) =>
+        arguments is [Name, ..] or ["--verbose", Name, ..] && LinuxJob.IsPossible
+            ? root.Parse(arguments, MultiDcCommand.Parsing).GetResult(WordsName)?.Tokens.Count ?? 0 : 0;
+
+    private static IJob Start(LockedCommand command, DistributedLock held, TimeSpan timeToLive, Surroundings surroundings)
+    {
+        // The watchdog acts after Lost, and before another can have the lock.
+        var margin = (long)(timeToLive.TotalSeconds / 20 * Stopwatch.Frequency);
+        var token = $"{held.Token.Value}";
+        return LinuxJob.IsPossible
+            ? new LinuxJob(command, token, () => held.Lease.ValidUntil - margin, surroundings)
+            : new PortableJob(command, token);
     }
 
     private static async Task<IHeldLock> AcquireAsync(

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using MultiDc.Host.Locking;
 
 namespace MultiDc.Host.Shell;
 
@@ -10,7 +11,7 @@ internal static class ProcessEvents
         : PosixSignalRegistration.Create(PosixSignal.SIGHUP, static signal =>
         {
             signal.Cancel = true;
-            Posix.Send(Environment.ProcessId, PosixSignal.SIGTERM);
+            Posix.Send(Environment.ProcessId, Signals.Terminate);
         });
 
     /// <summary>Cancelled when the reader of standard output has gone, as <c>head</c> does. .NET would go on writing to nobody.</summary>

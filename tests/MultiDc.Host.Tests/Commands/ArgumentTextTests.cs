@@ -21,6 +21,10 @@ public sealed class ArgumentTextTests
     }
 
     [Fact]
+    public async Task The_name_of_a_lock_must_be_text_also_after_the_dashes() =>
+        Assert.Contains("argument 3:", (await new CommandRun(new()).RunAsync("lock", "--", "k\ud83d", "true")).Error);
+
+    [Fact]
     public void Bytes_that_are_no_text_are_told_from_the_character_that_stands_for_them()
     {
         Assert.Null(ArgumentText.DescribeProblem(["put", "k\ufffd"], "multidc\0put\0k\ufffd\0"u8.ToArray()));

@@ -5,7 +5,7 @@ namespace MultiDc.Host.Tests.Shell;
 /// <summary>Lines of bash, with multidc as a process of its own and one real silo.</summary>
 [Collection(Alone.Name)]
 [Trait("Tier", "system")]
-public sealed class ShellProcessTests(ShellProcessTests.Silo silo) : IClassFixture<ShellProcessTests.Silo>, IDisposable
+public sealed partial class ShellProcessTests(ShellProcessTests.Silo silo) : IClassFixture<ShellProcessTests.Silo>, IDisposable
 {
     private readonly TemporaryFolder folder = new();
 
@@ -35,10 +35,11 @@ public sealed class ShellProcessTests(ShellProcessTests.Silo silo) : IClassFixtu
     {
         // A child that lived on would keep the output open.
         var output = await RunAsync("""
-            multidc lock lost --ttl 5s -- sh -c 'touch held; sleep 600; echo wrong' &
+            multidc lock lost --ttl 5s -- sh -c '(env -i setsid sleep 600 & echo $! >helper); touch held; sleep 600; echo wrong' &
             until [ -e held ] || ! kill -0 $! 2>/dev/null; do sleep 0.05; done
             multidc delete 'multidc.lock/{lost}' >/dev/null
             wait $!; echo $?
+            ended $(cat helper) || { echo the helper runs; kill $(cat helper); }
             """);
 
         Assert.Equal("multidc: lock 'lost' was lost while the command ran. The command is ended\n9\n", output);
@@ -71,7 +72,7 @@ public sealed class ShellProcessTests(ShellProcessTests.Silo silo) : IClassFixtu
     private async Task<string> RunAsync(string lines)
     {
         var script = folder.File("multidc", $"#!/bin/sh\nexec dotnet '{RealCommand.Assembly}' \"$@\"\n");
-        var bash = new TestProcess("bash", "-c", $"exec 2>&1; mkdir bin; install '{script}' bin; PATH=$PWD/bin:$PATH\n{lines}")
+        var bash = new TestProcess("bash", "-c", $"exec 2>&1; mkdir bin; install '{script}' bin; PATH=$PWD/bin:$PATH\n{Functions}\n{lines}")
         {
             Folder = folder.Path,
             Limit = TimeSpan.FromMinutes(3),
