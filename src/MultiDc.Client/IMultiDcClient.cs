@@ -46,6 +46,12 @@ public interface IMultiDcClient
     /// <param name="session">A new session, or one that continues from a token.</param>
     IMultiDcClient InSession(ReadSession session);
 
+    /// <summary>
+    /// Returns a client for the few small calls that must get through an overload, such as heartbeats. Its writes to one shard, its
+    /// linearizable reads and its scans have places of their own, in this process and at the leader. Renewals of leases always use them.
+    /// </summary>
+    IMultiDcClient WithPriority() => this;
+
     /// <summary>Sets a key.</summary>
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="key">The key.</param>

@@ -246,7 +246,7 @@ internal sealed partial class MultiDcClient
 
     private ShardScan ScanOf(
         KeyspaceDescriptor descriptor, int number, ScanRequest request, Func<TimeSpan> patience, CancellationToken cancellationToken) =>
-        new(request, async next =>
+        new(request with { HasPriority = hasPriority }, async next =>
         {
             var shard = descriptor.ShardAt(number);
             var read = session?.Begin(shard);

@@ -17,7 +17,13 @@ internal sealed partial class MultiDcClient : IBindableClient
     /// lease means nothing there, or somebody else's lease.
     /// </summary>
     public MultiDcClient BindToFirstKeyspace() =>
-        new(links, ring, router, options, time, jitter, expiringPuts) { session = session, detours = detours, bound = new() };
+        new(links, ring, router, options, time, jitter, expiringPuts)
+        {
+            session = session,
+            detours = detours,
+            hasPriority = hasPriority,
+            bound = new(),
+        };
 
     IMultiDcClient IBindableClient.BindToFirstKeyspace() => BindToFirstKeyspace();
 

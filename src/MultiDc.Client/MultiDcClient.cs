@@ -21,6 +21,7 @@ internal sealed partial class MultiDcClient(
 
     // The session in which this client reads and writes. Null if there is none.
     private ReadSession? session;
+    private bool hasPriority;
 
     // All sessions of a client share it.
     private readonly ExpiringPuts expiringPuts = expiring ?? new(ring, time);
@@ -51,7 +52,15 @@ internal sealed partial class MultiDcClient(
             session = session ?? throw new ArgumentNullException(nameof(session)),
             silent = silent,
             detours = detours,
+            hasPriority = hasPriority,
         };
+
+    public IMultiDcClient WithPriority()
+    {
+        var copy = (MultiDcClient)MemberwiseClone();
+        copy.hasPriority = true;
+        return copy;
+    }
 
     public Task<ReadResult> GetAsync(string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken) =>
         ReadAsync(keyspace, key, level, timeout, cancellationToken);
@@ -102,7 +111,8 @@ internal sealed partial class MultiDcClient(
         ShardId shard, KeyspaceDescriptor descriptor, ReadOnlyMemory<byte> key, ReadLevel level, Revision? minimum, Deadline deadline, CancellationToken cancellationToken) => level.Kind switch
         {
             ReadLevelKind.Linearizable when level.PrefersOwnReplica => router.ReadByFollowerAsync(shard, descriptor.FullPlaces, key, deadline.Remaining, cancellationToken),
-            ReadLevelKind.Linearizable => router.ReadAsync(shard, descriptor.FullPlaces, key, deadline.Remaining, cancellationToken),
+            ReadLevelKind.Linearizable =>
+                router.ReadAsync(shard, descriptor.FullPlaces, key, deadline.Remaining, hasPriority, cancellationToken),
             ReadLevelKind.Session => router.ReadAtLeastAsync(shard, descriptor.FullPlaces, key, minimum, deadline.Remaining, cancellationToken),
             _ => router.ReadStaleAsync(shard, descriptor.FullPlaces, key, level.MaxStaleness, deadline.Remaining, cancellationToken),
         };
@@ -196,7 +206,7 @@ internal sealed partial class MultiDcClient(
         }
 
         var noted = session?.Begin(shard);
-        var writing = router.WriteAsync(shard, descriptor.FullPlaces, operation, deadline.Remaining, cancellationToken);
+        var writing = router.WriteAsync(shard, descriptor.FullPlaces, operation, deadline.Remaining, hasPriority, cancellationToken);
         return noted is { } write ? NoteAsync(write, writing) : writing;
 
         static async Task<WriteResult> NoteAsync(SessionOperation write, Task<WriteResult> writing)

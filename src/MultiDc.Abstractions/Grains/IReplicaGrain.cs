@@ -91,6 +91,10 @@ public sealed record OpenSessionRequest([property: Id(0)] TimeSpan Timeout) : IT
     /// <inheritdoc cref="WriteRequest.Ticket"/>
     [Id(1)]
     public byte[]? Ticket { get; init; }
+
+    /// <inheritdoc cref="WriteRequest.HasPriority"/>
+    [Id(2)]
+    internal bool HasPriority { get; init; }
 }
 
 /// <summary>The new session, or why there is none.</summary>
@@ -129,6 +133,10 @@ public sealed record WriteRequest(
     /// <summary>The caller's span, as a W3C traceparent. Null if it is not recorded. Earlier silos ignore it.</summary>
     [Id(6)]
     public string? TraceParent { get; init; }
+
+    /// <summary>True if it may use the replica's reserve. Silos up to release 0.3.0 ignore this.</summary>
+    [Id(7)]
+    internal bool HasPriority { get; init; }
 }
 
 /// <summary>Writes of one or more callers, in order.</summary>
@@ -172,6 +180,10 @@ public sealed record ReadRequest([property: Id(0)] ReadOnlyMemory<byte> Key, [pr
     /// <inheritdoc cref="WriteRequest.Ticket"/>
     [Id(2)]
     public byte[]? Ticket { get; init; }
+
+    /// <inheritdoc cref="WriteRequest.HasPriority"/>
+    [Id(3)]
+    internal bool HasPriority { get; init; }
 }
 
 /// <summary>A read of a replica's own state.</summary>
@@ -237,6 +249,10 @@ public sealed record ScanRequest(
     /// <summary>Silos up to release 0.2.0 ignore this, and return a page.</summary>
     [Id(9)]
     internal CutStep Cut { get; init; }
+
+    /// <inheritdoc cref="WriteRequest.HasPriority"/>
+    [Id(10)]
+    internal bool HasPriority { get; init; }
 }
 
 /// <summary>A page of a scan, or why there is none.</summary>

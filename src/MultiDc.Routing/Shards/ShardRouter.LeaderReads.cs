@@ -10,9 +10,15 @@ public sealed partial class ShardRouter
     public Task<ReadResult> ReadAsync(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte> key, TimeSpan timeout,
         CancellationToken cancellationToken = default) =>
+        ReadAsync(shard, replicas, key, timeout, hasPriority: false, cancellationToken);
+
+    /// <summary>Reads one key, linearizably, and perhaps with priority.</summary>
+    internal Task<ReadResult> ReadAsync(
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte> key, TimeSpan timeout, bool hasPriority,
+        CancellationToken cancellationToken) =>
         ReadFromLeaderAsync<ReadResult>(
-            NewRequest(shard, replicas, timeout, cancellationToken),
-            call => call.ReadAsync(new(key, call.Timeout)),
+            NewRequest(shard, replicas, timeout, cancellationToken, hasPriority: hasPriority),
+            call => call.ReadAsync(new(key, call.Timeout) { HasPriority = hasPriority }),
             static rejection => rejection);
 
     /// <summary>Reads one page of a shard, linearizably.</summary>
@@ -22,7 +28,7 @@ public sealed partial class ShardRouter
         CancellationToken cancellationToken = default) =>
         ReadFromLeaderAsync<ScanReply>(
             page.MayBeStale ? NewNearRequest(shard, replicas, timeout, cancellationToken)
-                : NewRequest(shard, replicas, timeout, cancellationToken),
+                : NewRequest(shard, replicas, timeout, cancellationToken, hasPriority: page.HasPriority),
             call => call.Grain.ScanAsync(page with { Timeout = call.Timeout }).WaitAsync(call.Lost),
             static rejection => new([], false, rejection));
 

@@ -15,12 +15,19 @@ public sealed partial class ShardRouter
     /// <param name="operation">What to do.</param>
     /// <param name="timeout">The caller's time limit.</param>
     /// <param name="cancellationToken">Cancels the request. The outcome is then unknown: <see cref="OperationCanceledException"/>.</param>
-    public async Task<WriteResult> WriteAsync(
+    public Task<WriteResult> WriteAsync(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, WriteOperation operation, TimeSpan timeout,
-        CancellationToken cancellationToken = default)
+        CancellationToken cancellationToken = default) =>
+        WriteAsync(shard, replicas, operation, timeout, hasPriority: false, cancellationToken);
+
+    /// <summary>Makes a write, perhaps with priority. The renewal of a lease always has it.</summary>
+    internal async Task<WriteResult> WriteAsync(
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, WriteOperation operation, TimeSpan timeout, bool hasPriority,
+        CancellationToken cancellationToken)
     {
+        hasPriority |= operation is KeepAliveOperation;
         using var span = RequestSpans.Begin("write", shard);
-        var request = NewRequest(shard, replicas, timeout, cancellationToken, isWrite: true);
+        var request = NewRequest(shard, replicas, timeout, cancellationToken, isWrite: true, hasPriority);
         request.IsAlone = operation is BatchOperation { SpansShards: true };
 
         // If this returns a time, the request is refused, and may be tried again after that time.
@@ -39,7 +46,7 @@ public sealed partial class ShardRouter
             {
                 if (session.Id is not { } id)
                 {
-                    if (await OpenAsync(session, request).ConfigureAwait(false) is { } rejected)
+                    if (await OpenAsync(session, request, hasPriority).ConfigureAwait(false) is { } rejected)
                     {
                         return span.Tell(rejected);
                     }
@@ -53,6 +60,7 @@ public sealed partial class ShardRouter
                 var attempt = await request.SendAsync(call => call.WriteAsync(new(id, sequence.Value, operation, call.Timeout)
                 {
                     SessionProof = session.Proof,
+                    HasPriority = hasPriority,
                     TraceParent = RequestSpans.ParentOf(span),
                 })).ConfigureAwait(false);
                 var outcome = attempt.Reply ?? attempt.WriteResultWithoutReply;
@@ -91,11 +99,12 @@ public sealed partial class ShardRouter
 
     // Returns null if the session is open. Otherwise the caller's write was never sent. So it is rejected, and not unknown, even if the
     // shard may have opened the session.
-    private static async Task<WriteResult?> OpenAsync(ShardSession session, ShardRequest request)
+    private static async Task<WriteResult?> OpenAsync(ShardSession session, ShardRequest request, bool hasPriority)
     {
         while (true)
         {
-            var attempt = await request.SendAsync(static call => call.Grain.OpenSessionAsync(new(call.Timeout)).WaitAsync(call.Lost))
+            var attempt = await request
+                .SendAsync(call => call.Grain.OpenSessionAsync(new(call.Timeout) { HasPriority = hasPriority }).WaitAsync(call.Lost))
                 .ConfigureAwait(false);
             if (attempt.Reply is { Session: { } id } reply)
             {

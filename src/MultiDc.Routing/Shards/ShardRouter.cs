@@ -21,8 +21,9 @@ public sealed partial class ShardRouter(
     : IDisposable
 {
     private readonly FirstReplicas leaders = new();
-    private readonly ConcurrentDictionary<ShardId, ShardAdmission> admissions = new();
+    private readonly ConcurrentDictionary<(ShardId Shard, bool HasPriority), ShardAdmission> admissions = new();
     private readonly Batchers batchers = new(time, logger, metrics);
+    private readonly Batchers priorityBatchers = new(time, logger, metrics);
     private readonly LeaderInquiries inquiries = new(time, logger);
     private readonly CancellationTokenSource ended = new();
     private Func<DatacenterId, bool>? isUp;
@@ -46,13 +47,15 @@ public sealed partial class ShardRouter(
     /// </summary>
     public void Dispose() => ended.Cancel();
 
-    // A request to the leader.
+    // A request to the leader. Those with priority share neither places nor calls with the others.
     private ShardRequest NewRequest(
-        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, CancellationToken cancellationToken, bool isWrite = false) =>
-        new(shard, new LeaderSearch(replicas, links.Local, leaders.Get(shard), isUp ??= IsUp), links, leaders, batchers, options, time,
-            jitter, logger, WaitTime.Require(timeout), cancellationToken)
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, CancellationToken cancellationToken, bool isWrite = false,
+        bool hasPriority = false) =>
+        new(shard, new LeaderSearch(replicas, links.Local, leaders.Get(shard), isUp ??= IsUp), links, leaders,
+            hasPriority ? priorityBatchers : batchers, options, time, jitter, logger, WaitTime.Require(timeout), cancellationToken)
         {
-            Admission = admissions.GetOrAdd(shard, static (_, with) => new ShardAdmission(with.options, with.time), (options, time)),
+            Admission = admissions.GetOrAdd(
+                (shard, hasPriority), static (_, with) => new ShardAdmission(with.options, with.time), (options, time)),
             Inquiries = inquiries,
             IsWrite = isWrite,
             Ended = Ended,
@@ -65,6 +68,6 @@ public sealed partial class ShardRouter(
     private string DescribeRefusal(ShardId shard)
     {
         metrics?.Refused.Add(1);
-        return $"too many requests to shard {shard} are in progress, and others already wait";
+        return $"too many requests to shard {shard} are in progress, and others already wait (Router:MaxWaitingRequestsPerShard)";
     }
 }

@@ -95,7 +95,7 @@ internal sealed class LogBudget(long maxBytes)
         public long KeptBytes => budget.BytesOfEach;
 
         /// <summary>Counts a write that will wait in the inbox. False if there is no room for it.</summary>
-        public bool TryAddWrite(long bytes)
+        public bool TryAddWrite(long bytes, bool hasPriority = false)
         {
             var (used, open, max) = (budget.UsedBytes + bytes, budget.OpenBytes, budget.MaxBytes);
             var ownOpen = Volatile.Read(ref unapplied) + Volatile.Read(ref waiting);
@@ -104,6 +104,9 @@ internal sealed class LogBudget(long maxBytes)
             var hasRoom = ownOpen + bytes <= budget.BytesOfEach
                 ? used <= max
                 : used <= max - (max / 4) && open <= max / (ownOpen == 0 ? 3 : 6);
+
+            // The reserve is an eighth of the budget. It leaves another eighth to the shards that have little open.
+            hasRoom |= hasPriority && used <= max - (max / 8) && open + bytes <= (max / 3) + (max / 8);
             return hasRoom && Count(bytes);
         }
 

@@ -12,7 +12,8 @@ internal sealed partial class PumpLoop
     {
         // A replica that has lost the leadership must answer "not leader", even if it has many open proposals. Some of these may stay open
         // forever.
-        var isFull = Node.Role == RaftRole.Leader && proposals.Count >= options.MaxOpenProposals;
+        var most = options.MaxOpenProposals + (request.HasPriority ? ReplicaInbox.ReservedRequests : 0);
+        var isFull = Node.Role == RaftRole.Leader && proposals.Count >= most;
         var refusal = IsGivenUp(request) ? Overloaded(WaitedTooLong)
             : isFull ? Overloaded($"the fate of {proposals.Count} writes is open")
             : TryPropose(request);

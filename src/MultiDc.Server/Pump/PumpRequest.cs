@@ -10,6 +10,9 @@ internal abstract class PumpRequest
     /// <summary>The time after which nobody waits for the result. Null: somebody always does.</summary>
     public long? GivenUpAt { get; init; }
 
+    /// <summary>True if it may use the reserve: the renewal of a lease, or a request such as a heartbeat.</summary>
+    public bool HasPriority { get; init; }
+
     /// <summary>The pump ended before the request was served.</summary>
     public abstract void Abandon(PumpStop stop);
 }

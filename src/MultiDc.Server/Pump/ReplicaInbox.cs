@@ -9,12 +9,17 @@ namespace MultiDc.Server.Pump;
 /// </summary>
 internal sealed class ReplicaInbox(int maxMessages, int maxRequests)
 {
+    /// <summary>This many requests with priority wait before all others. Further ones wait with these.</summary>
+    public const int ReservedRequests = 256;
+
+    private readonly ConcurrentQueue<PumpRequest> reserve = new();
     private readonly ConcurrentQueue<RaftMessage> messages = new();
     private readonly ConcurrentQueue<PumpRequest> requests = new();
     private readonly ConcurrentQueue<PumpRequest> completions = new();
     private readonly WakeSignal wake = new();
     private int messageCount;
     private int requestCount;
+    private int reserveCount;
     private volatile bool closed;
 
     /// <summary>True if the pump has ended, so that everything is rejected.</summary>
@@ -22,7 +27,7 @@ internal sealed class ReplicaInbox(int maxMessages, int maxRequests)
 
     public int MessageCount => Volatile.Read(ref messageCount);
 
-    public int RequestCount => Volatile.Read(ref requestCount);
+    public int RequestCount => Volatile.Read(ref requestCount) + Volatile.Read(ref reserveCount);
 
     /// <summary>False if the queue is full. Then the message is dropped, and Raft sends it again.</summary>
     /// <param name="message">The message.</param>
@@ -33,7 +38,9 @@ internal sealed class ReplicaInbox(int maxMessages, int maxRequests)
     public bool TryAddMessage(RaftMessage message, bool wakes = true) => TryAdd(messages, message, ref messageCount, maxMessages, wakes);
 
     /// <summary>False if the queue is full or closed.</summary>
-    public bool TryAddRequest(PumpRequest request) => TryAdd(requests, request, ref requestCount, maxRequests, wakes: true);
+    public bool TryAddRequest(PumpRequest request) =>
+        (request.HasPriority && TryAdd(reserve, request, ref reserveCount, ReservedRequests, wakes: true))
+        || TryAdd(requests, request, ref requestCount, maxRequests, wakes: true);
 
     /// <summary>
     /// Adds a result of work that the pump itself has started, or a notice that is queued at most once. So there is no limit.
@@ -55,7 +62,8 @@ internal sealed class ReplicaInbox(int maxMessages, int maxRequests)
 
     public bool TryTakeMessage([NotNullWhen(true)] out RaftMessage? message) => TryTake(messages, out message, ref messageCount);
 
-    public bool TryTakeRequest([NotNullWhen(true)] out PumpRequest? request) => TryTake(requests, out request, ref requestCount);
+    public bool TryTakeRequest([NotNullWhen(true)] out PumpRequest? request) =>
+        TryTake(reserve, out request, ref reserveCount) || TryTake(requests, out request, ref requestCount);
 
     public bool TryTakeCompletion([NotNullWhen(true)] out PumpRequest? completion) => completions.TryDequeue(out completion);
 

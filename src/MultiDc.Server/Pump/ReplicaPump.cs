@@ -156,8 +156,10 @@ internal sealed class ReplicaPump : IAsyncDisposable
     /// <param name="payload">The command.</param>
     /// <param name="patience">The time after which the caller waits no more, so that the command is not proposed. Null: no limit.</param>
     /// <param name="trace">Null if nobody records one.</param>
-    public Task<ApplyResult> ProposeAsync(ReadOnlyMemory<byte> payload, TimeSpan? patience = null, WriteTrace? trace = null) =>
-        ProposeAsync(_ => loop.Clock.Propose(payload), patience, trace, payload.Length);
+    /// <param name="hasPriority">True if it may use the reserve.</param>
+    public Task<ApplyResult> ProposeAsync(
+        ReadOnlyMemory<byte> payload, TimeSpan? patience = null, WriteTrace? trace = null, bool hasPriority = false) =>
+        ProposeAsync(_ => loop.Clock.Propose(payload), patience, trace, payload.Length, hasPriority);
 
     /// <summary>Proposes a command whose result is returned together with others.</summary>
     /// <param name="payload">The command.</param>
@@ -165,12 +167,16 @@ internal sealed class ReplicaPump : IAsyncDisposable
     /// <param name="decisions">Collects the results.</param>
     /// <param name="write">The index of the write among them.</param>
     /// <param name="trace">Null if nobody records one.</param>
-    public void Propose(ReadOnlyMemory<byte> payload, TimeSpan? patience, WriteDecisions decisions, int write, WriteTrace? trace) =>
+    /// <param name="hasPriority">True if it may use the reserve.</param>
+    public void Propose(
+        ReadOnlyMemory<byte> payload, TimeSpan? patience, WriteDecisions decisions, int write, WriteTrace? trace,
+        bool hasPriority = false) =>
         HandIn(new ProposeTogether(loop.Clock, payload, decisions, write)
         {
             GivenUpAt = GivenUpAt(patience),
             Trace = trace,
             WaitingBytes = payload.Length,
+            HasPriority = hasPriority,
         });
 
     /// <summary>
@@ -188,9 +194,13 @@ internal sealed class ReplicaPump : IAsyncDisposable
     /// <param name="read">Reads.</param>
     /// <param name="refuse">Makes a refusal.</param>
     /// <param name="patience">The time after which the caller waits no more, so that the read is not started. Null: no limit.</param>
+    /// <param name="hasPriority">True if it may use the reserve.</param>
     public Task<TReply> ReadAsync<TReply>(
-        Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan? patience = null) =>
-        loop.Lease.Find() is { } lease ? ReadUnderLeaseAsync(lease, read, refuse) : ReadOnTurnAsync(read, refuse, patience);
+        Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan? patience = null,
+        bool hasPriority = false) =>
+        loop.Lease.Find() is { } lease
+            ? ReadUnderLeaseAsync(lease, read, refuse, hasPriority)
+            : ReadOnTurnAsync(read, refuse, patience, hasPriority);
 
     /// <inheritdoc cref="IReplicaState.ReadsFromDisk"/>
     public bool ReadsFromDisk => setup.Storage.State.ReadsFromDisk;
@@ -374,16 +384,23 @@ internal sealed class ReplicaPump : IAsyncDisposable
         loop.IsRewound ? "the replica was restarted, and has not applied its log again yet" : null;
 
     private Task<ApplyResult> ProposeAsync(
-        Func<RaftNode, ProposalResult> propose, TimeSpan? patience = null, WriteTrace? trace = null, int bytes = 0)
+        Func<RaftNode, ProposalResult> propose, TimeSpan? patience = null, WriteTrace? trace = null, int bytes = 0,
+        bool hasPriority = false)
     {
-        var request = new ProposeAlone(propose) { GivenUpAt = GivenUpAt(patience), Trace = trace, WaitingBytes = bytes };
+        var request = new ProposeAlone(propose)
+        {
+            GivenUpAt = GivenUpAt(patience),
+            Trace = trace,
+            WaitingBytes = bytes,
+            HasPriority = hasPriority,
+        };
         HandIn(request);
         return request.Result;
     }
 
     private void HandIn(ProposeRequest request)
     {
-        if (request.WaitingBytes > 0 && !loop.Memory.TryAddWrite(request.WaitingBytes))
+        if (request.WaitingBytes > 0 && !loop.Memory.TryAddWrite(request.WaitingBytes, request.HasPriority))
         {
             request.Complete(new(RefuseForLackOfMemory()));
         }
@@ -410,9 +427,9 @@ internal sealed class ReplicaPump : IAsyncDisposable
     }
 
     private Task<TReply> ReadOnTurnAsync<TReply>(
-        Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan? patience = null)
+        Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan? patience = null, bool hasPriority = false)
     {
-        var request = new LinearizableRead<TReply>(read, refuse) { GivenUpAt = GivenUpAt(patience) };
+        var request = new LinearizableRead<TReply>(read, refuse) { GivenUpAt = GivenUpAt(patience), HasPriority = hasPriority };
         if (turns.TryAdd(request) is var (reason, detail))
         {
             request.Refuse(new(reason, detail) { RetryAfter = RetryAfterOf(reason) });
@@ -423,19 +440,22 @@ internal sealed class ReplicaPump : IAsyncDisposable
 
     // See PublishedLease for why this is linearizable.
     private Task<TReply> ReadUnderLeaseAsync<TReply>(
-        PublishedLease.Publication before, Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse)
+        PublishedLease.Publication before, Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse,
+        bool hasPriority)
     {
         var reading = ReadAndConfirmAsync(read);
         return !reading.IsCompleted ? FinishAsync()
             : Succeeded() && loop.Lease.HasHeldSince(before) ? reading
-            : ReadOnTurnAsync(read, refuse);
+            : ReadAgainAsync();
+
+        Task<TReply> ReadAgainAsync() => ReadOnTurnAsync(read, refuse, null, hasPriority);
 
         bool Succeeded() => reading.Exception is null && !reading.IsCanceled;
 
         async Task<TReply> FinishAsync()
         {
             await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return await (Succeeded() && loop.Lease.HasHeldSince(before) ? reading : ReadOnTurnAsync(read, refuse)).ConfigureAwait(false);
+            return await (Succeeded() && loop.Lease.HasHeldSince(before) ? reading : ReadAgainAsync()).ConfigureAwait(false);
         }
     }
 

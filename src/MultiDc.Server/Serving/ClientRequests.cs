@@ -54,7 +54,9 @@ internal sealed class ClientRequests(
     public async Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request)
     {
         var left = await WaitForLeaderAsync(request.Timeout, isWrite: true);
-        var reply = activation.Running is { } replica ? await replica.Transactions.OpenSessionAsync(left) : new(null, NotServed);
+        var reply = activation.Running is { } replica
+            ? await replica.Transactions.OpenSessionAsync(left, request.HasPriority)
+            : new(null, NotServed);
         CountFailures(IsFailure(reply.Outcome) ? 1 : 0);
         return reply;
     }
@@ -70,7 +72,8 @@ internal sealed class ClientRequests(
         }
 
         var result = activation.Running is { } replica
-            ? await replica.Transactions.WriteAsync(CommandOf(request, request.Ticket), isAlone: true, left, TraceOf(request))
+            ? await replica.Transactions.WriteAsync(
+                CommandOf(request, request.Ticket), isAlone: true, left, TraceOf(request), HasPriority(request))
             : NotServed;
         if (CountsRequests && IsAnswer(result) && request.Operation is not TransactionStep)
         {
@@ -109,7 +112,7 @@ internal sealed class ClientRequests(
             }
             else
             {
-                target.Propose(payloads[next++], writes[i].Timeout - waited, decisions, i, TraceOf(writes[i]));
+                target.Propose(payloads[next++], writes[i].Timeout - waited, decisions, i, TraceOf(writes[i]), HasPriority(writes[i]));
             }
         }
 
@@ -139,7 +142,8 @@ internal sealed class ClientRequests(
             (held, state) => held.ScanAsync(state, request),
             static rejected => new ScanReply([], false, rejected),
             (held, page, left) => held.WaitIfPageIsHeldAsync(page, request, left),
-            request.Timeout);
+            request.Timeout,
+            request.HasPriority);
     }
 
     public Task<ReadResult> ReadAsync(Grains.ReadRequest request) => DescribeOtherShard(request.Key.Span) is { } other
@@ -149,6 +153,7 @@ internal sealed class ClientRequests(
             static rejected => rejected,
             (held, result, left) => WaitIfHeldAsync(held, request, result, left),
             request.Timeout,
+            request.HasPriority,
             [request]);
 
     public async Task<ReadManyReply> ReadManyAsync(ReadManyRequest request)
@@ -191,6 +196,7 @@ internal sealed class ClientRequests(
             rejected => [.. Enumerable.Repeat(rejected, reads.Length)],
             mayWait ? (held, results, left) => WaitIfHeldAsync(held, reads, results, left) : null,
             reads.Max(static read => read.Timeout),
+            Array.TrueForAll(reads, static read => read.HasPriority),
             reads);
     }
 
@@ -227,6 +233,9 @@ internal sealed class ClientRequests(
         ClockMilliseconds = KeyExpiry.IsUsedBy(request.Operation.Content) && ReleaseGate.ShardClocks.Ask(policies.Ring).IsYes ? 0 : null,
     };
 
+    // Clients up to release 0.3.0 do not mark their renewals.
+    private static bool HasPriority(WriteRequest request) => request.HasPriority || request.Operation is KeepAliveOperation;
+
     private WriteTrace? TraceOf(WriteRequest request) => WriteTrace.Begin(request.TraceParent, address, time);
 
     private Rejected? RefusalInSharedCall(WriteRequest request) => RefusalOf(request)
@@ -246,7 +255,7 @@ internal sealed class ClientRequests(
     // "wait" completes a reply that has met a transaction, and returns any other as it is.
     private async Task<TReply> ReadAsync<TReply>(
         Func<HeldReads, IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse,
-        Func<HeldReads, TReply, TimeSpan, ValueTask<TReply>>? wait, TimeSpan timeout, Grains.ReadRequest[]? gets = null)
+        Func<HeldReads, TReply, TimeSpan, ValueTask<TReply>>? wait, TimeSpan timeout, bool hasPriority, Grains.ReadRequest[]? gets = null)
     {
         var (startedAt, isRefused) = (time.GetTimestamp(), false);
         var left = await WaitForLeaderAsync(timeout, isWrite: false);
@@ -269,7 +278,7 @@ internal sealed class ClientRequests(
                 }
             }
 
-            var reply = await target.ReadAsync(state => read(held, state), Refuse, left).WaitAsync(left, time);
+            var reply = await target.ReadAsync(state => read(held, state), Refuse, left, hasPriority).WaitAsync(left, time);
             return wait is null ? reply : await wait(held, reply, timeout - time.GetElapsedTime(startedAt));
         }
         catch (TimeoutException)

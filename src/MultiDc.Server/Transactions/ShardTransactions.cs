@@ -58,11 +58,11 @@ internal sealed class ShardTransactions
         _ => IsPaused(operation) || pump.Open.FindHolders(KeyUse.Of(operation)).Length > 0 ? WriteRoute.Wait : WriteRoute.Propose,
     };
 
-    public async Task<OpenSessionReply> OpenSessionAsync(TimeSpan timeout)
+    public async Task<OpenSessionReply> OpenSessionAsync(TimeSpan timeout, bool hasPriority = false)
     {
         try
         {
-            var applied = await ProposeAsync(OpenSessionCommand.Instance, timeout, trace: null);
+            var applied = await ProposeAsync(OpenSessionCommand.Instance, timeout, trace: null, hasPriority);
             return new(applied.Session, applied.Result);
         }
         catch (TimeoutException)
@@ -72,7 +72,8 @@ internal sealed class ShardTransactions
     }
 
     /// <summary>Takes a well-formed write along its route. It waits or coordinates only if it is alone in its call.</summary>
-    public async Task<WriteResult> WriteAsync(WriteCommand command, bool isAlone, TimeSpan timeout, WriteTrace? trace = null)
+    public async Task<WriteResult> WriteAsync(
+        WriteCommand command, bool isAlone, TimeSpan timeout, WriteTrace? trace = null, bool hasPriority = false)
     {
         var begunAt = setup.Time.GetTimestamp();
         var route = Route(command.Operation);
@@ -94,7 +95,7 @@ internal sealed class ShardTransactions
         WriteResult result;
         try
         {
-            result = (await ProposeAsync(command, timeout, trace)).Result;
+            result = (await ProposeAsync(command, timeout, trace, hasPriority)).Result;
         }
         catch (TimeoutException)
         {
@@ -108,8 +109,8 @@ internal sealed class ShardTransactions
     }
 
     // Not async, which would cost each write an allocation. So the callers catch the timeout.
-    private Task<ApplyResult> ProposeAsync(KeyValueCommand command, TimeSpan timeout, WriteTrace? trace) =>
-        setup.AwaitProposal(pump.ProposeAsync(KeyValueCommandCodec.Encode(command), timeout, trace), timeout, setup.Time);
+    private Task<ApplyResult> ProposeAsync(KeyValueCommand command, TimeSpan timeout, WriteTrace? trace, bool hasPriority) =>
+        setup.AwaitProposal(pump.ProposeAsync(KeyValueCommandCodec.Encode(command), timeout, trace, hasPriority), timeout, setup.Time);
 
     private Rejected? RefuseUnlessLeader()
     {

@@ -33,6 +33,8 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcC
 
     public IMultiDcClient InSession(ReadSession session) => new FaultyClient((MultiDcClient)real.InSession(session), faults);
 
+    public IMultiDcClient WithPriority() => new FaultyClient((MultiDcClient)real.WithPriority(), faults);
+
     public Task<ReadResult> GetAsync(string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) =>
         faults.RejectRead(keyspace, key) is { } rejected
             ? Task.FromResult<ReadResult>(rejected)

@@ -74,6 +74,28 @@ public sealed class ShardRouterLimitTests : IDisposable
         Assert.Equal(2, inProgress);
     }
 
+    [Fact]
+    public async Task Renewals_and_requests_with_priority_pass_a_full_queue_and_tell_the_replica()
+    {
+        DrivenTime.Begin();
+        var key = "k"u8.ToArray();
+        world.Write = (_, write) => write.HasPriority ? Task.FromResult<WriteResult>(new Applied(new(1))) : Never<WriteResult>();
+        world.Scan = (_, _, scan) => scan.HasPriority ? Task.FromResult(new ScanReply([], false, null)) : Never<ScanReply>();
+        var page = new ScanRequest(default, null, 1, default);
+        for (var i = 0; i < 40; i++)
+        {
+            _ = WriteAsync();
+            _ = router.ScanAsync(Shard, world.Places, page, Patience);
+        }
+
+        Assert.Equal(RejectionReason.Overloaded, Assert.IsType<Rejected>(await Soon(WriteAsync())).Reason);
+        Assert.Equal(RejectionReason.Overloaded, Assert.IsType<ReadRejected>(await Soon(ReadAsync())).Reason);
+        Assert.IsType<Applied>(await Soon(router.WriteAsync(Shard, world.Places, new KeepAliveOperation(key, [new(1)]), Patience)));
+        Assert.IsType<Applied>(await Soon(router.WriteAsync(Shard, world.Places, new PutOperation(key, key), Patience, true, default)));
+        Assert.IsType<ReadServed>(await Soon(router.ReadAsync(Shard, world.Places, key, Patience, true, default)));
+        Assert.Null((await Soon(router.ScanAsync(Shard, world.Places, page with { HasPriority = true }, Patience))).Rejection);
+    }
+
     private static Task<T> Soon<T>(Task<T> task) => task.WaitAsync(TimeSpan.FromMinutes(2));
 
     private Task<ReadResult> ReadAsync() => router.ReadAsync(Shard, world.Places, "k"u8.ToArray(), Patience);

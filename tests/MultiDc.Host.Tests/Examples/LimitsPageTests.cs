@@ -56,6 +56,7 @@ public sealed class LimitsPageTests
         ["requests of a client in progress on a shard"] = "ShardRouterOptions.MaxConcurrentRequestsPerShard",
         ["requests of a client that wait for a shard"] = "ShardRouterOptions.MaxWaitingRequestsPerShard",
         ["requests that wait at a replica"] = "ReplicaPumpOptions.MaxWaitingRequests",
+        ["requests with priority that wait before them"] = "ReplicaInbox.ReservedRequests",
         ["watchers that wait at a replica"] = "MultiDcOptions.MaxWaitingWatchers",
         ["sessions of writers that a shard remembers"] = "KeyValueStateMachine.MaxSessions",
         ["shards that a read session remembers"] = "SessionToken.MaxShards",

@@ -188,8 +188,12 @@ public sealed class BundleTests : IDisposable
             new Guid("00112233-4455-6677-8899-aabbccddeeff"));
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var serializer = services.GetRequiredService<Serializer>();
-        Assert.True((BundleHex, ReplyHex) == (Hex(bundle), Hex(reply)), $"{Hex(bundle)}\n{Hex(reply)}");
-        Assert.Equal(BundleHex, Hex(serializer.Deserialize<Bundle>(Convert.FromHexString(BundleHex))));
+
+        // Since release 0.4.0 each write and read ends with its priority.
+        var today = BundleHex.Replace("C101C101C101E0", "C101C101C1010101E0", StringComparison.Ordinal)
+            .Replace("0000C101E0", "0000C1010101E0", StringComparison.Ordinal);
+        Assert.True((today, ReplyHex) == (Hex(bundle), Hex(reply)), $"{Hex(bundle)}\n{Hex(reply)}");
+        Assert.Equal(today, Hex(serializer.Deserialize<Bundle>(Convert.FromHexString(BundleHex))));
         Assert.Equal(ReplyHex, Hex(serializer.Deserialize<BundleReply>(Convert.FromHexString(ReplyHex))));
 
         string Hex<T>(T value) => Convert.ToHexString(serializer.SerializeToArray(value));

@@ -37,7 +37,10 @@ public sealed class StepGoldenTests
             new ScanRequest(default, null, 1, default) { Cut = CutStep.Pause },
             new ScanReply(Array.Empty<KeyValueEntry>(), false, null, new(8)) { UnchangedSince = new(7) },
         ];
-        Assert.Equal(Hex, Convert.ToHexString(serializer.SerializeToArray(all)));
-        Assert.Equal(Hex, Convert.ToHexString(serializer.SerializeToArray(serializer.Deserialize(Convert.FromHexString(Hex)))));
+
+        // Since release 0.4.0 a scan ends with its priority.
+        var today = Hex.Replace("090309E0", "0903090101E0", StringComparison.Ordinal);
+        Assert.Equal(today, Convert.ToHexString(serializer.SerializeToArray(all)));
+        Assert.Equal(today, Convert.ToHexString(serializer.SerializeToArray(serializer.Deserialize(Convert.FromHexString(Hex)))));
     }
 }
