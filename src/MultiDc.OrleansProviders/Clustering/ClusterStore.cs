@@ -13,7 +13,7 @@ internal sealed partial class ClusterStore(
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    private readonly ProviderConnection connection = new(services, options.Value);
+    private readonly ProviderConnection connection = new(services, options.Value) { HasPriority = true };
 
     public string ClusterId => cluster.Value.ClusterId;
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
 using Orleans.GrainDirectory;
@@ -13,7 +14,7 @@ namespace MultiDc.OrleansProviders.GrainDirectories;
 internal sealed class MultiDcGrainDirectory(IServiceProvider services, MultiDcGrainDirectoryOptions options)
     : IGrainDirectory, ILifecycleParticipant<ISiloLifecycle>
 {
-    private readonly ProviderConnection connection = new(services, options);
+    private readonly ProviderConnection connection = new(services, options) { Reads = CallKind.Lookup };
     private readonly string clusterId = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId;
 
     // Null in a host that was not started.

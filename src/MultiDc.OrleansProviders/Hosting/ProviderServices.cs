@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using MultiDc.Client.Hosting;
+using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.Hosting;
@@ -21,6 +22,7 @@ internal static class ProviderServices
         configure(services.AddOptions<TOptions>(name));
         services.TryAddMultiDcClient();
         services.AddMetrics().TryAddSingleton<ProviderMetrics>();
+        services.TryAddSingleton<ProviderQueues>();
         services.AddTransient<IConfigurationValidator>(provider =>
             new ProviderValidator(provider, provider.OptionsOf<TOptions>(name), title, name));
     }

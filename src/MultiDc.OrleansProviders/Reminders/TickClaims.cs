@@ -77,7 +77,7 @@ internal sealed partial class TickClaims(
                 }
             }
             catch (MultiDcException exception) when (exception is not MultiDcRejectedException { IsTransient: false }
-                && time.GetElapsedTime(startedAt) < Min(MaxPatience, tick.Period))
+                && time.GetElapsedTime(startedAt) < PatienceAfter(exception, tick))
             {
                 mayHaveClaimed |= exception is MultiDcOutcomeUnknownException;
                 pause = RetryPause;
@@ -95,6 +95,10 @@ internal sealed partial class TickClaims(
         6303, LogLevel.Warning,
         "Reminder {Key} fires although silo {Silo} has claimed it for {Due:O}, because it is only {Now:O} here. Correct the wrong clock")]
     private static partial void LogAhead(ILogger logger, string key, SiloAddress? silo, DateTime? due, DateTime now);
+
+    // A long queue of ticks is no outage: it gets shorter.
+    private static TimeSpan PatienceAfter(MultiDcException failure, TickStatus tick) =>
+        failure is MultiDcRejectedException { Reason: RejectionReason.Overloaded } ? tick.Period : Min(MaxPatience, tick.Period);
 
     // Orleans tells when its timer fired, which is at the due time or later.
     private static DateTime DueTimeOf(TickStatus tick)

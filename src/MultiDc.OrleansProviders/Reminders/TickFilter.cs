@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.Reminders;
@@ -40,7 +41,8 @@ internal sealed class TickFilter(IServiceProvider services) : IOutgoingGrainCall
         var membership = services.GetRequiredService<IClusterMembershipService>();
         return options.ClaimTicks && services.GetRequiredService<IReminderTable>() is MultiDcReminderTable
             ? new(
-                new(services, options), options.TakeoverDelay, services.GetRequiredService<ILocalSiloDetails>().ClusterId,
+                new(services, options) { Reads = CallKind.Tick }, options.TakeoverDelay,
+                services.GetRequiredService<ILocalSiloDetails>().ClusterId,
                 silo => membership.CurrentSnapshot.Members.ContainsKey(silo), services.GetService<TimeProvider>() ?? TimeProvider.System,
                 services.GetRequiredService<ProviderMetrics>(), services.GetRequiredService<ILogger<TickClaims>>())
             : null;

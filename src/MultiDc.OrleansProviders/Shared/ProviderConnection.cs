@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
+using MultiDc.OrleansProviders.Queueing;
 
 namespace MultiDc.OrleansProviders.Shared;
 
@@ -15,12 +16,19 @@ internal sealed class ProviderConnection(IServiceProvider services, MultiDcProvi
 
     public ApplicationKeys Keys => field ??= new(Application ?? "default");
 
+    /// <summary>Decides when its reads have their turn in the keyspace's queue.</summary>
+    public CallKind Reads { get; init; } = CallKind.Read;
+
+    /// <summary>True if its calls wait behind no work of the application.</summary>
+    public bool HasPriority { get; init; }
+
     /// <summary>
     /// The keyspace, with linearizable reads whatever its default is. The client is found at the first use: Orleans creates providers
     /// while it creates the silo, and the client of a silo with MultiDc needs that silo.
     /// </summary>
-    public MultiDcKeyspace Keyspace => field ??= services.GetMultiDcClient(options.ServiceKey, FindConnectionString())
-        .Keyspace(options.Keyspace).WithReadLevel(ReadLevel.Linearizable);
+    public MultiDcKeyspace Keyspace => field ??= services.GetRequiredService<ProviderQueues>()
+        .Open(services.GetMultiDcClient(options.ServiceKey, FindConnectionString()), options.Keyspace, Reads, HasPriority)
+        .WithReadLevel(ReadLevel.Linearizable);
 
     /// <summary>True if options or configuration say where MultiDc is.</summary>
     public bool IsConfigured =>

@@ -14,6 +14,9 @@ internal sealed class ProviderMetrics
         StateBytes = meter.CreateHistogram<int>("multidc.orleans.state.size", "By", "The size of grain state that is written.");
         Takeovers = meter.CreateCounter<long>(
             "multidc.orleans.reminder.takeovers", "{reminder}", "Reminders that this cluster took over from another one.");
+        WaitingCalls = meter.CreateUpDownCounter<long>("multidc.orleans.calls.waiting", "{call}", "Calls of providers that wait in line.");
+        RefusedCalls = meter.CreateCounter<long>(
+            "multidc.orleans.calls.refused", "{call}", "Calls of providers that waited too long, or found their queue full.");
     }
 
     public Counter<long> Conflicts { get; }
@@ -23,4 +26,8 @@ internal sealed class ProviderMetrics
     public Histogram<int> StateBytes { get; }
 
     public Counter<long> Takeovers { get; }
+
+    public UpDownCounter<long> WaitingCalls { get; }
+
+    public Counter<long> RefusedCalls { get; }
 }

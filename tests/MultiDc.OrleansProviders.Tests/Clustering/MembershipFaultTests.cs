@@ -27,7 +27,7 @@ public sealed class MembershipFaultTests : ClusteringTests
     public async Task A_write_that_fails_throws_and_never_says_false()
     {
         var next = (await Table.ReadAllAsync()).Version.Next();
-        Faults.NextWrites(WriteFault.Reject(RejectionReason.Overloaded), WriteFault.AnswerLost);
+        Faults.NextWrites(WriteFault.Reject(RejectionReason.Unavailable), WriteFault.AnswerLost);
         await Assert.ThrowsAsync<MultiDcRejectedException>(() => Table.InsertRowAsync(Row(1), next));
         await Assert.ThrowsAsync<MultiDcOutcomeUnknownException>(() => Table.InsertRowAsync(Row(1), next));
         Assert.Single((await Table.ReadAllAsync()).Members);

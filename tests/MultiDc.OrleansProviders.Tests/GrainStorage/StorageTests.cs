@@ -181,7 +181,6 @@ public sealed class StorageTests : ProviderTests
     }
 
     [Theory]
-    [InlineData(RejectionReason.Overloaded, "Overloaded")]
     [InlineData(RejectionReason.Unavailable, "multidc status")]
     [InlineData(RejectionReason.QuotaExceeded, "QuotaExceeded")]
     [InlineData(RejectionReason.AccessDenied, "multidc access grant")]
