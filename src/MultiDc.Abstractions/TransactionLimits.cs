@@ -21,13 +21,14 @@ public static class TransactionLimits
     public const int MaxUnfinishedOfShard = 4096;
 
     /// <summary>
-    /// The batch as it is sent. Its key names the shard that decides: that of its guard or lease, else the lowest written.
+    /// The batch as it is sent. Its key names the shard that decides: that of its lock or lease, else of a counter, else the lowest
+    /// written. The decider holds no key, so any number of batches can add to its counters at once.
     /// </summary>
     internal static BatchOperation Address(KeyspaceDescriptor keyspace, BatchOperation batch) => batch with
     {
         SpansShards = true,
-        Key = batch.Guard is not null ? batch.Key
-            : batch.Then.OrderBy(static step => NeedsDecider(step) ? 0 : step is GetOperation ? 2 : 1)
+        Key = batch.Guard is { } guard ? KeyThatDecides(keyspace, batch, LockKeys.Of(guard))
+            : batch.Then.OrderBy(step => RankAsDecider(batch, step))
                 .ThenBy(step => keyspace.ShardOf(step.Key.Span).Number).FirstOrDefault()?.Key ?? batch.Key,
     };
 
@@ -55,6 +56,23 @@ public static class TransactionLimits
                     + $"but {ResultText.Of(batch.Key)} and {ResultText.Of(stray.Key)} are in different ones"
             : null;
     }
+
+    // A coordinator of 0.3.0 checks a guard only in its own shard. So the lock's shard decides, if the batch has a key with its tag.
+    private static ReadOnlyMemory<byte> KeyThatDecides(KeyspaceDescriptor keyspace, BatchOperation batch, byte[] lockKey)
+    {
+        var shard = keyspace.ShardOf(lockKey);
+        return batch.Then.Any(step => NeedsDecider(step) && keyspace.ShardOf(step.Key.Span) != shard) ? batch.Key
+            : batch.Keys.Where(key => keyspace.ShardOf(key.Span) == shard)
+                .FirstOrDefault(key => HashRange.PartitionOf(key.Span).SequenceEqual(HashRange.PartitionOf(lockKey)), batch.Key);
+    }
+
+    private static int RankAsDecider(BatchOperation batch, WriteOperation step) => step switch
+    {
+        _ when NeedsDecider(step) => 0,
+        AddOperation or MaxOperation or AppendOperation when !batch.If.Any(compare => compare.Key.Span.SequenceEqual(step.Key.Span)) => 1,
+        GetOperation => 3,
+        _ => 2,
+    };
 
     // These steps can fail although their keys are held. A time to live cannot.
     private static bool NeedsDecider(WriteOperation step) =>

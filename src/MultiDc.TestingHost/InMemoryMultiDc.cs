@@ -31,7 +31,7 @@ public sealed class InMemoryMultiDc : IDisposable
     {
     }
 
-    internal InMemoryMultiDc(MemorySystem system, IValueSerializer? valueSerializer)
+    internal InMemoryMultiDc(MemorySystem system, IValueSerializer? valueSerializer, TimeProvider? limitClock = null)
     {
         this.system = system;
         var time = system.Time;
@@ -47,7 +47,8 @@ public sealed class InMemoryMultiDc : IDisposable
         var router = new ShardRouter(
             system, options.Router, TimeProvider.System, Random.Shared.NextDouble, NullLogger<ShardRouter>.Instance);
         var ring = new RingCache(system, TimeProvider.System, NullLogger<RingCache>.Instance) { Ended = router.Ended };
-        client = new(system, ring, router, options, TimeProvider.System, Random.Shared.NextDouble, new ExpiringPuts(ring, time));
+        client = new(
+            system, ring, router, options, limitClock ?? TimeProvider.System, Random.Shared.NextDouble, new ExpiringPuts(ring, time));
         Client = CreateClient(Faults);
         Locks = new(Client, time, Random.Shared.NextDouble);
     }

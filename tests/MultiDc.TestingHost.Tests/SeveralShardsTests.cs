@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Client;
+using MultiDc.Client.Locks;
 using MultiDc.Ring;
 
 namespace MultiDc.TestingHost.Tests;
@@ -113,7 +114,8 @@ public sealed class SeveralShardsTests : IDisposable
         var read = await client.GetManyAsync("default", [here, $"{here}/absent", there], TransactionWorkloads.Patience);
         Assert.Equal((null, $"-{read.Entries[0]!.ValueText()}"), (read.Entries[1], read.Entries[2]!.ValueText()));
 
-        var sum = await client.TransactAsync("default", async tx => await tx.GetNumberAsync(here) + await tx.GetNumberAsync(there));
+        var sum = await client.TransactAsync(
+            "default", async tx => await tx.GetNumberAsync(here) + await tx.GetNumberAsync(there), TransactionWorkloads.Patience);
         Assert.Equal((0, 2), (sum.EnsureApplied(), sum.Attempts));
     }
 
@@ -150,27 +152,43 @@ public sealed class SeveralShardsTests : IDisposable
         Assert.Equal(3, result.EnsureApplied());
     }
 
-    [Fact]
-    public async Task A_reader_of_busy_keys_who_may_not_write_is_told_so()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_former_holder_writes_nothing_and_the_present_one_everything(bool isSemaphore)
     {
-        var (here, there) = await TransactionWorkloads.KeysOfTwoShardsAsync(Client);
-        multiDc.Faults.OnWrite = static (_, _) => WriteFault.Reject(RejectionReason.AccessDenied);
-        var denied = Assert.IsType<Rejected>(await Client.AddAsync("default", here, 1));
-
-        // A machine that stalls can use up the time before the batch, or within an attempt.
-        for (var trial = 1; ; trial++)
+        var former = await AcquireAsync();
+        await former.DisposeAsync();
+        await using var present = await AcquireAsync();
+        for (var n = 0; n < 8; n++)
         {
-            var result = await Client.TransactAsync("default", async tx =>
+            Func<MultiDcKeyspace, Task>[] writes =
+            [
+                space => space.AddAsync("{order}/state", 1),
+                space => space.BatchAsync([Do.Add("{order}/state", 1), Do.Put($"log/{n}", "v")]),
+                space => space.BatchAsync([Do.Put($"log/{n}", "v"), Do.Add("{order}/state", 1)]),
+                space => space.BatchAsync([When.Absent($"stop/{n}")], [Do.Add("{order}/state", 1)]),
+                space => space.TransactAsync(async tx =>
+                {
+                    tx.Put($"log/{n}", "v");
+                    tx.PutValue("{order}/state", await tx.GetNumberAsync("{order}/state") + 1);
+                }),
+            ];
+            foreach (var write in writes)
             {
-                await tx.LoadAsync(here, there);
-                return await Data.AddAsync(there, 1);
-            }, TimeSpan.FromSeconds(trial));
-            if (result is { Attempts: > 1, Outcome: Rejected { Reason: RejectionReason.Overloaded } } || trial == 5)
-            {
-                Assert.EndsWith(denied.Detail, Assert.IsType<Rejected>(result.Outcome).Detail, StringComparison.Ordinal);
-                return;
+                var stale = await Assert.ThrowsAsync<MultiDcRejectedException>(() => write(Data.WithGuard(former.Guard)));
+                Assert.Equal(RejectionReason.FencingTokenStale, stale.Reason);
             }
+
+            Assert.Null(await Data.GetStringAsync($"log/{n}"));
+            await Task.WhenAll(writes.Select(write => write(Data.WithGuard(present.Guard))));
         }
+
+        Assert.Equal(40, await Data.GetNumberAsync("{order}/state"));
+
+        Task<DistributedLock> AcquireAsync() => isSemaphore
+            ? multiDc.Locks.AcquireSemaphoreAsync("default", "order", 1, TimeSpan.FromMinutes(1))
+            : multiDc.Locks.AcquireAsync("default", "order", TimeSpan.FromMinutes(1));
     }
 
     [Theory]

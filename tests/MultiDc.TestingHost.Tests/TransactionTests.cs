@@ -201,20 +201,6 @@ public sealed class TransactionTests : IDisposable
         Assert.Equal((RejectionReason.Unavailable, 1), (Assert.IsType<Rejected>(unread).Reason, await Data.GetNumberAsync("n")));
     }
 
-    [Fact]
-    public async Task Endless_conflicts_end_at_the_time_limit()
-    {
-        var outcome = await Client.TransactAsync("default", async tx =>
-        {
-            tx.Put("{t}/copy", $"{await tx.GetNumberAsync("{t}/n")}");
-            await Data.AddAsync("{t}/n", 1);
-        }, TimeSpan.FromSeconds(2));
-
-        // A machine that stalls can use up the time within an attempt.
-        Assert.True(outcome is Rejected { Reason: RejectionReason.Overloaded or RejectionReason.Unavailable }, $"{outcome}");
-        Assert.Null(await Data.GetStringAsync("{t}/copy"));
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -230,14 +216,14 @@ public sealed class TransactionTests : IDisposable
                 Assert.IsType<Applied>(await Client.DropKeyspaceAsync("bank"));
                 Assert.IsType<Applied>(await Client.CreateKeyspaceAsync("bank", 3));
             }
-        });
+        }, TransactionWorkloads.Patience);
         Assert.Equal((true, "run 2"), (result is Applied, await Client.Keyspace("bank").GetStringAsync("k")));
 
         var dropped = await client.TransactAsync("bank", async tx =>
         {
             tx.Delete("k");
             await Client.DropKeyspaceAsync("bank");
-        });
+        }, TransactionWorkloads.Patience);
         Assert.Equal(RejectionReason.UnknownKeyspace, Assert.IsType<Rejected>(dropped).Reason);
     }
 

@@ -41,8 +41,8 @@ public sealed record Rejected(
     public Revision? Revision { get; init; }
 
     /// <summary>
-    /// With <see cref="RejectionReason.Overloaded"/>: wait this long, or a little longer, before you try again. An immediate retry only
-    /// adds to the load. Null if not known.
+    /// With <see cref="RejectionReason.Overloaded"/>, or too many open transactions: wait this long, or a little longer, before you try
+    /// again. An immediate retry only adds to the load. Null if not known.
     /// </summary>
     [Id(4)]
     public TimeSpan? RetryAfter { get; init; }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Text;
-using MultiDc.Ring;
 
 namespace MultiDc.Client.Locks;
 
@@ -36,11 +35,4 @@ internal sealed record Contest(string Keyspace, string Name, ImmutableArray<Plac
 
     /// <summary>The number of places, as the capacity key contains it.</summary>
     public string Capacity => Places.Length.ToString(System.Globalization.CultureInfo.InvariantCulture);
-
-    /// <summary>Creates a key for a name. It is in the shard of the name's tag, or of the whole name if that has no tag.</summary>
-    public static string KeyOf(string prefix, string name)
-    {
-        var bytes = UnicodeText.ToBytes(name);
-        return HashRange.PartitionOf(bytes).Length < bytes.Length ? $"{prefix}/{name}" : $"{prefix}/{{{name}}}";
-    }
 }

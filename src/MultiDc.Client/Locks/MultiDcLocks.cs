@@ -59,13 +59,13 @@ public sealed class MultiDcLocks : IDisposable
     }
 
     /// <summary>Returns the key of a lock. It exists while the lock is held.</summary>
-    public static string KeyOf(string name) => Contest.KeyOf("multidc.lock", name);
+    public static string KeyOf(string name) => LockKeys.OfLock(name);
 
     /// <summary>
     /// Returns the key that contains the number of places of a semaphore, in decimal. The key of a place is this key followed by <c>/</c>
     /// and the number of the place, from 0.
     /// </summary>
-    public static string SemaphoreKeyOf(string name) => Contest.KeyOf("multidc.semaphore", name);
+    public static string SemaphoreKeyOf(string name) => LockKeys.OfSemaphore(name);
 
     /// <summary>Returns the same locks for callers who need no guards. They end when this object is disposed of.</summary>
     /// <param name="options">The keyspace and the time to live. Null: the defaults.</param>

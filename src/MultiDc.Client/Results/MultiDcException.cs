@@ -25,7 +25,8 @@ public sealed class MultiDcRejectedException(RejectionReason reason, string mess
 
     /// <summary>True if the same call may succeed later, although neither the program nor its rights or data have changed.</summary>
     public bool IsTransient => Reason is RejectionReason.NotLeader or RejectionReason.Overloaded or RejectionReason.NotReady
-        or RejectionReason.Unavailable or RejectionReason.TooStale or RejectionReason.StoreFull;
+        or RejectionReason.Unavailable or RejectionReason.TooStale or RejectionReason.StoreFull
+        || (Reason == RejectionReason.LimitReached && RetryAfter is not null);
 }
 
 /// <summary>The write may have happened, may still happen, or may never happen. See <see cref="Unknown"/>.</summary>

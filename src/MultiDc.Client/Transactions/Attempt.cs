@@ -6,7 +6,7 @@ namespace MultiDc.Client.Transactions;
 /// <summary>The requests of one run of a transaction's function. An outcome of null is a conflict: nothing has happened.</summary>
 internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, Deadline deadline, CancellationToken cancellationToken)
 {
-    private static readonly Rejected TooLate = new(RejectionReason.Unavailable, "the time limit of the transaction has passed");
+    public static readonly Rejected TooLate = new(RejectionReason.Unavailable, "the time limit of the transaction has passed");
 
     // The reads of one batch. They are of one moment.
     private KeyRead[] held = [];
@@ -57,7 +57,7 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
         var batch = BatchOperation.Of(reads.Select(static read => read.Condition), writes);
         if (Guard is not null)
         {
-            // A shard checks the guard, and each shard knows only the tokens that it has seen. It is that of the first written key.
+            // A coordinator of 0.3.0 checks the guard in one shard only. Without a lock's tag, that is the first written key's.
             batch = batch with { Guard = Guard, Key = writes[0].Key };
         }
 

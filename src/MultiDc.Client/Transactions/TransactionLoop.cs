@@ -26,6 +26,7 @@ internal static class TransactionLoop
         // A run that only reads would starve while its keys never rest. So the next run gets these keys from a batch.
         KeyRead[] restless = [];
         string? whyNoBatch = null;
+        var conflicts = 0;
         for (var attempts = 1; ; attempts++)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -51,11 +52,19 @@ internal static class TransactionLoop
                 continue;
             }
 
+            // The conflicts have used up the time, wherever in the last attempt it ends.
+            if (conflicts > 0 && outcome is Rejected { Reason: RejectionReason.Unavailable } last && deadline.Remaining == TimeSpan.Zero)
+            {
+                var busy = AfterConflicts(conflicts, whyNoBatch);
+                outcome = last == Attempt.TooLate ? busy : last with { Detail = $"{last.Detail}. Before that, {busy.Detail}" };
+            }
+
             if (outcome is not null)
             {
                 return new(name, outcome, outcome is Applied ? value : default, attempts);
             }
 
+            conflicts++;
             restless = whyNoBatch is null && keyspace.HasTransactions ? onlyRead : [];
 
             // Rivals need about as long as this attempt did. And a batch that is sent in the last moment would end as Unknown.
@@ -64,11 +73,7 @@ internal static class TransactionLoop
             var pause = TimeSpan.FromTicks(restless.Length > 0 && attempts == 1 ? 0 : Random.Shared.NextInt64(longest));
             if (deadline.Remaining <= pause + (2 * took))
             {
-                var detail = $"others changed its keys during each of {attempts} attempts, and the time limit allows no more. "
-                    + (whyNoBatch is null
-                        ? "Read fewer keys, or add to counters without reading them"
-                        : $"A batch of gets can read busy keys, but it failed: {whyNoBatch}");
-                return new(name, new Rejected(RejectionReason.Overloaded, detail) { RetryAfter = pause }, default, attempts);
+                return new(name, AfterConflicts(conflicts, whyNoBatch) with { RetryAfter = pause }, default, attempts);
             }
 
             await Task.Delay(pause, shards.Time, cancellationToken).ConfigureAwait(true);
@@ -83,6 +88,15 @@ internal static class TransactionLoop
     {
         var doublings = Math.Max(0, MaxDoublings - Math.Abs(conflicts - MaxDoublings));
         return TimeSpan.FromTicks(Math.Min(MaxPause.Ticks, Math.Max(MinPause.Ticks, attempt.Ticks) << doublings));
+    }
+
+    private static Rejected AfterConflicts(int conflicts, string? whyNoBatch)
+    {
+        var detail = $"others changed its keys during {conflicts} of its attempts, and the time limit allows no more. "
+            + (whyNoBatch is null
+                ? "Read fewer keys, or add to counters without reading them"
+                : $"A batch of gets can read busy keys, but it failed: {whyNoBatch}");
+        return new(RejectionReason.Overloaded, detail) { RetryAfter = MinPause };
     }
 
     private static async Task<(WriteResult? Outcome, T? Value, KeyRead[] OnlyRead)> RunOnceAsync<T>(

@@ -22,7 +22,11 @@ internal sealed partial class ShardRequest(
     // most 250 ms after their limit. The other 100 ms are a reserve for busy machines.
     private static readonly TimeSpan ReplyAllowance = TimeSpan.FromMilliseconds(150);
 
+    // Orleans ends a client's call after 10 s.
+    private static readonly TimeSpan CoordinationTimeout = TimeSpan.FromSeconds(8);
+
     private readonly long startedAt = time.GetTimestamp();
+    private TimeSpan usualTimeout;
     private bool hasReopened;
     private bool isAside;
     private bool hasFollowedSuccessor;
@@ -64,6 +68,9 @@ internal sealed partial class ShardRequest(
     /// <summary>The remaining time. If the time limit is infinite, the longest time that timers accept.</summary>
     public TimeSpan Remaining => WaitTime.Finite(WaitTime.Left(timeout, time.GetElapsedTime(startedAt)));
 
+    /// <summary>True if the remaining time is less than the last replica may take for a put.</summary>
+    public bool IsShortOfTime => Remaining < usualTimeout;
+
     /// <summary>Waits until it is this request's turn, see <see cref="ShardAdmission.EnterOrRefuseAsync"/>.</summary>
     public ValueTask<TimeSpan?> EnterOrRefuseAsync()
     {
@@ -86,9 +93,12 @@ internal sealed partial class ShardRequest(
 
     /// <summary>Sends the request to the current replica, once.</summary>
     /// <param name="send">Makes the call.</param>
+    /// <param name="isCoordinated">
+    /// True for a batch over several shards. It takes three round trips, and a repetition begins from nothing. So it gets more time.
+    /// </param>
     /// <exception cref="OperationCanceledException">The caller has cancelled the request.</exception>
     /// <exception cref="ObjectDisposedException">The router has ended.</exception>
-    public async Task<Attempt<TReply>> SendAsync<TReply>(Func<ReplicaCall, Task<TReply>> send)
+    public async Task<Attempt<TReply>> SendAsync<TReply>(Func<ReplicaCall, Task<TReply>> send, bool isCoordinated = false)
         where TReply : class
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -101,18 +111,20 @@ internal sealed partial class ShardRequest(
         }
 
         grain = Through?.Invoke(grain) ?? grain;
-        var attemptTimeout = options.AttemptTimeout + (2 * link.RoundTripTime.GetValueOrDefault());
+        var roundTrip = link.RoundTripTime.GetValueOrDefault();
+        usualTimeout = options.AttemptTimeout + (2 * roundTrip);
+        var attemptTimeout = isCoordinated && usualTimeout < CoordinationTimeout ? CoordinationTimeout : usualTimeout;
         var patience = Remaining < attemptTimeout ? Remaining : attemptTimeout;
         var lost = link.Lost;
         var sentAt = time.GetTimestamp();
         try
         {
             var call = send(new(grain, batcher, patience, Through is null ? link : null, lost) { IsAlone = IsAlone });
-            var (left, late) = (patience + ReplyAllowance, attemptTimeout - (0.75 * options.AttemptTimeout));
+            var (left, late) = (patience + ReplyAllowance, usualTimeout - (0.75 * options.AttemptTimeout));
             if (Inquiries is not null && late < patience)
             {
                 await ((Task)call).WaitAsync(late, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (!call.IsCompleted && await FindSuccessorAsync(Inquiries, call, sentAt, patience).ConfigureAwait(false) is { } next)
+                if (!call.IsCompleted && await WatchLeaderAsync(Inquiries, call, sentAt, patience).ConfigureAwait(false) is { } next)
                 {
                     successor = next;
                     return new(null, $"the replica in {replica} did not answer before {next} led", MayHaveArrived: true);
@@ -124,11 +136,13 @@ internal sealed partial class ShardRequest(
             var reply = await call.WaitAsync(left, time, cancellationToken).ConfigureAwait(false);
             if (MustWait(reply))
             {
-                isAside = isAside || Admission?.TryStepAside(IsWrite) == true;
+                StepAside();
             }
             else if (!isAside)
             {
-                Admission?.Answered(time.GetElapsedTime(sentAt), prompt: attemptTimeout / 4);
+                // Distance is no overload. Most answers are early, and need no look at the followers.
+                var (took, prompt) = (time.GetElapsedTime(sentAt), (options.AttemptTimeout / 4) + roundTrip);
+                Admission?.Answered(took, took <= prompt ? prompt : prompt + ((isCoordinated ? 3 : 1) * CommitRoundTrip(roundTrip)));
             }
 
             return new(reply, "", MayHaveArrived: true);
@@ -160,6 +174,38 @@ internal sealed partial class ShardRequest(
         ReadManyReply many => Array.Exists(many.Results, MustWait),
         _ => false,
     };
+
+    private void StepAside() => isAside = isAside || Admission?.TryStepAside(IsWrite) == true;
+
+    // An estimate. A leader next to this process has far followers.
+    private TimeSpan CommitRoundTrip(TimeSpan toLeader) =>
+        search.Other is { } other && links.TryGetLink(other.Datacenter, out var link) && link.RoundTripTime is { } far && far > toLeader
+            ? far
+            : toLeader;
+
+    // After each usual time limit, a longer call does what a repeated one would: it frees its place, and looks for the leader anew.
+    private async Task<ReplicaPlace?> WatchLeaderAsync(LeaderInquiries inquiries, Task call, long sentAt, TimeSpan patience)
+    {
+        for (var end = usualTimeout; end < patience; end += usualTimeout)
+        {
+            if (await FindSuccessorAsync(inquiries, call, sentAt, end).ConfigureAwait(false) is { } next)
+            {
+                return next;
+            }
+
+            await call.WaitAsync(WaitTime.Left(end, time.GetElapsedTime(sentAt)), time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (call.IsCompleted || cancellationToken.IsCancellationRequested)
+            {
+                return null;
+            }
+
+            StepAside();
+            hasFollowedSuccessor = false;
+        }
+
+        return await FindSuccessorAsync(inquiries, call, sentAt, patience).ConfigureAwait(false);
+    }
 
     // The call goes on meanwhile, because a leader that is only slow still answers it. Null if it has ended, or its time has passed.
     private async Task<ReplicaPlace?> FindSuccessorAsync(LeaderInquiries inquiries, Task call, long sentAt, TimeSpan patience)

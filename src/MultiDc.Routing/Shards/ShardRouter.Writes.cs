@@ -28,7 +28,7 @@ public sealed partial class ShardRouter
         hasPriority |= operation is KeepAliveOperation;
         using var span = RequestSpans.Begin("write", shard);
         var request = NewRequest(shard, replicas, timeout, cancellationToken, isWrite: true, hasPriority);
-        request.IsAlone = operation is BatchOperation { SpansShards: true };
+        var isCoordinated = request.IsAlone = operation is BatchOperation { SpansShards: true };
 
         // If this returns a time, the request is refused, and may be tried again after that time.
         if (await request.EnterOrRefuseAsync().ConfigureAwait(false) is { } retryAfter)
@@ -62,7 +62,7 @@ public sealed partial class ShardRouter
                     SessionProof = session.Proof,
                     HasPriority = hasPriority,
                     TraceParent = RequestSpans.ParentOf(span),
-                })).ConfigureAwait(false);
+                }), isCoordinated).ConfigureAwait(false);
                 var outcome = attempt.Reply ?? attempt.WriteResultWithoutReply;
                 mayHaveHappened |= outcome is Unknown;
                 var rejection = outcome as Rejected;
@@ -76,8 +76,9 @@ public sealed partial class ShardRouter
                     continue;
                 }
 
+                // A batch that is repeated in the last moment would end as Unknown.
                 var action = AttemptDecision.Decide(outcome, mayHaveHappened);
-                if (action == AttemptAction.Return)
+                if (action == AttemptAction.Return || (isCoordinated && rejection is { MustWait: true } && request.IsShortOfTime))
                 {
                     request.Served();
                     return span.Tell(AttemptDecision.Conclude(outcome, mayHaveHappened));

@@ -39,7 +39,7 @@ internal sealed partial class KeyValueStateMachine
         }
         else if (seen is null && guardCount >= Guard.MaxGuardsOfShard)
         {
-            return SessionOutcome.LimitReached;
+            return Meet(SessionOutcome.LimitReached, LimitTexts.Guards);
         }
         else if (seen is null || guard.Token > seen.Value.Token)
         {
@@ -58,7 +58,7 @@ internal sealed partial class KeyValueStateMachine
         {
             if (guardCount + newGuards >= Guard.MaxGuardsOfShard)
             {
-                return SessionOutcome.LimitReached;
+                return Meet(SessionOutcome.LimitReached, LimitTexts.Guards);
             }
 
             newGuards++;

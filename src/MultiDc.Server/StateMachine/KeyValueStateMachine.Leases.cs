@@ -58,7 +58,7 @@ internal sealed partial class KeyValueStateMachine
         var free = LeaseLimits.MaxLeasesOfShard - leaseCount;
         if (free <= (grant.Owner is { IsLimited: true } owner ? leasesOfOwner.GetValueOrDefault(owner.Name) : 0))
         {
-            return SessionOutcome.LimitReached;
+            return Meet(SessionOutcome.LimitReached, free <= 0 ? LimitTexts.Leases : LimitTexts.LeasesOfUser);
         }
 
         CountLease(grant.Owner?.Name, 1);
@@ -157,7 +157,7 @@ internal sealed partial class KeyValueStateMachine
 
             if (next.Keys >= LeaseLimits.MaxKeysOfLease)
             {
-                return SessionOutcome.LimitReached;
+                return Meet(SessionOutcome.LimitReached, LimitTexts.KeysOfLease);
             }
 
             changes[StateRows.BoundKey(to, key.Span)] = StateRows.Bound;

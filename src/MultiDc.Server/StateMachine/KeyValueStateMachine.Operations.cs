@@ -94,7 +94,7 @@ internal sealed partial class KeyValueStateMachine
             if (answerBytes.Length > BatchOperation.MaxResultBytes)
             {
                 written.Clear();
-                return SessionOutcome.OutOfRange;
+                return Meet(SessionOutcome.OutOfRange, LimitTexts.Results);
             }
 
             if (isTrial)
@@ -167,7 +167,7 @@ internal sealed partial class KeyValueStateMachine
                 var sum = unchecked(addend + add.Delta);
                 if (((addend ^ sum) & (add.Delta ^ sum)) < 0)
                 {
-                    return (SessionOutcome.OutOfRange, NoResult);
+                    return (Meet(SessionOutcome.OutOfRange, LimitTexts.Sum), NoResult);
                 }
 
                 return (await WriteAsync(index, operation.Key, row, before, TextOf(sum), present?.Lease ?? default, changes), new(Number: sum));
@@ -186,7 +186,7 @@ internal sealed partial class KeyValueStateMachine
                 var length = (present?.Value.Length ?? 0) + append.Value.Length;
                 if (length > KeyLimits.MaxValueBytes)
                 {
-                    return (SessionOutcome.OutOfRange, NoResult);
+                    return (Meet(SessionOutcome.OutOfRange, LimitTexts.Value), NoResult);
                 }
 
                 var whole = present is null ? append.Value : (byte[])[.. present.Value.Span, .. append.Value.Span];

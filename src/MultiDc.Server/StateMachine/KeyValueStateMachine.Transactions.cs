@@ -12,6 +12,9 @@ internal sealed partial class KeyValueStateMachine
     /// <summary>The result of a write that has to wait. It has changed nothing, and has not used up its sequence.</summary>
     public static readonly Rejected Held = new(RejectionReason.Overloaded, "a transaction holds one of the keys") { MustWait = true };
 
+    /// <summary>When to try again after other transactions were in the way.</summary>
+    public static readonly TimeSpan TransactionsEndAfter = TimeSpan.FromMilliseconds(100);
+
     private bool isMarked;
 
     // True if FirstDeadline may leave out keys that are held.
@@ -112,7 +115,7 @@ internal sealed partial class KeyValueStateMachine
 
         if (!Open.TryAdd(intent))
         {
-            return SessionOutcome.TooManyTransactions;
+            return Meet(SessionOutcome.TooManyTransactions, Open.HasRoomForIntent ? LimitTexts.HeldKeys : LimitTexts.Intents);
         }
 
         changed[StateRows.IntentKey(prepare.Attempt)] = StateRows.EncodeIntent(index, prepare.Part);
@@ -145,7 +148,7 @@ internal sealed partial class KeyValueStateMachine
 
         if (decide.Vote == SessionOutcome.Applied && !Open.HasRoomForDecision)
         {
-            return SessionOutcome.TooManyTransactions;
+            return Meet(SessionOutcome.TooManyTransactions, LimitTexts.Decisions);
         }
 
         var verdict = await ApplyBatchAsync(index, decide.Part, isTrial: decide.Vote != SessionOutcome.Applied, decide.Carried);

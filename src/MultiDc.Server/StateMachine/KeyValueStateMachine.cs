@@ -29,6 +29,12 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
     // The rows of "changed" in the form that the store takes.
     private readonly StateBatch rows = new();
 
+    // The limit that each session's last write has met, if any. It only words the result, so it is not stored.
+    private readonly Dictionary<SessionId, string> limitsMet = [];
+
+    // The same for the write that is being applied.
+    private string? limitMet;
+
     /// <summary>Reads the sessions from the state, after it was opened or replaced by a snapshot.</summary>
     public async ValueTask LoadAsync()
     {
@@ -48,6 +54,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         }
 
         sessions.Load(known);
+        limitsMet.Clear();
         await LoadGuardsAsync(view);
         await LoadLeasesAsync(view);
         await LoadTransactionsAsync(view);
@@ -133,19 +140,26 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
                     var (outcome, answer, answerBytes) = await ApplyAsync(index, write.Operation);
                     record = new(write.Sequence, index, outcome, new(index.Value));
                     Remember(write.Session, record, answerBytes);
-                    return new(ResultOf(record, answer));
+                    return new(ResultOf(write.Session, record, answer));
                 }
 
-                return new(ResultOf(record, await AnswerOfAsync(write.Session)));
+                return new(ResultOf(write.Session, record, await AnswerOfAsync(write.Session)));
 
             default:
                 throw new System.Diagnostics.UnreachableException();
         }
     }
 
-    private static WriteResult ResultOf(SessionRecord record, WriteAnswer? answer) => OutcomeOf(record, answer) switch
+    private SessionOutcome Meet(SessionOutcome outcome, string limit)
     {
-        Rejected rejected when record.Outcome != SessionOutcome.None => rejected with { Revision = record.OutcomeRevision },
+        limitMet = limit;
+        return outcome;
+    }
+
+    private WriteResult ResultOf(SessionId session, SessionRecord record, WriteAnswer? answer) => OutcomeOf(record, answer) switch
+    {
+        Rejected rejected when record.Outcome != SessionOutcome.None =>
+            rejected with { Revision = record.OutcomeRevision, Detail = limitsMet.GetValueOrDefault(session, rejected.Detail) },
         var result => result,
     };
 
@@ -155,23 +169,13 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         SessionOutcome.PreconditionFailed => new Rejected(RejectionReason.PreconditionFailed, "the key does not have the expected value"),
         SessionOutcome.WrongShard => new Rejected(RejectionReason.WrongShard, "the key is not in this shard's range"),
         SessionOutcome.NotAnInteger => new Rejected(RejectionReason.NotAnInteger, "the value is not a 64-bit integer in decimal text"),
-        SessionOutcome.OutOfRange => new Rejected(
-            RejectionReason.OutOfRange,
-            $"the result does not fit into 64 bits, or the value would have more than {KeyLimits.MaxValueBytes} bytes, "
-            + $"or the batch's results more than {BatchOperation.MaxResultBytes}"),
+        SessionOutcome.OutOfRange => new Rejected(RejectionReason.OutOfRange, LimitTexts.AnySize),
         SessionOutcome.FencingTokenStale => new Rejected(
             RejectionReason.FencingTokenStale, "the guard's token is stale: the shard has seen a greater one"),
-        SessionOutcome.LimitReached => new Rejected(
-            RejectionReason.LimitReached,
-            $"the shard has its maximum number of guards ({Guard.MaxGuardsOfShard}) or leases ({LeaseLimits.MaxLeasesOfShard}), "
-                + $"or the lease has its maximum number of keys ({LeaseLimits.MaxKeysOfLease}). "
-                + "A user with rights on prefixes gets half of the leases that others leave"),
+        SessionOutcome.LimitReached => new Rejected(RejectionReason.LimitReached, LimitTexts.AnyCount),
         SessionOutcome.LeaseNotFound => new Rejected(RejectionReason.LeaseNotFound, "the lease does not exist, or has expired"),
-        SessionOutcome.TooManyTransactions => new Rejected(
-            RejectionReason.LimitReached,
-            $"a shard has its maximum of open transactions: {TransactionLimits.MaxOpenOfShard}, or as many as hold "
-                + $"{TransactionLimits.MaxHeldKeyBytesOfShard} bytes of keys or fill its silo's memory for them, "
-                + $"or {TransactionLimits.MaxUnfinishedOfShard} that other shards have not finished. Try again later"),
+        SessionOutcome.TooManyTransactions =>
+            new Rejected(RejectionReason.LimitReached, "a shard has too many open transactions") { RetryAfter = TransactionsEndAfter },
 
         // Writes are numbered from 1. If a faulty client sends number 0, the entry is in the log all the same. So every replica must give
         // it a result, and must not fail.
@@ -189,8 +193,15 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
     private void Remember(SessionId session, SessionRecord record, ReadOnlyMemory<byte> answer = default)
     {
         changed[StateRows.SessionKey(session)] = StateRows.Encode(record, answer.Span);
+        limitsMet.Remove(session);
+        if (limitMet is not null)
+        {
+            (limitsMet[session], limitMet) = (limitMet, null);
+        }
+
         if (sessions.Set(session, record) is { } forgotten)
         {
+            limitsMet.Remove(forgotten);
             changed[StateRows.SessionKey(forgotten)] = null;
         }
     }

@@ -18,6 +18,8 @@ internal sealed class OpenTransactions
 
     public bool IsEmpty => intentCount == 0 && decisionCount == 0;
 
+    public bool HasRoomForIntent => intentCount < TransactionLimits.MaxOpenOfShard;
+
     public bool HasRoomForDecision => decisionCount < TransactionLimits.MaxUnfinishedOfShard;
 
     public (Intent[] Intents, Decision[] Decisions) List()
@@ -88,7 +90,7 @@ internal sealed class OpenTransactions
     {
         lock (access)
         {
-            if (intents.Count >= TransactionLimits.MaxOpenOfShard || keyBytes + intent.KeyBytes > TransactionLimits.MaxHeldKeyBytesOfShard)
+            if (!HasRoomForIntent || keyBytes + intent.KeyBytes > TransactionLimits.MaxHeldKeyBytesOfShard)
             {
                 return false;
             }

@@ -11,23 +11,84 @@ namespace MultiDc.Server.Transactions;
 internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, KeyReservations reservations)
 {
     private const int MaxDoublings = 6;
-    private const string KeysHeld = "other transactions held its keys";
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan NarrowReservesAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PriorityLasts = KeyReservations.Longest;
     private static readonly Rejected NotLeading = new(RejectionReason.NotLeader, "this replica does not lead");
 
     private readonly ConcurrentDictionary<AttemptId, byte> preparing = new(concurrencyLevel: 1, capacity: 0);
+    private readonly ConcurrentDictionary<SessionId, BatchProgress> postponed = new(concurrencyLevel: 1, capacity: 0);
+    private readonly BatchQueue queue = new();
     private ulong lastNumber;
+    private long lastArrival;
 
     /// <summary>
     /// True if the attempt's entry may still be handed to the pump. Otherwise it precedes all that is handed in from now on.
     /// </summary>
     public bool IsPreparing(AttemptId attempt) => preparing.ContainsKey(attempt);
 
-    /// <summary>Makes attempts until one decides, or the time is up.</summary>
+    /// <summary>Waits for the batch's turn. Then makes attempts until one decides, or the time is up.</summary>
     public async Task<WriteResult> CommitAsync(WriteCommand command, TransactionPlan plan, TimeLimit limit, WriteTrace? trace)
     {
-        var (pump, obstacle) = (setup.Pump, KeysHeld);
-        var begunAtTicks = setup.Time.GetUtcNow().UtcTicks;
+        var progress = postponed.TryRemove(command.Session, out var earlier) && earlier.Sequence == command.Sequence
+            ? earlier
+            : new(command.Sequence, Interlocked.Increment(ref lastArrival));
+        var turn = queue.Join(progress.Number, plan.BlindWrites);
+        try
+        {
+            if (!turn.Task.IsCompleted)
+            {
+                setup.OnWait?.Invoke(WaitingRequest.Batch);
+                progress.NoteHeldKeys();
+            }
+
+            // Only half of the time. Otherwise a long queue would give each turn to a batch that has no time left to use it.
+            if (await limit.WaitAsync(turn.Task, limit.Left / 2)
+                && await RepeatAsync(command, plan, progress, turn, limit, trace) is { } result)
+            {
+                return result;
+            }
+        }
+        finally
+        {
+            _ = LeaveAfterAsync(progress.Finished, turn);
+        }
+
+        // Not every client comes back.
+        if (postponed.Count >= KeyValueStateMachine.MaxSessions)
+        {
+            postponed.Clear();
+        }
+
+        postponed[command.Session] = progress;
+        return progress.Refuse();
+    }
+
+    /// <summary>Refuses the batch for good, without asking another shard.</summary>
+    public async Task<WriteResult> RefuseAsync(WriteCommand command, TransactionPlan plan, TimeLimit limit, string detail)
+    {
+        var refusal = plan.Refuse(NextAttempt(setup.Pump.Status.Term), SessionOutcome.TooManyTransactions);
+        return await AwaitAsync(Propose(command, refusal, limit, trace: null), limit) switch
+        {
+            Rejected { MustWait: true } => NotLeading,
+            Rejected { Reason: RejectionReason.LimitReached, RetryAfter: not null } full => full with { Detail = detail },
+            var result => plan.ResultOf(result),
+        };
+    }
+
+    // The next batch would meet the intents.
+    private async Task LeaveAfterAsync(Task finished, BatchQueue.Turn turn)
+    {
+        await finished;
+        queue.Leave(turn);
+    }
+
+    // Null if the time is up.
+    private async Task<WriteResult?> RepeatAsync(
+        WriteCommand command, TransactionPlan plan, BatchProgress progress, BatchQueue.Turn turn, TimeLimit limit, WriteTrace? trace)
+    {
+        var (pump, time) = (setup.Pump, setup.Time);
+        var (startedAt, begunAtTicks, priority) = (time.GetTimestamp(), time.GetUtcNow().UtcTicks, new TimeLimit(time, PriorityLasts));
         for (var attempts = 0; limit.LeftToWait > TimeSpan.Zero; attempts++)
         {
             // Read role and term together. With another leader's term, our attempt could get the name of one of its attempts.
@@ -38,13 +99,21 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Key
 
             if (pump.Pause.Left is { Ticks: > 0 } paused)
             {
-                obstacle = "a backup has paused writes";
+                progress.NotePause();
                 await limit.WaitAsync(pump.Pause.Ended, paused < limit.LeftToWait ? paused : limit.LeftToWait);
                 continue;
             }
 
-            // Reservations end with the request. So those who have given way are older than its repetition.
-            var reservesFor = attempts > 0 && plan.IsWide ? limit.LeftToWait : TimeSpan.Zero;
+            // A batch that is stuck at one key must not keep others from the rest. So from time to time it becomes the youngest.
+            if (priority.Left == TimeSpan.Zero)
+            {
+                (begunAtTicks, priority) = (time.GetUtcNow().UtcTicks, new(time, PriorityLasts));
+                queue.Leave(turn);
+            }
+
+            var mayWait = priority.Left < limit.LeftToWait ? priority.Left : limit.LeftToWait;
+            var mayStarve = attempts > 0 && (plan.IsWide || time.GetElapsedTime(startedAt) >= NarrowReservesAfter);
+            var reservesFor = mayStarve && plan.MayReserve ? mayWait : TimeSpan.Zero;
             var holders = pump.Open.FindHolders(KeyUse.Of(plan.Own));
             if (reservesFor > TimeSpan.Zero)
             {
@@ -57,48 +126,41 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Key
 
             if (holders is [var holder, ..])
             {
-                await limit.WaitAsync(holder.Ended, limit.LeftToWait);
+                progress.NoteHeldKeys();
+                await limit.WaitAsync(holder.Ended, mayWait);
                 continue;
             }
 
-            var prepare = new PrepareOperation(NextAttempt(term), plan.Own) { BegunAtTicks = begunAtTicks, ReservesFor = reservesFor };
-            var (result, votes) = await AttemptAsync(prepare, command, plan, limit, trace);
+            var (result, votes) = await AttemptAsync((begunAtTicks, reservesFor), NextAttempt(term), command, plan, progress, limit, trace);
             Count(result);
             if (result is not null)
             {
                 reservations.End(begunAtTicks);
-                return plan.ResultOf(result);
+                return plan.ResultOf(result, votes);
             }
 
-            obstacle = DescribeObstacle(plan, votes);
             var pause = FirstPause * (1 + (setup.Jitter() * (1 << Math.Min(attempts, MaxDoublings))));
             await Task.Delay(pause < limit.LeftToWait ? pause : limit.LeftToWait, setup.Time);
         }
 
-        return new Rejected(RejectionReason.Overloaded, $"the batch was not committed in time: {obstacle}") { MustWait = true };
+        return null;
     }
 
-    /// <summary>Refuses the batch for good, without asking another shard.</summary>
-    public async Task<WriteResult> RefuseAsync(WriteCommand command, TransactionPlan plan, TimeLimit limit)
-    {
-        var refusal = plan.Refuse(NextAttempt(setup.Pump.Status.Term), SessionOutcome.TooManyTransactions);
-        var result = await AwaitAsync(Propose(command, refusal, limit, trace: null), limit);
-        return result is Rejected { MustWait: true } ? NotLeading : plan.ResultOf(result);
-    }
-
-    // Each participant gets the prepare with its own part. The result is null if nothing was decided.
+    // The result is null if nothing was decided.
     private async Task<(WriteResult? Result, WriteResult[] Votes)> AttemptAsync(
-        PrepareOperation prepare, WriteCommand command, TransactionPlan plan, TimeLimit limit, WriteTrace? trace)
+        (long BegunAtTicks, TimeSpan Length) reservation, AttemptId attempt, WriteCommand command, TransactionPlan plan,
+        BatchProgress progress, TimeLimit limit, WriteTrace? trace)
     {
-        var attempt = prepare.Attempt;
         WriteResult[] votes;
         Task<ApplyResult>? deciding;
         preparing[attempt] = 0;
         try
         {
             var patience = limit.LeftToWait;
-            votes = await Resolver.AllAsync(
-                plan.Participants.Select(shard => setup.Calls.WriteAsync(shard, prepare with { Part = plan.PartOf(shard) }, patience)));
+            votes = await Resolver.AllAsync(plan.Participants.Select(shard => setup.Calls.WriteAsync(
+                shard, plan.PrepareOf(attempt, shard) with { BegunAtTicks = reservation.BegunAtTicks, ReservesFor = reservation.Length },
+                patience)));
+            progress.NoteVotes(plan.Participants.Zip(votes), patience);
             deciding = plan.Decide(attempt, votes) is { } decide ? Propose(command, decide, limit, trace) : null;
         }
         finally
@@ -116,7 +178,7 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Key
         // Only the decision tells a commit. A repeated request gets the result of an earlier attempt.
         if (setup.Pump.Open.FindDecision(attempt) is { } decision)
         {
-            resolver.Finish(decision);
+            progress.Finished = resolver.FinishOnceAsync(decision);
             return (result, votes);
         }
 
@@ -126,6 +188,11 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Key
         if (result is not (null or Rejected { MustWait: true }))
         {
             return (result, votes);
+        }
+
+        if (result is not null)
+        {
+            progress.NoteHeldKeys();
         }
 
         // The next attempt would meet these intents.
@@ -140,14 +207,6 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Key
 
     private static async Task<WriteResult> AwaitAsync(Task<ApplyResult> deciding, TimeLimit limit) =>
         await limit.WaitAsync(deciding, limit.Left) ? (await deciding).Result : new Unknown("the decision was not committed in time");
-
-    private static string DescribeObstacle(TransactionPlan plan, WriteResult[] votes) =>
-        plan.Participants.Zip(votes, static (shard, vote) => vote switch
-        {
-            Unknown unknown => $"shard {shard} did not answer: {unknown.Detail}",
-            Rejected { Reason: not RejectionReason.PreconditionFailed } rejected => $"shard {shard} did not prepare: {rejected.Detail}",
-            _ => null,
-        }).FirstOrDefault(static found => found is not null) ?? KeysHeld;
 
     private void Count(WriteResult? result)
     {

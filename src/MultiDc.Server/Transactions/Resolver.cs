@@ -9,7 +9,8 @@ namespace MultiDc.Server.Transactions;
 /// </summary>
 internal sealed class Resolver(TransactionSetup setup)
 {
-    public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+    /// <summary>A first call finds the leader, opens a session and writes: up to six round trips between datacenters.</summary>
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);
 
@@ -42,14 +43,8 @@ internal sealed class Resolver(TransactionSetup setup)
         }
     }
 
-    /// <summary>Begins to finish a decision in its participants, unless that is under way or done.</summary>
-    public void Finish(Decision decision)
-    {
-        if (handled.TryAdd(decision.Attempt, false))
-        {
-            _ = FinishAsync(decision);
-        }
-    }
+    /// <summary>Finishes a decision in its participants, unless that is under way or done. It never fails.</summary>
+    public Task FinishOnceAsync(Decision decision) => handled.TryAdd(decision.Attempt, false) ? FinishAsync(decision) : Task.CompletedTask;
 
     private async Task RunAsync()
     {
@@ -62,7 +57,7 @@ internal sealed class Resolver(TransactionSetup setup)
             {
                 var (intents, decisions) = pump.Open.List();
                 Count(ref counted, intents.Length, decisions.Length);
-                Array.ForEach(decisions, Finish);
+                Array.ForEach(decisions, decision => _ = FinishOnceAsync(decision));
                 seenAt = intents.ToDictionary(
                     static intent => intent.Attempt, intent => seenAt.GetValueOrDefault(intent.Attempt, setup.Time.GetTimestamp()));
                 foreach (var (attempt, at) in seenAt)

@@ -158,7 +158,7 @@ internal sealed class ShardTransactions
 
         var plan = new TransactionPlan(keyspace, batch);
         return plan.Decider != setup.Shard ? new Rejected(RejectionReason.WrongShard, "the key of the batch is not in this shard's range")
-            : place is null ? await coordinator.RefuseAsync(command, plan, limit)
+            : place is null ? await coordinator.RefuseAsync(command, plan, limit, waiting.Refusal)
             : await coordinator.CommitAsync(command, plan, limit, trace);
     }
 

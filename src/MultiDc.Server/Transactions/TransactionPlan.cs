@@ -32,11 +32,15 @@ internal sealed class TransactionPlan
     /// <summary>The decider's part.</summary>
     public BatchOperation Own { get; }
 
-    /// <summary>
-    /// True if the batch may never find all its keys free at once, unless it reserves them. With conditions it would gain nothing: those
-    /// who hold its keys change them.
-    /// </summary>
-    public bool IsWide => batch.If.IsEmpty && batch.Then.Length >= MinStepsOfWide;
+    /// <summary>With conditions, a reservation would gain nothing: those who hold the keys change them.</summary>
+    public bool MayReserve => batch.If.IsEmpty;
+
+    /// <summary>True if the batch may never find all its keys free at once, unless it reserves them.</summary>
+    public bool IsWide => batch.Then.Length >= MinStepsOfWide;
+
+    /// <summary>The participants' keys that it writes without a condition on them. Waiting for these cannot spoil the batch.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> BlindWrites => KeyUse.Of(batch).Where(use => use.IsWrite && ShardOf(use.Key) != Decider)
+        .Select(static use => use.Key).Except(batch.If.Select(static compare => compare.Key), ByteMemoryComparer.Instance);
 
     /// <summary>True if a participant has said yes, or may still do so.</summary>
     public static bool MayHold(WriteResult vote) => vote is Unknown or AppliedBatch { Succeeded: true };
@@ -48,6 +52,9 @@ internal sealed class TransactionPlan
     public BatchOperation PartOf(int shard) =>
         BatchOperation.Of(batch.If.Where(compare => ShardOf(compare.Key) == shard), batch.Then.Where(step => ShardOf(step.Key) == shard));
 
+    /// <summary>What a participant gets. Each shard knows other tokens, so each checks the guard.</summary>
+    public PrepareOperation PrepareOf(AttemptId attempt, int shard) => new(attempt, HoldingLock(shard)) { Guard = batch.Guard };
+
     /// <summary>
     /// What the decider logs after these votes. Null if they decide nothing: a participant was busy, or has not answered.
     /// </summary>
@@ -55,9 +62,16 @@ internal sealed class TransactionPlan
     /// <param name="votes">The results of the prepares, in the order of <see cref="Participants"/>.</param>
     public DecideOperation? Decide(AttemptId attempt, WriteResult[] votes)
     {
-        ImmutableArray<StepResult> revisions =
-            [.. votes.Select(static vote => new StepResult(Number: (long)((vote as Applied)?.Revision.Value ?? 0)))];
+        var revisions = RevisionsOf(votes);
         var refusals = votes.Select(RefusalOf).OfType<SessionOutcome>().ToArray();
+
+        // As in one shard, the guard comes before the conditions.
+        if (Array.Find(refusals, static one => one is SessionOutcome.FencingTokenStale or SessionOutcome.LimitReached)
+            is var ofGuard and not SessionOutcome.None)
+        {
+            return Refuse(attempt, ofGuard);
+        }
+
         if (votes.Any(static vote => vote is AppliedBatch { Succeeded: false }))
         {
             return Refuse(attempt, SessionOutcome.PreconditionFailed) with { Carried = revisions };
@@ -74,9 +88,9 @@ internal sealed class TransactionPlan
         }
 
         // A step that cannot run counts only if all conditions hold, also the decider's.
-        ImmutableArray<StepResult> carried = [.. votes.OfType<AppliedBatch>().SelectMany(static vote => vote.Results), .. revisions];
+        var carried = ResultsOf(votes);
         var refusal = Refuse(attempt, refusals.FirstOrDefault(SessionOutcome.OutOfRange));
-        return refusals.Length > 0 || new WriteAnswer(true, carried).Encode().Length > BatchOperation.MaxResultBytes
+        return refusals.Length > 0 || AreTooLarge(carried)
             ? refusal with { Part = Own with { Then = [] }, Carried = revisions }
             : new(attempt, Own, Participants, SessionOutcome.Applied, carried) { Guard = batch.Guard };
     }
@@ -88,9 +102,17 @@ internal sealed class TransactionPlan
     public DecideOperation Refuse(AttemptId attempt, SessionOutcome vote) =>
         new(attempt, new(batch.Key, [], [], []), [], vote, []) { Guard = batch.Guard };
 
-    /// <summary>The caller's result, from that of the decider's entry.</summary>
-    public WriteResult ResultOf(WriteResult decided)
+    /// <summary>The caller's result, from that of the decider's entry and the votes before it.</summary>
+    public WriteResult ResultOf(WriteResult decided, params WriteResult[] votes)
     {
+        // The entry has only the kind of a refusal. The participant has named the limit.
+        if (decided is Rejected rejected && RefusalOf(rejected) is { } kind)
+        {
+            return Array.Find(votes, vote => RefusalOf(vote) == kind) is Rejected cause ? rejected with { Detail = cause.Detail }
+                : rejected.Detail == LimitTexts.AnySize && AreTooLarge(ResultsOf(votes)) ? rejected with { Detail = LimitTexts.Results }
+                : rejected;
+        }
+
         // Results are missing only if a client has used a sequence for two batches.
         var results = new StepResult[decided is AppliedBatch { Succeeded: true } ? batch.Then.Length : 0];
         if (decided is not AppliedBatch applied || applied.Results.Length < results.Length + Participants.Length)
@@ -120,10 +142,37 @@ internal sealed class TransactionPlan
         ModifyRevision = entry.ModifyRevision == prepared ? default : entry.ModifyRevision,
     };
 
-    private static SessionOutcome? RefusalOf(WriteResult vote) => (vote as Rejected)?.Reason switch
+    private static ImmutableArray<StepResult> RevisionsOf(WriteResult[] votes) =>
+        [.. votes.Select(static vote => new StepResult(Number: (long)((vote as Applied)?.Revision.Value ?? 0)))];
+
+    private static ImmutableArray<StepResult> ResultsOf(WriteResult[] votes) =>
+        [.. votes.OfType<AppliedBatch>().SelectMany(static vote => vote.Results), .. RevisionsOf(votes)];
+
+    private static bool AreTooLarge(ImmutableArray<StepResult> results) =>
+        new WriteAnswer(true, results).Encode().Length > BatchOperation.MaxResultBytes;
+
+    // The check of a prepare comes before the commit. A condition that is always true holds the lock's key, so nobody acquires in between.
+    private BatchOperation HoldingLock(int shard)
+    {
+        var part = PartOf(shard);
+        if (batch.Guard is { } guard && LockKeys.Of(guard) is var lockKey && ShardOf(lockKey) == shard)
+        {
+            // If the keyspace allows no such key, the guard is not a lock's.
+            var holding = part with { If = part.If.Add(Compare.Version(lockKey, CompareRelation.Less, ulong.MaxValue)) };
+            return keyspace.DescribeProblem(holding) is null ? holding : part;
+        }
+
+        return part;
+    }
+
+    private SessionOutcome? RefusalOf(WriteResult vote) => (vote as Rejected)?.Reason switch
     {
         RejectionReason.NotAnInteger => SessionOutcome.NotAnInteger,
         RejectionReason.OutOfRange => SessionOutcome.OutOfRange,
+        RejectionReason.FencingTokenStale => SessionOutcome.FencingTokenStale,
+
+        // Only the limit of guards does not pass by itself.
+        RejectionReason.LimitReached when batch.Guard is not null && vote is Rejected { RetryAfter: null } => SessionOutcome.LimitReached,
         RejectionReason.LimitReached => SessionOutcome.TooManyTransactions,
         RejectionReason.LeaseNotFound => SessionOutcome.LeaseNotFound,
         _ => null,

@@ -32,4 +32,5 @@ internal enum WaitingRequest
     Write,
     Get,
     Scan,
+    Batch,
 }

@@ -14,21 +14,24 @@ internal sealed class TransactionWaits(TransactionSetup setup)
     private readonly Dictionary<ReadOnlyMemory<byte>, int> claims = new(ByteMemoryComparer.Instance);
     private readonly List<ScanRequest> claimedRanges = [];
     private int count;
+    private volatile bool wasShardFull;
 
-    /// <summary>Why <see cref="TryEnter"/> has refused.</summary>
-    public string Refusal => $"too many requests wait for transactions: at most {TransactionLimits.MaxOpenOfShard} in a shard, "
-        + $"and {setup.Budget.MaxBytes} bytes in a silo";
+    /// <summary>Why <see cref="TryEnter"/> has last refused.</summary>
+    public string Refusal => "too many requests wait for transactions: at most "
+        + (wasShardFull ? $"{TransactionLimits.MaxOpenOfShard} in a shard" : $"{setup.Budget.MaxBytes} bytes in a silo");
 
     /// <summary>Counts a request until the result is disposed of. Null if there is no room for it.</summary>
     public Place? TryEnter(long requestBytes)
     {
-        if (Interlocked.Increment(ref count) <= TransactionLimits.MaxOpenOfShard && setup.Budget.TryAdd(requestBytes))
+        var isShardFull = Interlocked.Increment(ref count) > TransactionLimits.MaxOpenOfShard;
+        if (!isShardFull && setup.Budget.TryAdd(requestBytes))
         {
             setup.Metrics.CallsWaitingForTransactions.Add(1);
             return new(this, requestBytes);
         }
 
         Interlocked.Decrement(ref count);
+        wasShardFull = isShardFull;
         setup.Metrics.RequestsRefused.Add(1);
         return null;
     }

@@ -44,7 +44,7 @@ internal sealed class MemoryTransaction(MemorySystem system, KeyspaceDescriptor 
         // Each attempt leaves nothing behind, so all can have the same number. The only term of a shard in memory is 1.
         var attempt = new AttemptId(plan.Decider, Term: 1, Number: 1);
         var decider = shards[plan.Decider].Shard;
-        WriteResult[] votes = [.. plan.Participants.Select(at => shards[at].Shard.Write(new PrepareOperation(attempt, plan.PartOf(at))))];
+        WriteResult[] votes = [.. plan.Participants.Select(at => shards[at].Shard.Write(plan.PrepareOf(attempt, at)))];
         var decide = plan.Decide(attempt, votes)
             ?? throw new InvalidOperationException($"a shard in memory has not voted: {string.Join(", ", votes.AsEnumerable())}");
         var result = decider.Apply(new WriteCommand(request.Session, request.Sequence, decide)).Result;
@@ -54,6 +54,6 @@ internal sealed class MemoryTransaction(MemorySystem system, KeyspaceDescriptor 
             shards[at].Shard.Write(finish);
         }
 
-        return plan.ResultOf(result);
+        return plan.ResultOf(result, votes);
     }
 }

@@ -22,6 +22,9 @@ public sealed class HeldCluster : IAsyncLifetime
     /// <summary>True while no finish reaches a shard.</summary>
     public bool LosesFinishes { get => losesFinishes; set => losesFinishes = value; }
 
+    /// <summary>How late each prepare reaches its shard.</summary>
+    public TimeSpan PrepareDelay { get; set; }
+
     public async Task InitializeAsync()
     {
         cluster = await BriefCluster.StartAsync(new()
@@ -29,10 +32,14 @@ public sealed class HeldCluster : IAsyncLifetime
             ExtraSiloIn = ["dc2"],
             ShardCount = 1,
             ConfigureSiloOptions = static options => options.ShowCallsToFilters = true,
-            ConfigureSilo = silo => silo.AddIncomingGrainCallFilter(call =>
-                losesFinishes && call.Request.GetArgumentCount() > 0 && HasFinish(call.Request.GetArgument(0))
+            ConfigureSilo = silo => silo.AddIncomingGrainCallFilter(async call =>
+            {
+                var request = call.Request.GetArgumentCount() > 0 ? call.Request.GetArgument(0) : null;
+                await Task.Delay(Has<PrepareOperation>(request) ? PrepareDelay : TimeSpan.Zero);
+                await (losesFinishes && Has<FinishOperation>(request)
                     ? throw new TimeoutException("the test holds this call back")
-                    : call.Invoke()),
+                    : call.Invoke());
+            }),
         });
         await cluster.WaitUntilAllRunAsync();
         await cluster.CreateKeyspaceAsync(
@@ -43,6 +50,6 @@ public sealed class HeldCluster : IAsyncLifetime
 
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 
-    private static bool HasFinish(object? request) => request is WriteRequest { Operation: FinishOperation }
-        || (request is WriteManyRequest many && many.Writes.Any(HasFinish));
+    private static bool Has<TStep>(object? request) => request is WriteRequest { Operation: TStep }
+        || (request is WriteManyRequest many && many.Writes.Any(Has<TStep>));
 }

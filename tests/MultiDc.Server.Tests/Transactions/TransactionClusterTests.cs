@@ -16,7 +16,8 @@ namespace MultiDc.Server.Tests.Transactions;
 
 /// <summary>Batches over several shards in silos, and all that runs beside them.</summary>
 [Trait("Tier", "cluster")]
-public sealed class TransactionClusterTests(HeldCluster shared, ITestOutputHelper output) : IClassFixture<HeldCluster>, IDisposable
+public sealed partial class TransactionClusterTests(HeldCluster shared, ITestOutputHelper output)
+    : IClassFixture<HeldCluster>, IDisposable
 {
     private static readonly TimeSpan Briefly = TimeSpan.FromMilliseconds(600);
 
@@ -29,8 +30,9 @@ public sealed class TransactionClusterTests(HeldCluster shared, ITestOutputHelpe
     [Fact]
     public async Task A_batch_runs_in_all_its_shards_or_in_none()
     {
-        var result = await CommitAsync(Do.Add("z/1", 5), Do.Put("a/1", "text"), Do.Get("z/1"), Do.Put("m/1", "2", TimeSpan.FromHours(1)));
-        Assert.Equal([5, null, null, null], result.Results.Select(static step => step.Number));
+        var result = await CommitAsync(
+            Do.Add("z/1", 5), Do.Append("a/1", "text"), Do.Get("z/1"), Do.Put("m/1", "2", TimeSpan.FromHours(1)));
+        Assert.Equal([5, 4, null, null], result.Results.Select(static step => step.Number));
         Assert.Equal(("5", default), (result.Results[2].Entry!.ValueText(), result.Results[2].Entry!.ModifyRevision));
         foreach (var key in (string[])["a/1", "m/1", "z/1"])
         {

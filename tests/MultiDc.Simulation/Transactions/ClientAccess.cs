@@ -45,7 +45,10 @@ internal sealed class ClientAccess(TransactionWorld world, SimulatedRouter route
     {
         if (operation is BatchOperation batch && batch.Keys.DistinctBy(key => world.Ledger[key].Shard).Count() > 1)
         {
-            operation = TransactionLimits.Address(world.Keyspace, batch);
+            // A client of 0.3.0 lets the first key of a guarded batch decide.
+            operation = batch.Guard is not null && world.Random.OneIn(2)
+                ? batch with { SpansShards = true }
+                : TransactionLimits.Address(world.Keyspace, batch);
         }
 
         var (shard, write) = (world.Ledger[operation.Key].Shard, new ClientWrite(operation, world.Events.Now));
@@ -56,6 +59,11 @@ internal sealed class ClientAccess(TransactionWorld world, SimulatedRouter route
         world.Counts.HitIf(result is Unknown, dies ? TransactionEvent.ClientDied : TransactionEvent.OutcomeUnknown);
         world.Counts.HitIf(result is AppliedBatch { Succeeded: false }, TransactionEvent.ConditionFailed);
         world.Counts.HitIf(result is Rejected { Reason: RejectionReason.LimitReached }, TransactionEvent.RefusedForLackOfRoom);
+        if (result is Rejected { Reason: RejectionReason.FencingTokenStale })
+        {
+            world.Ledger.Guards.Refused(write);
+        }
+
         if (ClientWrite.IsSuccess(result))
         {
             Note(shard, ((Applied)result).Revision);

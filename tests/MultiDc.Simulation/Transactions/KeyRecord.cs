@@ -12,7 +12,7 @@ internal sealed class KeyRecord(int shard, int number, bool isList)
 
     public bool IsList => isList;
 
-    public string Name { get; } = $"{(char)('a' + shard)}{number}";
+    public string Name { get; init; } = $"{(char)('a' + shard)}{number}";
 
     public ReadOnlyMemory<byte> Bytes => Encoding.ASCII.GetBytes(Name);
 

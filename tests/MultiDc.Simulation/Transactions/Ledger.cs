@@ -22,15 +22,22 @@ internal sealed class Ledger
         var shards = Enumerable.Range(0, TransactionRunPlan.Shards).ToArray();
         Shards = Array.ConvertAll(shards, shard => new ShardLedger(world, shard));
         Keys = [.. shards.SelectMany(shard =>
-            Enumerable.Range(0, keysOfShard).Select(number => new KeyRecord(shard, number, number < world.Plan.ListsOfShard)))];
+            Enumerable.Range(0, keysOfShard).Select(number => new KeyRecord(shard, number, number < world.Plan.ListsOfShard))), Lock];
+        Guards = new(world);
     }
 
     public ShardLedger[] Shards { get; }
 
+    public GuardLedger Guards { get; }
+
+    /// <summary>The lock's key. It is the last of all.</summary>
+    public KeyRecord Lock { get; } = new(TransactionRunPlan.Shards - 1, 0, isList: false) { Name = LockKeys.OfLock(GuardLedger.LockName) };
+
     /// <summary>In ascending order.</summary>
     public KeyRecord[] Keys { get; }
 
-    public KeyRecord this[ReadOnlyMemory<byte> key] => Keys[((key.Span[0] - 'a') * keysOfShard) + key.Span[1] - '0'];
+    public KeyRecord this[ReadOnlyMemory<byte> key] =>
+        key.Length == Lock.Name.Length ? Lock : Keys[((key.Span[0] - 'a') * keysOfShard) + key.Span[1] - '0'];
 
     public string? DescribeOpen() =>
         Array.Find(Shards, static shard => !shard.Open.IsEmpty) is { } open ? $"shard {open.Number} still has {open.DescribeOpen()}"

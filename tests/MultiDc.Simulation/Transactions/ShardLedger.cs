@@ -94,6 +94,7 @@ internal sealed class ShardLedger
         if (isDone && write is not null)
         {
             world.Ledger.Commit(write, Number);
+            world.Ledger.Guards.Commit(write, Number, entry.Index);
         }
 
         TakeChanges(entry.Index.Value, command);

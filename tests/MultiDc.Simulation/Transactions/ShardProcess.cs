@@ -134,6 +134,7 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
                 OnWait = request => world.Counts.Hit(request switch
                 {
                     WaitingRequest.Write => TransactionEvent.WriteWaited,
+                    WaitingRequest.Batch => TransactionEvent.BatchQueued,
                     WaitingRequest.Get => TransactionEvent.GetWaited,
                     _ => TransactionEvent.ScanWaited,
                 }),

@@ -32,7 +32,7 @@ internal sealed class TransactionClient
         var router = new SimulatedRouter(world, (Shards * Datacenters) + (number % Datacenters));
         (access, scanner, lastNumber) = (new(world, router), new(world, router), number * NumbersOfClient);
         lists = Array.FindAll(world.Ledger.Keys, static key => key.IsList);
-        items = Array.FindAll(world.Ledger.Keys, static key => !key.IsList);
+        items = Array.FindAll(world.Ledger.Keys, key => !key.IsList && key != world.Ledger.Lock);
     }
 
     private TimeSpan Now => world.Events.Now;
@@ -45,7 +45,7 @@ internal sealed class TransactionClient
         {
             var rests = world.Plan.HasRest && Now > 0.45 * Length && Now < 0.7 * Length;
             await world.DelayAsync(rests ? (0.7 * Length) - Now : random.Around(world.Plan.MeanThinkTime));
-            await (random.Next(40) switch
+            await (random.Next(43) switch
             {
                 < 10 => TransactAsync(Some(lists, 1, 3), [.. Some(lists, 0, 3).Select(Append)]),
                 < 14 => WriteAsync(BatchOperation.Of([], [Append(random.Pick(lists)), .. Some(lists, 1, 3).Select(AppendOrGet)]), Timeout),
@@ -60,6 +60,7 @@ internal sealed class TransactionClient
                 < 33 => access.GetInSessionAsync(KeyToRead()),
                 < 35 => scanner.ScanAsync(KeyToRead().Shard, Timeout),
                 < 39 => UseLeaseAsync(),
+                < 42 => UseLockAsync(),
                 _ => scanner.CutAsync(pauses: random.OneIn(3), Timeout),
             });
         }
@@ -97,7 +98,8 @@ internal sealed class TransactionClient
     // One attempt of the product's client. Without writes it validates the reads.
     private async Task TransactAsync(KeyRecord[] keys, WriteOperation[] writes)
     {
-        var (begunAt, attempt) = (Now, new Attempt(access, world.Keyspace, new(world.Clock, 2 * Timeout), CancellationToken.None));
+        var (begunAt, guard) = (Now, writes is [AppendOperation, ..] && random.OneIn(4) ? SomeGuard() : null);
+        var attempt = new Attempt(access, world.Keyspace, new(world.Clock, 2 * Timeout), CancellationToken.None) { Guard = guard };
         if (random.OneIn(6))
         {
             await attempt.HoldAsync([.. keys.Select(key => new KeyRead(key.Bytes, world.Keyspace.ShardAt(key.Shard), null, default))]);
@@ -168,6 +170,23 @@ internal sealed class TransactionClient
                 await rival;
             }
         }
+    }
+
+    // Acquires the lock while its holder writes.
+    private async Task UseLockAsync()
+    {
+        var holder = WriteAsync(BatchOperation.Of([], Some(lists, 2, 3).Select(Append)) with { Guard = SomeGuard() }, Timeout);
+        await world.DelayAsync(random.Around(3 * world.Plan.Between.Delay));
+        var key = world.Ledger.Lock.Bytes;
+        await access.WriteAsync(
+            BatchOperation.Of([], [new PutOperation(key, NextValue()), new FenceOperation(key, GuardLedger.LockName)]), Timeout);
+        await holder;
+    }
+
+    private Guard SomeGuard()
+    {
+        var tokens = world.Ledger.Guards.Tokens;
+        return new(GuardLedger.LockName, random.OneIn(3) ? tokens[random.Next(tokens.Count)] : tokens[^1]);
     }
 
     // Holds a key with an intent, just when its lease may end.

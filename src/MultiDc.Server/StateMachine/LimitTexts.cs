@@ -1,0 +1,27 @@
+using MultiDc.Grains;
+
+namespace MultiDc.Server.StateMachine;
+
+/// <summary>The limits that a write can meet. Several share a <see cref="SessionOutcome"/>, and only that is stored.</summary>
+internal static class LimitTexts
+{
+    public const string Sum = "the sum does not fit into 64 bits";
+    public const string LeasesOfUser = "a user with rights on prefixes gets half of the leases that others leave, and has them all";
+
+    public static readonly string Value = $"the value would have more than {KeyLimits.MaxValueBytes} bytes";
+    public static readonly string Results = $"the batch's results would have more than {BatchOperation.MaxResultBytes} bytes";
+    public static readonly string Guards = $"the shard has its maximum number of guards ({Guard.MaxGuardsOfShard})";
+    public static readonly string Leases = $"the shard has its maximum number of leases ({LeaseLimits.MaxLeasesOfShard})";
+    public static readonly string KeysOfLease = $"the lease has its maximum number of keys ({LeaseLimits.MaxKeysOfLease})";
+    public static readonly string Intents = $"a shard has its maximum of {TransactionLimits.MaxOpenOfShard} open transactions";
+
+    public static readonly string HeldKeys =
+        $"open transactions would hold more than {TransactionLimits.MaxHeldKeyBytesOfShard} bytes of keys in a shard";
+
+    public static readonly string Decisions =
+        $"a shard has its maximum of {TransactionLimits.MaxUnfinishedOfShard} transactions that other shards have not finished";
+
+    // For a repeated write, if the replica has restarted since the first.
+    public static readonly string AnySize = $"{Sum}, or {Value}, or {Results}";
+    public static readonly string AnyCount = $"{Guards}, or {Leases}, or {KeysOfLease}, or {LeasesOfUser}";
+}
