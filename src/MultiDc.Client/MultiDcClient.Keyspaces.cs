@@ -159,8 +159,9 @@ internal sealed partial class MultiDcClient
                     last = await change(grain).WaitAsync(WaitTime.Finite(options.DefaultTimeout), time, cancellationToken)
                         .ConfigureAwait(false);
                 }
-                catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+                catch (Exception exception)
                 {
+                    cancellationToken.ThrowIfCancellationRequested();
                     last = new Unknown($"datacenter {datacenter} did not answer" + (exception is TimeoutException
                         ? $" within {time.GetElapsedTime(askedAt).TotalSeconds:0.#} s" : $": {exception.Message}"));
                 }

@@ -316,8 +316,9 @@ internal sealed partial class MultiDcClient(
 
                 return await grain.GetStatusAsync().WaitAsync(StatusTimeout, time, cancellationToken).ConfigureAwait(false);
             }
-            catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+            catch (Exception exception)
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 return Unreachable(replica, exception.Message);
             }
         }

@@ -54,8 +54,9 @@ internal sealed class RegisterRouter(IDatacenterLinks links, SilentDatacenters s
                     result = await send(silo, patience > 2 * allowance ? patience - allowance : patience / 2)
                         .WaitAsync(patience, time, stop.Token).ConfigureAwait(false);
                 }
-                catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+                catch (Exception exception)
                 {
+                    cancellationToken.ThrowIfCancellationRequested();
                     ObjectDisposedException.ThrowIf(ended.IsCancellationRequested, typeof(IMultiDcClient));
                     if (exception is TimeoutException)
                     {

@@ -139,8 +139,9 @@ internal sealed partial class RingCache(IDatacenterLinks links, TimeProvider tim
 
                 isWithoutRing = true;
             }
-            catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+            catch (Exception exception)
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 LogNotTold(logger, datacenter, exception.Message);
             }
         }

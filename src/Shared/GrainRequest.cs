@@ -60,8 +60,10 @@ internal record GrainRequest<TGrain, TReply>(
             {
                 last = await Ask(grain).WaitAsync(deadline.Token).ConfigureAwait(false);
             }
-            catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+            catch (Exception exception)
             {
+                cancellationToken.ThrowIfCancellationRequested();
+
                 // The text of a time-out or a cancellation says nothing to users.
                 var reason = exception is OperationCanceledException or TimeoutException
                     ? $" within {Outcomes.Describe(Stopwatch.GetElapsedTime(askedAt))}" : $": {exception.Message}";

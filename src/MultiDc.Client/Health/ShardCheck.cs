@@ -78,8 +78,9 @@ internal sealed class ShardCheck(IDatacenterLinks links, ShardRouter router, Tim
                 ? await Sign(grain).GetStatusAsync().WaitAsync(patience, time, cancellationToken).ConfigureAwait(false)
                 : null;
         }
-        catch (Exception) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception)
         {
+            cancellationToken.ThrowIfCancellationRequested();
             return null;
         }
     }

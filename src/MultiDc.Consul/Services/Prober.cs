@@ -51,8 +51,10 @@ internal sealed class Prober(CheckNetworks networks, TimeProvider time)
             return (status is >= 200 and < 300 ? CheckStatus.Passing : status == 429
                 ? CheckStatus.Warning : CheckStatus.Critical, $"{what}: {status}");
         }
-        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception exception)
         {
+            cancellationToken.ThrowIfCancellationRequested();
+
             // Other messages may quote the answer.
             var reason = timeout.IsCancellationRequested ? $"no answer within {GoDuration.Format(check.Timeout)}"
                 : exception.GetBaseException() is SocketException or UnauthorizedAccessException ? exception.GetBaseException().Message

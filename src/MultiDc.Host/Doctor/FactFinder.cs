@@ -271,8 +271,9 @@ internal sealed class FactFinder(
         {
             return await ask().WaitAsync(limit, Time, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception exception)
         {
+            cancellationToken.ThrowIfCancellationRequested();
             unknown.Enqueue(new(check, exception switch
             {
                 TimeoutException => $"no answer within {limit.TotalSeconds:0.###} s",

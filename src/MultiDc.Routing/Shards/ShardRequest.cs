@@ -147,8 +147,9 @@ internal sealed partial class ShardRequest(
 
             return new(reply, "", MayHaveArrived: true);
         }
-        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception exception)
         {
+            cancellationToken.ThrowIfCancellationRequested();
             ThrowIfEnded();
 
             // Whatever the reason is (time-out, closed connection, rejected message, dead activation), the replica may have received the

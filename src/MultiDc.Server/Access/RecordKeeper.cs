@@ -61,8 +61,10 @@ internal abstract partial class RecordKeeper<T>(
                 Learn(last);
             }
         }
-        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception exception)
         {
+            cancellationToken.ThrowIfCancellationRequested();
+
             // A store on a server may be away. The ring's shard has the record too.
             Report(exception.Message);
         }
@@ -175,8 +177,9 @@ internal abstract partial class RecordKeeper<T>(
                 trouble = null;
                 await stored.KeepAsync(record).AsTask().WaitAsync(Patience, time, stoppingToken);
             }
-            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
+            catch (Exception exception)
             {
+                stoppingToken.ThrowIfCancellationRequested();
                 isReady |= Known.Version > 0;
                 Report(exception.Message);
             }

@@ -63,8 +63,9 @@ internal sealed partial class MoveSweeper(
                     .WaitAsync(Patience, time, stoppingToken);
             }
         }
-        catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
+        catch (Exception exception)
         {
+            stoppingToken.ThrowIfCancellationRequested();
             LogNotSwept(logger, $"{replica}: {exception.Message}");
         }
     }

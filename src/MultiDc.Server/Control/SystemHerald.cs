@@ -65,8 +65,10 @@ internal sealed partial class SystemHerald(
 
             return reply != HeraldReply.Waits;
         }
-        catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
+        catch (Exception exception)
         {
+            stoppingToken.ThrowIfCancellationRequested();
+
             // It may be of an earlier release.
             LogNotTold(logger, link.Datacenter, exception.Message);
             return false;

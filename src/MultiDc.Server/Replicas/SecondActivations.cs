@@ -37,8 +37,9 @@ internal sealed partial class SecondActivations(
                     await ActivateAsync(replica, opened, stoppingToken);
                 }
             }
-            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
+            catch (Exception exception)
             {
+                stoppingToken.ThrowIfCancellationRequested();
                 LogEnded(logger, replica, exception.Message);
             }
         }

@@ -57,8 +57,9 @@ internal sealed class LeaderPlacer(IMultiDcClient client, IDatacenterLinks? link
             await ReplicaOf(shard, leader).TransferLeadershipAsync(to).WaitAsync(CallTimeout, time, stop).ConfigureAwait(false);
             return $"it is in {leader}";
         }
-        catch (Exception exception) when (!stop.IsCancellationRequested)
+        catch (Exception exception)
         {
+            stop.ThrowIfCancellationRequested();
             return exception.Message;
         }
     }

@@ -77,8 +77,10 @@ internal sealed class MultiDcTarget(IMultiDcClient client, IDatacenterLinks? lin
                         new ServerUsage(silo.Process.ToString(), silo.ProcessorTime, silo.AllocatedBytes, silo.DiskBytes, silo.Flushes))
                     : [];
             }
-            catch (Exception) when (!cancellationToken.IsCancellationRequested)
+            catch (Exception)
             {
+                cancellationToken.ThrowIfCancellationRequested();
+
                 // If a datacenter is missing, report no resources at all. Otherwise the sum would look complete.
                 return [new ServerUsage($"{datacenter} does not answer {Guid.NewGuid()}", default, null, null, null)];
             }

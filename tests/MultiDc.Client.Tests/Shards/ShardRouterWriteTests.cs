@@ -277,6 +277,19 @@ public sealed class ShardRouterWriteTests : IDisposable
         Assert.IsType<Applied>((await WriteAsync()).Result);
     }
 
+    [Fact]
+    public async Task A_caller_who_cancels_while_the_connection_fails_sees_only_the_cancellation()
+    {
+        using var caller = new CancellationTokenSource();
+        world.Open = _ =>
+        {
+            caller.Cancel();
+            throw new IOException("the connection failed");
+        };
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => router.WriteAsync(Shard, world.Places, Put, TimeSpan.FromSeconds(5), caller.Token));
+    }
+
     private static readonly PutOperation Put = new("k"u8.ToArray(), "v"u8.ToArray());
 
     private Task<WriteResult> Start(double seconds) => router.WriteAsync(Shard, world.Places, Put, TimeSpan.FromSeconds(seconds));

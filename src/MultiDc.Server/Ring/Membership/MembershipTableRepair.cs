@@ -40,8 +40,9 @@ internal sealed partial class MembershipTableRepair(
                 await LookAsync(table, stoppingToken);
                 isFailureTold = false;
             }
-            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
+            catch (Exception exception)
             {
+                stoppingToken.ThrowIfCancellationRequested();
                 if (problem is not null && !isFailureTold)
                 {
                     isFailureTold = true;

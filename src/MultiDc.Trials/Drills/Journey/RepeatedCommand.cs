@@ -40,8 +40,9 @@ internal sealed class RepeatedCommand(string[] arguments) : IAsyncDisposable
         {
             return ((int)exception.ExitCode, exception.Message);
         }
-        catch (Exception exception) when (!stop.IsCancellationRequested)
+        catch (Exception exception)
         {
+            stop.ThrowIfCancellationRequested();
             return ((int)ExitCode.InternalError, exception.ToString());
         }
     }

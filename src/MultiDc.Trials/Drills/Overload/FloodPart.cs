@@ -118,8 +118,9 @@ internal sealed class FloodPart(DrillSurroundings surroundings) : IDrillPart
                 ? DescribeFailure(await surroundings.Client.PutAsync(Keyspace, KeyOf(key), data.Value(new SeededRandomSource((ulong)key)), Timeout, stop))
                 : DescribeFailure(await surroundings.Client.GetAsync(Keyspace, KeyOf(key), Timeout, stop));
         }
-        catch (Exception exception) when (!stop.IsCancellationRequested)
+        catch (Exception exception)
         {
+            stop.ThrowIfCancellationRequested();
             failure = $"{OverloadReport.Untyped}: {exception.GetType().Name}";
         }
 

@@ -87,8 +87,9 @@ internal sealed class CrowdPart(DrillSurroundings surroundings) : IDrillPart
                 }
             }
         }
-        catch (Exception exception) when (!stop.IsCancellationRequested)
+        catch (Exception exception)
         {
+            stop.ThrowIfCancellationRequested();
             first.TrySetException(exception);
             gone.TrySetResult();
         }
