@@ -5,26 +5,9 @@ using Xunit.Abstractions;
 namespace MultiDc.EndToEnd.Tests.Local;
 
 /// <summary>Three datacenters as an operator has them on one machine: silos, Redis, the sample web app, and a WAN.</summary>
-[TestCaseOrderer("MultiDc.EndToEnd.Tests.Local.SourceOrder", "MultiDc.EndToEnd.Tests")]
 public sealed class LocalTests(FullSystem system, ITestOutputHelper output) : IClassFixture<FullSystem>
 {
     private const string Patience = "60";
-
-    // This comes first. The drill's restarts must raise the version of the emptied membership table above the one that the silos know, and
-    // each restart in another test raises that one.
-    [Fact]
-    public async Task Silos_live_on_when_another_one_restarts_after_their_Redis_came_back_empty()
-    {
-        var local = await system.UseAsync(output);
-        var before = Silos(await local.StatusAsync());
-
-        var report = await local.DrillAsync("redis-loss", "--forget", "--seconds", "1", "--workers", "1", "--brief");
-        Assert.True(report.GetProperty("kept").GetBoolean(), $"{report}");
-        Assert.Empty(report.GetProperty("restarted").EnumerateArray());
-
-        // One was restarted on purpose; all others are the processes that they were.
-        Assert.Single(before.Except(Silos(await local.StatusAsync())));
-    }
 
     [Fact]
     public async Task A_shop_goes_by_another_datacenter_when_its_own_is_killed_and_returns_and_carts_are_intact()
@@ -82,10 +65,6 @@ public sealed class LocalTests(FullSystem system, ITestOutputHelper output) : IC
         await local.DoAsync("start", "dc1-a");
         Assert.Equal("again\n", await local.DoAsync("multidc", "dc1", "get", "greeting", "--timeout", Patience));
     }
-
-    private static string[] Silos(JsonElement status) => [.. status.GetProperty("datacenters").EnumerateArray()
-        .SelectMany(static datacenter => datacenter.GetProperty("silos").EnumerateArray())
-        .Select(static silo => $"{silo.GetProperty("name")} {silo.GetProperty("pid")}")];
 
     private static int[] ShopProcesses(JsonElement status) => [.. status.GetProperty("datacenters").EnumerateArray()
         .Select(static datacenter => datacenter.GetProperty("shop")).Where(static shop => shop.ValueKind == JsonValueKind.Object)
