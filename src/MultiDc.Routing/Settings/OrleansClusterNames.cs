@@ -12,6 +12,9 @@ namespace MultiDc.Routing.Settings;
 /// <param name="ServiceId">Orleans' <see cref="ClusterOptions.ServiceId"/>.</param>
 internal sealed record OrleansClusterNames(string ClusterId, string ServiceId)
 {
+    /// <summary>An object of its own, so that a silo can tell it from the same text that the application has set.</summary>
+    public string ServiceId { get; } = new(ServiceId.AsSpan());
+
     /// <summary>
     /// The names from the options. Null if the cluster keeps its name, because no other datacenter connects through a gateway. Such a
     /// system works under any name. During an upgrade its silos must still find those of an earlier version.

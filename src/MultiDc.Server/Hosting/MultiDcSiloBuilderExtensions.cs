@@ -72,6 +72,11 @@ public static class MultiDcSiloBuilderExtensions
 
         LimitedPorts.AddTo(builder, options);
         SecuredPorts.AddTo(builder, options);
+        if (settings.IsForDevelopment)
+        {
+            DevelopmentGateway.AddTo(builder, options.Datacenter);
+        }
+
         GatewayGuard.AddTo(builder, options.Access);
         return builder;
     }
@@ -85,5 +90,7 @@ public static class MultiDcSiloBuilderExtensions
         var names = settings.IsForDevelopment ? new(options.Datacenter, options.ClusterId) : OrleansClusterNames.Of(options);
         names?.AddTo(services);
         services.AddHostedService<StoreCheck>();
+        var isNamed = options.Datacenters.Any(own => own.Name == options.Datacenter && own.OrleansServiceId is not null);
+        services.AddHostedService(provider => new ServiceIdCheck(provider, services, isNamed ? null : names?.ServiceId));
     }
 }
