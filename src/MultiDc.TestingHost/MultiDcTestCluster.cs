@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Routing;
 using MultiDc.Server.Basics;
@@ -130,6 +129,7 @@ public sealed partial class MultiDcTestCluster : IAsyncDisposable
         try
         {
             await clients.DisposeAsync();
+            await Task.WhenAll(Silos.Select(static silo => silo.CancelStartAsync()));
 
             // Silos that stop in good order at the same time wait for each other's answers, for up to 30 s.
             await KillAsync(Silos);
@@ -193,13 +193,20 @@ public sealed partial class MultiDcTestCluster : IAsyncDisposable
             Raft.CutAll(Options.Datacenters.Select(IdOf));
         }
 
-        await Task.WhenAll(starting.Select(static silo => silo.StartAsync()));
+        var starts = starting.Select(static silo => silo.StartAsync()).ToArray();
+        var joined = await Task.WhenAll(starting.Select(static silo => silo.WaitUntilJoinedAsync()));
         if (!Options.ElectWhileStarting)
         {
-            await WaitUntilAcquaintedAsync(starting);
+            await WaitUntilAcquaintedAsync(joined, starts);
         }
 
+        // Startup tasks may wait for leaders. If one silo fails, the others may wait in vain.
         Raft.Heal();
+        await foreach (var start in Task.WhenEach(starts))
+        {
+            await start;
+        }
+
         await clients.StartAsync();
         if (Options.WaitsForFounding)
         {
@@ -216,14 +223,14 @@ public sealed partial class MultiDcTestCluster : IAsyncDisposable
     }
 
     // A silo that does not know another one yet would found that one's replicas, and keep them.
-    private async Task WaitUntilAcquaintedAsync(TestSilo[] starting)
+    private async Task WaitUntilAcquaintedAsync(ISiloTopology[] starting, Task[] starts)
     {
-        foreach (var topology in starting.Select(static silo => silo.Services.GetRequiredService<ISiloTopology>()))
+        foreach (var topology in starting)
         {
             await WaitAsync(
                 "the silos know each other",
                 () => Task.FromResult(Options.Datacenters.Sum(datacenter => topology.SilosOf(new(datacenter)).Count)),
-                known => known == starting.Length,
+                known => known == starting.Length || starts.Any(static start => start.IsFaulted || start.IsCanceled),
                 known => $"one knows {known} of {starting.Length}");
         }
     }

@@ -20,12 +20,17 @@ public sealed class TestSilo
     // Longer than Orleans lets a stopping silo wait for the others' answers (30 s), so that the log tells what it has waited for.
     private static readonly TimeSpan DisposePatience = TimeSpan.FromMinutes(3);
 
+    // As long as Orleans tries to join a cluster.
+    private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(5);
+
     private readonly MultiDcTestCluster cluster;
     private readonly int number;
     private volatile SiloProcess? handle;
     private SiloMembershipTable? table;
     private IReplicaStore? store;
     private object? process;
+    private TaskCompletionSource<SiloStart> joined = new();
+    private Task start = Task.CompletedTask;
 
     internal TestSilo(MultiDcTestCluster cluster, string datacenter, string name, int number, MemoryDisk disk)
     {
@@ -64,7 +69,7 @@ public sealed class TestSilo
 
     /// <summary>Starts it again, with its disk.</summary>
     /// <exception cref="InvalidOperationException">It is up.</exception>
-    public Task StartAsync() => TestCluster.StartSiloAsync(cluster.TestCluster, number, cluster.TestCluster.Options);
+    public Task StartAsync() => start = TestCluster.StartSiloAsync(cluster.TestCluster, number, cluster.TestCluster.Options);
 
     /// <summary>
     /// Ends it as a power failure does: what its disk had not flushed is lost, its connections are reset, and nobody is told. The other
@@ -86,6 +91,24 @@ public sealed class TestSilo
         cluster.Connections.Kill(process!, [SiloPort, GatewayPort]);
     }
 
+    /// <summary>Waits until MultiDc runs in the silo that starts. It throws if the start fails before that.</summary>
+    internal async Task<ISiloTopology> WaitUntilJoinedAsync()
+    {
+        await await Task.WhenAny(start, joined.Task);
+        return (await joined.Task).Topology;
+    }
+
+    /// <summary>Ends a start that may wait for other silos. Who has begun it gets its exception.</summary>
+    internal async Task CancelStartAsync()
+    {
+        await Task.WhenAny(start, joined.Task);
+        if (!start.IsCompleted)
+        {
+            (await joined.Task).Lifetime.StopApplication();
+            await start.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
     /// <summary>Called by Orleans' cluster.</summary>
     internal async Task<SiloHandle> CreateProcessAsync(string orleansName, IConfiguration configuration)
     {
@@ -94,6 +117,7 @@ public sealed class TestSilo
             throw new InvalidOperationException($"{Name} is up");
         }
 
+        joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
         cluster.Connections.Revive([SiloPort, GatewayPort]);
         cluster.Membership.DeclareCrashedDead(joiningPort: SiloPort);
         table?.Cut(); // of a start that has failed
@@ -102,11 +126,27 @@ public sealed class TestSilo
         process = new object();
 
         // In the environment "Development", every host of Orleans analyzes all serializers at its start.
-        var started = await InProcessSiloHandle.CreateAsync(orleansName, configuration, host => host
+        var host = await Task.Run(() => TestClusterHostFactory.CreateSiloHost(orleansName, configuration, builder => builder
             .UseEnvironment(Environments.Production)
             .ConfigureLogging(logging => cluster.Log.AddTo(logging, Name))
-            .UseOrleans(Configure));
-        return handle = new(started, EndAsync);
+            .UseOrleans(Configure)));
+        using var patience = new CancellationTokenSource(StartPatience);
+        try
+        {
+            await Task.Run(() => host.StartAsync(patience.Token));
+            return handle = new(orleansName, host, EndAsync);
+        }
+        catch (Exception exception)
+        {
+            // A real process would end now, with its replicas.
+            await (joined.Task.IsCompleted ? EndAsync(host, new(canceled: true)) : ((IAsyncDisposable)host).DisposeAsync().AsTask());
+            if (patience.IsCancellationRequested)
+            {
+                throw new TimeoutException($"{Name} has not started after {StartPatience}. {cluster.Log.DescribeEnd()}", exception);
+            }
+
+            throw;
+        }
     }
 
     private void Configure(ISiloBuilder orleans)
@@ -141,6 +181,7 @@ public sealed class TestSilo
             Configuration?.Invoke(options);
         });
         FaultyGrain.AddTo(orleans.Services, cluster, Datacenter);
+        orleans.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<SiloStart>(services, joined));
         cluster.Options.ConfigureSilo?.Invoke(orleans);
     }
 

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.TestingHost;
 
@@ -9,12 +10,14 @@ internal sealed class SiloProcess : InProcessSiloHandle
     private readonly Func<IHost, CancellationToken, Task> end;
     private int hasEnded;
 
-    /// <param name="started">The handle that Orleans has made. This one takes its place.</param>
+    /// <param name="name">What Orleans' cluster calls the silo.</param>
+    /// <param name="host">The host, which has started.</param>
     /// <param name="end">Stops the host and disposes of it. A token that is cancelled already means a crash.</param>
-    public SiloProcess(InProcessSiloHandle started, Func<IHost, CancellationToken, Task> end)
+    public SiloProcess(string name, IHost host, Func<IHost, CancellationToken, Task> end)
     {
         this.end = end;
-        (Name, SiloHost, SiloAddress, GatewayAddress) = (started.Name, started.SiloHost, started.SiloAddress, started.GatewayAddress);
+        var silo = host.Services.GetRequiredService<ILocalSiloDetails>();
+        (Name, SiloHost, SiloAddress, GatewayAddress) = (name, host, silo.SiloAddress, silo.GatewayAddress);
     }
 
     public override bool IsActive => Volatile.Read(ref hasEnded) == 0;
