@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Hosting;
@@ -16,11 +17,26 @@ public sealed record GrainStateCopyResult(long Copied, long Skipped, long NotInS
 /// </summary>
 public static class GrainStateCopy
 {
-    private const int GrainsAtOnce = 16;
+    /// <summary>
+    /// Copies states into MultiDc without activating their grains: plain, journaled and transactional ones, and the subscriptions of
+    /// streams. A grain's class tells each state's type and storage, whose <see cref="MultiDcStorageOptions.CopyFrom"/> is the source.
+    /// It never overwrites a state, and never copies one twice. So it is safe to repeat, and to run while grains write.
+    /// </summary>
+    /// <param name="services">The services of a silo that has started.</param>
+    /// <param name="states">The states. A grain storage cannot list them.</param>
+    /// <param name="dryRun">Reads and checks each state, and writes nothing. That also works in a silo that has no MultiDc yet.</param>
+    /// <param name="cancellationToken">Stops the copy.</param>
+    /// <returns>The counts and the failures. Keep the former storages until there are no failures.</returns>
+    /// <exception cref="Client.MultiDcRejectedException">MultiDc is away, or a keyspace or right is missing.</exception>
+    public static Task<GrainStateCopyReport> CopyGrainsToMultiDcAsync(
+        this IServiceProvider services, IAsyncEnumerable<GrainStateId> states, bool dryRun = false,
+        CancellationToken cancellationToken = default) =>
+        new CopyRun(services, dryRun).CopyDeclaredAsync(states, cancellationToken);
 
     /// <summary>
     /// Copies one state of each grain into MultiDc, without activating the grains. It never overwrites a state, and never copies one twice.
     /// So it is safe to repeat, also after an exception, and to run while silos with <see cref="MultiDcStorageOptions.CopyFrom"/> serve.
+    /// If states fail, it logs each, copies the others, and then throws the first exception.
     /// </summary>
     /// <typeparam name="TState">The type of the state.</typeparam>
     /// <param name="services">The services of a silo that has started, and has both storages.</param>
@@ -43,16 +59,15 @@ public static class GrainStateCopy
         }
 
         var copier = new StateCopier(services, from, target, services.OptionsOf<MultiDcStorageOptions>(to));
-        var counts = new long[Enum.GetValues<CopyOutcome>().Length];
-        await Parallel.ForEachAsync(
-            grains,
-            new ParallelOptions { MaxDegreeOfParallelism = GrainsAtOnce, CancellationToken = cancellationToken },
-            async (grain, stop) =>
-            {
-                var outcome = await copier.CopyAsync<TState>(stateName, grain, stop).ConfigureAwait(false);
-                Interlocked.Increment(ref counts[(int)outcome]);
-            }).ConfigureAwait(false);
-        return new(counts[(int)CopyOutcome.Copied], counts[(int)CopyOutcome.Skipped], counts[(int)CopyOutcome.NotInSource]);
+        var ids = grains.Select(grain => new GrainStateId(grain, stateName));
+        var report = await new CopyRun(services, isDryRun: false).CopyTypedAsync(copier, typeof(TState), ids, cancellationToken)
+            .ConfigureAwait(false);
+        if (report.Failures is [var first, ..])
+        {
+            ExceptionDispatchInfo.Throw(first.Exception);
+        }
+
+        return report.Counts;
     }
 
     /// <inheritdoc

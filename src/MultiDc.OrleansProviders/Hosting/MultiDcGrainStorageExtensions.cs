@@ -70,6 +70,7 @@ public static class MultiDcGrainStorageExtensions
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         services.AddProvider($"grain storage '{name}'", name, configureOptions);
+        services.TryAddEnumerable(ServiceDescriptor.Transient<IConfigurationValidator, CopyGapWarning>());
         services.ConfigureNamedOptionForLogging<MultiDcStorageOptions>(name);
         services.TryAddEnumerable(ServiceDescriptor.Transient<
             IPostConfigureOptions<MultiDcStorageOptions>, DefaultStorageProviderSerializerOptionsConfigurator<MultiDcStorageOptions>>());

@@ -9,6 +9,10 @@ namespace MultiDc.OrleansProviders.Hosting;
 internal sealed class ProviderValidator(IServiceProvider services, MultiDcProviderOptions options, string title, string name)
     : IConfigurationValidator
 {
+    public MultiDcProviderOptions Options => options;
+
+    public string Name => name;
+
     public void ValidateConfiguration()
     {
         var connection = new ProviderConnection(services, options);

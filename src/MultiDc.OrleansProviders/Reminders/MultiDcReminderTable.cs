@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.Reminders;
@@ -93,6 +94,12 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
 
     private async Task<ReminderTableData> ReadAsync(KeyInterval[] intervals, CancellationToken cancellationToken)
     {
+        // After a first read that has failed, Orleans refuses new reminders for up to 30 s, also those of a startup task.
+        if (services.GetService<DeferringLifecycle>() is { } start)
+        {
+            await start.Waited.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         List<ReminderEntry> rows = [];
         foreach (var keys in intervals)
         {

@@ -19,6 +19,9 @@ internal sealed class ApplicationKeys(string application)
 
     public string AllReminders => $"{application}/reminders/";
 
+    /// <summary>No key begins with it. So its scan is short, and needs an answer from each shard of hashed keys.</summary>
+    public string Unused => $"{application}/unused/";
+
     public string AllTicks => $"{application}/ticks/";
 
     public string AllUploads => $"{application}/uploads/";
@@ -49,6 +52,9 @@ internal sealed class ApplicationKeys(string application)
     public string RemindersOf(GrainId grain) => $"{RemindersAt(grain.GetUniformHashCode())}/{{{Part(grain)}}}/";
 
     public string Reminder(GrainId grain, string name) => RemindersOf(grain) + Part(name);
+
+    /// <summary>Exists if this reminder must not be copied from another provider any more.</summary>
+    public string ReminderCopyMark(GrainId grain, string name) => $"{application}/copied/{{{Part(grain)}}}/reminders/{Part(name)}";
 
     public string LastTick(GrainId grain, string name) => $"{AllTicks}{{{Part(grain)}}}/{Part(name)}";
 

@@ -107,7 +107,7 @@ internal sealed class AppHost : IAsyncDisposable
     };
 
     // Below the range from which the system takes the ports of outgoing connections.
-    private static int FreePort()
+    public static int FreePort()
     {
         for (var attempt = 0; ; attempt++)
         {

@@ -115,7 +115,8 @@ public sealed class ConnectedSiloTests : ProviderTests
     [Fact]
     public async Task State_moves_from_another_provider_as_the_page_says()
     {
-        await using var app = await StartAsync(new(), static silo => Page.CopyAtActivation(silo.AddMemoryGrainStorage("former")));
+        await using var app = await StartAsync(
+            new(), static silo => silo.AddMemoryGrainStorage("former").AddMultiDcGrainStorageAsDefault(static o => o.CopyFrom = "former"));
         foreach (var customer in new[] { "ada", "bob" })
         {
             var id = app.Grains.GetGrain<ICartGrain>(customer).GetGrainId();

@@ -54,10 +54,10 @@ internal static class Page
         #endregion
     }
 
-    public static void CopyAtActivation(ISiloBuilder silo)
+    public static void Wait(ISiloBuilder silo)
     {
-        #region CopyFrom
-        silo.AddMultiDcGrainStorageAsDefault(options => options.CopyFrom = "former");
+        #region Startup tasks
+        silo.WaitForMultiDc();
         #endregion
     }
 

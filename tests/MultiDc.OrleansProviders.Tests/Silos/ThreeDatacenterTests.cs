@@ -17,8 +17,10 @@ public sealed class ThreeDatacenters : IAsyncLifetime
         {
             UseTls = true,
             ShardCount = 2,
-            ConfigureSilo = static silo => silo.AddMultiDcGrainStorageAsDefault(static options => options.Application = "hosted")
-                .Services.AddSingleton<Received>(),
+            ConfigureSilo = static silo => Page.Wait(silo
+                .AddMultiDcGrainStorageAsDefault(static options => options.Application = "hosted")
+                .ConfigureServices(static services => services.AddSingleton<Received>())
+                .AddStartupTask(static (services, _) => services.Storage().SetAsync(GrainId.Create("start", $"{Guid.NewGuid()}"), "tea"))),
         });
         Shop = await Cluster.AddUserAsync("shop", "default", "shop/");
     }
@@ -81,6 +83,10 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
         Assert.Contains("multidc access grant", denied.Message);
         Assert.DoesNotContain("AccessDenied", second.Log.Warnings() + third.Log.Warnings());
     }
+
+    [Fact]
+    public async Task The_startup_task_of_each_silo_has_stored_its_state() =>
+        Assert.True(await Cluster.Client.Keyspace("default").ScanAsync("hosted/state/{start/").CountAsync() >= Cluster.Silos.Count);
 
     [Fact]
     public async Task A_grain_writes_while_its_silo_stops_which_is_one_of_three_that_host_MultiDc()
