@@ -21,11 +21,11 @@ internal sealed class FormerStorage(IServiceProvider services, IGrainStorage sou
         }
 
         var content = serializer.Serialize(first.State);
-        if (content.ToMemory().Length is var length && length > Shared.StoredValue.MaxContentBytes)
+        if (content.ToMemory().Length is var length && length > LargeState.MaxBytes)
         {
             throw new MultiDcRejectedException(
                 RejectionReason.InvalidArgument,
-                $"The state '{stateName}' of grain {grainId} has {length} bytes; at most {Shared.StoredValue.MaxContentBytes} are allowed. "
+                $"The state '{stateName}' of grain {grainId} has {length} bytes; at most {LargeState.MaxBytes} are allowed. "
                 + "Split it, or set a GrainStorageSerializer that writes less.");
         }
 

@@ -171,7 +171,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     }
 
     /// <summary>The bytes of a state. It throws if they cannot be stored, and makes no call to MultiDc.</summary>
-    public ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, T state)
+    private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, T state)
     {
         var content = options.GrainStorageSerializer.Serialize(state).ToMemory();
         metrics.StateBytes.Record(content.Length);
