@@ -45,13 +45,13 @@ public sealed class FormerStorageTests : ProviderTests
     {
         var former = new HomemadeStorage();
         var services = Moving(former);
-        var (diary, purse) = (GrainId.Create("viewdiary", "ada"), GrainId.Create("purse", "ada"));
+        var (diary, savings) = (GrainId.Create("viewdiary", "ada"), GrainId.Create("savings", "ada"));
         former.Put(typeof(ViewDiaryGrain).FullName!, diary, new GrainStateWithMetaData<Basket>(new() { Item = "tea" }));
-        former.Put("coins", purse, new TransactionalStateRecord<Coins> { CommittedState = new() { Count = 1300 } });
+        former.Put("deposit", savings, new TransactionalStateRecord<Deposit> { CommittedState = new() { Count = 1300 } });
 
         Assert.Equal(new(1, 0, 0), await services.CopyGrainStateToMultiDcAsync<Basket>("former", "Default", "state", [diary]));
-        Assert.Equal(new(1, 0, 0), await services.CopyGrainStateToMultiDcAsync<Coins>("former", "Default", "coins", [purse]));
-        Assert.Contains("1300", await Keyspace.GetStringAsync("default/state/{purse/ada}/coins"));
+        Assert.Equal(new(1, 0, 0), await services.CopyGrainStateToMultiDcAsync<Deposit>("former", "Default", "deposit", [savings]));
+        Assert.Contains("1300", await Keyspace.GetStringAsync("default/state/{savings/ada}/deposit"));
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public interface IPlainDiaryGrain : IDiaryGrain;
 
 public interface ITwinGrain : IGrainWithStringKey;
 
-public interface IPurseGrain : IGrainWithStringKey
+public interface ISavingsGrain : IGrainWithStringKey
 {
     [Transaction(TransactionOption.CreateOrJoin)]
     Task<int> AddAsync(int amount);
@@ -58,13 +58,13 @@ public sealed class TwinGrain([PersistentState("state", "other")] IPersistentSta
 }
 
 [Reentrant]
-public sealed class PurseGrain([TransactionalState("coins")] ITransactionalState<Coins> coins) : Grain, IPurseGrain
+public sealed class SavingsGrain([TransactionalState("deposit")] ITransactionalState<Deposit> deposit) : Grain, ISavingsGrain
 {
-    public Task<int> AddAsync(int amount) => coins.PerformUpdate(state => state.Count += amount);
+    public Task<int> AddAsync(int amount) => deposit.PerformUpdate(state => state.Count += amount);
 }
 
-[GenerateSerializer, Alias("Coins")]
-public sealed class Coins
+[GenerateSerializer, Alias("Deposit")]
+public sealed class Deposit
 {
     [Id(0)]
     public int Count { get; set; } = 1000;

@@ -95,7 +95,7 @@ public sealed class RedisMoveTests
         Assert.Equal(text, await app.Grains.GetGrain<IPlainDiaryGrain>(customer).AppendAsync("x"));
         Assert.Equal(text, await app.Grains.GetGrain<IEventDiaryGrain>(customer).AppendAsync("x"));
         Assert.Equal(text, await app.Grains.GetGrain<IViewDiaryGrain>(customer).AppendAsync("x"));
-        Assert.Equal(1000 + (300 * times), await app.Grains.GetGrain<IPurseGrain>(customer).AddAsync(300));
+        Assert.Equal(1000 + (300 * times), await app.Grains.GetGrain<ISavingsGrain>(customer).AddAsync(300));
     }
 
     private void Storage(RedisStorageOptions options) => options.ConfigurationOptions = Redis;
