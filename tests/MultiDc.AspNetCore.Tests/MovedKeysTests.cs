@@ -60,6 +60,25 @@ public sealed class MovedKeysTests : IDisposable
     }
 
     [Fact]
+    public async Task An_application_with_a_name_reads_nothing_of_another_that_had_the_same_keys_and_folder()
+    {
+        var foreign = ProtectorOf(WithFiles(null)).Protect("secret");
+        await MoveAsync();
+        Assert.Throws<CryptographicException>(() => ProtectorOf(WithMultiDc("shop")).Unprotect(foreign));
+    }
+
+    [Fact]
+    public async Task Data_of_another_folder_fails_with_the_remedy()
+    {
+        var secret = ProtectorOf(WithFiles("/releases/1/")).Protect("secret");
+        await MoveAsync();
+
+        var failure = Assert.Throws<CryptographicException>(() => ProtectorOf(WithMultiDc(null)).Unprotect(secret));
+        Assert.Contains("SetApplicationName", failure.Message);
+        Assert.Equal("secret", ProtectorOf(WithMultiDc("/releases/1/")).Unprotect(secret));
+    }
+
+    [Fact]
     public async Task A_program_without_a_host_reads_its_old_data()
     {
         var secret = DataProtectionProvider.Create(new DirectoryInfo(files.Path)).CreateProtector("cookies").Protect("secret");

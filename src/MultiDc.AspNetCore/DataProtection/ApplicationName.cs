@@ -18,6 +18,8 @@ internal sealed class ApplicationName(IServiceProvider services, IOptions<MultiD
     // Applications without a name keep the folder: it is all that separates them.
     private readonly string? application = multiDc.Value.Application is ApplicationKeys.Unnamed ? null : multiDc.Value.Application;
 
+    private bool isDefault;
+
     public static void AddTo(IServiceCollection services)
     {
         if (services.Any(static one => one.ServiceType == typeof(ApplicationName)))
@@ -48,7 +50,7 @@ internal sealed class ApplicationName(IServiceProvider services, IOptions<MultiD
     {
         if (name == Options.DefaultName && ReferenceEquals(options.ApplicationDiscriminator, folder))
         {
-            options.ApplicationDiscriminator = application ?? folder;
+            (options.ApplicationDiscriminator, isDefault) = (application ?? folder, true);
         }
     }
 
@@ -57,11 +59,12 @@ internal sealed class ApplicationName(IServiceProvider services, IOptions<MultiD
     private static bool IsOfAspNetCore(Type? type) => type?.Assembly == typeof(DataProtectionOptions).Assembly;
 
     // Data from before the keys moved has the folder. Data of release 0.3.0 has the application, even if the folder was set as the name.
+    // Any other name that was set has never changed, and may be all that separates two applications with the same keys.
     private IDataProtectionProvider CreateProvider(Func<IServiceProvider, object> create)
     {
         var current = (IDataProtectionProvider)create(services);
         var name = services.GetRequiredService<IOptions<DataProtectionOptions>>().Value.ApplicationDiscriminator;
-        return application is null || (name != application && name != folder)
+        return application is null || (name != folder && !(isDefault && name == application))
             ? current
             : new RenamedProvider(current, (IDataProtectionProvider)create(new WithName(services, name == folder ? application : folder)));
     }

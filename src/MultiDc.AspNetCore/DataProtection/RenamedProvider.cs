@@ -27,7 +27,19 @@ internal sealed class RenamedProvider(IDataProtectionProvider current, IDataProt
             catch (CryptographicException exception) when (exception.GetBaseException() is CryptographicException)
             {
                 requiresMigration = true;
+            }
+
+            // A key does not tell under which name it was used. So the start cannot notice that the folder has changed.
+            try
+            {
                 return former.DangerousUnprotect(protectedData, ignoreRevocationErrors, out _, out wasRevoked);
+            }
+            catch (CryptographicException exception)
+            {
+                throw new CryptographicException(
+                    $"{exception.Message} (If the application ran in another folder before its keys moved to MultiDc, pass that folder "
+                    + "with its last slash to SetApplicationName.)",
+                    exception);
             }
         }
     }
