@@ -5,6 +5,7 @@ using System.Collections.ObjectModel;
 using System.Collections.Specialized;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Microsoft.Extensions.Primitives;
 
 namespace MultiDc.Client.Tests;
 
@@ -29,7 +30,7 @@ public sealed partial class WholeValueTests
         Refused<IReadOnlyList<int>>(new Paged<int>([1, 2], 2), ".Total");
         Refused(new Box<IDictionary<string, int>>(new Stock().In("kg")), "Box.Content.unit");
         Refused(new Box<IEnumerable<int>>(new Window([1, 2], 7)), "Box.Content.Count");
-        Refused(new Box<IEnumerable<int>>(new Window(new Paged<int>([1, 2], 7), 2)), "Box.Content.items");
+        Refused(new Box<IEnumerable<int>>(new Window(new Paged<int>([1, 2], 7), 2)), "Box.Content.Items");
         Refused(new Box<IEnumerable<IEnumerable<int>>>(Enumerable.Range(1, 2).GroupBy(static _ => "a")), "Box.Content[0].Key");
         Refused(new List<List<int>> { new Paged<int>([1], 7) }.OrderBy(static page => page.Count), "[0].Total");
     }
@@ -46,8 +47,31 @@ public sealed partial class WholeValueTests
     {
         Refused(new List<IPet> { new Fish() }, "could not be read back");
         Refused(new Window([1, 2], 2), "could not be read back");
-        var plain = new JsonValueSerializer(JsonSerializerOptions.Default);
-        Assert.Throws<ArgumentException>(() => plain.Serialize(new List<int> { 1 }.AsReadOnly()));
+    }
+
+    [Fact]
+    public void Views_and_queries_come_back_with_other_options()
+    {
+        var json = new JsonValueSerializer(new() { Converters = { new JsonStringEnumConverter() } });
+        List<DayOfWeek> days = [DayOfWeek.Monday, DayOfWeek.Friday];
+        Assert.Equal(days, json.Deserialize<ReadOnlyCollection<DayOfWeek>>(json.Serialize(days.AsReadOnly()))!);
+        Assert.Equal(days, json.Deserialize<List<DayOfWeek>>(json.Serialize(days.Order())));
+        Assert.Throws<ArgumentException>(() => json.Serialize(new[] { Counter.Of(3) }.AsReadOnly()));
+    }
+
+    [Fact]
+    public void A_collection_that_shows_only_its_elements_may_keep_them_in_any_way()
+    {
+        Assert.Equal(["one"], Back(new Box<IEnumerable<string?>>(new StringValues("one"))).Content);
+        Assert.Equal([3, 4], Back(new Box<IEnumerable<int>>(new Steps(3, 2))).Content);
+        Refused(new Box<IEnumerable<int>>(new NamedSteps("a")), "Box.Content.name");
+    }
+
+    [Fact]
+    public void An_index_of_linked_nodes_is_compared_without_following_the_links()
+    {
+        Recent recent = [.. Enumerable.Range(0, 2_000)];
+        Assert.Equal(2_000, Back(recent).Count);
     }
 
     [Fact]
@@ -66,6 +90,12 @@ public sealed partial class WholeValueTests
         ComesBack(names.ToFrozenDictionary());
         ComesBack(names.Keys);
         ComesBack(names.Values);
+        ComesBack(names.AsReadOnly().Keys);
+        ComesBack(names.AsReadOnly().Values);
+        var sorted = new SortedDictionary<int, int>(
+            Enumerable.Range(0, 20).ToDictionary(static i => i), Comparer<int>.Create(static (a, b) => b.CompareTo(a)));
+        ComesBack(sorted.Keys);
+        ComesBack(sorted.Values);
         ComesBack(numbers.OrderDescending());
         ComesBack(numbers.AsQueryable());
         ComesBack(numbers.AsQueryable().OrderDescending());
@@ -138,6 +168,8 @@ public sealed partial class WholeValueTests
     {
         public int Count => count;
 
+        public List<int> Items => items;
+
         public IEnumerator<int> GetEnumerator() => items.GetEnumerator();
 
         IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
@@ -151,6 +183,30 @@ public sealed partial class WholeValueTests
         {
             marked.AddRange(this);
             return this;
+        }
+    }
+
+    private class Steps(int first, int steps) : IEnumerable<int>
+    {
+        public IEnumerator<int> GetEnumerator() => Enumerable.Range(first, steps).GetEnumerator();
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    }
+
+    private sealed class NamedSteps(string name) : Steps(0, 1)
+    {
+        internal string Describe() => name;
+    }
+
+    private sealed class Recent : Collection<int>
+    {
+        private readonly Dictionary<int, LinkedListNode<int>> nodes = [];
+        private readonly LinkedList<int> order = new();
+
+        protected override void InsertItem(int index, int item)
+        {
+            base.InsertItem(index, item);
+            nodes[item] = order.AddLast(item);
         }
     }
 

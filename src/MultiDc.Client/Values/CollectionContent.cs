@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Collections.Specialized;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 
 namespace MultiDc.Client.Values;
@@ -11,7 +12,7 @@ internal static class CollectionContent
     public static string? FindExtra(IEnumerable collection) =>
         collection is NameObjectCollectionBase ? "Values"
         : Implements(collection, typeof(IGrouping<,>)) ? "Key"
-        : ExtraMembers(collection).FirstOrDefault()?.Name;
+        : ExtraMembers(collection).FirstOrDefault(member => member.IsPublic || ShowsMore(collection.GetType()))?.Name;
 
     /// <summary>The application's fields, except those that only keep the elements.</summary>
     public static IEnumerable<Member> ExtraMembers(IEnumerable collection)
@@ -43,6 +44,19 @@ internal static class CollectionContent
 
     public static bool Implements(object value, Type definition) =>
         value.GetType().GetInterfaces().Any(one => Members.IsGeneric(one, definition));
+
+    // False if the type tells only what the interfaces of .NET ask for. Then its private fields can only produce the elements.
+    private static bool ShowsMore(Type type)
+    {
+        const BindingFlags All = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+        var interfaces = type.GetInterfaces().ToLookup(Members.IsOfFramework);
+        var usual = interfaces[true].Append(typeof(object)).SelectMany(static one => one.GetMethods()).Select(static one => one.Name)
+            .Concat(["get_Count", "ToArray"]);
+        return Members.Of(type).Any(static one => IsInherited(one) || !one.Field.IsPrivate)
+            || interfaces[false].Append(type).SelectMany(static one => one.GetMethods(All))
+                .Where(static one => !one.IsPrivate && !Members.IsOfFramework(one.DeclaringType!))
+                .Select(static one => one.Name).Except(usual).Any();
+    }
 
     private static bool IsInherited(Member member) => Members.IsOfFramework(member.Field.DeclaringType!);
 

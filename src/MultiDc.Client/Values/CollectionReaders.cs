@@ -56,12 +56,34 @@ internal sealed class CollectionReaders : JsonConverterFactory
         public static Dictionary<TKey, T?>.KeyCollection Keys<TKey, T>(List<TKey> keys)
             where TKey : notnull => keys.ToDictionary(static key => key, static _ => default(T)).Keys;
 
-        // The view needs a dictionary, but never shows its keys. So one key serves for all, and never equals itself.
+        public static ReadOnlyDictionary<TKey, T?>.KeyCollection ReadOnlyKeys<TKey, T>(List<TKey> keys)
+            where TKey : notnull => keys.ToDictionary(static key => key, static _ => default(T)).AsReadOnly().Keys;
+
+        // The comparer is not stored, so the keys are sorted by their places.
+        public static SortedDictionary<TKey, T?>.KeyCollection SortedKeys<TKey, T>(List<TKey> keys)
+            where TKey : notnull
+        {
+            var places = keys.Index().ToDictionary(static one => one.Item, static one => one.Index);
+            var order = Comparer<TKey>.Create((a, b) => places.GetValueOrDefault(a, -1) - places.GetValueOrDefault(b, -1));
+            return new SortedDictionary<TKey, T?>(keys.ToDictionary(static key => key, static _ => default(T)), order).Keys;
+        }
+
         public static Dictionary<TKey, T>.ValueCollection Values<TKey, T>(List<T> values)
+            where TKey : notnull => WithOneKey<TKey, T>(values).Values;
+
+        public static ReadOnlyDictionary<TKey, T>.ValueCollection ReadOnlyValues<TKey, T>(List<T> values)
+            where TKey : notnull => WithOneKey<TKey, T>(values).AsReadOnly().Values;
+
+        public static SortedDictionary<TKey, T>.ValueCollection SortedValues<TKey, T>(List<T> values)
+            where TKey : notnull =>
+            new SortedDictionary<TKey, T>(WithOneKey<TKey, T>(values), Comparer<TKey>.Create(static (_, _) => 1)).Values;
+
+        // A view of values needs a dictionary, but never shows its keys. So one key serves for all, and never equals itself.
+        private static Dictionary<TKey, T> WithOneKey<TKey, T>(List<T> values)
             where TKey : notnull
         {
             var (key, hash) = ((TKey)(typeof(TKey) == typeof(string) ? "" : RuntimeHelpers.GetUninitializedObject(typeof(TKey))), 0);
-            return values.ToDictionary(_ => key, EqualityComparer<TKey>.Create(static (_, _) => false, _ => hash++)).Values;
+            return values.ToDictionary(_ => key, EqualityComparer<TKey>.Create(static (_, _) => false, _ => hash++));
         }
     }
 

@@ -24,6 +24,16 @@ public sealed class JsonValueSerializer(JsonSerializerOptions options) : IValueS
     }
 
     /// <inheritdoc/>
-    public T? Deserialize<T>(ReadOnlyMemory<byte> bytes) =>
-        this == Web ? WholeValues.Read<T>(bytes) : JsonSerializer.Deserialize<T>(bytes.Span, options);
+    public T? Deserialize<T>(ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            return this == Web ? WholeValues.Read<T>(bytes) : JsonSerializer.Deserialize<T>(bytes.Span, options);
+        }
+        catch (NotSupportedException) when (this != Web)
+        {
+            // The application's options come first, because their metadata may know how to create a collection.
+            return JsonSerializer.Deserialize<T>(bytes.Span, WholeValues.ReadingWith(options));
+        }
+    }
 }

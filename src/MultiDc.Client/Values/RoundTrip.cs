@@ -128,6 +128,12 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
             return FindLossOfMembers(put, back, Members.Of(type));
         }
 
+        // To follow the links of each node in an index would take cubic time.
+        if (Members.IsGeneric(type, typeof(LinkedListNode<>)) && type.GetProperty("Value") is { } content)
+        {
+            return FindLoss(content.GetValue(put), content.GetValue(back));
+        }
+
         // The fields of other types of .NET mean nothing to the programmer. Memory<T> is a collection without an enumerator.
         var isSame = put.Equals(back) || (Members.IsGeneric(type, typeof(Memory<>)) || Members.IsGeneric(type, typeof(ReadOnlyMemory<>))
             ? JsonOf(put, type) == JsonOf(back, type)

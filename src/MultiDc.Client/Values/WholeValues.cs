@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -13,6 +14,9 @@ internal static class WholeValues
 {
     private static readonly JsonSerializerOptions Plain = JsonSerializerOptions.Web;
 
+    // Not for writing: a converter would hide the elements from the comparison.
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Reading = [];
+
     // How often this thread has set a member that the plain options would leave alone.
     [ThreadStatic]
     private static int restored;
@@ -24,11 +28,9 @@ internal static class WholeValues
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { Complete } },
     };
 
-    // Not for writing: a converter would hide the elements from the comparison.
-    private static JsonSerializerOptions Reading { get; } = new(Options) { Converters = { new CollectionReaders() } };
-
     /// <summary>The options that read what the given ones write.</summary>
-    public static JsonSerializerOptions ReadingWith(JsonSerializerOptions writing) => writing == Options ? Reading : writing;
+    public static JsonSerializerOptions ReadingWith(JsonSerializerOptions writing) =>
+        Reading.GetValue(writing, static writing => new(writing) { Converters = { new CollectionReaders() } });
 
     /// <returns>The JSON, and the options that have written it.</returns>
     public static (byte[] Bytes, JsonSerializerOptions Used) Write<T>(T value)
@@ -48,7 +50,7 @@ internal static class WholeValues
         var before = restored;
         try
         {
-            var whole = JsonSerializer.Deserialize<T>(bytes.Span, Reading);
+            var whole = JsonSerializer.Deserialize<T>(bytes.Span, ReadingWith(Options));
             return restored == before ? whole : Better(whole, bytes);
         }
         catch (Exception exception) when (IsOfType(exception))
