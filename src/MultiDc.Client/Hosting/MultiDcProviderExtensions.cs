@@ -63,6 +63,17 @@ public static class MultiDcProviderExtensions
         return registered ?? ClientsOf(provider).LocksOf(provider.GetMultiDcClient(serviceKey, connectionString)).WithoutGuards();
     }
 
+    /// <summary>Scans for keys and their revisions. The values are empty, and only a wrapped client transfers them.</summary>
+    /// <exception cref="MultiDcUnavailableException">A shard does not answer, or refuses the scan.</exception>
+    public static IAsyncEnumerable<KeyValueEntry> ScanWithoutValuesAsync(
+        this IMultiDcClient client, string keyspace, KeyInterval keys, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client is MultiDcClient own
+            ? own.ScanKeysAsync(keyspace, keys, null, cancellationToken)
+            : client.ScanRangeAsync(keyspace, keys, false, null, cancellationToken).Select(static entry => entry with { Value = default });
+    }
+
     /// <summary>True if <c>UseMultiDc</c> was called for the silo that has these services.</summary>
     public static bool HostsMultiDc(this IServiceCollection services) =>
         services.Any(static service => service.ServiceType == typeof(MultiDcClientServices.SiloClient));

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
 
@@ -10,16 +11,41 @@ namespace MultiDc.OrleansProviders.GrainStorage;
 internal sealed partial class JournalFailure(IGrainContext grain, ILogger logger)
 {
     private readonly TaskCompletionSource failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly LinkedList<DateTime> callStarts = [];
+    private (StateETag ETag, bool Bit)? failedWrite;
     private bool wasCalled;
 
-    /// <summary>The ETag of a write that Orleans is about to repeat. Its events were raised for that state.</summary>
-    public StateETag? Repeating { get; set; }
+    public bool HasEnded => grain.Deactivated.IsCompleted;
 
-    public async Task WatchAsync(Task running)
+    private string ClusterId => grain.ActivationServices.GetRequiredService<ILocalSiloDetails>().ClusterId;
+
+    public async Task WatchAsync(Func<Task> call)
     {
         wasCalled = true;
-        running.Ignore();
-        await await Task.WhenAny(running, failure.Task);
+
+        // Orleans stamps events with this clock.
+        var start = callStarts.AddLast(DateTime.UtcNow);
+        try
+        {
+            var running = call();
+            running.Ignore();
+            await await Task.WhenAny(running, failure.Task);
+        }
+        finally
+        {
+            callStarts.Remove(start);
+        }
+    }
+
+    /// <summary>Notes a write that has certainly not landed. Orleans reads next, and then repeats it.</summary>
+    public void NoteFailed(StateETag etag, object written) => failedWrite = (etag, OrleansTypes.WriteBitOf(written, ClusterId));
+
+    /// <summary>False if Orleans would go wrong with the state that it has just read.</summary>
+    public bool MayGoOn(StateETag etag, object read, bool mayMerge)
+    {
+        (var failed, failedWrite) = (failedWrite, null);
+        return failed is not { } write || write.ETag == etag
+            || (write.Bit != OrleansTypes.WriteBitOf(read, ClusterId) && (mayMerge || MustMerge()));
     }
 
     /// <summary>Ends the activation. The task never completes: a result would confirm the events, and an exception repeat them.</summary>
@@ -37,6 +63,14 @@ internal sealed partial class JournalFailure(IGrainContext grain, ILogger logger
         failure.Task.Ignore();
         await new TaskCompletionSource().Task;
     }
+
+    // Orleans refuses conditional events itself. An event whose call has returned must not be dropped, because nobody would learn of it.
+    private bool MustMerge() => OrleansTypes.UnconditionalEventsOf(grain.GrainInstance) switch
+    {
+        null => false,
+        [] => true,
+        [var oldest, ..] => wasCalled && callStarts.All(start => start > oldest),
+    };
 
     [LoggerMessage(6330, LogLevel.Error, "The journaled grain {Grain} is deactivated, and drops its unconfirmed events: {Reason}")]
     private static partial void LogEnded(ILogger logger, GrainId grain, string reason);

@@ -29,8 +29,10 @@ internal sealed record LargeState(Guid Id, int Bytes, string Sha256)
         : StoredValue.JsonOf<LargeState>(entry, entry.Value.Span[Header.Length..]) is { Bytes: > 0 and <= MaxBytes } large ? large
         : throw StoredValue.Unreadable(entry, $"its size is not between 1 and {MaxBytes} bytes");
 
-    public static IEnumerable<WriteOperation> DeleteParts(string prefix) =>
-        Enumerable.Range(0, MaxParts).Select(number => Do.Delete(ApplicationKeys.StatePart(prefix, number)));
+    public static IEnumerable<WriteOperation> DeleteParts(string prefix) => PartKeys(prefix).Select(static key => Do.Delete(key));
+
+    public static IEnumerable<string> PartKeys(string prefix) =>
+        Enumerable.Range(0, MaxParts).Select(number => ApplicationKeys.StatePart(prefix, number));
 
     public byte[] ToValue() => [.. Header, .. StoredValue.ToJson(this)];
 

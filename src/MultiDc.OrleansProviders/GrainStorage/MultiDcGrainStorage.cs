@@ -12,6 +12,8 @@ namespace MultiDc.OrleansProviders.GrainStorage;
 /// <remarks>It continues on the caller's scheduler after each await, because a reentrant grain may use its state meanwhile.</remarks>
 internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant<ISiloLifecycle>
 {
+    private static readonly TimeSpan SettlePause = TimeSpan.FromSeconds(1);
+
     private readonly IServiceProvider services;
     private readonly MultiDcStorageOptions options;
     private readonly ProviderConnection connection;
@@ -31,7 +33,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         var uploads = new StateUploads(connection, logger);
         store = new(connection, uploads);
         holds = new(services, connection, store, options.Time, logger);
-        sweeper = new(uploads, options.Time, logger);
+        sweeper = new(uploads, new(connection, logger), options.Time, logger);
     }
 
     private bool IsCopying => !string.IsNullOrEmpty(options.CopyFrom);
@@ -62,14 +64,14 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         {
             var stored = await ReadOrCopyAsync<T>(key, stateName, grainId, cancellationToken);
             var etag = stored?.ETag ?? default;
-            if (journal?.Repeating is { } expected && expected != etag)
-            {
-                throw Conflict(key, expected.Text);
-            }
-
+            var former = grainState.ETag;
             Fill(grainState, etag, stored?.Content ?? default);
+            if (journal?.MayGoOn(etag, grainState.State!, options.MergeJournals) == false)
+            {
+                throw Conflict(key, former);
+            }
         }
-        catch (Exception exception) when (journal is not null && !MayRepeat(exception))
+        catch (Exception exception) when (journal is not null && exception is not MultiDcRejectedException { IsTransient: true })
         {
             await journal.EndAsync(exception);
         }
@@ -82,18 +84,32 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         var journal = JournalOf<T>(grainId);
         try
         {
-            journal?.Repeating = options.MergeJournals ? null : etag;
             var change = new StateChange(key, etag, Serialize(stateName, grainId, grainState.State));
-            var written = load is null
-                ? await ChangeAsync(change, grainState.ETag, cancellationToken)
+            var written = journal is not null ? await SettleAsync(change, journal, cancellationToken)
+                : load is null ? await ChangeAsync(change, grainState.ETag, cancellationToken)
                 : await load.WriteAsync(() => ChangeAsync(change with { Then = [holds.Renew(key)] }, grainState.ETag, cancellationToken));
-            journal?.Repeating = null;
             grainState.ETag = written.Text;
             grainState.RecordExists = true;
         }
-        catch (Exception exception) when (journal is not null && !MayRepeat(exception))
+        catch (Exception exception) when (journal is not null)
         {
+            if (exception is MultiDcRejectedException { IsTransient: true } or InconsistentStateException { InnerException: null })
+            {
+                journal.NoteFailed(etag, grainState.State!);
+                throw;
+            }
+
             await journal.EndAsync(exception);
+        }
+        catch (MultiDcRejectedException refusal) when (load is not null && refusal.Reason == RejectionReason.InvalidArgument)
+        {
+            if (await store.ReadAsync(key, cancellationToken) is { } stored && stored.ETag == etag)
+            {
+                var before = options.GrainStorageSerializer.Deserialize<T>(stored.Content);
+                RefusedPrepares.Send(ActivationOf(grainId)!.GrainReference, stateName, grainState.State, before, refusal.Message);
+            }
+
+            throw;
         }
     }
 
@@ -151,7 +167,13 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            return await store.ChangeAsync(change, cancellationToken) ?? throw Conflict(change.Key, etag);
+            if (await store.ChangeAsync(change, cancellationToken) is { } written)
+            {
+                return written;
+            }
+
+            metrics.Conflicts.Add(1);
+            throw Conflict(change.Key, etag);
         }
         catch (MultiDcOutcomeUnknownException unknown)
         {
@@ -162,13 +184,50 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         }
     }
 
-    private InconsistentStateException Conflict(string key, string? etag)
+    // Repeats a write without an answer until its outcome is known. Orleans would add newer events, and lose them if the first lands late.
+    private async Task<StateETag> SettleAsync(StateChange change, JournalFailure journal, CancellationToken cancellationToken)
     {
-        metrics.Conflicts.Add(1);
-        return new(
-            $"The state '{key}' was not changed, because it is no longer as this activation read it. Another activation has written it, "
-            + "perhaps in another cluster. Repeat the call: the next activation reads what is stored.", null, etag);
+        InconsistentStateException unknown;
+        try
+        {
+            return await ChangeAsync(change, change.ETag.Text, cancellationToken);
+        }
+        catch (InconsistentStateException exception) when (exception.InnerException is MultiDcOutcomeUnknownException)
+        {
+            unknown = exception;
+        }
+
+        while (!journal.HasEnded)
+        {
+            try
+            {
+                var stored = await store.ReadAsync(change.Key, cancellationToken);
+                if ((stored?.ETag ?? default) != change.ETag)
+                {
+                    return stored is not null && stored.Content.Span.SequenceEqual(change.Content.Span) ? stored.ETag : throw unknown;
+                }
+
+                if (await store.ChangeAsync(change, cancellationToken) is { } written)
+                {
+                    return written;
+                }
+            }
+            catch (MultiDcRejectedException refusal) when (!refusal.IsTransient)
+            {
+                break;
+            }
+            catch (MultiDcException)
+            {
+                await Task.Delay(SettlePause, options.Time, cancellationToken);
+            }
+        }
+
+        throw unknown;
     }
+
+    private static InconsistentStateException Conflict(string key, string? etag) => new(
+        $"The state '{key}' was not changed, because it is no longer as this activation read it. Another activation has written it, "
+        + "perhaps in another cluster. Repeat the call: the next activation reads what is stored.", null, etag);
 
     /// <summary>The bytes of a state. It throws if they cannot be stored, and makes no call to MultiDc.</summary>
     private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, T state)
@@ -193,9 +252,6 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         grainState.ETag = etag.Text;
         grainState.RecordExists = exists;
     }
-
-    private bool MayRepeat(Exception exception) => exception is MultiDcRejectedException { IsTransient: true }
-        || (options.MergeJournals && exception is InconsistentStateException);
 
     private JournalFailure? JournalOf<T>(GrainId grainId) =>
         OrleansTypes.IsJournal(typeof(T)) ? ActivationOf(grainId)?.GetComponent<JournalFailure>() : null;

@@ -18,9 +18,8 @@ public sealed class MultiDcStorageOptions : MultiDcProviderOptions, IStorageProv
     public string? CopyFrom { get; set; }
 
     /// <summary>
-    /// True lets a <c>JournaledGrain</c> repeat its events after a conflict or a write without an answer, on top of what others have
-    /// written. That is right only for events that are conditional or do not depend on the state, and only if each cluster has its own
-    /// <c>ClusterId</c>. Default: false, which ends the activation and fails its calls.
+    /// True lets a <c>JournaledGrain</c> repeat its events after a conflict, on top of what another cluster has written. That is right only
+    /// for events that do not depend on the state. Default: false, which ends the activation and fails the calls that have raised them.
     /// </summary>
     public bool MergeJournals { get; set; }
 

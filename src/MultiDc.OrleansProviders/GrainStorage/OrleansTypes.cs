@@ -1,8 +1,13 @@
+using System.Collections;
+using System.Reflection;
+
 namespace MultiDc.OrleansProviders.GrainStorage;
 
 /// <summary>Knows Orleans' transactions and event sourcing by their names, so that applications need neither package.</summary>
 internal static class OrleansTypes
 {
+    private const BindingFlags Members = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
     public static bool IsTransactionalState(Type state) =>
         state is { Name: "TransactionalStateRecord`1", Namespace: "Orleans.Transactions" };
 
@@ -14,6 +19,26 @@ internal static class OrleansTypes
         state.Namespace is "Orleans.EventSourcing.LogStorage" or "Orleans.EventSourcing.StateStorage";
 
     public static bool IsJournaled(Type grain) => Inherits(grain, "Orleans.EventSourcing", "LogConsistentGrain`1");
+
+    /// <summary>Each write of a journal flips the bit of its ClusterId. Orleans reads it to see if a failed write has landed.</summary>
+    public static bool WriteBitOf(object journal, string clusterId) => Call(journal, "GetBit", clusterId) is true;
+
+    /// <summary>When a grain's unconfirmed events without a condition were raised. Null if this version of Orleans does not tell.</summary>
+    public static DateTime[]? UnconditionalEventsOf(object? grain) =>
+        Call(Get(grain, "LogViewAdaptor"), "GetCurrentBatchOfUpdates") is object[] events
+            ? [.. events.Where(static one => Get(one, "ConditionalPosition") is not (int and >= 0))
+                .Select(static one => Get(one, "SubmissionTime") as DateTime? ?? DateTime.MaxValue)]
+            : null;
+
+    /// <summary>The prepared transactions in a transactional state.</summary>
+    public static IEnumerable<object> PreparesOf(object? state) => (Get(state, "PendingStates") as IEnumerable)?.Cast<object>() ?? [];
+
+    /// <summary>The value of a property or field. Null if there is none.</summary>
+    public static object? Get(object? owner, string name) =>
+        owner?.GetType().GetProperty(name, Members)?.GetValue(owner) ?? owner?.GetType().GetField(name)?.GetValue(owner);
+
+    private static object? Call(object? owner, string name, params object[] arguments) =>
+        owner?.GetType().GetMethod(name, Members)?.Invoke(owner, arguments);
 
     private static bool Inherits(Type? type, string space, string name) =>
         type is not null && ((type.Name == name && type.Namespace == space) || Inherits(type.BaseType, space, name));

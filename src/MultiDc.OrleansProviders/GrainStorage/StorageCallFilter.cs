@@ -9,11 +9,8 @@ namespace MultiDc.OrleansProviders.GrainStorage;
 internal sealed class StorageCallFilter(IServiceProvider services, ILogger<MultiDcGrainStorage> logger)
     : IIncomingGrainCallFilter, IConfigureGrainContextProvider
 {
-    public Task Invoke(IIncomingGrainCallContext context)
-    {
-        var running = context.TargetContext.GetComponent<TransactionFence>()?.InvokeAsync(context) ?? context.Invoke();
-        return context.TargetContext.GetComponent<JournalFailure>()?.WatchAsync(running) ?? running;
-    }
+    public Task Invoke(IIncomingGrainCallContext context) =>
+        context.TargetContext.GetComponent<JournalFailure>() is { } journal ? WatchAsync(journal, context) : FenceAsync(context);
 
     public bool TryGetConfigurator(
         GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator)
@@ -23,6 +20,11 @@ internal sealed class StorageCallFilter(IServiceProvider services, ILogger<Multi
             : null;
         return configurator is not null;
     }
+
+    private static Task WatchAsync(JournalFailure journal, IIncomingGrainCallContext call) => journal.WatchAsync(() => FenceAsync(call));
+
+    private static Task FenceAsync(IIncomingGrainCallContext call) =>
+        call.TargetContext.GetComponent<TransactionFence>()?.InvokeAsync(call) ?? call.Invoke();
 
     private sealed class Configurator(Type grain, ILogger logger) : IConfigureGrainContext
     {

@@ -11,6 +11,7 @@ namespace MultiDc.OrleansProviders.GrainStorage;
 internal sealed class TransactionFence(IGrainContext grain)
 {
     private readonly Dictionary<string, TransactionalLoad> loads = [];
+    private readonly RefusedPrepares refusals = new();
 
     /// <summary>Null if the state belongs to another storage, which copies from this one.</summary>
     public static TransactionalLoad? BeginLoad(IGrainContext grain, string stateName, StateHolds holds, string key)
@@ -39,6 +40,10 @@ internal sealed class TransactionFence(IGrainContext grain)
             }
 
             await call.Invoke();
+        }
+        else if (call.MethodName is "Prepared" or "PrepareAndCommit")
+        {
+            await refusals.InvokeAsync(call);
         }
         else if (call.MethodName is not ("Ping" or "Confirm") || LoadOf((string)call.Request.GetArgument(0)!) is not { } load)
         {

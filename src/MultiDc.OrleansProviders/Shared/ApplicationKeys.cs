@@ -26,7 +26,10 @@ internal sealed class ApplicationKeys(string application)
 
     public string AllUploads => $"{application}/uploads/";
 
-    private string AllStates => $"{application}/state/";
+    public string AllStates => $"{application}/state/";
+
+    /// <summary>Exists for a day after a silo began to search for unused parts.</summary>
+    public string LastSearch => $"{application}/searched";
 
     /// <summary>What belongs to a state follows its key, so that a keyspace of ranges has it in the same shard too.</summary>
     public static string PartsOf(string stateKey, Guid id) => $"{stateKey}/{id:N}";
@@ -36,6 +39,12 @@ internal sealed class ApplicationKeys(string application)
     public static string OpenUpload(string parts) => $"{parts}/open";
 
     public static string HolderOf(string stateKey) => $"{stateKey}/holder";
+
+    /// <summary>The state and the id of a part, or of the key "open" beside it. Null for other keys.</summary>
+    public static (string State, Guid Id)? OwnerOfPart(string key) =>
+        key.Split('/') is [.., [.., '}'], _, var text, _] segments && Guid.TryParseExact(text, "N", out var id)
+            ? (string.Join('/', segments[..^2]), id)
+            : null;
 
     public string UploadOf(string parts) => AllUploads + parts[AllStates.Length..];
 

@@ -35,6 +35,11 @@ internal sealed class ProviderConnection(IServiceProvider services, MultiDcProvi
         options.ServiceKey is not (null or "") || FindConnectionString() is not null
         || configuration?.GetConnectionString("multidc") is not null || configuration?.GetSection("MultiDc:Datacenters").Exists() == true;
 
+    /// <summary>Scans page by page, so the keys need not fit into memory.</summary>
+    public IAsyncEnumerable<KeyValueEntry> ScanWithoutValuesAsync(string prefix, CancellationToken cancellationToken) =>
+        services.GetMultiDcClient(options.ServiceKey, FindConnectionString())
+            .ScanWithoutValuesAsync(options.Keyspace, KeyInterval.OfPrefix(prefix), cancellationToken);
+
     private string? FindConnectionString() =>
         NullIfEmpty(options.ConnectionString) is { } text ? text
         : NullIfEmpty(options.ConnectionName) is not { } name ? null

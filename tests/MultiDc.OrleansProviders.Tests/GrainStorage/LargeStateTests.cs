@@ -23,6 +23,7 @@ public sealed class LargeStateTests : ProviderTests
 
     private IGrainStorage storage = null!;
     private StateUploads uploads = null!;
+    private OrphanedParts orphans = null!;
     private MultiDcKeyspace space = null!;
 
     public LargeStateTests() => Use("default");
@@ -201,6 +202,52 @@ public sealed class LargeStateTests : ProviderTests
         Assert.Equal(1, await space.CountAsync(""));
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(700)]
+    public async Task The_daily_search_deletes_an_upload_that_is_not_listed_and_keeps_the_state(int keyLength)
+    {
+        var grain = GrainId.Create(new string('t', keyLength), "ada");
+        await storage.SetAsync(grain, Old);
+        await StopAtAsync(Commit, () => storage.SetAsync(grain, New));
+        await space.DeleteAsync((await space.ScanAsync("shop/uploads/").SingleAsync()).KeyText());
+        await orphans.SweepAsync(default);
+        await orphans.SweepAsync(default);
+        Assert.Equal((Old, 3L), (await storage.ItemAsync(grain), await space.CountAsync("shop/state/")));
+        Assert.Equal("1:", await space.GetStringAsync("shop/searched"));
+    }
+
+    [Theory]
+    [InlineData("its key is restored")]
+    [InlineData("a part is restored")]
+    [InlineData("its format is newer")]
+    public async Task The_daily_search_keeps_the_parts_of_a_state_if(string what)
+    {
+        await storage.SetAsync(Ada, Old);
+        var entries = await space.ScanAsync(Key).ToArrayAsync();
+        await (what.EndsWith("newer") ? (Task)space.PutAsync(Key, "3:") : space.DeleteAsync(Key));
+        await orphans.SweepAsync(default);
+        if (what.EndsWith("restored"))
+        {
+            var entry = entries[what.Contains("part") ? 2 : 0];
+            await space.PutAsync(entry.KeyText(), entry.Value);
+        }
+
+        await orphans.SweepAsync(default);
+        Assert.Equal(2, await space.CountAsync($"{Key}/"));
+    }
+
+    [Fact]
+    public async Task A_copy_whose_mark_is_in_another_range_is_refused_and_leaves_nothing()
+    {
+        var ranges = KeyspaceDescriptor.OfRanges("ranged", ["shop/d"u8.ToArray()]);
+        Assert.IsAssignableFrom<Applied>(await Store.Client.CreateKeyspaceAsync(ranges));
+        Use("ranged");
+        await Assert.ThrowsAsync<MultiDcRejectedException>(
+            () => ((MultiDcGrainStorage)storage).ImportAsync("state", Ada, new byte[1_100_000], default));
+        Assert.Equal(0, await space.CountAsync(""));
+    }
+
     [Fact]
     public async Task Keys_and_values_are_those_of_the_golden_file_and_the_reader_of_format_1_refuses_them()
     {
@@ -231,7 +278,8 @@ public sealed class LargeStateTests : ProviderTests
             silo => silo.AddMultiDcGrainStorageAsDefault(o => (o.Keyspace, o.GrainStorageSerializer) = (keyspace, new PlainJson())),
             "MultiDc:Application=shop");
         (storage, space) = (services.Storage(), Store.CreateClient().Keyspace(keyspace));
-        uploads = new(new(services, new MultiDcStorageOptions { Keyspace = keyspace }), Log.Logger);
+        var connection = new ProviderConnection(services, new MultiDcStorageOptions { Keyspace = keyspace });
+        (uploads, orphans) = (new(connection, Log.Logger), new(connection, Log.Logger));
     }
 
     private async Task SweepTwiceAsync()

@@ -55,6 +55,8 @@ public interface IDiaryGrain : IGrainWithStringKey
     /// <summary>Adds an item, whose id it takes from the state.</summary>
     Task AddAsync(int length = 1);
 
+    Task AddUnconfirmedAsync(int number);
+
     Task<bool> TryAddAsync();
 
     Task<int> CountAsync();
@@ -76,6 +78,12 @@ public abstract class DiaryGrain : JournaledGrain<Diary, DiaryItem>, IDiaryGrain
     {
         RaiseEvent(new DiaryItem(State.Items.Count, new('x', length)));
         return ConfirmEvents();
+    }
+
+    public Task AddUnconfirmedAsync(int number)
+    {
+        RaiseEvent(new DiaryItem(number, "x"));
+        return Task.CompletedTask;
     }
 
     public Task<bool> TryAddAsync() => RaiseConditionalEvent(new DiaryItem(State.Items.Count, "x"));

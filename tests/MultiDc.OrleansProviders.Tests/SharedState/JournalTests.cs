@@ -27,13 +27,44 @@ public sealed class JournalTests(Clusters clusters)
         Assert.Equal(6, await Diary("eu", kind).CountAsync());
     }
 
-    [Fact]
-    public async Task With_MergeJournals_a_conditional_event_learns_of_the_conflict_itself()
+    [Theory]
+    [InlineData("Log")]
+    [InlineData("Snapshot")]
+    [InlineData("Merging")]
+    public async Task A_conditional_event_learns_of_a_conflict_itself(string kind)
     {
-        Assert.True(await Diary("eu", "Merging").TryAddAsync());
-        Assert.True(await Diary("us", "Merging").TryAddAsync());
-        Assert.False(await Diary("eu", "Merging").TryAddAsync());
-        Assert.True(await Diary("eu", "Merging").TryAddAsync());
+        Assert.True(await Diary("eu", kind).TryAddAsync());
+        Assert.True(await Diary("us", kind).TryAddAsync());
+        Assert.False(await Diary("eu", kind).TryAddAsync());
+        Assert.True(await Diary("eu", kind).TryAddAsync());
+    }
+
+    [Theory]
+    [InlineData("Log")]
+    [InlineData("Merging")]
+    public async Task A_write_of_another_cluster_with_this_ClusterId_confirms_no_event(string kind)
+    {
+        Assert.True(await Diary("eu", kind).TryAddAsync());
+        Assert.True(await Diary("twin", kind).TryAddAsync());
+        await Assert.ThrowsAsync<InconsistentStateException>(Diary("eu", kind).TryAddAsync);
+    }
+
+    [Fact]
+    public async Task With_MergeJournals_an_event_is_repeated_with_its_outdated_id()
+    {
+        await Diary("eu", "Merging").AddAsync();
+        await Diary("us", "Merging").AddAsync();
+        await Diary("eu", "Merging").AddAsync();
+        Assert.Equal(2, await Diary("us", "Merging").CountAsync());
+    }
+
+    [Fact]
+    public async Task A_conflict_drops_no_event_whose_call_has_returned()
+    {
+        await Diary("eu").AddAsync();
+        await Diary("us").AddAsync();
+        await Diary("eu").AddUnconfirmedAsync(7);
+        Assert.Equal(3, await Diary("eu").CountAsync());
     }
 
     [Fact]
@@ -51,13 +82,31 @@ public sealed class JournalTests(Clusters clusters)
         Assert.Equal(2, await Diary("eu").CountAsync());
     }
 
-    [Fact]
-    public async Task A_write_without_an_answer_reaches_the_caller_as_unknown()
+    [Theory]
+    [InlineData("Log", true)]
+    [InlineData("Snapshot", true)]
+    [InlineData("Snapshot", false)]
+    public async Task A_write_without_an_answer_is_settled(string kind, bool hasHappened)
     {
-        clusters.OnWrite("eu", key, static _ => WriteFault.AnswerLost);
+        clusters.OnWrite("eu", key, number => number > 0 ? null : hasHappened ? WriteFault.AnswerLost : WriteFault.RequestLost);
+        await Diary("eu", kind).AddAsync();
+        await Diary("eu", kind).AddAsync();
+        Assert.Equal(2, await Diary("us", kind).CountAsync());
+    }
+
+    [Fact]
+    public async Task A_write_without_an_answer_stays_unknown_if_another_cluster_has_written_too()
+    {
+        var other = Diary("us");
+        clusters.OnWrite("eu", key, _ => WriteFault.Custom(async send =>
+        {
+            await send();
+            await Task.Run(() => other.AddAsync());
+            return new Unknown("cut");
+        }));
         var exception = await Assert.ThrowsAsync<InconsistentStateException>(() => Diary("eu").AddAsync());
         Assert.IsType<MultiDcOutcomeUnknownException>(exception.InnerException);
-        Assert.Equal(1, await Diary("eu").CountAsync());
+        Assert.Equal(2, await Diary("eu").CountAsync());
     }
 
     [Fact]

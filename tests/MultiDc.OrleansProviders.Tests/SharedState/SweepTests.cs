@@ -20,4 +20,19 @@ public sealed class SweepTests(Clusters clusters)
             },
             clusters["eu"].Log.Warnings);
     }
+
+    [Fact]
+    public async Task Running_silos_delete_parts_that_no_upload_lists()
+    {
+        var part = $"bank/state/{{cart/eve}}/state/{Guid.NewGuid():N}/01";
+        await clusters.Keyspace.PutAsync(part, "restored");
+        await clusters.Keyspace.DeleteAsync("bank/searched");
+        await UntilAsync(
+            async () =>
+            {
+                clusters.SiloTime.Advance(TimeSpan.FromMinutes(10));
+                return await clusters.Keyspace.GetEntryAsync(part) is null;
+            },
+            clusters["eu"].Log.Warnings);
+    }
 }

@@ -130,6 +130,14 @@ public sealed class TransactionTests(Clusters clusters)
         Assert.Equal(ValueOf(await Purse("eu", a).WakeAsync()), await clusters.Keyspace.GetStringAsync(HolderKey(a)));
     }
 
+    [Fact]
+    public async Task The_caller_learns_that_the_state_of_a_participant_is_too_large()
+    {
+        var exception = await Assert.ThrowsAnyAsync<OrleansTransactionException>(() => TransferAsync("us", 16_800_000));
+        Assert.Matches($@"purse/{b} has 168\d{{5}} bytes; at most 16777216", exception.ToString());
+        Assert.Equal((1000, 1000), await BalancesAsync("us"));
+    }
+
     [Fact, Trait("Tier", "long")]
     public async Task Fifty_transfers_are_whole_or_absent_although_no_hold_lasts()
     {
@@ -166,12 +174,11 @@ public sealed class TransactionTests(Clusters clusters)
 
     private Task WakeAsync(string silo) => Task.WhenAll(Purse(silo, a).WakeAsync(), Purse(silo, b).WakeAsync());
 
-    private Task TransferAsync(string silo) => clusters[silo].Services.GetRequiredService<ITransactionClient>().RunTransaction(
-        TransactionOption.Create,
-        async () =>
+    private Task TransferAsync(string silo, int noteLength = 0) =>
+        clusters[silo].Services.GetRequiredService<ITransactionClient>().RunTransaction(TransactionOption.Create, async () =>
         {
             await Purse(silo, a).AddAsync(-100);
-            await Purse(silo, b).AddAsync(100);
+            await Purse(silo, b).AddAsync(100, noteLength);
         });
 
     private async Task<(Task Transfer, TaskCompletionSource Commit)> TransferUntilCommitAsync()

@@ -1,5 +1,9 @@
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
+using MultiDc.Client.Hosting;
+using MultiDc.OrleansProviders.Tests.SharedState;
 using Orleans.Configuration;
+using Orleans.Transactions;
 using static MultiDc.OrleansProviders.Tests.Support.Given;
 
 namespace MultiDc.OrleansProviders.Tests.Silos;
@@ -32,6 +36,7 @@ public sealed class ThreeDatacenters : IAsyncLifetime
 public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixture<ThreeDatacenters>, IAsyncLifetime
 {
     private readonly List<(AppHost Host, IMultiDcConnection Connection)> silos = [];
+    private readonly FakeTimeProvider storageTime = new();
 
     private MultiDcTestCluster Cluster => shared.Cluster;
 
@@ -102,6 +107,56 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
         Assert.Equal("farewell", await Cluster.Silos[1].Services.Storage().ItemAsync(grain.GetGrainId(), "basket"));
     }
 
+    [Fact]
+    public async Task A_transfer_is_whole_in_the_cluster_that_takes_over_and_after_the_way_back()
+    {
+        const string Holder = "shop/state/{purse/b}/coins/holder";
+        var (eu, us) = (await StartAsync("dc2", "eu"), await StartAsync("dc3", "us"));
+        var keyspace = silos[0].Connection.Keyspace("default");
+        await TransferAsync(eu);
+
+        // This hold has no time to live, so a slow machine does not end it.
+        await keyspace.PutAsync(Holder, $$"""1:{"cluster":"eu","silo":"{{eu.Address.ToParsableString()}}","host":""}""");
+        Assert.Contains("is in use in another cluster", (await Record.ExceptionAsync(Purse(us, "b").GetAsync))?.ToString());
+        Assert.Equal((900, 1100), await TakeOverAsync(us));
+        await TransferAsync(us);
+        Assert.Equal((800, 1200), await TakeOverAsync(eu));
+
+        // The daily search needs no more rights.
+        var keys = silos[0].Connection.ScanWithoutValuesAsync("default", KeyInterval.OfPrefix("shop/state/"), default);
+        Assert.True(await keys.FirstAsync() is { Value.IsEmpty: true, ModifyRevision.Value: > 0 });
+
+        static IPurseGrain Purse(AppHost silo, string key) => silo.Grains.GetGrain<IPurseGrain>(key);
+
+        // It returns when Orleans has made its last write, which removes the record of the commit.
+        static async Task TransferAsync(AppHost silo)
+        {
+            await silo.Services.GetRequiredService<ITransactionClient>().RunTransaction(TransactionOption.Create, async () =>
+            {
+                await Purse(silo, "a").AddAsync(-100);
+                await Purse(silo, "b").AddAsync(100);
+            });
+            var manager = new GrainState<TransactionalStateRecord<Coins>>();
+            await UntilAsync(
+                async () =>
+                {
+                    await silo.Services.Storage().ReadStateAsync("coins", Purse(silo, "a").GetGrainId(), manager);
+                    return manager.State!.Metadata.CommitRecords.Count == 0;
+                },
+                silo.Log.Warnings);
+        }
+
+        async Task<(int, int)> TakeOverAsync(AppHost silo)
+        {
+            await Task.WhenAll(keyspace.DeleteAsync(Holder), keyspace.DeleteAsync(Holder.Replace("/b}", "/a}")));
+            storageTime.Advance(TimeSpan.FromSeconds(15));
+            var balances = (0, 0);
+            async Task ReadAsync() => balances = (await Purse(silo, "a").GetAsync(), await Purse(silo, "b").GetAsync());
+            await UntilAsync(async () => await Record.ExceptionAsync(ReadAsync) is null, silo.Log.Warnings);
+            return balances;
+        }
+    }
+
     [Fact, Trait("Tier", "long")]
     public async Task A_state_of_16_MB_is_read_beside_its_writer_and_outlives_a_datacenter()
     {
@@ -122,7 +177,7 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
     private static bool IsDead(AppHost observer, SiloAddress silo) =>
         observer.Services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.Dead;
 
-    private async Task<AppHost> StartAsync(string datacenter)
+    private async Task<AppHost> StartAsync(string datacenter, string? clusterId = null)
     {
         var connection = MultiDcConnection.Create(MultiDcClientOptions.Read(Cluster.SettingsFor(datacenter, shared.Shop)));
         var host = await AppHost.StartAsync(
@@ -130,7 +185,11 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
             {
                 builder.Services.AddSingleton<IMultiDcClient>(connection);
                 Page.Connect(builder);
-                builder.UseOrleans(static silo => silo
+                builder.Services.Configure<MultiDcStorageOptions>("Default", options => options.Time = storageTime);
+                builder.UseOrleans(silo => silo
+                    .Configure<ClusterOptions>(options => options.ClusterId = clusterId ?? options.ClusterId)
+                    .UseTransactions()
+                    .Configure<TransactionalStateOptions>(static options => options.LockTimeout = TimeSpan.FromMinutes(1))
                     .AddMultiDcGrainStorage("copying", static options => options.CopyFrom = "Default")
                     .AddMultiDcGrainStorage("foreign", static options => options.Application = "hosted")
                     .Configure<ClusterMembershipOptions>(static options =>
