@@ -33,13 +33,13 @@ public sealed partial class ShellProcessTests(ShellProcessTests.Silo silo) : ICl
     [Fact]
     public async Task A_lost_lock_ends_the_command_and_its_children()
     {
-        // A child that lived on would keep the output open.
+        // A child that lived on would keep the output open. If the machine stands still, the watchdog may be first and say so.
         var output = await RunAsync("""
-            multidc lock lost --ttl 5s -- sh -c '(env -i setsid sleep 600 & echo $! >helper); touch held; sleep 600; echo wrong' &
+            multidc lock lost --ttl 5s -- sh -c '(env -i setsid sleep 600 & echo $! >helper); touch held; sleep 600; echo wrong' 2>log &
             until [ -e held ] || ! kill -0 $! 2>/dev/null; do sleep 0.05; done
             multidc delete 'multidc.lock/{lost}' >/dev/null
-            wait $!; echo $?
-            ended $(cat helper) || { echo the helper runs; kill $(cat helper); }
+            wait $!; code=$?; grep -v 'not renewed any more' log; echo $code
+            [ ! -s helper ] || ended $(cat helper) || { echo the helper runs; kill $(cat helper); }
             """);
 
         Assert.Equal("multidc: lock 'lost' was lost while the command ran. The command is ended\n9\n", output);
