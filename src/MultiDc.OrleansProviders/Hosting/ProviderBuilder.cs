@@ -19,9 +19,10 @@ internal abstract class ProviderBuilder
     protected static Action<OptionsBuilder<TOptions>> From<TOptions>(IConfigurationSection section)
         where TOptions : MultiDcProviderOptions => builder => builder.Configure<IServiceProvider>((options, services) =>
     {
-        // The binder would turn a null into zero or false.
+        // The binder would turn a null into zero or false. It skips an empty value that its source hides, as AddConfiguration does.
         var needValues = typeof(TOptions).GetProperties().Where(property => property.GetValue(options) is ValueType and not false);
-        if (section.GetChildren().FirstOrDefault(child => string.IsNullOrWhiteSpace(child.Value)
+        if (section.GetChildren().OfType<ConfigurationSection>().FirstOrDefault(child =>
+            child.TryGetValue(null, out var text) && string.IsNullOrWhiteSpace(text)
             && needValues.Any(property => property.Name.Equals(child.Key, StringComparison.OrdinalIgnoreCase))) is { } empty)
         {
             throw new OrleansConfigurationException($"{empty.Path} is empty: give it a value, or remove it.");

@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.Hosting;
@@ -97,6 +98,15 @@ public sealed class OptionsTests : ProviderTests
         var services = Silo(static _ => { }, Stored, Named, $"{Section}Keyspce=carts");
         var refused = Assert.Throws<OrleansConfigurationException>(() => services.OptionsOf<MultiDcStorageOptions>("Default"));
         Assert.StartsWith($"{Section}Keyspce is not a setting", refused.Message);
+    }
+
+    [Fact]
+    public void An_empty_setting_that_its_source_hides_keeps_its_default()
+    {
+        var inner = new ConfigurationBuilder().AddInMemoryCollection([new("Reminders:ClaimTicks", "")]).Build();
+        var section = new ConfigurationBuilder().AddConfiguration(inner).Build().GetSection("Reminders");
+        var services = Silo(silo => new ReminderBuilder().Configure(silo, null, section));
+        Assert.True(services.GetRequiredService<IOptions<MultiDcReminderTableOptions>>().Value.ClaimTicks);
     }
 
     [Fact]
