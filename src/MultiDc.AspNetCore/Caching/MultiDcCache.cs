@@ -23,7 +23,17 @@ internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCach
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
         (await ReadAsync(key, isRefresh: false, token).ConfigureAwait(false))?.Payload.ToArray();
 
-    public bool TryGet(string key, IBufferWriter<byte> destination) => Blocking.Wait(() => TryGetAsync(key, destination).AsTask());
+    public bool TryGet(string key, IBufferWriter<byte> destination)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        if (Get(key) is not { } found)
+        {
+            return false;
+        }
+
+        destination.Write(found);
+        return true;
+    }
 
     public async ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default)
     {
@@ -41,7 +51,8 @@ internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCach
 
     public Task RefreshAsync(string key, CancellationToken token = default) => ReadAsync(key, isRefresh: true, token);
 
-    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => Blocking.Wait(() => SetAsync(key, value, options));
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
+        Set(key, new ReadOnlySequence<byte>(value ?? throw new ArgumentNullException(nameof(value))), options);
 
     public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
     {
@@ -49,8 +60,11 @@ internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCach
         return SetAsync(key, new ReadOnlySequence<byte>(value), options, token).AsTask();
     }
 
-    public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) =>
-        Blocking.Wait(() => SetAsync(key, value, options).AsTask());
+    public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options)
+    {
+        var copy = value.ToArray();
+        Blocking.Wait(() => SetAsync(key, copy, options));
+    }
 
     public async ValueTask SetAsync(
         string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken token = default)
