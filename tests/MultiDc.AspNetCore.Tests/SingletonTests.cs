@@ -128,6 +128,22 @@ public sealed class SingletonTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("", "Starting Start Started Stopping Stop Stopped")]
+    [InlineData("Starting", "Starting")]
+    [InlineData("Started", "Starting Start Started Stopping Stop Stopped")]
+    [InlineData("Stopping", "Starting Start Started Stopping Stop Stopped")]
+    [InlineData("Stop", "Starting Start Started Stopping Stop Stopped")]
+    public async Task A_service_with_a_lifecycle_gets_its_calls_in_the_order_of_a_host(string failing, string expected)
+    {
+        var calls = new Calls(failing, new());
+        var process = await farm.StartAsync(host => host.Services.AddSingleton(calls).AddMultiDcSingletonService<Staged>("job"));
+        await Eventually.HoldsAsync(() => !calls.Made.IsEmpty);
+        await process.Host.StopAsync();
+        Assert.Equal(expected, string.Join(' ', calls.Made));
+        Assert.Equal(failing.Length > 0, process.Log.Has(6432));
+    }
+
     private async Task<(FarmProcess, Runs)> StartAsync(Runs? runs = null, ClientFaults? faults = null, string keyspace = "default")
     {
         runs ??= new();
@@ -135,6 +151,29 @@ public sealed class SingletonTests : IDisposable
             host => host.Services.AddSingleton(runs).AddScoped<Scoped>().AddMultiDcSingletonService<Job>("job", o => o.Keyspace = keyspace),
             faults);
         return (process, runs);
+    }
+
+    private sealed record Calls(string Failing, ConcurrentQueue<string> Made);
+
+    private sealed class Staged(Calls calls) : IHostedLifecycleService
+    {
+        public Task StartingAsync(CancellationToken cancellationToken) => Note("Starting");
+
+        public Task StartAsync(CancellationToken cancellationToken) => Note("Start");
+
+        public Task StartedAsync(CancellationToken cancellationToken) => Note("Started");
+
+        public Task StoppingAsync(CancellationToken cancellationToken) => Note("Stopping");
+
+        public Task StopAsync(CancellationToken cancellationToken) => Note("Stop");
+
+        public Task StoppedAsync(CancellationToken cancellationToken) => Note("Stopped");
+
+        private Task Note(string call)
+        {
+            calls.Made.Enqueue(call);
+            return call == calls.Failing ? throw new InvalidOperationException(call) : Task.CompletedTask;
+        }
     }
 
     private sealed class Runs

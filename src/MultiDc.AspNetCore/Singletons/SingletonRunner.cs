@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -94,13 +95,21 @@ internal sealed partial class SingletonRunner(
 
     private async Task ServeAsync(IHostedService service, IHeldLock held, CancellationToken ending)
     {
+        // This method goes on in the thread that cancels, whereas Task.Delay would wait for the pool. Callbacks run in the opposite order
+        // of their registration, so the service's own token is cancelled first.
+        var ended = new TaskCompletionSource();
+        using var registration = ending.Register(() => ended.SetCanceled(ending));
+        var staged = service as IHostedLifecycleService;
+        await (staged?.StartingAsync(ending) ?? Task.CompletedTask).ConfigureAwait(false);
         await service.StartAsync(ending).ConfigureAwait(false);
         var work = (service as BackgroundService)?.ExecuteTask ?? Task.CompletedTask;
         try
         {
+            await (staged?.StartedAsync(ending) ?? Task.CompletedTask).ConfigureAwait(false);
+            await (await Task.WhenAny(work, ended.Task).ConfigureAwait(false)).ConfigureAwait(false);
+
             // A service that has done its work keeps the place. Otherwise each process would run it in turn, without end.
-            await work.WaitAsync(ending).ConfigureAwait(false);
-            await Task.Delay(Timeout.InfiniteTimeSpan, ending).ConfigureAwait(false);
+            await ended.Task.ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested)
         {
@@ -125,7 +134,25 @@ internal sealed partial class SingletonRunner(
     private async Task StopAsync(IHostedService service)
     {
         await using var slow = time.CreateTimer(_ => LogSlow(logger, name), null, options.TimeToLive, Timeout.InfiniteTimeSpan);
-        await service.StopAsync(CancellationToken.None).ConfigureAwait(false);
+        Func<CancellationToken, Task>[] steps = service is IHostedLifecycleService staged
+            ? [staged.StoppingAsync, staged.StopAsync, staged.StoppedAsync]
+            : [service.StopAsync];
+        ExceptionDispatchInfo? failure = null;
+        foreach (var step in steps)
+        {
+            try
+            {
+                await step(CancellationToken.None).ConfigureAwait(false);
+            }
+            catch (Exception exception)
+            {
+                // As in a host, the other steps still run.
+                failure = ExceptionDispatchInfo.Capture(
+                    failure is null ? exception : new AggregateException(failure.SourceException, exception));
+            }
+        }
+
+        failure?.Throw();
     }
 
     [LoggerMessage(6430, LogLevel.Information, "The singleton service '{Name}' starts in this process, with the fencing token {Token}")]
