@@ -32,6 +32,8 @@ internal sealed partial class MultiDcClient(
 
     public IDatacenterLinks Links => links;
 
+    public CancellationToken Ended => router.Ended;
+
     private RegisterRouter Registers => new(links, silent, time, router.Ended);
 
     /// <summary>Ends all waiting calls with <see cref="ObjectDisposedException"/>, including those of sessions.</summary>

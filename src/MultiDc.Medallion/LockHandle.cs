@@ -1,5 +1,6 @@
 using Medallion.Threading;
 using MultiDc.AspNetCore.Shared;
+using MultiDc.Client;
 using MultiDc.Client.Locks;
 
 namespace MultiDc.Medallion;
@@ -19,7 +20,7 @@ internal sealed class LockHandle : IDistributedSynchronizationHandle
         this.held = held;
 
         // The callback must not refer to this handle, or a forgotten one would never be collected.
-        losing = held.Lost.UnsafeRegister(static source => _ = ((CancellationTokenSource)source!).CancelAsync(), lost);
+        losing = held.Lost.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), lost);
     }
 
     /// <summary>Releases a forgotten lock, which would be renewed without end. Whoever has kept the token learns of the loss.</summary>
@@ -46,7 +47,14 @@ internal sealed class LockHandle : IDistributedSynchronizationHandle
     public void Dispose()
     {
         GC.SuppressFinalize(this);
-        Blocking.Wait(() => DisposeAsync().AsTask());
+        try
+        {
+            Blocking.Wait(() => DisposeAsync().AsTask());
+        }
+        catch (MultiDcOutcomeUnknownException)
+        {
+            // The pool is starved, and the release goes on. As after any release that fails, the caller can do nothing about it.
+        }
     }
 
     public async ValueTask DisposeAsync()

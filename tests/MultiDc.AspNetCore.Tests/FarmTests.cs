@@ -23,7 +23,7 @@ public sealed class FarmCluster : IAsyncLifetime
 }
 
 [Trait("Tier", "cluster")]
-public sealed class FarmTests(FarmCluster shared) : IClassFixture<FarmCluster>
+public sealed partial class FarmTests(FarmCluster shared) : IClassFixture<FarmCluster>
 {
     private readonly MultiDcTestCluster cluster = shared.Cluster;
 

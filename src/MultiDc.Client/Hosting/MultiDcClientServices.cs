@@ -79,13 +79,18 @@ internal static class MultiDcClientServices
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<LinkMetrics>(),
             provider.GetRequiredService<ILoggerFactory>()));
-        services.AddSingleton<IDatacenterLinks>(provider => DatacenterLinks.OfClient(
-            options,
-            ownCluster(provider),
-            provider.GetRequiredService<ConnectionSecurity>(),
-            provider.GetRequiredService<TimeProvider>(),
-            provider.GetRequiredService<LinkMetrics>(),
-            provider.GetRequiredService<ILoggerFactory>()));
+        services.AddSingleton<IDatacenterLinks>(provider =>
+        {
+            var links = DatacenterLinks.OfClient(
+                options,
+                ownCluster(provider),
+                provider.GetRequiredService<ConnectionSecurity>(),
+                provider.GetRequiredService<TimeProvider>(),
+                provider.GetRequiredService<LinkMetrics>(),
+                provider.GetRequiredService<ILoggerFactory>());
+            links.OwnSilos = provider.GetService<OwnSilos>();
+            return links;
+        });
         if (options.Tls.IsOn)
         {
             services.AddSingleton<ITicketSource>(static provider => new CertificateTickets(

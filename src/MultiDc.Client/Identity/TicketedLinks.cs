@@ -19,6 +19,10 @@ internal sealed class TicketedLinks(IDatacenterLinks inner, ITicketSource ticket
         remove => inner.DatacentersChanged -= value;
     }
 
+    public IDatacenterLinks Inner => inner;
+
+    public ITicketSource Tickets => tickets;
+
     public DatacenterId Local => inner.Local;
 
     public IReadOnlyList<DatacenterId> Datacenters => inner.Datacenters;

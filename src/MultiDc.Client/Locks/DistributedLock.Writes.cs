@@ -74,7 +74,9 @@ public sealed partial class DistributedLock
             return new Rejected(RejectionReason.PreconditionFailed, "a condition does not hold") { Revision = failed.Revision };
         }
 
-        End();
+        // The caller finds Lost cancelled. That takes another thread a moment, and does not wait for callbacks.
+        Lose();
+        SpinWait.SpinUntil(() => Lost.IsCancellationRequested);
         return new Rejected(RejectionReason.FencingTokenStale, $"the holder with token {Token} does not have '{Name}' any more")
         {
             Revision = failed.Revision,

@@ -19,8 +19,7 @@ public sealed partial class DistributedLock : IHeldLock
     private readonly Func<DistributedLock, CancellationToken, Task<WriteResult>> release;
     private readonly Action<KeptLease> forget;
     private readonly string guardName;
-    private readonly Lock renewing = new();
-    private long validUntil;
+    private readonly Lock ending = new();
     private bool hasEnded;
     private bool isReleased;
 
@@ -35,11 +34,9 @@ public sealed partial class DistributedLock : IHeldLock
         Name = name;
         Token = token;
         Lost = lost.Token;
-        timer = Routing.Background.Begin(() => time.CreateTimer(
-            static self => ((DistributedLock)self!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
-        lease.Renewed = Renew;
-        lease.Gone = End;
-        Renew(lease.ValidUntil);
+        timer = Alarm.Suits(time) ? new Alarm(CheckDeadline) : Routing.Background.Begin(() => time.CreateTimer(
+            static self => ((DistributedLock)self!).CheckDeadline(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+        lease.Gone = Lose;
     }
 
     /// <summary>The name of the lock or semaphore.</summary>
@@ -66,10 +63,10 @@ public sealed partial class DistributedLock : IHeldLock
     public Compare StillHeld => Compare.CreateRevision(Encoding.UTF8.GetBytes(Lease.Key), CompareRelation.Equal, Token);
 
     /// <summary>
-    /// Cancelled when the lock is released or its lease has ended, and also when the time to live has passed since the last successful
-    /// renewal was sent. So it is cancelled before the shard gives the lock to another holder, if this process runs and its monotonic clock
-    /// is as fast as the leader's. If somebody deletes or overwrites the lock's key, or drops its keyspace, it is cancelled only
-    /// afterwards: with the next renewal.
+    /// Cancelled when the lock is released or its lease has ended, and also when nine tenths of the time to live have passed since the last
+    /// successful renewal was sent. So it is cancelled before the shard gives the lock to another holder, if this process runs. After a
+    /// loss, its callbacks run on a thread of their own, even if the thread pool is starved. If somebody deletes or overwrites the lock's
+    /// key, or drops its keyspace, it is cancelled only afterwards: with the next renewal.
     /// </summary>
     public CancellationToken Lost { get; }
 
@@ -88,6 +85,7 @@ public sealed partial class DistributedLock : IHeldLock
     {
         isReleased = true;
         End();
+        _ = lost.CancelAsync();
         return release(this, cancellationToken);
     }
 
@@ -112,48 +110,55 @@ public sealed partial class DistributedLock : IHeldLock
         }
     }
 
-    private void Renew(long until)
-    {
-        lock (renewing)
-        {
-            validUntil = until;
-            if (!hasEnded)
-            {
-                var now = time.GetTimestamp();
-                timer.Change(until > now ? time.GetElapsedTime(now, until) : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
-            }
-        }
-    }
+    /// <summary>How long a holder may still count on a lease. The last tenth of its time is for stopping, and for slow clocks.</summary>
+    internal static TimeSpan SafeTimeOf(long validUntil, TimeSpan ttl, TimeProvider time) =>
+        time.GetElapsedTime(time.GetTimestamp(), validUntil) - (ttl / 10);
 
-    private void OnTimer()
+    /// <summary>Ends the lock if its time is over. Otherwise looks again when it may be.</summary>
+    internal void CheckDeadline()
     {
-        lock (renewing)
+        lock (ending)
         {
-            if (time.GetTimestamp() < validUntil)
+            if (!hasEnded && SafeTimeOf(Lease.ValidUntil, Lease.Ttl, time) is { Ticks: > 0 } left)
             {
-                // The lease was renewed meanwhile, or the timer was slightly early.
-                timer.Change(time.GetElapsedTime(time.GetTimestamp(), validUntil) + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
+                timer.Change(left + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
                 return;
             }
         }
 
         End();
+        if (timer is Alarm)
+        {
+            lost.Cancel();
+        }
+        else
+        {
+            _ = lost.CancelAsync();
+        }
     }
 
+    // The holder's callbacks must not run on this thread, which renews other locks.
+    private void Lose()
+    {
+        End();
+        if (timer is Alarm)
+        {
+            timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        }
+        else
+        {
+            _ = lost.CancelAsync();
+        }
+    }
+
+    // A late answer must not revive the lock, so its lease is not renewed any more.
     private void End()
     {
-        lock (renewing)
+        lock (ending)
         {
-            if (hasEnded)
-            {
-                return;
-            }
-
             hasEnded = true;
         }
 
-        // The lock is lost because no answer came in time. A late answer must not revive it, so its lease is not renewed any more.
         forget(Lease);
-        _ = lost.CancelAsync();
     }
 }

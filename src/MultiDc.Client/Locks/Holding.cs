@@ -15,6 +15,8 @@ internal sealed class Holding(string key, string owner, Revision token)
 
     public string Key => key;
 
+    public Revision Token => token;
+
     /// <summary>True if the entry of the key shows that the holder has the lock.</summary>
     public bool IsShownBy(KeyValueEntry? entry) => held.All(condition => condition.HoldsOf(entry));
 

@@ -29,12 +29,13 @@ internal sealed class KeptLease(IMultiDcClient client, string keyspace, string g
     /// <summary>
     /// The time until which the lease certainly lives, by this process's clock. It counts from the moment when the last renewal was sent.
     /// </summary>
-    public long ValidUntil { get; set; }
+    public long ValidUntil { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The time of the next renewal.</summary>
     public long DueAt { get; set; }
 
-    public Action<long> Renewed { get; set; } = static _ => { };
+    /// <summary>The time from which the renewal counts as late.</summary>
+    public long LateAt { get; set; }
 
     public Action Gone { get; set; } = static () => { };
 }
@@ -43,7 +44,7 @@ internal sealed class KeptLease(IMultiDcClient client, string keyspace, string g
 /// Renews leases. One call renews all leases of a shard. The next one follows after a third of their shortest time to live.
 /// After each renewal it reads the locks' keys, because a lease outlives a key that somebody deletes or overwrites.
 /// </summary>
-internal sealed class LeaseKeeper(TimeProvider time) : IDisposable
+internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? direct) : IDisposable
 {
     // They share a few calls, and leave room for the application's reads.
     private const int ReadsAtOnce = 32;
@@ -59,6 +60,7 @@ internal sealed class LeaseKeeper(TimeProvider time) : IDisposable
         lock (changing)
         {
             lease.DueAt = lease.ValidUntil - Stamps(lease.Ttl) + Stamps(lease.Ttl / 3);
+            ExpectRenewal(lease);
             if (kept.TryGetValue(lease.Group, out var leases))
             {
                 leases.Add(lease);
@@ -96,7 +98,11 @@ internal sealed class LeaseKeeper(TimeProvider time) : IDisposable
     /// <summary>Cancelled when no lease is renewed any more.</summary>
     public CancellationToken Ended => stopping.Token;
 
-    public void Dispose() => stopping.Cancel();
+    public void Dispose()
+    {
+        stopping.Cancel();
+        alarm?.Dispose();
+    }
 
     private async Task RunAsync(string group)
     {
@@ -167,6 +173,7 @@ internal sealed class LeaseKeeper(TimeProvider time) : IDisposable
     {
         var sentAt = time.GetTimestamp();
         var shortest = leases.Min(static lease => lease.Ttl);
+        ExpectAnswer(leases);
         WriteResult? result = null;
         try
         {
@@ -202,9 +209,21 @@ internal sealed class LeaseKeeper(TimeProvider time) : IDisposable
             }
             else
             {
+                Extend(lease, sentAt);
+            }
+        }
+    }
+
+    private void Extend(KeptLease lease, long sentAt)
+    {
+        lock (changing)
+        {
+            // A later renewal may have been answered first.
+            if (sentAt + Stamps(lease.Ttl) >= lease.ValidUntil)
+            {
                 lease.ValidUntil = sentAt + Stamps(lease.Ttl);
                 lease.DueAt = sentAt + Stamps(lease.Ttl / 3);
-                lease.Renewed(lease.ValidUntil);
+                ExpectRenewal(lease);
             }
         }
     }

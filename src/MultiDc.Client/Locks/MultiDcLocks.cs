@@ -55,7 +55,7 @@ public sealed class MultiDcLocks : IDisposable
         this.client = client;
         this.time = time;
         this.jitter = jitter;
-        keeper = new(time);
+        keeper = new(time, Alarm.Suits(time) ? DirectRenewal.Of(client) : null);
     }
 
     /// <summary>Returns the key of a lock. It exists while the lock is held.</summary>
@@ -218,6 +218,7 @@ public sealed class MultiDcLocks : IDisposable
         var attempt = NewAttempt(contest, ttl, holder);
         var backoff = new Backoff(FirstPause, LongestPause);
         DistributedLock? held = null;
+        var wasLate = false;
         try
         {
             while (true)
@@ -226,7 +227,20 @@ public sealed class MultiDcLocks : IDisposable
                 var problem = await attempt.TryAsync(cancellationToken).ConfigureAwait(false);
                 if (attempt.Won is { } won)
                 {
-                    return held = await HoldAsync(contest, attempt, won, ttl, cancellationToken).ConfigureAwait(false);
+                    if (DistributedLock.SafeTimeOf(won.ValidUntil, ttl, time) > TimeSpan.Zero)
+                    {
+                        return held = await HoldAsync(contest, attempt, won, ttl, cancellationToken).ConfigureAwait(false);
+                    }
+
+                    // Another may have the lock by now. One more attempt is due even to a caller without patience.
+                    await attempt.AbandonAsync().ConfigureAwait(false);
+                    attempt = NewAttempt(contest, ttl, holder);
+                    problem = new(RejectionReason.Unavailable, "its time to live was over before the answer came");
+                    if (!wasLate)
+                    {
+                        wasLate = true;
+                        continue;
+                    }
                 }
 
                 if (problem is { Reason: RejectionReason.UnknownKeyspace } && attempt.Client is IBindableClient { BoundKeyspace: not null })
@@ -308,6 +322,7 @@ public sealed class MultiDcLocks : IDisposable
         var kept = new KeptLease(attempt.Client, contest.Keyspace, group, holding, won.Lease, ttl) { ValidUntil = won.ValidUntil };
         var held = new DistributedLock(kept, contest.Name, won.Place.GuardName, won.Token, time, ReleaseAsync, keeper.Forget);
         keeper.Keep(kept);
+        held.CheckDeadline();
         return held;
     }
 

@@ -46,6 +46,10 @@ internal sealed class GatewayAddress(string host, int port, TimeSpan refreshPeri
         }
     }
 
+    /// <summary>The addresses of the last lookup.</summary>
+    public IEnumerable<IPEndPoint> Endpoints =>
+        (literal is null ? Volatile.Read(ref known) : [literal]).Select(one => new IPEndPoint(one, port));
+
     public Task InitializeGatewayListProvider() => Task.CompletedTask;
 
     /// <summary>Reports that an address does not work. If it is the current one, the next one becomes current.</summary>

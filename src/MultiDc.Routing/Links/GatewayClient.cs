@@ -121,6 +121,9 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     /// <summary>As it stands in the options.</summary>
     public string Gateway { get; }
 
+    /// <inheritdoc cref="GatewayAddress.Endpoints"/>
+    public IEnumerable<IPEndPoint> Endpoints => address.Endpoints;
+
     /// <summary>The grains of the cluster. Null if the gateway was never reached, or belongs to another system.</summary>
     public GrainReferences? Grains => references;
 

@@ -91,6 +91,10 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
         }
     }
 
+    public IEnumerable<DirectWay> FindDirectWays() => gateways.SelectMany(gateway => gateway.System is { } system
+        ? gateway.Endpoints.Select(endpoint => new DirectWay(endpoint, system.ClusterId, options, surroundings.Security))
+        : []);
+
     public async ValueTask DisposeAsync()
     {
         lock (opening)

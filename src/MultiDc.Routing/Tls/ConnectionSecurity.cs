@@ -76,6 +76,20 @@ internal sealed class ConnectionSecurity : IDisposable
         return next => connection => security.AcceptAsync(connection, next);
     }
 
+    /// <summary>Encrypts a connection to a silo on this thread. Null if this process opens connections without TLS.</summary>
+    /// <param name="plain">The connection.</param>
+    /// <param name="datacenter">Whose silo it is. Null: it is in this process's own Orleans cluster.</param>
+    public Stream? EncryptBlocking(Stream plain, DatacenterOptions? datacenter)
+    {
+        if (files is null || !settings.Dials)
+        {
+            return null;
+        }
+
+        var names = ServerNames.InClusterOf(options, datacenter ?? ServerNames.LocalIn(options));
+        return new Handshake(files.Current, CertificateUsage.Server, new([CertificateUsage.Server], names), time.GetUtcNow()).Dial(plain);
+    }
+
     private async Task OpenAsync(
         CertificateSet certificates, IReadOnlyList<string> names, ConnectionContext connection, ConnectionDelegate next)
     {

@@ -70,6 +70,28 @@ internal sealed class Handshake(CertificateSet certificates, CertificateUsage ot
         return pipeline.Build()(connection);
     }
 
+    /// <summary>Encrypts a connection on this thread, as the caller. Unlike <see cref="RunAsync"/>, a bad certificate throws.</summary>
+    public SslStream Dial(Stream plain)
+    {
+        var options = new SslClientAuthenticationOptions
+        {
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+                certificate is X509Certificate2 shown && Check(shown, chain, errors) && Problem is null,
+        };
+        Configure(options);
+        var encrypted = new SslStream(plain);
+        try
+        {
+            encrypted.AuthenticateAsClient(options);
+            return encrypted;
+        }
+        catch
+        {
+            encrypted.Dispose();
+            throw;
+        }
+    }
+
     // Nobody returns to an earlier session: every connection is checked in full.
     private void Configure(SslServerAuthenticationOptions options)
     {

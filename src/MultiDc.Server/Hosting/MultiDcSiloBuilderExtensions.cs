@@ -72,6 +72,7 @@ public static class MultiDcSiloBuilderExtensions
 
         LimitedPorts.AddTo(builder, options);
         SecuredPorts.AddTo(builder, options);
+        RenewalConnections.AddTo(builder);
         if (settings.IsForDevelopment)
         {
             DevelopmentGateway.AddTo(builder, options.Datacenter);

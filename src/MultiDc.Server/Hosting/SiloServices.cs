@@ -56,7 +56,10 @@ internal static class SiloServices
             options, provider.Get<TimeProvider>(), provider.Get<LinkMetrics>(), provider.Get<ILoggerFactory>()))
         .AddSingleton<IDatacenterLinks>(provider => new DatacenterLinks(
             options, provider.Get<IGrainFactory>(), provider.Get<ConnectionSecurity>(), provider.Get<TimeProvider>(),
-            provider.Get<LinkMetrics>(), provider.Get<ILoggerFactory>()));
+            provider.Get<LinkMetrics>(), provider.Get<ILoggerFactory>())
+        {
+            OwnSilos = provider.GetService<OwnSilos>(),
+        });
 
     public static IServiceCollection AddPump(this IServiceCollection services, MultiDcOptions options)
     {

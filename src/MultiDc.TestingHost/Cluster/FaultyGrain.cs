@@ -28,7 +28,13 @@ internal class FaultyGrain : DispatchProxy
     public static void AddTo(IServiceCollection services, MultiDcTestCluster cluster, DatacenterId local)
     {
         var create = services.Last(static service => service.ServiceType == typeof(IDatacenterLinks)).ImplementationFactory!;
-        services.RemoveAll<IDatacenterLinks>().AddSingleton(provider => (IDatacenterLinks)create(new Services(provider, Wrap)));
+        services.RemoveAll<IDatacenterLinks>().AddSingleton(provider =>
+        {
+            // A lock must not be renewed around a cut.
+            var links = (IDatacenterLinks)create(new Services(provider, Wrap));
+            (links as DatacenterLinks)?.OwnSilos = null;
+            return links;
+        });
 
         // The key of a grain is its datacenter, or the address of a replica there. Other grains answer anywhere.
         object Wrap(Type type, string key, object grain)

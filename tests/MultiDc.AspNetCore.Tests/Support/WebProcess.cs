@@ -14,6 +14,8 @@ internal sealed class WebProcess(WebApplication app, LogLines log) : IAsyncDispo
 {
     public LogLines Log => log;
 
+    public string Url => app.Urls.Single();
+
     /// <param name="settings">The section MultiDc.</param>
     /// <param name="application">The application's name.</param>
     /// <param name="configure">Adds the parts of MultiDc.</param>
@@ -27,7 +29,7 @@ internal sealed class WebProcess(WebApplication app, LogLines log) : IAsyncDispo
     public async Task<string> AskAsync(CookieContainer cookies, string path)
     {
         using var browser = new HttpClient(new SocketsHttpHandler { CookieContainer = cookies, UseProxy = false });
-        return await browser.GetStringAsync(new Uri(app.Urls.Single() + path));
+        return await browser.GetStringAsync(new Uri(Url + path));
     }
 
     public ValueTask DisposeAsync() => app.DisposeAsync();
@@ -55,6 +57,7 @@ internal sealed class WebProcess(WebApplication app, LogLines log) : IAsyncDispo
             await context.Session.CommitAsync();
             await context.Response.WriteAsync($"{context.User.Identity?.Name}:{cart}");
         });
+        app.MapGet("/blocking", static context => context.Response.WriteAsync($"{context.Session.GetString("cart")}"));
         app.StartAsync().GetAwaiter().GetResult();
         return new(app, log);
     }

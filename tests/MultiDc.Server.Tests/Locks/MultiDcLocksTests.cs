@@ -86,6 +86,32 @@ public sealed class MultiDcLocksTests : IDisposable
         Assert.Equal(second.Token, (await b.GetHolderAsync("default", "l"))!.Token);
     }
 
+    [Fact]
+    public async Task A_holder_that_is_cut_off_has_a_tenth_of_the_time_to_stop()
+    {
+        DrivenTime.Begin();
+        var held = await a.AcquireAsync("default", "l", Ttl);
+        clientA.Fate = static _ => WriteFate.RequestLost;
+        shard.Pass(Ttl * 0.88);
+        Assert.False(held.Lost.IsCancellationRequested);
+        shard.Pass(Ttl * 0.04);
+        Assert.True(held.Lost.IsCancellationRequested);
+        Assert.Equal(held.Token, (await b.GetHolderAsync("default", "l"))?.Token);
+    }
+
+    [Fact]
+    public async Task A_lock_whose_time_was_over_before_the_answer_is_acquired_again()
+    {
+        DrivenTime.Begin();
+        var batches = 0;
+        clientA.Way = operation => operation is BatchOperation && ++batches == 1 ? Task.Delay(Ttl, time) : Task.CompletedTask;
+        var acquiring = a.TryAcquireAsync("default", "l", Ttl, TimeSpan.Zero);
+        shard.Pass(2 * Ttl);
+        var held = await acquiring;
+        Assert.False(held!.Lost.IsCancellationRequested);
+        Assert.Equal(held.Token, (await b.GetHolderAsync("default", "l"))?.Token);
+    }
+
     /// <summary>The shard counts a life from when it renews the lease, and a slow answer tells of that late.</summary>
     [Theory]
     [InlineData(false)]

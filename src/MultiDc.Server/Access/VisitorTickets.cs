@@ -1,13 +1,12 @@
 using MultiDc.Client.Identity;
-using MultiDc.Server.Access;
 
-namespace MultiDc.Web.Console.Data;
+namespace MultiDc.Server.Access;
 
-/// <summary>The tickets of a visitor. He has proved in the TLS handshake what a client proves when it logs in.</summary>
-internal sealed class VisitorTickets(TicketIssuer issuer, string user) : ITicketSource
+/// <summary>The tickets of somebody for whom this silo makes calls. He has proved who he is, by TLS or by a ticket.</summary>
+internal sealed class VisitorTickets(TicketIssuer issuer, string user, TicketHolder holder = TicketHolder.User) : ITicketSource
 {
     // Always a new one, because a stream can outlast a ticket.
-    public byte[]? Current => issuer.Issue(TicketHolder.User, user);
+    public byte[]? Current => issuer.Issue(holder, user);
 
     public ValueTask<byte[]?> GetAsync(CancellationToken cancellationToken) => ValueTask.FromResult(Current);
 

@@ -1,0 +1,119 @@
+using System.Buffers;
+using System.Net;
+using System.Threading.Channels;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using MultiDc.Client.Locks;
+using MultiDc.Routing.Links;
+using MultiDc.Routing.Tls;
+using MultiDc.Server.Access;
+using MultiDc.Server.Serving;
+using Orleans.Configuration;
+using Orleans.Connections.Security;
+
+namespace MultiDc.Server.Hosting;
+
+/// <summary>
+/// Serves the connections of <see cref="DirectRenewal"/>, behind TLS and instead of Orleans. Each carries one request. The application in
+/// another silo of this cluster comes to the port for silos, because it knows no other.
+/// </summary>
+internal sealed partial class RenewalConnections(
+    DirectRenewals renewals, AccessGate gate, IOptions<MultiDcOptions> options, TimeProvider time, ILogger<RenewalConnections> logger)
+{
+    /// <summary>Call this after TLS was added, and before anything that reads Orleans' messages.</summary>
+    public static void AddTo(ISiloBuilder builder)
+    {
+        builder.Services.AddSingleton<DirectRenewals>().AddSingleton<RenewalConnections>();
+        builder.Services.AddSingleton(static provider => OthersOf(provider.GetRequiredService<ISiloStatusOracle>()));
+        builder.Configure<SiloConnectionOptions>(static connections =>
+        {
+            connections.ConfigureGatewayInboundConnection(Divert);
+            connections.ConfigureSiloInboundConnection(Divert);
+        });
+    }
+
+    private static OwnSilos OthersOf(ISiloStatusOracle silos) => new(() => silos.GetApproximateSiloStatuses(onlyActive: true).Keys
+        .Where(silo => !silo.Equals(silos.SiloAddress)).OrderBy(static silo => silo.GetConsistentHashCode())
+        .Select(static silo => silo.Endpoint));
+
+    private static void Divert(IConnectionBuilder pipe) => pipe.Use(next => async connection =>
+    {
+        // FirstBytes has waited for as many bytes as the mark has.
+        var first = await connection.Transport.Input.ReadAsync();
+        var isRenewal = new SequenceReader<byte>(first.Buffer).IsNext(RenewalWire.Mark);
+        connection.Transport.Input.AdvanceTo(first.Buffer.Start);
+        if (!first.IsCanceled)
+        {
+            await (isRenewal ? pipe.ApplicationServices.GetRequiredService<RenewalConnections>().ServeAsync(connection) : next(connection));
+        }
+    });
+
+    private async Task ServeAsync(ConnectionContext connection)
+    {
+        using var patience = new CancellationTokenSource(FirstBytes.Patience, time);
+        try
+        {
+            await using var input = connection.Transport.Input.AsStream(leaveOpen: true);
+            var head = new byte[RenewalWire.HeadBytes];
+            await input.ReadExactlyAsync(head, patience.Token);
+            var body = new byte[RenewalWire.BodyBytesOf(head)];
+            await input.ReadExactlyAsync(body, patience.Token);
+
+            // It gets at most two answers for each lock.
+            var answers = Channel.CreateUnbounded<RenewalAnswer>();
+            _ = AnswerAsync(connection, RenewalWire.DecodeRequest(body), answers.Writer, patience.Token);
+            await foreach (var answer in answers.Reader.ReadAllAsync(patience.Token))
+            {
+                await connection.Transport.Output.WriteAsync(RenewalWire.Encode(answer), patience.Token);
+            }
+
+            // The caller hangs up first. Orleans would close the connection before all is sent.
+            await input.CopyToAsync(Stream.Null, patience.Token);
+        }
+        catch (Exception exception) when (exception is IOException or InvalidDataException or OperationCanceledException)
+        {
+            LogEnded(logger, connection.RemoteEndPoint, exception.Message);
+        }
+        finally
+        {
+            await patience.CancelAsync();
+        }
+    }
+
+    private async Task AnswerAsync(
+        ConnectionContext connection, RenewalRequest request, ChannelWriter<RenewalAnswer> answers, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (request.ClusterId == options.Value.ClusterId)
+            {
+                await renewals.RenewAsync(Identify(connection, request.Ticket), request, one => answers.TryWrite(one), cancellationToken);
+            }
+            else
+            {
+                answers.TryWrite(new(RenewalOutcome.Failed, [], "the silo belongs to another system"));
+            }
+
+            answers.TryWrite(new(RenewalOutcome.End, []));
+            answers.Complete();
+        }
+        catch (Exception exception)
+        {
+            answers.Complete(exception);
+        }
+    }
+
+    // A starved process cannot log in again when its ticket ends. But TLS has checked the certificate with which it would.
+    private Caller Identify(ConnectionContext connection, byte[] ticket)
+    {
+        var caller = gate.Identify(ticket);
+        return caller.Holder is null && connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate is { } certificate
+            && CertificateLogin.NameOf(certificate) is (var user, null)
+            ? new(TicketHolder.User, user)
+            : caller;
+    }
+
+    [LoggerMessage(1310, LogLevel.Debug, "The direct renewal of locks for {Caller} has ended early: {Reason}")]
+    private static partial void LogEnded(ILogger logger, EndPoint? caller, string reason);
+}

@@ -1,0 +1,94 @@
+using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Access;
+using MultiDc.Client;
+using MultiDc.Client.Locks;
+using MultiDc.Routing.Links;
+using MultiDc.Server.Access;
+using MultiDc.Server.Tests.Cluster;
+using MultiDc.Testing.Cluster;
+
+namespace MultiDc.Server.Tests.Access;
+
+[Collection(AccessTests.Name)]
+[Trait("Tier", "cluster")]
+public sealed class DirectRenewalTests(AccessCluster shared)
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_silo_renews_only_what_the_caller_could_renew_itself(bool isAtSiloPort)
+    {
+        var cluster = shared.Cluster;
+        foreach (var user in new[] { "busy", "neighbour" })
+        {
+            var role = new AccessRole(user, "default", "busy/", AccessRight.Write);
+            Assert.Null((await AccessCluster.RightsOf(cluster).GrantAsync(role)).Failure);
+            await cluster.WaitAsync(
+                "all silos know the right, and give leases owners",
+                () => Task.FromResult(cluster.Silos.All(silo => silo.Services.GetRequiredService<AccessFormats>().AreKnownToAllSilos
+                    && silo.Services.GetRequiredService<AccessKeeper>().Policy.Record.Roles.Contains(role))),
+                static all => all, static _ => "not all do");
+        }
+
+        using var locks = new MultiDcLocks(shared.ClientOf(cluster, "busy"), TimeProvider.System, Random.Shared.NextDouble);
+        await using var held = await locks.AcquireAsync("default", "busy/job", TimeSpan.FromHours(1));
+        var port = (isAtSiloPort ? cluster.Silos[0].Services : cluster.ClientServices).GetRequiredService<OwnSilos>().Find().First();
+        var way = new DirectWay(port, "multidc", null, null);
+        var request = RequestFor(held) with { Ticket = shared.Office.Issue(TicketHolder.User, "busy") };
+
+        Assert.Equal("Renewed", await AskAsync(way, request));
+        Assert.Contains("LoginRequired", await AskAsync(way, request with { Ticket = [] }));
+        Assert.Contains("AccessDenied", await AskAsync(way, request with { Ticket = shared.Office.Issue(TicketHolder.User, "neighbour") }));
+        Assert.Contains("another system", await AskAsync(way, request with { ClusterId = "other" }));
+        Assert.Contains("not know", await AskAsync(way, request with { Locks = [request.Locks[0] with { Group = "default~7" }] }));
+
+        await cluster.Client.Keyspace("default").DeleteAsync(held.Lease.Key);
+        Assert.Equal("Renewed Gone", await AskAsync(way, request));
+        await held.ReleaseAsync();
+        Assert.Equal("Gone", await AskAsync(way, request));
+    }
+
+    /// <summary>The cut stops ordinary calls only, as a starved pool does.</summary>
+    [Fact]
+    [Trait("Tier", "long")]
+    public async Task The_application_in_a_silo_keeps_its_locks_through_other_silos()
+    {
+        await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 2, UseTls = true });
+        await cluster.WaitUntilAllRunAsync();
+        var silo = cluster.Silos[0];
+        var links = (DatacenterLinks)silo.Services.GetRequiredService<IDatacenterLinks>();
+        links.OwnSilos = silo.Services.GetRequiredService<OwnSilos>();
+        var ttl = TimeSpan.FromSeconds(20);
+        var kept = new List<DistributedLock>();
+        foreach (var some in Enumerable.Range(0, 1500).Chunk(100))
+        {
+            var locks = silo.Services.GetRequiredService<MultiDcLocks>();
+            kept.AddRange(await Task.WhenAll(some.Select(i => locks.AcquireAsync("default", $"kept-{i}", ttl))));
+        }
+
+        // Without a ticket, the certificate names the user.
+        var ofClient = (DatacenterLinks)cluster.ClientServices.GetRequiredService<IDatacenterLinks>();
+        ofClient.OwnSilos = cluster.ClientServices.GetRequiredService<OwnSilos>();
+        Assert.Equal("Renewed", await AskAsync(ofClient.FindDirectWays()[0], RequestFor(kept[0])));
+        ofClient.OwnSilos = null;
+
+        using var others = new MultiDcLocks(cluster.ClientIn(silo.Datacenter.Value), TimeProvider.System, Random.Shared.NextDouble);
+        var cutOff = await others.AcquireAsync("default", "cut off", 1.5 * ttl);
+        cluster.Isolate(silo.Datacenter.Value);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Delay(4 * ttl, cutOff.Lost));
+        Assert.DoesNotContain(kept, static one => one.Lost.IsCancellationRequested);
+    }
+
+    private static RenewalRequest RequestFor(DistributedLock held) => new(
+        "multidc", [], TimeSpan.FromMilliseconds(RenewalWire.MaxTimeoutMs),
+        [new(((IBindableClient)held.Lease.Client).BoundKeyspace!.Group, held.Lease.Key, held.Lease.Id, held.Token)]);
+
+    private static Task<string> AskAsync(DirectWay way, RenewalRequest request) => Task.Factory.StartNew(
+        () =>
+        {
+            var answers = new List<string>();
+            DirectRenewal.Ask(way, request, answer => answers.Add($"{answer.Outcome}{answer.Detail}"));
+            return string.Join(' ', answers);
+        },
+        TaskCreationOptions.LongRunning);
+}
