@@ -17,7 +17,7 @@ internal sealed partial class MultiDcClient : IBindableClient
     /// lease means nothing there, or somebody else's lease.
     /// </summary>
     public MultiDcClient BindToFirstKeyspace() =>
-        new(links, ring, router, options, time, jitter, expiringPuts)
+        new(links, ring, router, options, time, jitter, expiringPuts, guardedShards)
         {
             session = session,
             detours = detours,

@@ -34,6 +34,7 @@ internal sealed partial class MultiDcClient : IHasShardAccess
         var noted = session is null ? []
             : sent.Keys.Append(sent.Key).Select(key => keyspace.ShardOf(key.Span)).Distinct()
                 .ToDictionary(shard => shard.Number, session.Begin);
+        guardedShards.Note(keyspace, sent);
         var result = await router.WriteAsync(decider, keyspace.FullPlaces, sent, deadline.Remaining, cancellationToken)
             .ConfigureAwait(false);
 
@@ -42,6 +43,32 @@ internal sealed partial class MultiDcClient : IHasShardAccess
         {
             write.Note(shard == decider.Number ? (result as Applied)?.Revision ?? (result as Rejected)?.Revision ?? default
                 : (result as AppliedBatch)?.OtherShards?.GetValueOrDefault(shard) ?? default);
+        }
+
+        // These tell about the state of any shard of the batch, but have only the decider's revision.
+        if (result is Rejected { Reason: RejectionReason.NotAnInteger or RejectionReason.OutOfRange or RejectionReason.FencingTokenStale })
+        {
+            foreach (var shard in noted.Keys.Where(shard => shard != decider.Number))
+            {
+                session!.NoteUnknownRevision(keyspace.ShardAt(shard));
+            }
+        }
+
+        return result;
+    }
+
+    // The result is that of the shard that the caller has named. Another that refuses or does not answer keeps the name.
+    private async Task<WriteResult> ForgetInParticipantsAsync(
+        KeyspaceDescriptor keyspace, ForgetGuardOperation forget, Task<WriteResult> inDecider, Deadline deadline,
+        CancellationToken cancellationToken)
+    {
+        var result = await inDecider.ConfigureAwait(false);
+        if (result is Applied)
+        {
+            var keys = guardedShards.Take(keyspace, forget.Guard!.Name, keyspace.ShardOf(forget.Key.Span));
+            await Task.WhenAll(keys.Select(key => router.WriteAsync(
+                keyspace.ShardOf(key), keyspace.FullPlaces, forget with { Key = key }, deadline.Remaining, cancellationToken)))
+                .ConfigureAwait(false);
         }
 
         return result;
@@ -85,7 +112,7 @@ internal sealed partial class MultiDcClient : IHasShardAccess
     }
 
     private MultiDcClient BindTo(KeyspaceDescriptor keyspace) =>
-        new(links, ring, router, options, time, jitter, expiringPuts) { session = session, bound = new(keyspace) };
+        new(links, ring, router, options, time, jitter, expiringPuts, guardedShards) { session = session, bound = new(keyspace) };
 
     private sealed class ShardAccess(MultiDcClient client, RingCache ring, MultiDcClientOptions options, TimeProvider time) : IShardAccess
     {

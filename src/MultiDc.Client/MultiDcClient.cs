@@ -1,4 +1,5 @@
 using MultiDc.Client.Expiring;
+using MultiDc.Client.Transactions;
 using MultiDc.Client.Watching;
 using MultiDc.Grains;
 using MultiDc.Ring;
@@ -10,7 +11,7 @@ namespace MultiDc.Client;
 /// <inheritdoc cref="IMultiDcClient"/>
 internal sealed partial class MultiDcClient(
     IDatacenterLinks links, RingCache ring, ShardRouter router, MultiDcClientOptions options, TimeProvider time, Func<double> jitter,
-    ExpiringPuts? expiring = null)
+    ExpiringPuts? expiring = null, GuardedShards? guarded = null)
         : IMultiDcClient, IDisposable
 {
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(1);
@@ -25,6 +26,7 @@ internal sealed partial class MultiDcClient(
 
     // All sessions of a client share it.
     private readonly ExpiringPuts expiringPuts = expiring ?? new(ring, time);
+    private readonly GuardedShards guardedShards = guarded ?? new();
     private WatchDetours detours = new(options.Watch.ReturnPeriod, time);
     private SilentDatacenters silent = new(time);
 
@@ -49,7 +51,7 @@ internal sealed partial class MultiDcClient(
         ReadAsync(keyspace, key, session is null ? null : ReadLevel.Session(session), timeout, cancellationToken);
 
     public IMultiDcClient InSession(ReadSession session) =>
-        new MultiDcClient(links, ring, router, options, time, jitter, expiringPuts)
+        new MultiDcClient(links, ring, router, options, time, jitter, expiringPuts, guardedShards)
         {
             session = session ?? throw new ArgumentNullException(nameof(session)),
             silent = silent,
@@ -209,6 +211,11 @@ internal sealed partial class MultiDcClient(
 
         var noted = session?.Begin(shard);
         var writing = router.WriteAsync(shard, descriptor.FullPlaces, operation, deadline.Remaining, hasPriority, cancellationToken);
+        if (operation is ForgetGuardOperation forget)
+        {
+            writing = ForgetInParticipantsAsync(descriptor, forget, writing, deadline, cancellationToken);
+        }
+
         return noted is { } write ? NoteAsync(write, writing) : writing;
 
         static async Task<WriteResult> NoteAsync(SessionOperation write, Task<WriteResult> writing)

@@ -97,6 +97,7 @@ public static class MultiDcClientOperationExtensions
 
     /// <summary>
     /// Makes the shard of a key forget a guard under whose name nobody writes any more, see <see cref="ForgetGuardOperation"/>.
+    /// If that shard has lately decided batches of this client with the guard, their other shards are asked to forget it too.
     /// </summary>
     /// <returns>
     /// <see cref="Applied"/>. <see cref="Rejected"/> with <see cref="RejectionReason.FencingTokenStale"/> if a later holder has written;

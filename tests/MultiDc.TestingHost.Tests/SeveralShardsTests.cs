@@ -1,6 +1,8 @@
+using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Client;
 using MultiDc.Client.Locks;
+using MultiDc.Grains;
 using MultiDc.Ring;
 
 namespace MultiDc.TestingHost.Tests;
@@ -53,6 +55,51 @@ public sealed class SeveralShardsTests : IDisposable
 
     [Fact]
     public Task Batches_end_as_in_a_real_system() => BatchesOverShards.TryAsync(Client);
+
+    [Fact]
+    public async Task A_session_reads_nothing_older_than_the_value_that_has_rejected_its_batch()
+    {
+        var (here, there) = await TransactionWorkloads.KeysOfTwoShardsAsync(Client);
+        var keyspace = (await Client.ListKeyspacesAsync())!.Single(static one => one.Name == "default");
+
+        // Once the text is in the decider, and once in a participant.
+        foreach (var (text, number) in new[] { (here, there), (there, here) })
+        {
+            var session = new ReadSession();
+            var client = Client.InSession(session);
+            await client.Keyspace("default").BatchAsync([Do.Put(text, "1"), Do.Put(number, "1")]);
+            var written = Assert.IsType<Applied>(await Client.PutAsync("default", text, "text"));
+            var rejected = Assert.IsType<Rejected>(await client.BatchAsync("default", null, [Do.Add(text, 1), Do.Add(number, 1)]));
+            Assert.Equal(RejectionReason.NotAnInteger, rejected.Reason);
+
+            // Without a minimum, the read is linearizable.
+            var minimum = SessionToken.Parse($"{session.Token}").MinimumOf(keyspace.ShardOf(Encoding.UTF8.GetBytes(text)));
+            Assert.InRange(minimum?.Value ?? ulong.MaxValue, written.Revision.Value, ulong.MaxValue);
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_guard_is_forgotten_in_all_shards_to_which_its_batches_have_brought_it(bool isTransaction)
+    {
+        var (former, guard) = (new Guard("order", 1), new Guard("order", 2));
+        string[] keys = ["{order}/state", .. Enumerable.Range(0, 8).Select(static n => $"sum/{n}")];
+        var guarded = Client.InSession(new()).Keyspace("default").WithGuard(guard);
+        foreach (var key in keys[1..])
+        {
+            await (isTransaction
+                ? guarded.TransactAsync(async tx => tx.PutValue(keys[0], await tx.GetNumberAsync(key)))
+                : guarded.BatchAsync([Do.Add(keys[0], 1), Do.Add(key, 1)]));
+        }
+
+        Assert.IsType<Rejected>(await Client.ForgetGuardAsync("default", keys[0], former));
+        Assert.All(await WriteAsFormerAsync(), static result => Assert.IsType<Rejected>(result));
+        Assert.IsType<Applied>(await Client.ForgetGuardAsync("default", keys[0], guard));
+        Assert.All(await WriteAsFormerAsync(), static result => Assert.IsType<Applied>(result));
+
+        Task<WriteResult[]> WriteAsFormerAsync() => Task.WhenAll(keys.Select(key => Client.DeleteAsync("default", key, former)));
+    }
 
     [Fact]
     public async Task Keys_expire_and_quotas_hold_in_every_shard()

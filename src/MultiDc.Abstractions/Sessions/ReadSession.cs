@@ -92,6 +92,16 @@ public sealed class ReadSession
         }
     }
 
+    /// <summary>The owner has learned something about the shard, but not at which revision. So the next read is linearizable.</summary>
+    internal void NoteUnknownRevision(ShardId shard)
+    {
+        lock (gate)
+        {
+            Forget(shard);
+            token = null;
+        }
+    }
+
     private void Keep(ShardId shard, Revision revision)
     {
         if (seen.TryGetValue(shard, out var known))
@@ -125,8 +135,10 @@ public sealed class ReadSession
     {
         hasForgotten = true;
         timesForgotten++;
-        seen.Remove(shard, out var entry);
-        oldestFirst.Remove(entry.Place);
+        if (seen.Remove(shard, out var entry))
+        {
+            oldestFirst.Remove(entry.Place);
+        }
     }
 }
 

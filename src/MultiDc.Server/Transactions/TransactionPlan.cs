@@ -155,14 +155,9 @@ internal sealed class TransactionPlan
     private BatchOperation HoldingLock(int shard)
     {
         var part = PartOf(shard);
-        if (batch.Guard is { } guard && LockKeys.Of(guard) is var lockKey && ShardOf(lockKey) == shard)
-        {
-            // If the keyspace allows no such key, the guard is not a lock's.
-            var holding = part with { If = part.If.Add(Compare.Version(lockKey, CompareRelation.Less, ulong.MaxValue)) };
-            return keyspace.DescribeProblem(holding) is null ? holding : part;
-        }
-
-        return part;
+        return batch.Guard is { } guard && LockKeys.Of(guard) is var lockKey && ShardOf(lockKey) == shard
+            ? part with { If = part.If.Add(Compare.Version(lockKey, CompareRelation.Less, ulong.MaxValue)) }
+            : part;
     }
 
     private SessionOutcome? RefusalOf(WriteResult vote) => (vote as Rejected)?.Reason switch
