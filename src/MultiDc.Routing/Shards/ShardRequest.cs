@@ -124,7 +124,8 @@ internal sealed partial class ShardRequest(
             if (Inquiries is not null && late < patience)
             {
                 await ((Task)call).WaitAsync(late, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (!call.IsCompleted && await WatchLeaderAsync(Inquiries, call, sentAt, patience).ConfigureAwait(false) is { } next)
+                if (!call.IsCompleted
+                    && await WatchLeaderAsync(Inquiries, call, sentAt, patience, link, lost).ConfigureAwait(false) is { } next)
                 {
                     successor = next;
                     return new(null, $"the replica in {replica} did not answer before {next} led", MayHaveArrived: true);
@@ -185,7 +186,8 @@ internal sealed partial class ShardRequest(
             : toLeader;
 
     // After each usual time limit, a longer call does what a repeated one would: it frees its place, and looks for the leader anew.
-    private async Task<ReplicaPlace?> WatchLeaderAsync(LeaderInquiries inquiries, Task call, long sentAt, TimeSpan patience)
+    private async Task<ReplicaPlace?> WatchLeaderAsync(
+        LeaderInquiries inquiries, Task call, long sentAt, TimeSpan patience, IDatacenterLink link, CancellationToken lost)
     {
         for (var end = usualTimeout; end < patience; end += usualTimeout)
         {
@@ -199,6 +201,12 @@ internal sealed partial class ShardRequest(
             if (call.IsCompleted || cancellationToken.IsCancellationRequested)
             {
                 return null;
+            }
+
+            // Each connection has its own token. The leader may be well, and only its gateway silent.
+            if (link.Lost != lost)
+            {
+                throw new IOException("calls have moved to another connection");
             }
 
             StepAside();

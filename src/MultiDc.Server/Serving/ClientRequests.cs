@@ -241,8 +241,12 @@ internal sealed class ClientRequests(
     private Rejected? RefusalInSharedCall(WriteRequest request) => RefusalOf(request)
         ?? (activation.Running is { } here ? ShardTransactions.RefusalInSharedCall(here.Transactions.Route(request.Operation)) : null);
 
-    private Rejected? RefusalOf(WriteRequest request) =>
-        request.Operation is FinishOperation or AskOperation ? null : RefusalOf(request.Operation?.Content!);
+    private Rejected? RefusalOf(WriteRequest request) => request.Operation switch
+    {
+        FinishOperation or AskOperation => null,
+        PrepareOperation prepare => RefusalOf(prepare.WithoutLock()),
+        var operation => RefusalOf(operation?.Content!),
+    };
 
     private Rejected? RefusalOf(WriteOperation operation) =>
         (OperationLimits.DescribeProblem(operation) ?? policies.DescribeProblem(address.Shard.Keyspace, operation)) is { } problem

@@ -32,6 +32,12 @@ internal sealed record PrepareOperation(AttemptId Attempt, [property: Id(0)] Bat
     [Id(2)]
     public TimeSpan ReservesFor { get; init; }
 
+    /// <summary>The part without the condition that holds a lock's key. That one does not count towards the limits of a batch.</summary>
+    public BatchOperation WithoutLock() =>
+        Guard is { } guard && Part.If is [.., var last] && last.Key.Span.SequenceEqual(LockKeys.Of(guard))
+            ? Part with { If = Part.If.RemoveAt(Part.If.Length - 1) }
+            : Part;
+
     internal override WriteOperation Content => Part;
 }
 

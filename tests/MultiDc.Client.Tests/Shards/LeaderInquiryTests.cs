@@ -32,6 +32,33 @@ public sealed class LeaderInquiryTests : IDisposable
         Assert.InRange(took, options.AttemptTimeout / 4, options.AttemptTimeout * 0.75);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_does_not_wait_out_its_long_attempt_if_the_leader_or_the_gateway_changes(bool isGateway)
+    {
+        using var nextConnection = new CancellationTokenSource();
+        var sentAt = 0L;
+        world.Write = (_, _) =>
+        {
+            if (world.Writes.Count > 1)
+            {
+                return Task.FromResult<WriteResult>(new Applied(new(9)));
+            }
+
+            sentAt = time.GetTimestamp();
+            world.Lost[A] = isGateway ? nextConnection.Token : default;
+            return Never<WriteResult>();
+        };
+        world.Status = _ => Naming(isGateway || time.GetElapsedTime(sentAt) < TimeSpan.FromSeconds(1) ? A : C);
+        var batch = BatchOperation.Of(null, [Put]) with { SpansShards = true };
+
+        // The first attempt may take the whole limit.
+        var (result, _) = await time.DriveAsync(() => router.WriteAsync(new("orders", 0), world.Places, batch, TimeSpan.FromSeconds(8)));
+        Assert.IsType<Applied>(result);
+        Assert.Single(world.Writes.Select(static write => (write.Request.Session, write.Request.Sequence)).Distinct());
+    }
+
     [Fact]
     public async Task A_slow_leader_without_a_successor_gets_the_write_once_and_its_refusal_counts()
     {

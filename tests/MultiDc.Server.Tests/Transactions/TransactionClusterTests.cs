@@ -55,6 +55,14 @@ public sealed partial class TransactionClusterTests(HeldCluster shared, ITestOut
     }
 
     [Fact]
+    public async Task A_guarded_batch_may_have_all_its_conditions_in_the_shard_of_the_lock()
+    {
+        var conditions = Enumerable.Range(0, BatchOperation.MaxCompares).Select(static n => When.Absent(LockKeys.OfLock($"other {n}")));
+        var batch = BatchOperation.Of(conditions, [Do.Put("a/full", "v")]) with { Key = "a/full"u8.ToArray(), Guard = new("full", 1) };
+        Assert.True(Assert.IsType<AppliedBatch>(await Client.WriteAsync(Bank, batch, Patience)).Succeeded);
+    }
+
+    [Fact]
     public async Task Nobody_sees_the_old_value_of_a_committed_batch_but_a_local_read()
     {
         await CommitAsync(Do.Put("a/2", "old"), Do.Put("z/2/a", "free"), Do.Put("z/2/c", "old"), Do.Put("z/2/d", "free"));
