@@ -42,6 +42,9 @@ public sealed class BurstTests(ITestOutputHelper output)
         var small = await silo.WakeAsync(20_000);
         Assert.Equal(20_000, small.Successes);
         Assert.InRange((await silo.WakeAsync(100_000)).PerSecond, small.PerSecond / 2, double.MaxValue);
+
+        await Given.UntilAsync(static () => ThreadPool.PendingWorkItemCount < 100, static () => "the silo is still busy");
+        Assert.Equal(100, (await silo.WakeAsync(100)).Successes);
     }
 
     [Fact, Trait("Tier", "long")]
