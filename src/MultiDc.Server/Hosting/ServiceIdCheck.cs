@@ -10,7 +10,7 @@ namespace MultiDc.Server.Hosting;
 
 /// <summary>
 /// Other providers keep their data under Orleans' ServiceId. If MultiDc has chosen that id, the data may be under it, or under Orleans'
-/// default from the time before MultiDc. So the silo starts only if its store shows that it has run with this id and such providers.
+/// default from the time before MultiDc. So the silo starts only if its store or its cluster shows that this id has been in use.
 /// </summary>
 /// <param name="services">The silo's services.</param>
 /// <param name="registered">Their registrations, which have the names of the providers.</param>
@@ -22,34 +22,19 @@ internal sealed partial class ServiceIdCheck(IServiceProvider services, IService
     private const string RecordKey = "orleans-service";
     private const string Header = "1:";
 
-    // By name, because the application need not have these packages.
-    private static readonly string[] Contracts =
-    [
-        "Orleans.Storage.IGrainStorage", "Orleans.IReminderTable", "Orleans.Streams.IQueueAdapterFactory",
-        "Orleans.Transactions.Abstractions.ITransactionalStateStorageFactory",
-    ];
-
-    // Their providers ignore the id, or keep everything in memory.
-    private static readonly string[] HarmlessAssemblies =
-        ["MultiDc.OrleansProviders", "Orleans.Persistence.Memory", "Orleans.Reminders", "Orleans.Streaming", "Orleans.TestingHost"];
-
     /// <exception cref="OptionsValidationException">The application must name the service.</exception>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         var store = services.GetRequiredService<IReplicaStore>();
         var id = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
         var isChosen = ReferenceEquals(id, chosenId) && id != ClusterOptions.DefaultServiceId;
-        var providers = await DescribeOtherProvidersAsync();
+        var providers = isChosen ? await OtherProviders.DescribeAsync(services, registered) : "";
         var logger = services.GetRequiredService<ILogger<ServiceIdCheck>>();
         try
         {
-            if (providers.Length == 0)
+            if (isChosen && providers.Length == 0)
             {
-                if (isChosen)
-                {
-                    await store.AddRecordAsync(RecordKey, Encoding.UTF8.GetBytes(Header), cancellationToken);
-                }
-
+                await store.AddRecordAsync(RecordKey, Encoding.UTF8.GetBytes(Header), cancellationToken);
                 return;
             }
 
@@ -59,7 +44,7 @@ internal sealed partial class ServiceIdCheck(IServiceProvider services, IService
                 // A store that was used and has no record is of an earlier release, which chose the same id.
                 var hasRunSo = await store.GetRecordAsync(RecordKey, cancellationToken) is { } last
                     ? last.Span.SequenceEqual(record)
-                    : await services.GetRequiredService<ReplicaRecords>().HasSeenRingAsync();
+                    : await services.GetRequiredService<ReplicaRecords>().HasSeenRingAsync() || await HasClusterRunAsync(cancellationToken);
                 if (!hasRunSo)
                 {
                     throw Refusal(providers, id);
@@ -68,10 +53,18 @@ internal sealed partial class ServiceIdCheck(IServiceProvider services, IService
                 LogKept(logger, id, providers);
             }
 
-            await store.PutRecordAsync(RecordKey, record, cancellationToken);
+            if (registered.Any(OtherProviders.MayBeOne))
+            {
+                await store.PutRecordAsync(RecordKey, record, cancellationToken);
+            }
         }
-        catch (StoreUnavailableException away) when (!isChosen || providers.Length == 0)
+        catch (StoreUnavailableException away)
         {
+            if (providers.Length > 0 && !await HasClusterRunAsync(cancellationToken))
+            {
+                throw;
+            }
+
             LogNotRecorded(logger, away.Message);
         }
     }
@@ -86,16 +79,19 @@ internal sealed partial class ServiceIdCheck(IServiceProvider services, IService
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private async Task<string> DescribeOtherProvidersAsync()
+    // MultiDc has chosen the ClusterId too. So every member, dead or alive, has run with MultiDc. A refused silo never becomes one.
+    private async Task<bool> HasClusterRunAsync(CancellationToken cancellationToken)
     {
-        await using var scope = services.CreateAsyncScope();
-        return string.Join(", ", registered
-            .Where(static service => Contracts.Contains(service.ServiceType.FullName) && service.ServiceKey is not RingMemory.StorageName)
-            .SelectMany(service => scope.ServiceProvider.GetKeyedServices(service.ServiceType, service.ServiceKey))
-            .OfType<object>()
-            .Where(static provider => !HarmlessAssemblies.Contains(provider.GetType().Assembly.GetName().Name))
-            .Select(static provider => provider.GetType().Name)
-            .Distinct());
+        var table = services.GetRequiredService<IMembershipTable>();
+        if (table.GetType().Name == "SystemTargetBasedMembershipTable")
+        {
+            // This table is in the memory of the primary silo. Another silo can join only after that one has started.
+            var primary = services.GetRequiredService<IOptions<DevelopmentClusterMembershipOptions>>().Value.PrimarySiloEndpoint;
+            return !services.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint.Equals(primary);
+        }
+
+        await table.InitializeMembershipTableAsync(true, cancellationToken);
+        return (await table.ReadAllAsync(cancellationToken)).Members.Count > 0;
     }
 
     private static OptionsValidationException Refusal(string providers, string id) => new("MultiDc", typeof(MultiDcOptions), [
@@ -107,7 +103,7 @@ internal sealed partial class ServiceIdCheck(IServiceProvider services, IService
     [LoggerMessage(
         1133, LogLevel.Warning,
         "Orleans' ServiceId is not set, and stays {ServiceId}. Data of {Providers} from before UseMultiDc is under 'default' instead. "
-        + "Set Orleans:ServiceId: a silo with a new store does not start without it")]
+        + "Set Orleans:ServiceId: a silo with a new store may not start without it")]
     private static partial void LogKept(ILogger logger, string serviceId, string providers);
 
     [LoggerMessage(1134, LogLevel.Debug, "Cannot record Orleans' ServiceId in the store: {Reason}")]

@@ -4,6 +4,7 @@ using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.Tests.Clustering;
 using MultiDc.OrleansProviders.Tests.Silos;
 using MultiDc.Storage;
 using Orleans.Configuration;
@@ -14,7 +15,7 @@ namespace MultiDc.OrleansProviders.Tests.Moving;
 
 /// <summary>Other providers keep their data under Orleans' ServiceId, which UseMultiDc sets if the application does not.</summary>
 [Trait("Tier", "cluster")]
-public sealed class NamesTests
+public sealed class NamesTests : ProviderTests
 {
     private readonly MemoryDisk disk = NewDisk();
 
@@ -70,6 +71,38 @@ public sealed class NamesTests
     }
 
     [Fact]
+    public async Task Storages_that_cannot_learn_the_id_need_none() =>
+        Assert.Equal(("dc1", "multidc"), await NamesAsync(static silo => silo.Services
+            .AddKeyedSingleton<IGrainStorage>("object", new HomemadeStorage())
+            .AddKeyedSingleton<IGrainStorage, EmptyStorage>("type")
+            .AddKeyedSingleton<IGrainStorage>("factory", static (_, _) => new EmptyStorage())));
+
+    [Fact]
+    public async Task A_named_service_does_not_create_a_storage_that_nobody_uses() =>
+        Assert.Equal(("dc1", "shop"), await NamesAsync(
+            static silo => silo.Services.AddKeyedSingleton<IGrainStorage>("unused", static (_, _) => throw new InvalidOperationException()),
+            "Orleans:ServiceId=shop"));
+
+    [Fact]
+    public async Task A_new_store_needs_no_id_in_a_cluster_that_has_had_members()
+    {
+        var table = Silo(static silo => silo.UseMultiDcClustering()).GetRequiredService<IMembershipTable>();
+        void Join(ISiloBuilder silo) => AddFormer(silo.ConfigureServices(services => services.AddSingleton(table)));
+        await RefusalAsync(Join);
+        await RefusalAsync(Join);
+
+        await table.InsertRowAsync(ClusteringTests.Row(1), (await table.ReadAllAsync()).Version.Next());
+        Assert.Equal(("dc1", "multidc"), await NamesAsync(Join));
+    }
+
+    // The silo ends before it would connect.
+    [Fact]
+    public async Task A_new_store_needs_no_id_if_another_silo_is_the_primary() =>
+        Assert.Equal(("dc1", "multidc"), await NamesAsync(static silo => AddFormer(silo.ConfigureServices(static services =>
+            services.AddSingleton(Options.Create(
+                new DevelopmentClusterMembershipOptions { PrimarySiloEndpoint = new(IPAddress.Loopback, AppHost.FreePort()) }))))));
+
+    [Fact]
     public async Task An_unchanged_Orleans_client_reaches_the_development_silo_and_one_of_another_cluster_does_not()
     {
         await using var app = await StartAsync(static _ => { }, []);
@@ -93,7 +126,8 @@ public sealed class NamesTests
             .UseConnectionRetryFilter(static (_, _) => Task.FromResult(false)))
         .Build();
 
-    private static void AddFormer(ISiloBuilder silo) => silo.Services.AddKeyedSingleton<IGrainStorage>("former", new HomemadeStorage());
+    private static void AddFormer(ISiloBuilder silo) =>
+        silo.Services.AddKeyedSingleton<IGrainStorage>("former", static (_, _) => new HomemadeStorage());
 
     // Every release writes this record when it has run.
     private async Task MarkAsUsedAsync()
@@ -134,4 +168,13 @@ public sealed class NamesTests
             builder.UseOrleans(more);
         },
         new ConfigurationBuilder().AddCommandLine(settings).Build());
+
+    private sealed class EmptyStorage : IGrainStorage
+    {
+        public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => Task.CompletedTask;
+
+        public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => Task.CompletedTask;
+
+        public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => Task.CompletedTask;
+    }
 }
