@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using Orleans.Serialization.Serializers;
@@ -51,9 +52,15 @@ internal sealed class FormerStorage(IServiceProvider services, IGrainStorage sou
         var second = new GrainState<T>(New<T>()) { RecordExists = true };
         await source.ReadStateAsync(stateName, grainId, second, cancellationToken);
         var (ignoresFlag, hasETag) = (second.RecordExists, !string.IsNullOrEmpty(first.ETag));
-        var comesAgain = found is null ? fresh is not null : found.AsSpan().SequenceEqual(TrySerialize(second.State));
+        var comesAgain = found is null ? fresh is not null : ComesAgain(found, TrySerialize(second.State), fresh);
         return ignoresFlag ? hasETag || comesAgain : hasETag && comesAgain;
     }
+
+    // A member that was not stored can get a new id or time at each read. So one part of the JSON is enough, if a new state lacks it.
+    private static bool ComesAgain(byte[] first, byte[]? second, byte[]? fresh) =>
+        first.AsSpan().SequenceEqual(second) || PartsOf(first).Intersect(PartsOf(second)).Except(PartsOf(fresh)).Any();
+
+    private static string[] PartsOf(byte[]? content) => Encoding.Latin1.GetString(content ?? []).Split(',');
 
     private byte[]? TrySerialize<T>(T state)
     {

@@ -32,6 +32,18 @@ public sealed class FormerStorageTests : ProviderTests
         Assert.Equal(voucher.Code, (await ReadAsync<Voucher>(storage, "voucher", Ada)).State!.Code);
     }
 
+    [Theory]
+    [InlineData("new")]
+    [InlineData("fills")]
+    public async Task A_state_without_flag_and_ETag_is_found_although_one_member_is_new_at_each_read(string habits)
+    {
+        var former = new HomemadeStorage(habits);
+        var storage = Moving(former).Storage();
+        Assert.False((await ReadAsync<Visit>(storage, "visit", Ada)).RecordExists);
+        former.Put("visit", Ada, new { Count = 3 });
+        Assert.Equal(3, (await ReadAsync<Visit>(storage, "visit", Ada)).State!.Count);
+    }
+
     [Fact]
     public async Task A_cleared_state_stays_absent_although_it_has_an_ETag_and_differs_from_a_new_one()
     {
@@ -78,4 +90,14 @@ public sealed class FormerStorageTests : ProviderTests
     private IServiceProvider Moving(HomemadeStorage former) => Silo(silo => silo
         .AddMultiDcGrainStorageAsDefault(static options => options.CopyFrom = "former")
         .Services.AddKeyedSingleton<IGrainStorage>("former", former));
+}
+
+[GenerateSerializer]
+public sealed class Visit
+{
+    [Id(0)]
+    public int Count { get; set; }
+
+    [Id(1)]
+    public Guid Trace { get; set; } = Guid.NewGuid();
 }
