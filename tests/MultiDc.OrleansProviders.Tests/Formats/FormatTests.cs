@@ -47,6 +47,8 @@ public sealed class FormatTests : ProviderTests
         await services.Storage().ClearStateAsync("state", Ada, new GrainState<Basket>());
         await Rows.UpsertRow(ReminderTableTests.Row(Ada));
         await Rows.UpsertRow(ReminderTableTests.Row(Odd, "a/b"));
+        await Silo(silo => silo.ConfigureServices(all => all.AddSingleton(Rows)).UseMultiDcReminderService(), "MultiDc:Application=shop")
+            .CopyRemindersToMultiDcAsync();
         Assert.True(await ClaimFirstTickAsync());
         await Members.InitializeMembershipTableAsync(true);
         await Members.InsertRowAsync(ClusteringTests.Row(1), (await Members.ReadAllAsync()).Version.Next());
@@ -111,7 +113,10 @@ public sealed class FormatTests : ProviderTests
                 foreach (var (grain, name) in states)
                 {
                     string[] together =
-                        [keys.State(grain, name), keys.CopyMark(grain, name), keys.Reminder(grain, name), keys.LastTick(grain, name)];
+                    [
+                        keys.State(grain, name), keys.CopyMark(grain, name), keys.Reminder(grain, name), keys.LastTick(grain, name),
+                        keys.ReminderCopyMark(grain, name),
+                    ];
                     Assert.Single(together.Select(static key => key[key.IndexOf('{')..key.IndexOf('}')]).Distinct());
                     Assert.All([.. together, keys.Activation(name, grain)], static key => Assert.InRange(BytesOf(key), 1, 1024));
                 }
