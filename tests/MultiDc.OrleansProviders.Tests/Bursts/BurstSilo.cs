@@ -72,7 +72,8 @@ internal sealed partial class BurstSilo(ITestOutputHelper output) : IAsyncDispos
             $"{what}: {figures.Successes} of {count} in {figures.Seconds:0.0} s, {figures.PerSecond:0} a second. All had ended after "
             + $"{Stopwatch.GetElapsedTime(startedAt).TotalSeconds:0.0} s, with "
             + $"{(Environment.CpuUsage.TotalTime - processor).TotalSeconds:0.0} s of processor time. "
-            + $"{beats.Count} heartbeats, the slowest in {beats.Max(static beat => beat.Seconds):0.0} s, {missed.Length} without an answer");
+            + $"{beats.Count} heartbeats, the slowest in {beats.Max(static beat => beat.Seconds):0.0} s, "
+            + $"{missed.Length} without an answer");
         foreach (var (kind, times) in failures.CountBy(KindOf).OrderByDescending(static kind => kind.Value).Take(8))
         {
             output.WriteLine($"  {times} times {kind}");

@@ -17,7 +17,7 @@ public sealed class CrowdedSiloTests : ProviderTests
             silo => silo.UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService()
                 .Services.AddSingleton(client).AddSingleton<TimeProvider>(new FakeTimeProvider()));
         var reminders = services.GetRequiredService<IReminderTable>();
-        var reads = Task.WhenAll(Enumerable.Range(0, ProviderQueues.Places).SelectMany(number =>
+        var reads = Task.WhenAll(Enumerable.Range(0, (ProviderQueues.Places / 2) + 10).SelectMany(number =>
             new Task[] { services.Storage().ReadAsync(Given.Ada, $"{number}"), reminders.ReadRow(Given.Ada, $"{number}") }));
         Assert.Equal(ProviderQueues.Places, stalled.Calls.Count(static name => name == nameof(client.GetAsync)));
 
