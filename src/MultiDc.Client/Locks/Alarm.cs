@@ -113,9 +113,17 @@ internal sealed class Alarm(Action ring) : ITimer
                         Pending.Remove(due);
                     }
 
-                    if (Pending.Count > 0)
+                    try
                     {
-                        WakeThread();
+                        if (Pending.Count > 0)
+                        {
+                            WakeThread();
+                        }
+                    }
+                    catch (Exception exception) when (exception is OutOfMemoryException or ThreadStartException)
+                    {
+                        // The system allows no more threads. The next alarm waits until a callback returns.
+                        _ = Task.FromException(exception);
                     }
 
                     return due;

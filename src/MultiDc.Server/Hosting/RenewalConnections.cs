@@ -21,12 +21,14 @@ namespace MultiDc.Server.Hosting;
 internal sealed partial class RenewalConnections(
     DirectRenewals renewals, AccessGate gate, IOptions<MultiDcOptions> options, TimeProvider time, ILogger<RenewalConnections> logger)
 {
-    /// <summary>Call this after TLS was added, and before anything that reads Orleans' messages.</summary>
+    /// <summary>Call this before the gateway's guard is added, which accepts only Orleans' messages.</summary>
     public static void AddTo(ISiloBuilder builder)
     {
         builder.Services.AddSingleton<DirectRenewals>().AddSingleton<RenewalConnections>();
         builder.Services.AddSingleton(static provider => OthersOf(provider.GetRequiredService<ISiloStatusOracle>()));
-        builder.Configure<SiloConnectionOptions>(static connections =>
+
+        // The application's own middleware runs first, even if it is added later. It may refuse the caller.
+        builder.Services.PostConfigure<SiloConnectionOptions>(static connections =>
         {
             connections.ConfigureGatewayInboundConnection(Divert);
             connections.ConfigureSiloInboundConnection(Divert);
@@ -105,10 +107,12 @@ internal sealed partial class RenewalConnections(
     }
 
     // A starved process cannot log in again when its ticket ends. But TLS has checked the certificate with which it would.
+    // The application's own TLS does not count, because it may trust other authorities.
     private Caller Identify(ConnectionContext connection, byte[] ticket)
     {
         var caller = gate.Identify(ticket);
-        return caller.Holder is null && connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate is { } certificate
+        return caller.Holder is null && options.Value.Tls.IsOn
+            && connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate is { } certificate
             && CertificateLogin.NameOf(certificate) is (var user, null)
             ? new(TicketHolder.User, user)
             : caller;

@@ -1,4 +1,6 @@
+using System.Net;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using MultiDc.Access;
 using MultiDc.Client;
 using MultiDc.Client.Locks;
@@ -6,6 +8,7 @@ using MultiDc.Routing.Links;
 using MultiDc.Server.Access;
 using MultiDc.Server.Tests.Cluster;
 using MultiDc.Testing.Cluster;
+using Orleans.Configuration;
 
 namespace MultiDc.Server.Tests.Access;
 
@@ -46,6 +49,33 @@ public sealed class DirectRenewalTests(AccessCluster shared)
         Assert.Equal("Renewed Gone", await AskAsync(way, request));
         await held.ReleaseAsync();
         Assert.Equal("Gone", await AskAsync(way, request));
+    }
+
+    [Fact]
+    public async Task A_middleware_that_the_application_adds_after_MultiDc_can_refuse_it()
+    {
+        var isRefusing = false;
+        await using var cluster = await BriefCluster.StartAsync(new()
+        {
+            Datacenters = ["dc1"],
+            SilosPerDatacenter = 1,
+            ShardCount = 1,
+            ConfigureSilo = silo => silo.Configure<SiloConnectionOptions>(options =>
+            {
+                options.ConfigureGatewayInboundConnection(pipe => pipe.Use(next => one => isRefusing ? Task.CompletedTask : next(one)));
+                options.ConfigureSiloInboundConnection(pipe => pipe.Use(next => one => isRefusing ? Task.CompletedTask : next(one)));
+            }),
+        });
+        var request = new RenewalRequest("other", [], TimeSpan.FromMilliseconds(RenewalWire.MaxTimeoutMs), []);
+        var ports = cluster.Silos[0].Services.GetRequiredService<IOptions<EndpointOptions>>().Value;
+        foreach (var port in new[] { ports.GatewayPort, ports.SiloPort })
+        {
+            var way = new DirectWay(new(IPAddress.Loopback, port), "multidc", null, null);
+            isRefusing = true;
+            await Assert.ThrowsAnyAsync<IOException>(() => AskAsync(way, request));
+            isRefusing = false;
+            Assert.Contains("another system", await AskAsync(way, request));
+        }
     }
 
     /// <summary>The cut stops ordinary calls only, as a starved pool does.</summary>

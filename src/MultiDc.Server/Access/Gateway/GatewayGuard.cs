@@ -26,7 +26,7 @@ internal sealed class GatewayGuard(
     // Clients subscribe through this interface.
     private readonly bool hasStreams = ClientCallFilter.IsListed(settings.Value.Access, "Orleans.Streams.IPubSubRendezvousGrain");
 
-    /// <summary>Puts a guard before each connection of a client. Call this after TLS was added.</summary>
+    /// <summary>Puts a guard before each connection of a client. It runs after all other middleware.</summary>
     public static void AddTo(ISiloBuilder builder, AccessOptions options)
     {
         if (options.Mode == AccessMode.Off || options.UnsafeSenders)
@@ -35,7 +35,7 @@ internal sealed class GatewayGuard(
         }
 
         builder.Services.AddSingleton<GatewayGuard>();
-        builder.Configure<SiloConnectionOptions>(static connections => connections.ConfigureGatewayInboundConnection(static pipe =>
+        builder.Services.PostConfigure<SiloConnectionOptions>(static ports => ports.ConfigureGatewayInboundConnection(static pipe =>
         {
             var services = pipe.ApplicationServices;
             pipe.Use(next => connection => services.GetRequiredService<GatewayGuard>().RunAsync(connection, next));
