@@ -13,6 +13,7 @@ internal sealed partial class BurstSilo(ITestOutputHelper output) : IAsyncDispos
 {
     private readonly TemporaryFolder folder = new();
     private readonly Stack<AppHost> hosts = new();
+    private int woken;
 
     public AppHost App => hosts.Peek();
 
@@ -47,7 +48,7 @@ internal sealed partial class BurstSilo(ITestOutputHelper output) : IAsyncDispos
 
     /// <summary>Calls new grains at once. Each reads its state, and writes it.</summary>
     public Task<BurstFigures> WakeAsync(int grains) =>
-        CallAsync("new grains", grains, number => App.Grains.GetGrain<ICartGrain>($"{grains}-{number}").AddAsync("tea"));
+        CallAsync("new grains", grains, _ => App.Grains.GetGrain<ICartGrain>($"cart-{++woken}").AddAsync("tea"));
 
     /// <summary>Makes calls at once. Meanwhile the silo writes its heartbeat and reads its membership, which is never refused.</summary>
     public async Task<BurstFigures> CallAsync(string what, int count, Func<int, Task> call)

@@ -36,9 +36,8 @@ public sealed class BurstTests(ITestOutputHelper output)
         await using var silo = new BurstSilo(output);
         await silo.StartAsync(hostsMultiDc, hasAllProviders);
 
-        // A silo that takes grains over has run for a while. Otherwise the compiler would slow the run that the last is compared with.
-        Assert.Equal(3000, (await silo.WakeAsync(3000)).Successes);
-        Assert.Equal(10_000, (await silo.WakeAsync(10_000)).Successes);
+        // The compiler slows the first burst, so the large one is compared with the second.
+        Assert.Equal(20_000, (await silo.WakeAsync(20_000)).Successes);
         var small = await silo.WakeAsync(20_000);
         Assert.Equal(20_000, small.Successes);
         Assert.InRange((await silo.WakeAsync(100_000)).PerSecond, small.PerSecond / 2, double.MaxValue);
