@@ -2,9 +2,11 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Shared;
+using Orleans.Configuration;
 using Orleans.Storage;
 
 namespace MultiDc.OrleansProviders.GrainStorage;
@@ -21,6 +23,9 @@ internal sealed partial class CopyRun(IServiceProvider services, bool isDryRun)
     private readonly ConcurrentDictionary<string, IStateCopier> copiers = new();
     private readonly ConcurrentQueue<GrainStateCopyFailure> failures = new();
     private readonly long[] counts = new long[Enum.GetValues<CopyOutcome>().Length];
+
+    // For each storage, a state that its source lacks. Null once the source has had one.
+    private readonly ConcurrentDictionary<string, GrainStateId?> missing = new();
 
     /// <summary>Takes the type and the storage of each state from its grain's class.</summary>
     public Task<GrainStateCopyReport> CopyDeclaredAsync(IAsyncEnumerable<GrainStateId> ids, CancellationToken cancellationToken) =>
@@ -46,7 +51,17 @@ internal sealed partial class CopyRun(IServiceProvider services, bool isDryRun)
             {
                 var state = declared.Of(id.Grain)?.FirstOrDefault(
                     one => one.Seen == type && (one.Name == id.StateName || (one.IsJournal && id.StateName == "state")));
-                Count(await CopyAsync(copier, state?.Stored ?? type, state?.Name ?? id.StateName!, id.Grain, stop).ConfigureAwait(false));
+                var name = state?.Name ?? id.StateName!;
+                var outcome = await CopyAsync(copier, state?.Stored ?? type, name, id.Grain, stop).ConfigureAwait(false);
+                if (outcome == CopyOutcome.Conflict)
+                {
+                    // This method's callers rely on such a state being skipped and marked.
+                    LogFailure(logger, id, "It was created in MultiDc without a copy. That state is kept, and counts as skipped.");
+                    await copier.KeepAsync(name, id.Grain, stop).ConfigureAwait(false);
+                    outcome = CopyOutcome.Skipped;
+                }
+
+                Count(outcome);
             },
             cancellationToken);
 
@@ -69,7 +84,22 @@ internal sealed partial class CopyRun(IServiceProvider services, bool isDryRun)
         }
 
         var copier = copiers.GetOrAdd(state.Storage, CopierOf);
-        Count(await CopyAsync(copier, state.Stored, state.Name, id.Grain, cancellationToken).ConfigureAwait(false));
+        var outcome = await CopyAsync(copier, state.Stored, state.Name, id.Grain, cancellationToken).ConfigureAwait(false);
+        if (outcome == CopyOutcome.NotInSource)
+        {
+            missing.TryAdd(state.Storage, new(id.Grain, state.Name));
+        }
+        else
+        {
+            missing[state.Storage] = null;
+        }
+
+        if (outcome == CopyOutcome.Conflict)
+        {
+            throw new InvalidOperationException(((StateCopier)copier).DescribeConflict(state.Name, id.Grain));
+        }
+
+        Count(outcome);
     }
 
     private bool ShareKeys(string storage, string other) => storage != other && PlaceOf(storage) == PlaceOf(other);
@@ -106,8 +136,17 @@ internal sealed partial class CopyRun(IServiceProvider services, bool isDryRun)
     {
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = GrainsAtOnce, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(ids, parallel, (id, stop) => TryAsync(id, copy, stop)).ConfigureAwait(false);
+        foreach (var (storage, id) in missing.Where(static pair => pair.Value is not null))
+        {
+            Fail(id!, new InvalidOperationException(
+                $"None of the listed states of storage '{storage}' was found in its source. Check Orleans' ServiceId, which is "
+                + $"'{services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId}', and the former storage's options. "
+                + "If all these states were cleared or never written, leave them out of the list."));
+        }
+
         return new(
-            new(counts[(int)CopyOutcome.Copied], counts[(int)CopyOutcome.Skipped], counts[(int)CopyOutcome.NotInSource]), [.. failures]);
+            new(counts[(int)CopyOutcome.Copied], counts[(int)CopyOutcome.Skipped], counts[(int)CopyOutcome.NotInSource]), [.. failures],
+            isDryRun);
     }
 
     // If MultiDc is away or a right is missing, all other states would fail too.
@@ -120,9 +159,14 @@ internal sealed partial class CopyRun(IServiceProvider services, bool isDryRun)
         catch (Exception exception) when (!stop.IsCancellationRequested
             && exception is not MultiDcRejectedException { Reason: not RejectionReason.InvalidArgument })
         {
-            failures.Enqueue(new(id, exception));
-            LogFailure(logger, id, exception.Message);
+            Fail(id, exception);
         }
+    }
+
+    private void Fail(GrainStateId id, Exception exception)
+    {
+        failures.Enqueue(new(id, exception));
+        LogFailure(logger, id, exception.Message);
     }
 
     [LoggerMessage(6340, LogLevel.Warning, "The state {State} cannot be copied to MultiDc: {Reason}")]

@@ -8,7 +8,7 @@ namespace MultiDc.OrleansProviders;
 
 /// <summary>How many states a copy has found of each kind.</summary>
 /// <param name="Copied">States that were copied now.</param>
-/// <param name="Skipped">States that were copied before, or that a grain has written or cleared in MultiDc.</param>
+/// <param name="Skipped">States that were copied before, or cleared in MultiDc. The typed copy adds those created there.</param>
 /// <param name="NotInSource">States that the former storage does not have. If all are, check the state's name and the ids.</param>
 public sealed record GrainStateCopyResult(long Copied, long Skipped, long NotInSource);
 

@@ -31,16 +31,22 @@ public sealed class GrainStateCopyFailure
 /// <summary>What a copy has done, or what it would do after a dry run.</summary>
 public sealed class GrainStateCopyReport
 {
-    internal GrainStateCopyReport(GrainStateCopyResult counts, GrainStateCopyFailure[] failures) => (Counts, Failures) = (counts, failures);
+    private const string MissingHint = "Only states that were cleared or never written may be missing. Otherwise check Orleans' ServiceId.";
+
+    private readonly string verb;
+
+    internal GrainStateCopyReport(GrainStateCopyResult counts, GrainStateCopyFailure[] failures, bool isDryRun) =>
+        (Counts, Failures, verb) = (counts, failures, isDryRun ? "would be copied" : "copied");
 
     /// <summary>Counts the states that have not failed.</summary>
     public GrainStateCopyResult Counts { get; }
 
-    /// <summary>The states that would be lost without the former storage.</summary>
+    /// <summary>The states that would be lost without the former storage, and one for each source that has no listed state.</summary>
     public IReadOnlyList<GrainStateCopyFailure> Failures { get; }
 
     /// <summary>The counts, and a line for each failure.</summary>
     public override string ToString() =>
-        $"{Counts.Copied} copied, {Counts.Skipped} skipped, {Counts.NotInSource} not in source, {Failures.Count} failed"
+        $"{Counts.Copied} {verb}, {Counts.Skipped} skipped, {Counts.NotInSource} not in source, {Failures.Count} failed"
+        + (Counts.NotInSource > 0 ? Environment.NewLine + MissingHint : "")
         + string.Concat(Failures.Select(static failure => $"{Environment.NewLine}{failure}"));
 }

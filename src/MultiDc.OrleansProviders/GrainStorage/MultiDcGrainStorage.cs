@@ -123,21 +123,31 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         Fill(grainState, await ChangeAsync(change, grainState.ETag, cancellationToken), default);
     }
 
-    /// <summary>Stores a copied state, unless MultiDc has one or its mark. The mark keeps a cleared state away.</summary>
+    /// <summary>Stores a copied state, unless its key has changed or it has a mark. The mark keeps a cleared state away.</summary>
     public async Task<bool> ImportAsync(
-        string stateName, GrainId grainId, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+        string stateName, GrainId grainId, StateETag etag, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
         var (key, mark) = (connection.Keys.State(grainId, stateName), connection.Keys.CopyMark(grainId, stateName));
-        StateChange change = new(key, default, content) { If = [When.Absent(mark)], Then = [Mark(mark)], Else = [Mark(mark)] };
+        StateChange change = new(key, etag, content) { If = [When.Absent(mark)], Then = [Mark(mark)] };
         return await store.ChangeAsync(change, cancellationToken) is not null;
     }
+
+    /// <summary>The ETag that a copy may replace. Null if that would lose data.</summary>
+    public async Task<StateETag?> FindReplaceableAsync<T>(string key, CancellationToken cancellationToken)
+    {
+        var stored = await store.ReadAsync(key, cancellationToken);
+        return IsBlank<T>(stored) ? stored?.ETag ?? default(StateETag) : null;
+    }
+
+    public static WriteOperation Mark(string key) => Do.PutBytes(key, StoredValue.Of([]));
 
     public void Participate(ISiloLifecycle lifecycle) => sweeper.RunDuring(lifecycle);
 
     private async Task<StoredState?> ReadOrCopyAsync<T>(string key, string stateName, GrainId grainId, CancellationToken cancellationToken)
     {
         var stored = await store.ReadAsync(key, cancellationToken);
-        return stored is null && IsCopying && await Copier.CopyAsync<T>(stateName, grainId, cancellationToken) != CopyOutcome.NotInSource
+        return IsCopying && IsBlank<T>(stored)
+            && await Copier.CopyAsync<T>(stateName, grainId, cancellationToken) != CopyOutcome.NotInSource
             ? await store.ReadAsync(key, cancellationToken)
             : stored;
     }
@@ -263,7 +273,11 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     private IGrainContext? ActivationOf(GrainId grainId) =>
         services.GetService<IGrainContextAccessor>()?.GrainContext is { } grain && grain.GrainId == grainId ? grain : null;
 
-    private static WriteOperation Mark(string key) => Do.PutBytes(key, StoredValue.Of([]));
+    // Loads and transactions that only read store a record, too.
+    private bool IsBlank<T>(StoredState? stored) =>
+        stored is null
+        || (OrleansTypes.IsTransactionalState(typeof(T))
+            && OrleansTypes.IsNeverChanged(options.GrainStorageSerializer.Deserialize<T>(stored.Content)));
 
     private T New<T>() => activators.GetActivator<T>().Create();
 }

@@ -33,6 +33,11 @@ internal static class OrleansTypes
     /// <summary>The prepared transactions in a transactional state.</summary>
     public static IEnumerable<object> PreparesOf(object? state) => (Get(state, "PendingStates") as IEnumerable)?.Cast<object>() ?? [];
 
+    /// <summary>True if no transaction has committed or prepared a change of this transactional state.</summary>
+    public static bool IsNeverChanged(object? state) =>
+        Get(state, "CommittedSequenceId") is 0L && !PreparesOf(state).Any()
+        && Get(Get(state, "Metadata"), "CommitRecords") is ICollection { Count: 0 };
+
     /// <summary>The value of a property or field. Null if there is none.</summary>
     public static object? Get(object? owner, string name) =>
         owner?.GetType().GetProperty(name, Members)?.GetValue(owner) ?? owner?.GetType().GetField(name)?.GetValue(owner);

@@ -22,7 +22,8 @@ internal sealed class StateCopier(IServiceProvider services, string from, MultiD
 
     public async Task<CopyOutcome> CopyAsync<T>(string stateName, GrainId grainId, CancellationToken cancellationToken)
     {
-        if (await ExistsAsync(connection.Keys.CopyMark(grainId, stateName), cancellationToken))
+        var (key, mark) = (connection.Keys.State(grainId, stateName), connection.Keys.CopyMark(grainId, stateName));
+        if (await ExistsAsync(mark, cancellationToken))
         {
             return CopyOutcome.Skipped;
         }
@@ -32,11 +33,39 @@ internal sealed class StateCopier(IServiceProvider services, string from, MultiD
             return CopyOutcome.NotInSource;
         }
 
-        var isNew = IsDryRun
-            ? !await ExistsAsync(connection.Keys.State(grainId, stateName), cancellationToken)
-            : await target.ImportAsync(stateName, grainId, content.ToMemory(), cancellationToken);
-        return isNew ? CopyOutcome.Copied : CopyOutcome.Skipped;
+        for (var attempt = 0; attempt < StateStore.MaxReadAttempts; attempt++)
+        {
+            var replaceable = await target.FindReplaceableAsync<T>(key, cancellationToken);
+            if (replaceable is { } etag
+                && (IsDryRun || await target.ImportAsync(stateName, grainId, etag, content.ToMemory(), cancellationToken)))
+            {
+                return CopyOutcome.Copied;
+            }
+
+            // A grain may have copied the state meanwhile.
+            if (await ExistsAsync(mark, cancellationToken))
+            {
+                return CopyOutcome.Skipped;
+            }
+
+            if (replaceable is null)
+            {
+                return CopyOutcome.Conflict;
+            }
+        }
+
+        throw StateStore.KeepsChanging(key);
     }
+
+    /// <summary>Settles a conflict for the state in MultiDc.</summary>
+    public Task KeepAsync(string stateName, GrainId grainId, CancellationToken cancellationToken) =>
+        connection.Keyspace.BatchAsync([], [MultiDcGrainStorage.Mark(connection.Keys.CopyMark(grainId, stateName))], cancellationToken);
+
+    public string DescribeConflict(string stateName, GrainId grainId) =>
+        $"The storage '{from}' has this state, but it was also created in MultiDc without a copy, perhaps under a wrong ServiceId. "
+        + $"To take the former state, stop the grain's requests, delete the key '{connection.Keys.State(grainId, stateName)}' of keyspace "
+        + $"'{options.Keyspace}', restart the silos, and copy again. "
+        + $"To keep MultiDc's, put the value 1: at '{connection.Keys.CopyMark(grainId, stateName)}'.";
 
     private async Task<bool> ExistsAsync(string key, CancellationToken cancellationToken) =>
         await connection.Keyspace.GetEntryAsync(key, cancellationToken) is not null;
@@ -55,4 +84,7 @@ internal enum CopyOutcome
     Copied,
     Skipped,
     NotInSource,
+
+    /// <summary>Both storages have the state, and that in MultiDc does not come from a copy.</summary>
+    Conflict,
 }

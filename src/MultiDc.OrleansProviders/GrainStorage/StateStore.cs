@@ -15,8 +15,6 @@ internal sealed record StateChange(string Key, StateETag ETag, ReadOnlyMemory<by
     public Compare[] If { get; init; } = [];
 
     public WriteOperation[] Then { get; init; } = [];
-
-    public WriteOperation[] Else { get; init; } = [];
 }
 
 /// <summary>
@@ -79,7 +77,7 @@ internal sealed class StateStore(ProviderConnection connection, StateUploads upl
             .. change.Then,
         ];
         var result = await (large is null
-            ? Keyspace.BatchAsync(conditions, steps, change.Else, cancellationToken)
+            ? Keyspace.BatchAsync(conditions, steps, [], cancellationToken)
             : uploads.WriteAsync(change, large, conditions, steps, cancellationToken)).ConfigureAwait(false);
         if (!result.Succeeded)
         {

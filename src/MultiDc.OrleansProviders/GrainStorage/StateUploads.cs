@@ -50,8 +50,8 @@ internal sealed partial class StateUploads(ProviderConnection connection, ILogge
             return commit;
         }
 
-        // A discarded upload is no conflict. A copy would otherwise mark a state that it has not stored.
-        var check = await Keyspace.BatchAsync(conditions, [], change.Else, cancellationToken).ConfigureAwait(false);
+        // A discarded upload is no conflict.
+        var check = await Keyspace.BatchAsync(conditions, [], [], cancellationToken).ConfigureAwait(false);
         return check.Succeeded ? throw NotWritten(change.Key, "its parts took so long that they were discarded") : check;
     }
 

@@ -14,6 +14,8 @@ internal sealed class MultiDcOptionsValidator : IValidateOptions<MultiDcOptions>
     {
         var now = TimeProvider.System.GetUtcNow();
         var problems = TopologyValidation.Problems(options)
+            .Concat(options.Datacenters.Index().Where(static one => string.IsNullOrEmpty(one.Item.Name))
+                .Select(static one => $"MultiDc:Datacenters:{one.Index}:Name is empty"))
             .Concat(options.Tls.Problems(options.Tls.DemandOfSilo(options.Datacenter), now))
             .Concat(Problems(options))
             .Select(static problem => $"MultiDc options: {problem}").ToArray();

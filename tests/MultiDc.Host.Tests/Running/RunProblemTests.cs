@@ -17,6 +17,7 @@ public sealed class RunProblemTests : IDisposable
     [InlineData("MultiDc:Datacenter=dc9", "MultiDc options: Datacenter 'dc9' is not one of 'dc1'")]
     [InlineData("MultiDc:DataFolder=", "MultiDc:DataFolder is empty")]
     [InlineData("MultiDc:Datacenters:1:Name=", "'' is not a valid datacenter name")]
+    [InlineData("MultiDc:Datacenters:1:Name=", "MultiDc:Datacenters:1:Name is empty")]
     [InlineData("MultiDc:Datacenters:0:Gateways:0=", "gateway '' is not of the form host:port")]
     [InlineData("MultiDc:DataFoler=x", "MultiDc:DataFoler is not a setting (did you mean DataFolder?). Known settings: ")]
     [InlineData("MultiDc:Datacenters:0:Gateway=x", "MultiDc:Datacenters:0:Gateway is not a setting (did you mean Gateways?). Known settings: Gateways, ")]

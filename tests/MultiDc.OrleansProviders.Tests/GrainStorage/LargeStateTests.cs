@@ -137,7 +137,7 @@ public sealed class LargeStateTests : ProviderTests
     public async Task A_copy_that_was_swept_leaves_no_mark_and_can_be_repeated()
     {
         var content = new PlainJson().Serialize(new Basket { Item = New });
-        Task<bool> ImportAsync() => ((MultiDcGrainStorage)storage).ImportAsync("state", Ada, content, default);
+        Task<bool> ImportAsync() => ((MultiDcGrainStorage)storage).ImportAsync("state", Ada, default, content, default);
         var (copy, _, resume) = await StopAtAsync(Commit, ImportAsync);
         await SweepTwiceAsync();
         resume();
@@ -244,7 +244,7 @@ public sealed class LargeStateTests : ProviderTests
         Assert.IsAssignableFrom<Applied>(await Store.Client.CreateKeyspaceAsync(ranges));
         Use("ranged");
         await Assert.ThrowsAsync<MultiDcRejectedException>(
-            () => ((MultiDcGrainStorage)storage).ImportAsync("state", Ada, new byte[1_100_000], default));
+            () => ((MultiDcGrainStorage)storage).ImportAsync("state", Ada, default, new byte[1_100_000], default));
         Assert.Equal(0, await space.CountAsync(""));
     }
 

@@ -22,6 +22,9 @@ public interface ISavingsGrain : IGrainWithStringKey
 {
     [Transaction(TransactionOption.CreateOrJoin)]
     Task<int> AddAsync(int amount);
+
+    [Transaction(TransactionOption.CreateOrJoin)]
+    Task<int> GetAsync();
 }
 
 public abstract class JournaledDiary : JournaledGrain<Basket, string>
@@ -61,6 +64,8 @@ public sealed class TwinGrain([PersistentState("state", "other")] IPersistentSta
 public sealed class SavingsGrain([TransactionalState("deposit")] ITransactionalState<Deposit> deposit) : Grain, ISavingsGrain
 {
     public Task<int> AddAsync(int amount) => deposit.PerformUpdate(state => state.Count += amount);
+
+    public Task<int> GetAsync() => deposit.PerformRead(static state => state.Count);
 }
 
 [GenerateSerializer, Alias("Deposit")]

@@ -62,7 +62,8 @@ public sealed class RedisMoveTests
         }
 
         var (states, check) = await MovePage.CheckAsync(app.Services, redis);
-        Assert.Equal("13 copied, 0 skipped, 0 not in source, 0 failed", check.ToString());
+        Assert.Equal(new(13, 0, 0), check.Counts);
+        Assert.Empty(check.Failures);
         await app.StopAsync();
         return states;
     }
@@ -71,6 +72,18 @@ public sealed class RedisMoveTests
     {
         void Move(ISiloBuilder silo) => MovePage.AddProviders(silo.UseMultiDc(), Storage, Table);
         Assert.Contains("RedisGrainStorage", (await Assert.ThrowsAsync<OptionsValidationException>(() => StartAsync(Move))).Message);
+
+        // Under a wrong id, a transaction that only reads stores an empty record.
+        await using (var wrong = await StartAsync(
+            silo => Move(silo.Configure<ClusterOptions>(static ids => (ids.ServiceId, ids.ClusterId) = ("wrong", "default")))))
+        {
+            foreach (var customer in Customers)
+            {
+                Assert.Equal(1000, await wrong.Grains.GetGrain<ISavingsGrain>(customer).GetAsync());
+            }
+
+            await wrong.StopAsync();
+        }
 
         await using var app = await StartAsync(silo =>
         {
