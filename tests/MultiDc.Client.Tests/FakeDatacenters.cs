@@ -74,6 +74,8 @@ internal sealed class FakeDatacenters : IDatacenterLinks
 
     public List<DatacenterId> Opens { get; } = [];
 
+    public int OpensWithPriority { get; private set; }
+
     public List<DatacenterId> Reads { get; } = [];
 
     /// <summary>Which replicas were asked to write or read.</summary>
@@ -137,6 +139,7 @@ internal sealed class FakeDatacenters : IDatacenterLinks
         public Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request)
         {
             world.Opens.Add(address.Datacenter);
+            world.OpensWithPriority += request.HasPriority ? 1 : 0;
             return world.Open(address.Datacenter);
         }
 

@@ -81,6 +81,7 @@ public sealed class ShardRouterLimitTests : IDisposable
         var key = "k"u8.ToArray();
         world.Write = (_, write) => write.HasPriority ? Task.FromResult<WriteResult>(new Applied(new(1))) : Never<WriteResult>();
         world.Scan = (_, _, scan) => scan.HasPriority ? Task.FromResult(new ScanReply([], false, null)) : Never<ScanReply>();
+        world.Read = (_, read) => read.HasPriority ? Task.FromResult<ReadResult>(new ReadServed(null)) : Never<ReadResult>();
         var page = new ScanRequest(default, null, 1, default);
         for (var i = 0; i < 40; i++)
         {
@@ -94,6 +95,7 @@ public sealed class ShardRouterLimitTests : IDisposable
         Assert.IsType<Applied>(await Soon(router.WriteAsync(Shard, world.Places, new PutOperation(key, key), Patience, true, default)));
         Assert.IsType<ReadServed>(await Soon(router.ReadAsync(Shard, world.Places, key, Patience, true, default)));
         Assert.Null((await Soon(router.ScanAsync(Shard, world.Places, page with { HasPriority = true }, Patience))).Rejection);
+        Assert.Equal(1, world.OpensWithPriority);
     }
 
     private static Task<T> Soon<T>(Task<T> task) => task.WaitAsync(TimeSpan.FromMinutes(2));

@@ -11,7 +11,7 @@ public sealed class QueueTests : ProviderTests
     private const int MaxWaiting = 20;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private readonly FakeTimeProvider time = new();
+    private readonly BusyTime time = new();
     private readonly TaskCompletionSource<string> first = new();
     private readonly ConcurrentQueue<string> sent = new();
     private readonly IServiceProvider services;
@@ -37,9 +37,10 @@ public sealed class QueueTests : ProviderTests
     [Theory]
     [InlineData(14, "abc")]
     [InlineData(16, "cba")]
-    [InlineData(30, "bc")]
+    [InlineData(30, "cb")]
     public async Task The_newest_go_first_when_the_oldest_is_late_and_one_whose_caller_has_gone_is_dropped(int seconds, string order)
     {
+        time.TimerDelay = Patience;
         var oldest = CallAsync("a");
         time.Advance(TimeSpan.FromSeconds(seconds));
         await LetGoAsync(oldest, CallAsync("b"), CallAsync("c"));
@@ -126,5 +127,13 @@ public sealed class QueueTests : ProviderTests
             sent.Enqueue(name);
             return Task.FromResult(name);
         }
+    }
+
+    private sealed class BusyTime : FakeTimeProvider
+    {
+        public TimeSpan TimerDelay { get; set; }
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, dueTime + TimerDelay, period);
     }
 }

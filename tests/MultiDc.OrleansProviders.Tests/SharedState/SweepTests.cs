@@ -9,6 +9,9 @@ public sealed class SweepTests(Clusters clusters)
     public async Task Running_silos_delete_the_parts_of_a_lost_writer()
     {
         Task<long> CountAsync() => clusters.Keyspace.CountAsync("bank/state/{cart/ada}/");
+
+        // The daily search would delete them too.
+        await clusters.Keyspace.PutAsync("bank/searched", "1:");
         clusters.OnWrite("us", "cart/ada", static number => number < 3 ? null : WriteFault.RequestLost);
         await Assert.ThrowsAsync<MultiDcRejectedException>(() => clusters["us"].Services.Storage().SetAsync(Ada, new('x', 1_100_000)));
         Assert.Equal(2, await CountAsync());

@@ -20,6 +20,8 @@ public sealed class RenewalWireTests
         Assert.Equal(GoldenAnswer, Convert.ToHexString(RenewalWire.Encode(new RenewalAnswer(RenewalOutcome.Failed, [4], "x"))));
         Assert.Throws<InvalidDataException>(() => RenewalWire.BodyBytesOf(Convert.FromHexString("4D444C0201000000")));
         Assert.Throws<InvalidDataException>(() => RenewalWire.BodyBytesOf(Convert.FromHexString("4D444C0101002000")));
+        var ofFifthLock = Convert.FromHexString(GoldenAnswer)[RenewalWire.HeadBytes..];
+        Assert.Throws<InvalidDataException>(() => RenewalWire.DecodeAnswer(ofFifthLock, lockCount: 4));
     }
 
     [Theory]
