@@ -147,6 +147,9 @@ public interface IReplicaStorage : IAsyncDisposable
     /// <param name="cancellationToken">Gives up.</param>
     ValueTask CompactToAsync(SnapshotMetadata to, CancellationToken cancellationToken = default);
 
+    /// <summary>Compacted entries that stay for others. Default: null, so a replica that lacks them gets a snapshot.</summary>
+    IReplicaBacklog? Backlog => null;
+
     /// <summary>The state machine's rows.</summary>
     IReplicaState State { get; }
 
