@@ -16,6 +16,7 @@ internal sealed class ReplicaMetrics : IDisposable
         MessagesDropped = meter.CreateCounter<long>("multidc.replica.messages.dropped", "{message}", "Raft messages dropped, by reason.");
         ParcelsSent = meter.CreateCounter<long>("multidc.transport.parcels", "{parcel}", "Parcels of Raft messages sent, by datacenter.");
         FramesSent = meter.CreateCounter<long>("multidc.transport.frames", "{frame}", "Frames sent in parcels, each of one replica to one other, by datacenter.");
+        BytesSent = meter.CreateCounter<long>("multidc.transport.sent", "By", "Raft messages sent, with their entries, by datacenter.");
         FramesDropped = meter.CreateCounter<long>("multidc.transport.frames.dropped", "{frame}", "Frames dropped because too much waits for the datacenter, or it was never reached, by datacenter.");
         FramesReceived = meter.CreateCounter<long>("multidc.transport.frames.received", "{frame}", "Frames received in parcels, by lane.");
         FramesForwarded = meter.CreateCounter<long>(
@@ -80,6 +81,8 @@ internal sealed class ReplicaMetrics : IDisposable
     public Counter<long> ParcelsSent { get; }
 
     public Counter<long> FramesSent { get; }
+
+    public Counter<long> BytesSent { get; }
 
     public Counter<long> FramesDropped { get; }
 

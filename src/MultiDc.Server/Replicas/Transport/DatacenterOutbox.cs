@@ -143,6 +143,7 @@ internal sealed partial class DatacenterOutbox : IDisposable
             {
                 metrics.ParcelsSent.Add(1, tag);
                 metrics.FramesSent.Add(parcel.Frames.Length, tag);
+                metrics.BytesSent.Add(parcel.Frames.Sum(static frame => frame.Messages.Length), tag);
                 if (isConfirmed)
                 {
                     // A closed connection brings no more confirmations.
