@@ -231,6 +231,22 @@ tests:
               summary: the membership table of east-1 has lost its entries
               runbook: docs/alerts.md#multidcmembershiplost
 
+  - name: memory that stays near its limit, and a short peak
+    interval: 15s
+    input_series:
+      - { series: 'multidc_process_memory_resident_bytes{instance="east-1"}', values: '970x30' }
+      - { series: 'multidc_process_memory_resident_bytes{instance="east-2"}', values: '900x20 970x9' }
+      - { series: 'multidc_process_memory_limit_bytes{instance="east-1"}', values: '1000x30' }
+      - { series: 'multidc_process_memory_limit_bytes{instance="east-2"}', values: '1000x30' }
+    alert_rule_test:
+      - alertname: MultiDcMemoryNearlyFull
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: east-1 }
+            exp_annotations:
+              summary: east-1 uses 97% of its memory limit
+              runbook: docs/alerts.md#multidcmemorynearlyfull
+
   - name: certificates that end soon
     interval: 15s
     input_series:

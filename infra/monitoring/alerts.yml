@@ -109,6 +109,14 @@ groups:
           summary: 'the membership table of {{ $labels.instance }} has lost its entries'
           runbook: docs/alerts.md#multidcmembershiplost
 
+      - alert: MultiDcMemoryNearlyFull
+        expr: multidc_process_memory_resident_bytes / multidc_process_memory_limit_bytes > 0.95
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit'
+          runbook: docs/alerts.md#multidcmemorynearlyfull
+
       - alert: MultiDcOverloaded
         expr: >-
           increase(multidc_replica_requests_refused_total[5m]) > 0

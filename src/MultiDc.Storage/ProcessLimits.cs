@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 
 namespace MultiDc.Storage;
@@ -12,6 +13,10 @@ public static class ProcessLimits
 
     /// <summary>How many files and sockets may be open. Null if that is not known: only Linux tells it.</summary>
     public static int? OpenFiles { get; } = ReadOpenFiles();
+
+    /// <summary>Lets the C library give its free pages back to the system. Does nothing without the GNU C library.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static void ReturnFreeNativeMemory() => NativeHeap.Trim();
 
     /// <summary>A part of <see cref="HeapBytes"/>, but no more than is of use.</summary>
     /// <param name="parts">8 for an eighth.</param>

@@ -94,6 +94,7 @@ spec:
             requests:
               cpu: "1"
               memory: 4Gi
+            # The silo divides this among its heap and its store: docs/memory.md.
             limits:
               memory: 4Gi
           securityContext:

@@ -18,7 +18,8 @@ internal static class ClientSection
     public static readonly IReadOnlyCollection<string> SettingsOfSilos =
     [
         "Access", "DataFolder", "ElectionTimeoutTicks", "FoundingDelay", "HeartbeatTicks", "Keyspaces", "LeaderLeases", "LeaseMargin",
-        "LeaseMaxDriftPpm", "LogMemoryBytes", "MaxWaitingWatchers", "PreferredLeaderDatacenters", "PumpThreads", "QuiesceAfterTicks",
+        "LeaseMaxDriftPpm", "LogMemoryBytes", "MaxWaitingWatchers", "MemoryLimitBytes",
+        "PreferredLeaderDatacenters", "PumpThreads", "QuiesceAfterTicks",
         "RefillBytesPerSecond", "RefillLogBytes", "ReplaceLostStores", "ShowCallsToFilters", "SiloKey", "StoreCacheBytes", "TickInterval",
         "UnsafeFollowerReadsWithoutReadIndex", "UnsafeReadsOfAnyAge", "UnsafeReadsWithoutReadIndex", "UnsafeSecondActivationPeriod",
         "UnsafeWatchesResumeFromNow", "WatchHistoryBytes", "WatchHistoryBytesPerReplica", "Weight",

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Net;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using MultiDc.CommandLine;
 using MultiDc.Host.Consul;
 using MultiDc.Host.Silo;
@@ -113,6 +115,11 @@ internal static class RunCommand
         await wait.UntilClockAsync(multiDc, surroundings.Time, cancellationToken).ConfigureAwait(false);
         var host = await SiloHost.BuildAsync(configuration.Values, wait, cancellationToken).ConfigureAwait(false);
         await using var disposing = ((IAsyncDisposable)host).ConfigureAwait(false);
+        if (host.Services.GetRequiredService<IOptions<MultiDcOptions>>().Value.Memory is { IsDivided: true } memory)
+        {
+            await output.WriteLineAsync($"memory: {memory}").ConfigureAwait(false);
+        }
+
         await wait.UntilAddressAsync(IPAddress.Parse(silo.Address), "Silo:Address", cancellationToken).ConfigureAwait(false);
         ListeningPorts.Require(silo);
         if (web is not null)

@@ -23,7 +23,7 @@ internal static class SiloConfiguration
         var silo = new SiloOptions();
         string[] problems =
         [
-            .. SettingsSection.Bind(configuration.GetSection("MultiDc"), multiDc),
+            .. SiloSettings.Bind(configuration.GetSection("MultiDc"), multiDc),
             .. SettingsSection.Bind(configuration.GetSection("Silo"), silo),
         ];
         problems = [.. IdleSettings.Find(configuration, multiDc, problems.Length == 0), .. problems];

@@ -34,6 +34,7 @@ internal static class SiloHost
     public static async Task<IHost> BuildAsync(IConfiguration configuration, StartWait wait, CancellationToken cancellationToken)
     {
         var (multiDc, silo) = SiloConfiguration.Read(configuration);
+        SiloMemory.Limit(multiDc, silo.Store);
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddConfiguration(configuration);
         builder.Logging.AddConfiguration(configuration.GetSection("Logging"));
@@ -58,7 +59,7 @@ internal static class SiloHost
 
         builder.UseOrleans(orleans =>
         {
-            orleans.UseMultiDc();
+            orleans.UseMultiDc(options => options.Process = multiDc.Process);
             UseClustering(orleans, multiDc, silo);
             UseGrainStorage(orleans, silo);
             orleans.Configure<Orleans.Configuration.SiloOptions>(options => options.SiloName = silo.Name.Length > 0 ? silo.Name : $"{multiDc.Datacenter}/silo-1");
@@ -84,7 +85,7 @@ internal static class SiloHost
         IReplicaStore store = silo.Store == SiloStore.Postgres
             ? await OpenPostgresAsync().ConfigureAwait(false)
             : await RocksDbReplicaStore.OpenAsync(
-                new() { Folder = multiDc.DataFolder, ClusterId = multiDc.ClusterId, CacheBytes = multiDc.StoreCacheBytes },
+                multiDc.Memory.SizeStore(new() { Folder = multiDc.DataFolder, ClusterId = multiDc.ClusterId }),
                 logger: embeddedLogger, cancellationToken: cancellationToken).ConfigureAwait(false);
         builder.Services.AddSingleton(_ => store);
         var host = builder.Build();

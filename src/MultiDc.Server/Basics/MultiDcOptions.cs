@@ -2,7 +2,6 @@ using System.ComponentModel;
 using MultiDc.Ring;
 using MultiDc.Routing;
 using MultiDc.Server.Basics;
-using MultiDc.Storage;
 
 namespace MultiDc.Server.Hosting;
 
@@ -109,6 +108,13 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public bool ReplaceLostStores { get; set; } = true;
 
     /// <summary>
+    /// The memory of the whole process, native memory included, in bytes; at least 640 MiB. The other budgets follow from it.
+    /// <c>multidc run</c> also limits its heap by it. An application must do that itself, and the log says how. Default: zero, which
+    /// follows the container's limit, or else the machine's memory.
+    /// </summary>
+    public long MemoryLimitBytes { get => Sizes.LimitBytes; set => Sizes = Sizes with { LimitBytes = value }; }
+
+    /// <summary>
     /// The memory for recent changes of each replica, which watches read, in bytes. The replica's log shares most of it. A watcher that
     /// falls further behind is told so. Zero: only the newest change. Default: 8 MiB.
     /// </summary>
@@ -116,22 +122,22 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
 
     /// <summary>
     /// The memory for recent changes of all replicas of the silo together, in bytes. Beyond that, the replica with the most changes forgets
-    /// its oldest ones. Default: a twelfth of the memory that the process may use, at most 64 MiB.
+    /// its oldest ones. Default: a twelfth of the heap, at most 64 MiB.
     /// </summary>
-    public long WatchHistoryBytes { get; set; } = ProcessLimits.PartOfHeap(12, mostMiB: 64);
+    public long WatchHistoryBytes { get => Memory.WatchBytes; set => Sizes = Sizes with { WatchBytes = value }; }
 
     /// <summary>
     /// The memory for the log entries of all replicas of the silo together, in bytes; at least 16 MiB. The largest logs are compacted to
-    /// stay well below it. If writes come faster than that, they are refused as overloaded. Default: a quarter of the memory that the
-    /// process may use.
+    /// stay well below it. If writes come faster than that, they are refused as overloaded. Default: a quarter of the heap.
     /// </summary>
-    public long LogMemoryBytes { get; set; } = Math.Max(LogBudget.LeastBytes, ProcessLimits.HeapBytes / 4);
+    public long LogMemoryBytes { get => Memory.LogBytes; set => Sizes = Sizes with { LogBytes = value }; }
 
     /// <summary>
-    /// The memory for the embedded store's cache, in bytes; at least 8 MiB. It is outside the heap. Write buffers take half of it, at most
-    /// 64 MiB. Not used if a store is registered in code. Default: an eighth of the memory that the process may use, at most 1 GiB.
+    /// The memory for the embedded store's cache, in bytes; at least 8 MiB. It is outside the heap. Write buffers take up to half of it,
+    /// at most 128 MiB. Not used if a store is registered in code. Default: about a fifth of <see cref="MemoryLimitBytes"/>. Without a
+    /// limit, an eighth of the heap, at most 1 GiB.
     /// </summary>
-    public long StoreCacheBytes { get; set; } = Math.Max(8 << 20, ProcessLimits.PartOfHeap(8, mostMiB: 1024));
+    public long StoreCacheBytes { get => Memory.CacheBytes; set => Sizes = Sizes with { CacheBytes = value }; }
 
     /// <summary>
     /// While replicas elsewhere are being refilled, the replicas of this silo keep log entries for them, in memory and on disk. This is the
@@ -139,7 +145,7 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     /// If clients write more during a refill, the refill is given up, and starts again after a pause. Default: an eighth of the memory that
     /// the process may use.
     /// </summary>
-    public long RefillLogBytes { get; set; } = ProcessLimits.HeapBytes / 8;
+    public long RefillLogBytes { get => Memory.RefillBytes; set => Sizes = Sizes with { RefillBytes = value }; }
 
     /// <summary>
     /// How many bytes per second the replicas of this silo may send in snapshots, all together, while they refill replicas elsewhere; at
@@ -188,6 +194,12 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public TimeSpan UnsafeSecondActivationPeriod { get; set; }
+
+    internal ProcessMemory Process { get; set; } = ProcessMemory.Read();
+
+    internal MemorySettings Sizes { get; set; } = new();
+
+    internal MemoryPlan Memory => MemoryPlan.Of(Process, Sizes);
 }
 
 /// <summary>A keyspace to create.</summary>

@@ -110,6 +110,11 @@ internal sealed class MultiDcOptionsValidator : IValidateOptions<MultiDcOptions>
             yield return $"FoundingDelay {options.FoundingDelay} must be between zero and 20 s";
         }
 
+        if (options.MemoryLimitBytes != 0 && options.Memory.Problem is { } misfit)
+        {
+            yield return $"MemoryLimitBytes {options.MemoryLimitBytes} {misfit}";
+        }
+
         if (options.WatchHistoryBytesPerReplica is < 0 or > 1L << 40)
         {
             yield return $"WatchHistoryBytesPerReplica {options.WatchHistoryBytesPerReplica} must be between 0 and 1 TiB";
@@ -125,9 +130,9 @@ internal sealed class MultiDcOptionsValidator : IValidateOptions<MultiDcOptions>
             yield return $"LogMemoryBytes {options.LogMemoryBytes} must be at least {LogBudget.LeastBytes} (16 MiB)";
         }
 
-        if (options.StoreCacheBytes is < 8 << 20 or > 1L << 40)
+        if (options.Sizes.CacheBytes is < 8 << 20 or > 1L << 40)
         {
-            yield return $"StoreCacheBytes {options.StoreCacheBytes} must be between 8388608 (8 MiB) and 1 TiB";
+            yield return $"StoreCacheBytes {options.Sizes.CacheBytes} must be between 8388608 (8 MiB) and 1 TiB";
         }
 
         if (options.RefillLogBytes is < 0 or > 1L << 40)

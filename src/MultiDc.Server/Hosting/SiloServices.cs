@@ -96,7 +96,8 @@ internal static class SiloServices
             .AddSingleton<LocalStamps>()
             .AddSingleton(static provider => provider.Create<SiloProbes>(
                 provider.Get<PumpScheduler>(), provider.Get<ILogger<SiloProbes>>()))
-            .AddSingleton(static provider => provider.Create<GrainRaftTransport>(new OutboxOptions(), provider.Get<PumpScheduler>()))
+            .AddSingleton(provider => provider.Create<GrainRaftTransport>(
+                new OutboxOptions { MaxBytes = options.Memory.OutboxBytes }, provider.Get<PumpScheduler>()))
             .AddSingleton<ReplicaHomeClient>()
             .AddSingleton<IReplicaLocator>(static provider => provider.Get<ReplicaHomeClient>())
             .AddSingleton<ISiloStores>(static provider => provider.Get<ReplicaHomeClient>())
@@ -164,7 +165,9 @@ internal static class SiloServices
         .AddSingleton(static provider => new BundleReplies(provider.Get<TimeProvider>(), provider.GetService<IMeterFactory>()))
         .AddSingleton<SeatForwarder>()
         .AddSingleton<ISeatForwarder>(static provider => provider.Get<SeatForwarder>())
-        .AddSingleton(static provider => new SiloMetrics(provider.GetService<IMeterFactory>(), provider.Get<ReplicaReports>()));
+        .AddSingleton(static provider => new SiloMetrics(
+            provider.GetService<IMeterFactory>(), provider.Get<ReplicaReports>(),
+            provider.Get<IOptions<MultiDcOptions>>().Value.Memory.LimitBytes));
 
     public static IServiceCollection AddControl(this IServiceCollection services)
     {
@@ -191,6 +194,7 @@ internal static class SiloServices
             .AddSingleton<IBackgroundJob, DropSweeper>()
             .AddSingleton<IBackgroundJob, MoveSweeper>()
             .AddSingleton<IBackgroundJob, SharedStoreMover>()
+            .AddSingleton<IBackgroundJob, MemoryKeeper>()
             .AddHostedService<BackgroundJobs>()
             .AddHostedService<LeadershipHandover>();
     }
@@ -250,7 +254,7 @@ internal static class SiloServices
         ? throw new OptionsValidationException(
             "MultiDc", typeof(MultiDcOptions), ["MultiDc options: DataFolder is empty: name the folder of the silo's store"])
         : RocksDbReplicaStore.OpenAsync(
-            new() { Folder = options.DataFolder, ClusterId = options.ClusterId, CacheBytes = options.StoreCacheBytes },
+            options.Memory.SizeStore(new() { Folder = options.DataFolder, ClusterId = options.ClusterId }),
             provider.GetRequiredService<TimeProvider>(),
             provider.GetService<IMeterFactory>(),
             provider.GetRequiredService<ILogger<RocksDbReplicaStore>>()).GetAwaiter().GetResult();

@@ -21,7 +21,7 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
     {
         var (options, client) = (new MultiDcOptions(), new MultiDcClientOptions());
         var section = configuration.GetSection("MultiDc");
-        Require(SettingsSection.Bind(section, options, typeof(MultiDcClientOptions)));
+        Require(Bind(section, options, typeof(MultiDcClientOptions)));
         Require(SettingsSection.Bind(section, client, typeof(MultiDcOptions)));
 
         var hasConfiguredFolder = !string.IsNullOrEmpty(options.DataFolder);
@@ -52,6 +52,24 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
         var problems = new MultiDcOptionsValidator().Validate(null, options) is { Failed: true } invalid ? invalid.Failures : [];
         Require([.. problems, .. MultiDcClientServices.Problems(client)], prefix: "");
         return new(options, client, isForDevelopment);
+    }
+
+    /// <summary>Sets the options from the section, and returns the problems.</summary>
+    public static IReadOnlyList<string> Bind(IConfigurationSection section, MultiDcOptions options, params Type[] others)
+    {
+        var problems = SettingsSection.Bind(section, options, others);
+
+        // The binder also writes defaults back. They would no longer follow a limit that is set later.
+        var sizes = options.Sizes;
+        options.Sizes = new(
+            sizes.LimitBytes,
+            IfGiven(nameof(options.StoreCacheBytes), sizes.CacheBytes),
+            IfGiven(nameof(options.LogMemoryBytes), sizes.LogBytes),
+            IfGiven(nameof(options.RefillLogBytes), sizes.RefillBytes),
+            IfGiven(nameof(options.WatchHistoryBytes), sizes.WatchBytes));
+        return problems;
+
+        long? IfGiven(string name, long? bytes) => section[name] is null ? null : bytes;
     }
 
     // Each of these settings counts, and a folder in the configuration. Otherwise a silo that has lost a part of its configuration would

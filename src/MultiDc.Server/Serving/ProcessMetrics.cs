@@ -20,7 +20,7 @@ internal static class ProcessMetrics
         return new DateTimeOffset(process.StartTime).ToUnixTimeSeconds();
     });
 
-    public static void AddTo(Meter meter)
+    public static void AddTo(Meter meter, long memoryLimitBytes)
     {
         meter.CreateObservableGauge(
             "multidc.build.info", DescribeBuild, null, "Always 1. Its labels are the version of MultiDc and the runtime.");
@@ -35,11 +35,14 @@ internal static class ProcessMetrics
             "multidc.process.memory.resident", static () => Environment.WorkingSet, "By",
             "Memory of the silo's process, including that of RocksDB.");
         meter.CreateObservableGauge(
+            "multidc.process.memory.limit", () => memoryLimitBytes, "By",
+            "What the silo's process may use: MemoryLimitBytes, or the container's limit, or the machine's memory.");
+        meter.CreateObservableGauge(
             "multidc.process.heap.size", static () => GC.GetTotalMemory(forceFullCollection: false), "By",
             "Objects in the heap of .NET, including those that are not collected yet.");
         meter.CreateObservableGauge(
             "multidc.process.heap.limit", static () => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, "By",
-            "The most that the heap can have: in a container 75 % of its limit, otherwise the machine's memory.");
+            "The most that the heap can have: its part of a memory limit, otherwise the machine's memory.");
         meter.CreateObservableCounter(
             "multidc.process.gc.pause", static () => GC.GetTotalPauseDuration().TotalSeconds, "s",
             "How long garbage collections have stopped the silo's process.");

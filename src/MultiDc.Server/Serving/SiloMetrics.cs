@@ -11,7 +11,7 @@ internal sealed class SiloMetrics : IDisposable
     private readonly Histogram<double> duration;
     private long errors;
 
-    public SiloMetrics(IMeterFactory? meters, ReplicaReports replicas)
+    public SiloMetrics(IMeterFactory? meters, ReplicaReports replicas, long memoryLimitBytes = 0)
     {
         var options = new MeterOptions("MultiDc");
         meter = meters?.Create(options) ?? new Meter(options);
@@ -21,7 +21,7 @@ internal sealed class SiloMetrics : IDisposable
         meter.CreateObservableUpDownCounter(
             "multidc.replica.running", () => Count(replicas), "{replica}",
             "Replicas that run on this silo, by role: leader or follower.");
-        ProcessMetrics.AddTo(meter);
+        ProcessMetrics.AddTo(meter, memoryLimitBytes);
     }
 
     /// <summary>The reads since the silo started. A scan counts as one.</summary>

@@ -64,6 +64,7 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
         committer = new Committer(options, database, new ReplicaTable(folder.NextSlot), failure, space, reclaimer, metrics, time, logger);
         space.WatchDatabase(stateWriter.TakesWrites);
         recoveryReader = new ReplicaRecoveryReader(database, stateWriter, new(options.MaxRecoveredBytes), logger);
+        metrics.WatchMemory(database.MemoryBytes);
         metrics.Watch(
             () => committer.QueueDepth + committer.Unsynced,
             () => Health,

@@ -37,8 +37,8 @@ public sealed record RocksDbReplicaStoreOptions
     /// at most 1 GiB.
     /// </summary>
     /// <remarks>
-    /// The process can use up to twice as much, because the C library does not return all freed memory to the system. The page cache of the
-    /// system holds most of the other blocks.
+    /// The C library keeps freed blocks beyond this size, until the silo makes it return them. The page cache of the system holds most of
+    /// the other blocks.
     /// </remarks>
     public long CacheBytes { get; init; } = ProcessLimits.PartOfHeap(8, mostMiB: 1024);
 

@@ -143,6 +143,25 @@ internal sealed class StoreDatabase
         return long.Parse(bytes, System.Globalization.CultureInfo.InvariantCulture);
     }
 
+    /// <summary>The native memory that RocksDB counts. Its cache contains the memtables. Null if the database is closed.</summary>
+    public long? MemoryBytes()
+    {
+        try
+        {
+            using var lease = gate.Enter();
+            const string readers = "rocksdb.estimate-table-readers-mem";
+            return BytesOf("rocksdb.block-cache-usage", State) + BytesOf(readers, State) + BytesOf(readers, Log) + BytesOf(readers, Hard);
+        }
+        catch (ObjectDisposedException)
+        {
+            // Metrics are also read while the store closes.
+            return null;
+        }
+
+        long BytesOf(string property, Family family) =>
+            long.Parse(database.GetProperty(property, family.Handle), System.Globalization.CultureInfo.InvariantCulture);
+    }
+
     public byte[]? Get(Family family, ReadOnlySpan<byte> key, ReadOptions? at = null)
     {
         using var lease = gate.Enter();

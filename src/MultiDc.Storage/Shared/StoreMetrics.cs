@@ -92,6 +92,10 @@ internal sealed class StoreMetrics : IDisposable
 
     public void StateFlushed(TimeSpan took) => stateFlushDuration.Record(took.TotalSeconds);
 
+    public void WatchMemory(Func<long?> read) => meter.CreateObservableGauge(
+        "multidc.store.memory", () => Observe<long>(read() is { } bytes ? () => bytes : null), "By",
+        "Memory of RocksDB, outside the heap: its cache, write buffers and open files.");
+
     public void Fenced() => fenced.Add(1);
 
     public void RefusedFull() => refusedFull.Add(1);

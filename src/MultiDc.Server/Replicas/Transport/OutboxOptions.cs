@@ -10,10 +10,10 @@ internal sealed record OutboxOptions
     public int MaxWaitingFrames { get; init; } = 16_384;
 
     /// <summary>
-    /// The greatest size of the waiting and unconfirmed frames of all lanes together. Further ones are dropped. Default: a 24th of the
-    /// heap, from 16 to 64 MiB.
+    /// The greatest size of the waiting and unconfirmed frames of all lanes together. Further ones are dropped. A silo takes it from
+    /// its plan of memory. Default: 64 MiB.
     /// </summary>
-    public long MaxBytes { get; init; } = Math.Max(16 * 1024 * 1024, Storage.ProcessLimits.PartOfHeap(24, mostMiB: 64));
+    public long MaxBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>A parcel of this size takes no further frame. Default: 1 MiB.</summary>
     public int MaxParcelBytes { get; init; } = 1024 * 1024;
