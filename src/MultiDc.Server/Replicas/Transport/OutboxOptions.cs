@@ -1,3 +1,5 @@
+using MultiDc.Server.Basics;
+
 namespace MultiDc.Server.Replicas.Transport;
 
 /// <summary>The limits for messages to another datacenter.</summary>
@@ -11,9 +13,9 @@ internal sealed record OutboxOptions
 
     /// <summary>
     /// The greatest size of the waiting and unconfirmed frames of all lanes together. Further ones are dropped. A silo takes it from
-    /// its plan of memory. Default: 64 MiB.
+    /// its plan of memory. Default: by the heap's limit.
     /// </summary>
-    public long MaxBytes { get; init; } = 64 * 1024 * 1024;
+    public long MaxBytes { get; init; } = MemoryPlan.Of(ProcessMemory.Read(), new()).OutboxBytes;
 
     /// <summary>A parcel of this size takes no further frame. Default: 1 MiB.</summary>
     public int MaxParcelBytes { get; init; } = 1024 * 1024;
