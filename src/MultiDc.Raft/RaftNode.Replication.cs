@@ -80,6 +80,13 @@ public sealed partial class RaftNode
         while (!follower.IsPaused && (follower.State == ProgressState.Probe || follower.Next <= upTo))
         {
             var previous = new LogIndex(follower.Next.Value - 1);
+            if (IsInBacklog(to, previous))
+            {
+                // The host reads the entries. That may take long, so commits do not wait for this follower.
+                follower.LeaveOut();
+                return;
+            }
+
             if (log.TermAt(previous) is not { } previousTerm)
             {
                 AskForSnapshot(leading, to, follower);
@@ -176,7 +183,7 @@ public sealed partial class RaftNode
     private void TakeAccepted(Leadership leading, Progress follower, AppendAccepted response)
     {
         Invariant.Require(response.Match <= log.Last.Index, "no follower holds more of this leader's log than the leader");
-        if (follower.Accepted(response.Match, log.CompactedTo.Index))
+        if (follower.Accepted(response.Match, LogStart))
         {
             leading.HeldBack.Accepted(response.From, response.Match);
             AdvanceCommit();
@@ -184,7 +191,7 @@ public sealed partial class RaftNode
     }
 
     private void TakeRejected(Progress follower, AppendRejected response) =>
-        follower.Rejected(response.RejectedPrevious, log.LastWithTermAtMost(response.Hint.Index, response.Hint.Term));
+        follower.Rejected(response.RejectedPrevious, AgreesAtMost(response));
 
     /// <summary>
     /// An entry of the leader's own term on a majority is committed, and with it all before it. Entries of earlier terms are never

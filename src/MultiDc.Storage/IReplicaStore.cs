@@ -12,6 +12,9 @@ public interface IReplicaStore : IAsyncDisposable
     /// <summary>Shows whether the store acknowledges writes.</summary>
     StoreHealth Health { get; }
 
+    /// <summary>The free disk space above the store's reserve, as last measured. It may be negative. Default: null, unknown.</summary>
+    long? SpareBytes => null;
+
     /// <summary>
     /// Opens a replica, or creates it from <paramref name="founding"/>, and fences every earlier opening. The epoch is raised durably
     /// before this returns. From then on a write through an earlier opening fails with <see cref="FencedException"/>.

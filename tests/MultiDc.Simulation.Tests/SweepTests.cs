@@ -24,6 +24,11 @@ public sealed class SweepTests(ITestOutputHelper output)
         Sweep(new() { First = First + QuickSeeds, Seeds = FreshSeeds - QuickSeeds, Jobs = 2, AgainOneIn = 50 });
 
     [Fact]
+    [Trait("Tier", "long")]
+    public void Five_thousand_fresh_seeds_find_no_violation() =>
+        Sweep(new() { First = First + FreshSeeds, Seeds = 5_000, Jobs = Environment.ProcessorCount, AgainOneIn = 100 });
+
+    [Fact]
     public void Seeds_that_ever_failed_find_no_violation() => Parallel.ForEach(
         FailingSeeds.Read(), new() { MaxDegreeOfParallelism = 2 }, seed => Sweep(new() { First = seed, Seeds = 1 }));
 

@@ -22,7 +22,7 @@ internal static class ClientSection
         "PreferredLeaderDatacenters", "PumpThreads", "QuiesceAfterTicks",
         "RefillBytesPerSecond", "RefillLogBytes", "ReplaceLostStores", "ShowCallsToFilters", "SiloKey", "StoreCacheBytes", "TickInterval",
         "UnsafeFollowerReadsWithoutReadIndex", "UnsafeReadsOfAnyAge", "UnsafeReadsWithoutReadIndex", "UnsafeSecondActivationPeriod",
-        "UnsafeWatchesResumeFromNow", "WatchHistoryBytes", "WatchHistoryBytesPerReplica", "Weight",
+        "UnsafeWatchesResumeFromNow", "WatchHistoryBytes", "WatchHistoryBytesPerReplica", "Weight", "BacklogBytes",
     ];
 
     /// <summary>Sets the options from the section.</summary>

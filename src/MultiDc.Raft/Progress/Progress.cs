@@ -33,6 +33,10 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
     private int catchUpTicks = options.ElectionTimeoutTicks;
     private bool lastRoundWasShort;
     private int lateAnswerTicksLeft;
+    private LogIndex backlogSentTo;
+
+    // Accepted since the pipeline began.
+    private long acceptedBytes;
 
     public ProgressState State { get; private set; } = agrees ? ProgressState.Replicate : ProgressState.Probe;
 
@@ -62,6 +66,16 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
         ProgressState.Replicate => inflight.IsFull,
         _ => true,
     };
+
+    /// <summary>
+    /// How much of the backlog may be sent now. A pipeline holds one append, and half as much as it has delivered. So little is sent
+    /// in vain if it breaks again and again. A probe needs only the term of an entry.
+    /// </summary>
+    public long BacklogRoomBytes => IsPaused || inflight.Bytes > acceptedBytes / 2 ? 0
+        : State == ProgressState.Probe ? 1
+        : Math.Max(options.MaxAppendBytes, Math.Min(acceptedBytes / 2, options.MaxInflightBytes) - inflight.Bytes);
+
+    public long UnansweredBacklogBytes => Match < backlogSentTo ? inflight.Bytes : 0;
 
     private bool AwaitsAnswer => State switch
     {
@@ -130,6 +144,13 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
         }
     }
 
+    /// <summary>Like <see cref="Sent"/>, for entries of the backlog.</summary>
+    public void SentBacklog(LogIndex last, long bytes)
+    {
+        Sent(last, bytes);
+        backlogSentTo = last;
+    }
+
     /// <summary>The follower accepted an append or snapshot up to <paramref name="match"/>. True when that is news about its log.</summary>
     public bool Accepted(LogIndex match, LogIndex compactedTo)
     {
@@ -144,7 +165,9 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
         (Match, HasAccepted) = (match, true);
         Next = Max(Next, match.Next());
         (suspectRound, ticksUnanswered) = (0, 0);
+        var bytesBefore = inflight.Bytes;
         inflight.FreeUpTo(match);
+        acceptedBytes += bytesBefore - inflight.Bytes;
         if (State == ProgressState.Probe || (State == ProgressState.Snapshot && match >= compactedTo))
         {
             if (State == ProgressState.Snapshot)
@@ -239,7 +262,9 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
 
     public void HeartbeatSent(ulong round)
     {
-        if (suspectRound == 0 && AwaitsAnswer && ticksUnanswered >= options.HeartbeatTicks)
+        // A follower that catches up has megabytes to write. They should not all be sent again because its disk is slow.
+        var patience = UnansweredBacklogBytes > 0 ? options.ElectionTimeoutTicks : options.HeartbeatTicks;
+        if (suspectRound == 0 && AwaitsAnswer && ticksUnanswered >= patience)
         {
             suspectRound = round;
         }
@@ -285,6 +310,7 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
         probeSent = false;
         (suspectRound, ticksUnanswered) = (0, 0);
         inflight.Clear();
+        acceptedBytes = 0;
     }
 
     private void Hit(RaftProbe probe) => options.Probes?.Hit(probe);

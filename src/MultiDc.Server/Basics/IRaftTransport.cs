@@ -32,6 +32,8 @@ internal sealed record ReplicaSender(ReplicaAddress Address, Guid StoreId, Stora
     /// <inheritdoc cref="ReplicaFrame.AnswersProbes"/>
     public bool AnswersProbes { get; init; }
 
+    public BacklogNotice Backlog { get; } = new();
+
     /// <summary>A frame for a replica; which of its datacenter's, its Raft id tells.</summary>
     /// <param name="to">The replica.</param>
     /// <param name="messages">Of these, the ones for it are in the frame.</param>
@@ -40,6 +42,9 @@ internal sealed record ReplicaSender(ReplicaAddress Address, Guid StoreId, Stora
         {
             Member = Member,
             AnswersProbes = AnswersProbes,
+            NeededFrom = Backlog.NeededFrom,
+            UrgentOffset = Backlog.UrgentOffset,
+            Unserved = Backlog.Unserved,
             ToOrdinal = GroupMembers.OrdinalOf(to) is > 1 and var ordinal ? ordinal : 0,
         };
 }

@@ -140,12 +140,18 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public long StoreCacheBytes { get => Memory.CacheBytes; set => Sizes = Sizes with { CacheBytes = value }; }
 
     /// <summary>
-    /// While replicas elsewhere are being refilled, the replicas of this silo keep log entries for them, in memory and on disk. This is the
-    /// limit for all of them together, in bytes. It comes on top of <see cref="LogMemoryBytes"/>, and also serves other followers that lag.
+    /// The memory for log entries that the replicas of this silo keep for followers that lag or are being refilled, in bytes. It is used
+    /// only without a backlog on disk (<see cref="BacklogBytes"/>), and comes on top of <see cref="LogMemoryBytes"/>.
     /// If clients write more during a refill, the refill is given up, and starts again after a pause. Default: an eighth of the memory that
     /// the process may use.
     /// </summary>
     public long RefillLogBytes { get => Memory.RefillBytes; set => Sizes = Sizes with { RefillBytes = value }; }
+
+    /// <summary>
+    /// The disk space for log entries that the replicas of this silo keep for replicas that are absent or catch up, in bytes. With RocksDB
+    /// they take at most half of the free space. A replica that has missed more gets a snapshot. 0 keeps none. Default: 16 GiB.
+    /// </summary>
+    public long BacklogBytes { get; set; } = 16L << 30;
 
     /// <summary>
     /// How many bytes per second the replicas of this silo may send in snapshots, all together, while they refill replicas elsewhere; at

@@ -30,6 +30,20 @@ internal sealed record ReplicaFrame(
     [Id(8)]
     public bool AnswersProbes { get; init; }
 
+    /// <summary>
+    /// From a leader: the first index that some member needs. From others: 1. It is 0 if the sender keeps no backlog, as before 0.4.0.
+    /// </summary>
+    [Id(9)]
+    public ulong NeededFrom { get; init; }
+
+    /// <summary>From a leader: one more than the number of needed entries that only absent members need. From others: 0.</summary>
+    [Id(10)]
+    public ulong UrgentOffset { get; init; }
+
+    /// <summary>From a leader: the Raft id of a member for which no log is kept, because it needs a snapshot anyway. 0: none.</summary>
+    [Id(11)]
+    public ulong Unserved { get; init; }
+
     /// <summary>The sender, according to the frame.</summary>
     public GroupMember Sender => GroupMember.Of(Shard, From, Member);
 

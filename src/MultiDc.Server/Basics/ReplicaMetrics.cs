@@ -58,6 +58,10 @@ internal sealed class ReplicaMetrics : IDisposable
             "multidc.replica.snapshot.sent", "By", "Keys and values that replicas of this silo sent in snapshots.");
         SnapshotWaits = meter.CreateCounter<double>(
             "multidc.replica.snapshot.waits", "s", "How long snapshots waited, because of the limit of bytes per second.");
+        BacklogBytesSent = meter.CreateCounter<long>(
+            "multidc.replica.backlog.sent", "By", "Log entries that leaders read from disk, and sent to followers that catch up.");
+        BacklogsDropped = meter.CreateCounter<long>(
+            "multidc.replica.backlog.dropped", "{backlog}", "Backlogs that a member still needed, but that were too large or damaged.");
         RefillsOvertaken = meter.CreateCounter<long>(
             "multidc.replica.refills.overtaken", "{refill}", "Refills given up, because more was written than is kept for them.");
         RefillLogBytes = meter.CreateUpDownCounter<long>(
@@ -132,6 +136,10 @@ internal sealed class ReplicaMetrics : IDisposable
 
     public UpDownCounter<long> RefillLogBytes { get; }
 
+    public Counter<long> BacklogBytesSent { get; }
+
+    public Counter<long> BacklogsDropped { get; }
+
     public Counter<long> RollbacksSeen { get; }
 
     public Counter<long> MembershipLosses { get; }
@@ -153,6 +161,15 @@ internal sealed class ReplicaMetrics : IDisposable
     {
         sizes[size] = keyspace;
         return new Watching(() => sizes.TryRemove(size, out _));
+    }
+
+    /// <inheritdoc cref="Watch(LogBudget)"/>
+    public BacklogBudget Watch(BacklogBudget budget)
+    {
+        meter.CreateObservableGauge(
+            "multidc.replica.backlog.size", () => budget.UsedBytes, "By",
+            "Log entries that this silo keeps on disk for replicas that lack them; BacklogBytes limits them.");
+        return budget;
     }
 
     /// <summary>Reports how much of the budget is used.</summary>

@@ -35,6 +35,12 @@ internal sealed record ReplicaPumpOptions
     /// </summary>
     public int KeepEntries { get; init; } = 1024;
 
+    /// <summary>The most bytes of one read from the backlog. Default: 1 MiB.</summary>
+    public int BacklogPageBytes { get; init; } = 1024 * 1024;
+
+    /// <summary>A larger backlog for an absent member is dropped if it has four times the size of the state. Default: 256 MiB.</summary>
+    public long LargeBacklogBytes { get; init; } = 256 * 1024 * 1024;
+
     /// <summary>About how many bytes of rows travel in one snapshot chunk. Default: 256 KiB.</summary>
     public int SnapshotChunkBytes { get; init; } = 256 * 1024;
 

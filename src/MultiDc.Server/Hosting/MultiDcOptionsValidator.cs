@@ -135,6 +135,11 @@ internal sealed class MultiDcOptionsValidator : IValidateOptions<MultiDcOptions>
             yield return $"StoreCacheBytes {options.Sizes.CacheBytes} must be between 8388608 (8 MiB) and 1 TiB";
         }
 
+        if (options.BacklogBytes < 0)
+        {
+            yield return $"BacklogBytes {options.BacklogBytes} must not be negative";
+        }
+
         if (options.RefillLogBytes is < 0 or > 1L << 40)
         {
             yield return $"RefillLogBytes {options.RefillLogBytes} must be between 0 and 1 TiB";

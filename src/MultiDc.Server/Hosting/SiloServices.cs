@@ -70,6 +70,11 @@ internal static class SiloServices
                 provider.Get<ITickSource>()))
             .AddSingleton(provider => provider.Get<ReplicaMetrics>().Watch(new LogBudget(options.LogMemoryBytes)))
             .AddSingleton(new HistoryBudget(options.WatchHistoryBytes))
+            .AddSingleton(provider =>
+            {
+                var store = provider.Get<IReplicaStore>();
+                return provider.Get<ReplicaMetrics>().Watch(new BacklogBudget(options.BacklogBytes, () => store.SpareBytes));
+            })
             .AddSingleton(provider => new RefillBudget(options.RefillLogBytes, provider.Get<ReplicaMetrics>()))
             .AddSingleton(provider => provider.Create<RefillRate>(options.RefillBytesPerSecond));
     }

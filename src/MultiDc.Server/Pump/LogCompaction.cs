@@ -5,10 +5,11 @@ namespace MultiDc.Server.Pump;
 
 /// <summary>
 /// Removes the part of the log that the state makes unnecessary (dissertation §5). Only the pump's own turns use this class.
+/// What other members lack stays on disk (<see cref="BacklogKeeper"/>). Without a backlog it stays in memory, and only while they answer.
 /// </summary>
 internal sealed class LogCompaction(
-    ReplicaPumpSetup setup, RaftNode node, LogBudget.Share memory, Refills refills, PumpTurns turns, BackgroundWork background,
-    CancellationToken stopping)
+    ReplicaPumpSetup setup, RaftNode node, LogBudget.Share memory, Refills refills, BacklogKeeper backlog, PumpTurns turns,
+    BackgroundWork background, CancellationToken stopping)
 {
     // The memory of an entry beyond its SizeBytes: its object, and its places in the lists of the log.
     private const int EntryOverheadBytes = 64;
@@ -17,6 +18,7 @@ internal sealed class LogCompaction(
     private readonly IReplicaStorage storage = setup.Storage;
     private long logHeld;
     private bool isUnderWay;
+    private bool shortensBacklog;
 
     // Applied entries that stay for followers although the silo has asked for their memory. They count in the budget for refills.
     private long heldForFollowers;
@@ -27,8 +29,18 @@ internal sealed class LogCompaction(
     /// <summary>The last compaction of the store. It may have failed.</summary>
     public Task OfStore { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Begins a compaction if the log in memory is large, or the logs of the silo are together.</summary>
+    /// <summary>Begins a compaction if the log in memory is large, or the logs of the silo are together, or the backlog is.</summary>
     public void BeginIfLarge()
+    {
+        shortensBacklog |= !isUnderWay && backlog.DecideToShorten();
+        BeginForMemory();
+        if (shortensBacklog && !isUnderWay)
+        {
+            CompactOnNextTurn(null);
+        }
+    }
+
+    private void BeginForMemory()
     {
         if (logHeld > 0 && node.RetainedBytes <= (node.Role == RaftRole.Leader ? 8 : 1) * options.CompactAfterBytes)
         {
@@ -118,7 +130,7 @@ internal sealed class LogCompaction(
         }
 
         var needed = NeededAfter();
-        if (needed < applied - kept && setup.RefillBudget.TryHold(ref heldForFollowers, BytesToHoldAfter(needed)))
+        if (needed < applied - kept && !backlog.HasRoom && setup.RefillBudget.TryHold(ref heldForFollowers, BytesToHoldAfter(needed)))
         {
             return needed;
         }
@@ -165,13 +177,19 @@ internal sealed class LogCompaction(
 
     /// <summary>
     /// A follower that is connected but behind must find its next entries. Otherwise, under load, it would need one snapshot after another
-    /// and never catch up. But the log is in memory, so there is a limit. For a follower that is being refilled the log may be longer,
-    /// within the silo's budget.
+    /// and never catch up. Without a backlog these are in memory, so there is a limit. For a follower that is being refilled the log
+    /// may be longer, within the silo's budget.
     /// </summary>
     private ulong CompactableTo()
     {
-        var keptForAny = 8 * options.CompactAfterBytes;
+        var isOnDisk = backlog.HasRoom;
+        var keptForAny = isOnDisk ? options.CompactAfterBytes / 2 : 8 * options.CompactAfterBytes;
         var to = Math.Min(node.Applied.Value - Math.Min(node.Applied.Value, EntriesToKeep), node.LeastMatchHeard(keptForAny).Value);
+        if (isOnDisk)
+        {
+            return to;
+        }
+
         if (FollowersKeepAfter is { } learners && learners < to)
         {
             return setup.RefillBudget.TryHold(ref logHeld, Math.Max(0, node.BytesAfter(new(learners)) - options.CompactAfterBytes))
@@ -214,12 +232,13 @@ internal sealed class LogCompaction(
     {
         refills.Follow(node);
         var to = new LogIndex(Math.Min(isForSilo ? CompactableForSiloTo() : CompactableTo(), storage.State.DurableApplied.Value));
-        if (to <= node.CompactedTo.Index)
+        if (to <= node.CompactedTo.Index && !shortensBacklog)
         {
             return;
         }
 
-        OfStore = storage.CompactToAsync(node.SnapshotAt(to), stopping).AsTask();
+        (to, shortensBacklog) = (to > node.CompactedTo.Index ? to : node.CompactedTo.Index, false);
+        OfStore = backlog.CompactStoreAsync(node.SnapshotAt(to), stopping).AsTask();
         if (storage.CanGoOnWhileCompacting && !OfStore.IsCompleted)
         {
             isUnderWay = true;
@@ -247,10 +266,13 @@ internal sealed class LogCompaction(
     private void CompactNode(LogIndex to)
     {
         node.CompactTo(to);
-        foreach (var (follower, pause) in refills.Overtake(to))
+        foreach (var (follower, pause) in refills.Overtake(to < node.LogStart ? to : node.LogStart))
         {
+            var (setting, bytes) = backlog.HasRoom
+                ? ("BacklogBytes", setup.BacklogBudget.LimitBytes)
+                : ("RefillLogBytes", setup.RefillBudget.MaxLogBytes);
             setup.Metrics.RefillsOvertaken.Add(1);
-            PumpLog.Overtaken(setup.Logger, setup.Sender.Address, setup.Members.PlaceOf(follower), setup.RefillBudget.MaxLogBytes, pause);
+            PumpLog.Overtaken(setup.Logger, setup.Sender.Address, setup.Members.PlaceOf(follower), setting, bytes, pause);
         }
     }
 }

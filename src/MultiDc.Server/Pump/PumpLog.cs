@@ -40,6 +40,15 @@ internal static partial class PumpLog
     [LoggerMessage(1008, LogLevel.Error, "Replica {Replica} stopped over something that cannot be, while its store was away")]
     public static partial void Unexplained(ILogger logger, ReplicaAddress replica, Exception exception);
 
+    [LoggerMessage(1060, LogLevel.Information, "Replica {Replica} drops the log after {Index}, which a member lacks: {Reason}")]
+    public static partial void BacklogDropped(ILogger logger, ReplicaAddress replica, ulong index, string reason);
+
+    [LoggerMessage(1061, LogLevel.Error, "Replica {Replica} sends a snapshot, because its backlog is damaged. Check the disk: {Problem}")]
+    public static partial void BacklogDamaged(ILogger logger, ReplicaAddress replica, string problem);
+
+    [LoggerMessage(1062, LogLevel.Information, "Replica {Replica} could not read its backlog, and tries again: {Reason}")]
+    public static partial void BacklogUnavailable(ILogger logger, ReplicaAddress replica, string reason);
+
     [LoggerMessage(1004, LogLevel.Information, "Replica {Replica} installed a snapshot up to {LastIncluded}")]
     public static partial void SnapshotInstalled(ILogger logger, ReplicaAddress replica, EntryId lastIncluded);
 
@@ -50,6 +59,7 @@ internal static partial class PumpLog
     public static partial void SnapshotFailed(ILogger logger, ReplicaAddress replica, ReplicaPlace? to, string reason);
 
     [LoggerMessage(1011, LogLevel.Warning, "Replica {Replica}: refilling {To} was in vain: more was written meanwhile than this silo keeps"
-        + " for that (RefillLogBytes, {MaxLogBytes}). The next snapshot begins in {Pause}")]
-    public static partial void Overtaken(ILogger logger, ReplicaAddress replica, ReplicaPlace? to, long maxLogBytes, TimeSpan pause);
+        + " for that ({Setting}, {MaxLogBytes}). The next snapshot begins in {Pause}")]
+    public static partial void Overtaken(
+        ILogger logger, ReplicaAddress replica, ReplicaPlace? to, string setting, long maxLogBytes, TimeSpan pause);
 }

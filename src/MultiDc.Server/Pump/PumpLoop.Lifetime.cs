@@ -113,6 +113,8 @@ internal sealed partial class PumpLoop
         Status.Close();
         placement.Close();
         compaction.GiveBackBudget();
+        backlog.GiveBackBudget();
+        backlogReads.GiveBackWindow();
         Memory.Dispose();
         await storage.DisposeAsync();
     }

@@ -24,6 +24,8 @@ internal sealed partial class PumpLoop
     private readonly AppliedWaits appliedWaits;
     private readonly RefillStreams refillStreams;
     private readonly LogCompaction compaction;
+    private readonly BacklogKeeper backlog;
+    private readonly BacklogReads backlogReads;
     private readonly ReplicaWriter writer;
     private readonly LeaderPlacement placement;
     private readonly LeaderSuspicion suspicion;
@@ -51,9 +53,14 @@ internal sealed partial class PumpLoop
         appliedWaits = new(storage.State, options.MaxHeldReads, setup.Time);
         HeldBack = new(setup, Node, appliedWaits, Memory, inbox.WakeAgain);
 
-        var refills = new Refills(setup.Time, options.SnapshotChunkAttempts * options.SnapshotChunkTimeout, options.FinishSnapshots);
+        // A follower may take minutes to install a large snapshot. On disk, the log can wait for that.
+        var patience = (setup.KeepsBacklog ? 10 : 1) * options.SnapshotChunkAttempts * options.SnapshotChunkTimeout;
+        var refills = new Refills(setup.Time, patience, options.FinishSnapshots);
+        Size = new(storage.State, stateMachine, turns);
+        backlog = new(setup, Node, refills, Size, inbox.WakeAgain);
+        backlogReads = new(setup, Node, backlog, turns, background, stopping.Token);
         refillStreams = new(setup, Node, refills, turns, background, stopping.Token);
-        compaction = new(setup, Node, Memory, refills, turns, background, stopping.Token);
+        compaction = new(setup, Node, Memory, refills, backlog, turns, background, stopping.Token);
         Arrivals = new(setup, Node, inbox, InstallAsync);
         traces = new(setup.Members);
         writer = new(setup, Node, Arrivals, compaction, traces, inbox.WakeAgain);
@@ -65,7 +72,6 @@ internal sealed partial class PumpLoop
         Lease = new(Node, storage, readClock, usesLeases && storage.CanBeReadAnywhere);
         stamp = new(setup.Stamps, setup.Sender.OpeningId, storage);
         Probes = new(setup, Node, turns);
-        Size = new(storage.State, stateMachine, turns);
         Status = new(setup, Node);
 
         // Skip at most a third of the election timeout. After a pause of this process, a follower still has the rest to hear its leader.
@@ -87,6 +93,8 @@ internal sealed partial class PumpLoop
     public PublishedLease Lease { get; }
 
     public ProbedReads Probes { get; }
+
+    public BacklogNeeds? BacklogNeeds => backlog.Needs;
 
     public StateSize Size { get; }
 
@@ -170,7 +178,9 @@ internal sealed partial class PumpLoop
 
             ExpectTicks();
             refillStreams.Begin();
+            backlog.Follow();
             compaction.BeginIfLarge();
+            backlogReads.Begin();
             writer.ExpectEnd();
         }
     }

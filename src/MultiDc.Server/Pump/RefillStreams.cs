@@ -77,7 +77,7 @@ internal sealed class RefillStreams(
             {
                 if (outcome.Awaited is { } awaited)
                 {
-                    refills.Wait(request, awaited, hasLog: node.CompactedTo.Index <= awaited);
+                    refills.Wait(request, awaited, hasLog: node.LogStart <= awaited);
                 }
                 else if (refills.TryEnd(request, outcome.Delivered))
                 {

@@ -32,6 +32,9 @@ internal sealed class Refills(TimeProvider time, TimeSpan patience, bool finishe
     /// <summary>The log after this index is kept for the followers. Null: none needs it.</summary>
     public LogIndex? KeptAfter => all.Values.Min(static refill => refill.Holds);
 
+    /// <summary>Like <see cref="KeptAfter"/>, for one follower.</summary>
+    public LogIndex? KeptAfterFor(ReplicaId to) => all.GetValueOrDefault(to)?.Holds;
+
     /// <summary>The node has asked for a snapshot for the follower.</summary>
     public void Want(ReplicaId to)
     {

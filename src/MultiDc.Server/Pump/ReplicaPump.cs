@@ -115,8 +115,12 @@ internal sealed class ReplicaPump : IAsyncDisposable
     /// <inheritdoc cref="PumpTicks.Tick"/>
     public void Tick() => loop.Ticks.Tick();
 
-    /// <inheritdoc cref="ProbedReads.Learn"/>
-    public void LearnOpening(ReplicaId member, ReplicaFrame frame) => loop.Probes.Learn(member, frame);
+    /// <summary>Takes what a frame says besides its messages: about its sender's opening, and about the backlog.</summary>
+    public void LearnOpening(ReplicaId member, ReplicaFrame frame)
+    {
+        loop.Probes.Learn(member, frame);
+        loop.BacklogNeeds?.Hear(member, frame);
+    }
 
     /// <summary>
     /// Delivers a Raft message. False if it was dropped. Only a witness gets a snapshot here, as it stores no state. Others get chunks.

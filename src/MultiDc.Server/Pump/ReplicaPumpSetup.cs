@@ -33,6 +33,14 @@ internal sealed record ReplicaPumpSetup
 
     public required ILogger<ReplicaPump> Logger { get; init; }
 
+    /// <summary>The disk space for the backlogs of all replicas of the silo. Default: they keep none.</summary>
+    public BacklogBudget BacklogBudget { get; init; } = new(0);
+
+    /// <summary>Bounds what the replicas of the silo send from their backlogs at once. Default: only this replica's limits count.</summary>
+    public BacklogWindow BacklogWindow { get; init; } = new(long.MaxValue);
+
+    public bool KeepsBacklog => BacklogBudget.MaxBytes > 0 && Storage.Backlog is not null;
+
     /// <summary>What the replicas of the silo share when they refill followers.</summary>
     public required RefillBudget RefillBudget { get; init; }
 

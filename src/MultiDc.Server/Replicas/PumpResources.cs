@@ -1,5 +1,6 @@
 using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
+using MultiDc.Server.Replicas.Transport;
 using MultiDc.Server.Ring;
 using MultiDc.Server.StateMachine;
 using MultiDc.Server.Transactions;
@@ -9,8 +10,12 @@ namespace MultiDc.Server.Replicas;
 /// <summary>What all pumps of a silo share: threads, ticks, the network, suspicions, and the bounds of memory and refills.</summary>
 internal sealed record PumpResources(
     PumpScheduler Scheduler, ITickSource Ticks, IRaftTransport Transport, LogBudget Log, HistoryBudget History, RefillBudget Refills,
-    RefillRate RefillRate, ISuspicions Suspicions, LocalStamps Stamps, SiloProbes Probes, SiloJournal Journal, SystemShards Shards)
+    RefillRate RefillRate, ISuspicions Suspicions, LocalStamps Stamps, SiloProbes Probes, SiloJournal Journal, SystemShards Shards,
+    BacklogBudget Backlogs)
 {
+    /// <summary>One lane may take half of the outbox, and other messages need room too.</summary>
+    public BacklogWindow BacklogWindow { get; } = new(new OutboxOptions().MaxBytes / 3);
+
     public QuickestStores Quickest { get; } = new();
 
     public TransactionBudget Transactions { get; } = new();

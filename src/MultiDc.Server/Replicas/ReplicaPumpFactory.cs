@@ -71,6 +71,8 @@ internal sealed class ReplicaPumpFactory(
             Logger = logger,
             AskAboutLeases = peers.GetRemainingLeasesAsync,
             LogBudget = shared.Log,
+            BacklogBudget = shared.Backlogs,
+            BacklogWindow = shared.BacklogWindow,
             RefillBudget = shared.Refills,
             RefillRate = shared.RefillRate,
             Followers = new(

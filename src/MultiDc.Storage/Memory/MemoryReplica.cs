@@ -7,6 +7,8 @@ namespace MultiDc.Storage;
 /// </summary>
 internal sealed record MemoryLog(ulong Epoch, HardState HardState, SnapshotMetadata Start, ImmutableList<LogEntry> Entries)
 {
+    public MemoryBacklog Backlog { get; init; } = MemoryBacklog.EmptyAt(Start);
+
     public ulong StartIndex => Start.LastIncluded.Index.Value;
 
     public ulong LastIndex => StartIndex + (ulong)Entries.Count;
@@ -34,11 +36,12 @@ internal sealed record MemoryLog(ulong Epoch, HardState HardState, SnapshotMetad
         return this with { Entries = Entries.RemoveRange(kept, Entries.Count - kept).AddRange(entries) };
     }
 
-    public MemoryLog CompactTo(SnapshotMetadata to)
+    public MemoryLog CompactTo(SnapshotMetadata to, LogIndex keepAfter)
     {
         var dropped = (int)(to.LastIncluded.Index.Value - StartIndex);
-        Invariant.Require(Entries[dropped - 1].Id == to.LastIncluded, "the log is compacted to an entry it holds");
-        return this with { Start = to, Entries = Entries.RemoveRange(0, dropped) };
+        Invariant.Require(dropped == 0 || Entries[dropped - 1].Id == to.LastIncluded, "the log is compacted to an entry it holds");
+        var backlog = Backlog.Keep(Entries.GetRange(0, dropped), keepAfter);
+        return this with { Start = to, Entries = Entries.RemoveRange(0, dropped), Backlog = backlog };
     }
 }
 

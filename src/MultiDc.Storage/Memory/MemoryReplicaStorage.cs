@@ -1,7 +1,7 @@
 namespace MultiDc.Storage;
 
 /// <summary>One opening of a replica on a <see cref="MemoryDisk"/>. All calls hold the disk's gate.</summary>
-internal sealed class MemoryReplicaStorage : IReplicaStorage
+internal sealed class MemoryReplicaStorage : IReplicaStorage, IReplicaBacklog
 {
     private readonly MemoryDisk disk;
     private readonly MemoryReplicaStore store;
@@ -25,6 +25,12 @@ internal sealed class MemoryReplicaStorage : IReplicaStorage
     public Epoch Epoch { get; }
 
     public RaftRecovery Recovered { get; }
+
+    public IReplicaBacklog Backlog => this;
+
+    EntryId IReplicaBacklog.Start => replica.Accepted.Backlog.Start;
+
+    long IReplicaBacklog.SizeBytes => replica.Accepted.Backlog.SizeBytes;
 
     public IReplicaState State => state;
 
@@ -57,19 +63,32 @@ internal sealed class MemoryReplicaStorage : IReplicaStorage
         return ValueTask.CompletedTask;
     }
 
-    public async ValueTask CompactToAsync(SnapshotMetadata to, CancellationToken cancellationToken = default)
+    public ValueTask<BacklogPage?> ReadAsync(LogIndex after, long maxBytes, CancellationToken cancellationToken = default)
+    {
+        lock (disk.Gate)
+        {
+            RequireLatest();
+            return ValueTask.FromResult(replica.Accepted.Backlog.Read(after, maxBytes));
+        }
+    }
+
+    public ValueTask CompactToAsync(SnapshotMetadata to, CancellationToken cancellationToken = default) =>
+        CompactToAsync(to, to.LastIncluded.Index, cancellationToken);
+
+    public async ValueTask CompactToAsync(SnapshotMetadata to, LogIndex keepAfter, CancellationToken cancellationToken = default)
     {
         Task durable;
         lock (disk.Gate)
         {
             RequireLatest();
             var index = to.LastIncluded.Index.Value;
-            if (index <= replica.Accepted.StartIndex || index > replica.DurableState.Applied)
+            var shortens = index == replica.Accepted.StartIndex && replica.Accepted.Backlog.SizeBytes > 0;
+            if ((index <= replica.Accepted.StartIndex && !shortens) || index > replica.DurableState.Applied)
             {
                 return;
             }
 
-            durable = store.AcceptLog(replica, replica.Accepted.CompactTo(to));
+            durable = store.AcceptLog(replica, replica.Accepted.CompactTo(to, keepAfter));
         }
 
         await durable.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -106,7 +125,9 @@ internal sealed class MemoryReplicaStorage : IReplicaStorage
                 store.RequireSpace();
             }
 
-            var log = install is null ? replica.Accepted : replica.Accepted with { Start = install.Metadata, Entries = [] };
+            var log = install is null
+                ? replica.Accepted
+                : replica.Accepted with { Start = install.Metadata, Entries = [], Backlog = MemoryBacklog.EmptyAt(install.Metadata) };
             log = log.Append(Replica, write.Entries);
             log = log with { HardState = write.HardState ?? log.HardState };
             return store.AcceptLog(replica, log, install is null ? null : install.Adopt);

@@ -27,6 +27,7 @@ internal sealed class PumpGroup : IDisposable
     private readonly long maxRefillLogBytes;
     private readonly long refillBytesPerSecond;
     private readonly Func<Replica, LogBudget>? logBudgets;
+    private readonly Func<Replica, BacklogBudget>? backlogs;
 
     private readonly GroupConfiguration founders;
 
@@ -48,8 +49,10 @@ internal sealed class PumpGroup : IDisposable
         int size = 3, ulong seed = 1, ReplicaPumpOptions? options = null, RaftNodeOptions? nodeOptions = null, int? founders = null, ITickSource? ticks = null,
         int witnesses = 0, bool canBeReadAnywhere = true, ChangeHistoryOptions? history = null, Func<IReadOnlyList<DatacenterTag>>? preferredLeaders = null, ReplicaMetrics? metrics = null,
         IReadOnlyList<ReplicaPlace>? places = null, bool canGoOnWhileWriting = false, long maxRefillLogBytes = 1 << 30,
-        long refillBytesPerSecond = long.MaxValue, Func<Replica, LogBudget>? logBudgets = null, bool hasSuspicions = false)
+        long refillBytesPerSecond = long.MaxValue, Func<Replica, LogBudget>? logBudgets = null, bool hasSuspicions = false,
+        Func<Replica, BacklogBudget>? backlogs = null)
     {
+        this.backlogs = backlogs;
         this.hasSuspicions = hasSuspicions;
         this.logBudgets = logBudgets;
         this.history = history;
@@ -116,6 +119,8 @@ internal sealed class PumpGroup : IDisposable
             PreferredLeaders = preferredLeaders,
             Suspicions = hasSuspicions ? replica.Suspicions : null,
             LogBudget = logBudgets?.Invoke(replica) ?? new(long.MaxValue),
+            BacklogBudget = backlogs?.Invoke(replica) ?? new(0),
+            BacklogWindow = replica.BacklogWindow,
             RefillBudget = new(maxRefillLogBytes, metrics),
             RefillRate = new(refillBytesPerSecond, replica.Time, metrics),
             AskAboutLeases = (place, _) => this[place].Pump is { } asked && !Network.CutOff.Contains(place.Datacenter) && !Network.CutOff.Contains(replica.Address.Datacenter)
@@ -286,6 +291,8 @@ internal sealed class Replica(ReplicaAddress address, MemoryDisk disk)
     public MemoryDisk Disk => disk;
 
     public TurnScheduler Scheduler { get; } = new();
+
+    public BacklogWindow BacklogWindow { get; } = new(8_000);
 
     public FakeTimeProvider Time { get; } = new();
 

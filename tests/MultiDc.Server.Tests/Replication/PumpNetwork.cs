@@ -16,7 +16,11 @@ internal enum Fate
 }
 
 /// <summary>A Raft message or a snapshot chunk on its way.</summary>
-internal sealed record Parcel(DatacenterId From, DatacenterId To, RaftMessage? Message, SnapshotChunk? Chunk, TaskCompletionSource<SnapshotChunkReply>? Reply, int ToOrdinal = 1);
+internal sealed record Parcel(DatacenterId From, DatacenterId To, RaftMessage? Message, SnapshotChunk? Chunk, TaskCompletionSource<SnapshotChunkReply>? Reply, int ToOrdinal = 1)
+{
+    /// <summary>The frame of a message, without the message.</summary>
+    public ReplicaFrame? Header { get; init; }
+}
 
 /// <summary>Carries messages between the pumps of a group when the test says so, by the test's rules. Everything passes through the codecs.</summary>
 internal sealed class PumpNetwork(GroupMembers members, Func<ReplicaPlace, ReplicaPump?> pumpOf) : IRaftTransport
@@ -49,7 +53,7 @@ internal sealed class PumpNetwork(GroupMembers members, Func<ReplicaPlace, Repli
             Sending(message);
             var decoded = FrameMessages.Decode(FrameMessages.Encode([message])).Single();
             var to = members.PlaceOf(message.To)!.Value;
-            Add(new(sender.Address.Datacenter, to.Datacenter, decoded, null, null, to.Ordinal));
+            Add(new(sender.Address.Datacenter, to.Datacenter, decoded, null, null, to.Ordinal) { Header = sender.Frame(message.To, []) });
         }
     }
 
@@ -136,6 +140,7 @@ internal sealed class PumpNetwork(GroupMembers members, Func<ReplicaPlace, Repli
         }
         else if (parcel.Message is { } message)
         {
+            pump.LearnOpening(message.From, parcel.Header!);
             pump.TryDeliver(message);
         }
         else

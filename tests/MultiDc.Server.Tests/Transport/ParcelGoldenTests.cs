@@ -22,6 +22,15 @@ public sealed class ParcelGoldenTests : IDisposable
         + "E041210100000002000300000000000000000001094119010700000001080103090411412104000000050006000000000000000000010101010101E0"
         + "E0E0E0";
 
+    // Since release 0.4.0, it says what members need of the backlog.
+    private const string WithBacklogHex =
+        "20E82020000921E820E8400D6F72646572730101E021E84007646331E041210100000002000300000000000000000001074119010700000001080103"
+        + "090411412104000000050006000000000000000000010101010103010B01050107E020E820E8C00F011DE021E8C015E0412101000000020003000000"
+        + "00000000000001074119010700000001080103090411412104000000050006000000000000000000019B01090101010101010101E020E820E8400B63"
+        + "617274730105E021E8C015E0412101000000020003000000000000000000010941014121040000000500060000000000000000000101010101010101"
+        + "01010101E020E820E8C04F0105E021E8C015E04121010000000200030000000000000000000109411901070000000108010309041141210400000005"
+        + "0006000000000000000000010101010101010101010101E0E0E0E0";
+
     private const string StampsHex =
         "2020000521E84021040000000500060000000000000000000113E020E840210700000008000900000000000000000001B204E0E0E0";
 
@@ -33,8 +42,9 @@ public sealed class ParcelGoldenTests : IDisposable
     public void A_parcel_is_written_as_ever()
     {
         var frames = Parcel().Frames;
-        var parcel = new RaftParcel(frames.SetItem(0, frames[0] with { AnswersProbes = true }));
-        Assert.Equal(WithProbesHex, Convert.ToHexString(Serializer.SerializeToArray(parcel)));
+        var first = frames[0] with { AnswersProbes = true, NeededFrom = 5, UrgentOffset = 2, Unserved = 3 };
+        var parcel = new RaftParcel(frames.SetItem(0, first));
+        Assert.Equal(WithBacklogHex, Convert.ToHexString(Serializer.SerializeToArray(parcel)));
     }
 
     [Fact]
@@ -45,15 +55,18 @@ public sealed class ParcelGoldenTests : IDisposable
         Assert.Equal(StampsHex, Convert.ToHexString(serializer.SerializeToArray(stamps)));
     }
 
-    [Fact]
-    public void What_was_written_is_read()
+    [Theory]
+    [InlineData(ParcelHex)]
+    [InlineData(WithProbesHex)]
+    public void What_was_written_is_read(string hex)
     {
-        var read = Serializer.Deserialize(Convert.FromHexString(ParcelHex))!;
+        var read = Serializer.Deserialize(Convert.FromHexString(hex))!;
+        Assert.Equal(hex == WithProbesHex, read.Frames[0].AnswersProbes);
         var expected = Parcel();
         Assert.Equal(expected.Frames.Length, read.Frames.Length);
         foreach (var (frame, original) in read.Frames.Zip(expected.Frames))
         {
-            Assert.Equal(original with { Messages = default }, frame with { Messages = default });
+            Assert.Equal(original with { Messages = default }, frame with { Messages = default, AnswersProbes = false });
             Assert.True(original.Messages.Span.SequenceEqual(frame.Messages.Span));
         }
     }

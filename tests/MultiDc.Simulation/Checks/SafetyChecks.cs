@@ -45,6 +45,7 @@ internal sealed class SafetyChecks : IDiskWitness
         states = new(violations, Committed);
         leases = new(violations);
         Seats = new(world);
+        Backlogs = new(world);
         configurations = new(violations, Committed, world.RareEvents, world.Plan.Moves is null ? null : Seats);
         Erased = new(violations, Committed);
         Reads = new(violations, Committed);
@@ -54,6 +55,8 @@ internal sealed class SafetyChecks : IDiskWitness
     }
 
     public CommittedLog Committed { get; }
+
+    public Backlogs Backlogs { get; }
 
     public FreshReads Reads { get; }
 
@@ -99,6 +102,7 @@ internal sealed class SafetyChecks : IDiskWitness
         }
 
         matches.Observe(process, node, sighting);
+        Backlogs.Observe(node);
         bounds.Observe(process, world.Plan);
         if (++looks % LooksPerWholeCheck == 0)
         {
@@ -186,6 +190,8 @@ internal sealed class SafetyChecks : IDiskWitness
     }
 
     public void Compacted(SimulatedStorage opening, SnapshotMetadata to) => world.RareEvents.Hit(RareEvent.LogCompacted);
+
+    public void ReadBacklog(SimulatedStorage opening, LogIndex after, BacklogPage? page) => Backlogs.Read(opening, after, page);
 
     public void Flushed(SimulatedDisk disk, int writes) => world.Digest.Add(DigestTag.Flush, (ulong)writes);
 

@@ -19,6 +19,9 @@ internal sealed class DiskTiming(EventQueue events, RunRandom random, DiskShape 
         return slowed < LongestFlush ? slowed : LongestFlush;
     }
 
+    /// <summary>Some reads take long enough for a compaction or an election to pass them.</summary>
+    public TimeSpan NextRead() => random.OneIn(40) ? random.BetweenMilliseconds(100, 4_000) : NextFlush() / 2;
+
     /// <summary>A fault multiplies every flush. The slowest of several that overlap counts: together they would make a flush outlast the run.</summary>
     public void BeginSlow(double factor) => slowFactors.Add(factor);
 

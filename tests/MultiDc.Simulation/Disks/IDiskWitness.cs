@@ -17,6 +17,11 @@ internal interface IDiskWitness
     /// <summary>The opening's log now begins after the snapshot.</summary>
     void Compacted(SimulatedStorage opening, SnapshotMetadata to);
 
+    /// <summary>The opening reads its backlog. The page is null if the entries are gone.</summary>
+    void ReadBacklog(SimulatedStorage opening, LogIndex after, BacklogPage? page)
+    {
+    }
+
     /// <summary>A flush of so many writes is durable.</summary>
     void Flushed(SimulatedDisk disk, int writes);
 }

@@ -19,6 +19,8 @@ internal sealed class LogImage(SnapshotMetadata founding)
 
     public IReadOnlyList<LogEntry> Entries => entries;
 
+    public MemoryBacklog Backlog { get; private set; } = MemoryBacklog.EmptyAt(founding);
+
     public ulong StartIndex => Start.LastIncluded.Index.Value;
 
     public ulong LastIndex => StartIndex + (ulong)entries.Count;
@@ -39,6 +41,7 @@ internal sealed class LogImage(SnapshotMetadata founding)
         if (change.Install is { } installed)
         {
             Start = installed;
+            Backlog = MemoryBacklog.EmptyAt(installed);
             entries.Clear();
         }
 
@@ -51,7 +54,8 @@ internal sealed class LogImage(SnapshotMetadata founding)
         if (change.CompactTo is { } to)
         {
             var dropped = (int)(to.LastIncluded.Index.Value - StartIndex);
-            Invariant.Require(entries[dropped - 1].Id == to.LastIncluded, "the log is compacted to an entry it holds");
+            Invariant.Require(dropped == 0 || entries[dropped - 1].Id == to.LastIncluded, "the log is compacted to an entry it holds");
+            Backlog = Backlog.Keep(entries.GetRange(0, dropped), change.KeepAfter);
             entries.RemoveRange(0, dropped);
             Start = to;
         }
@@ -83,7 +87,7 @@ internal sealed class LogImage(SnapshotMetadata founding)
 
     public LogImage Copy()
     {
-        var copy = new LogImage(Start) { Epoch = Epoch, HardState = HardState };
+        var copy = new LogImage(Start) { Epoch = Epoch, HardState = HardState, Backlog = Backlog };
         copy.entries.AddRange(entries);
         return copy;
     }
@@ -103,4 +107,6 @@ internal sealed record LogChange
     public IReadOnlyList<LogEntry> Entries { get; init; } = [];
 
     public SnapshotMetadata? CompactTo { get; init; }
+
+    public LogIndex KeepAfter { get; init; }
 }

@@ -3,7 +3,7 @@ using MultiDc.Storage;
 namespace MultiDc.Simulation;
 
 /// <summary>One opening of a replica on a <see cref="SimulatedDisk"/>.</summary>
-internal sealed class SimulatedStorage : IReplicaStorage
+internal sealed class SimulatedStorage : IReplicaStorage, IReplicaBacklog
 {
     private readonly SimulatedStore store;
     private readonly SimulatedState state;
@@ -28,6 +28,12 @@ internal sealed class SimulatedStorage : IReplicaStorage
     public Epoch Epoch { get; }
 
     public RaftRecovery Recovered { get; }
+
+    public IReplicaBacklog Backlog => this;
+
+    EntryId IReplicaBacklog.Start => Image.Accepted.Backlog.Start;
+
+    long IReplicaBacklog.SizeBytes => Image.Accepted.Backlog.SizeBytes;
 
     public IReplicaState State => state;
 
@@ -62,14 +68,29 @@ internal sealed class SimulatedStorage : IReplicaStorage
         return ValueTask.CompletedTask;
     }
 
-    public async ValueTask CompactToAsync(SnapshotMetadata to, CancellationToken cancellationToken = default)
+    public async ValueTask<BacklogPage?> ReadAsync(LogIndex after, long maxBytes, CancellationToken cancellationToken = default)
+    {
+        // The log may change before the disk reads it, and again before the reader gets the page.
+        await WaitForDiskAsync(cancellationToken);
+        RequireLatest();
+        var page = Image.Accepted.Backlog.Read(after, maxBytes);
+        Disk.Witness?.ReadBacklog(this, after, page);
+        await WaitForDiskAsync(cancellationToken);
+        return page;
+    }
+
+    public ValueTask CompactToAsync(SnapshotMetadata to, CancellationToken cancellationToken = default) =>
+        CompactToAsync(to, to.LastIncluded.Index, cancellationToken);
+
+    public async ValueTask CompactToAsync(SnapshotMetadata to, LogIndex keepAfter, CancellationToken cancellationToken = default)
     {
         RequireLatest();
         var index = to.LastIncluded.Index.Value;
-        if (index > Image.Accepted.StartIndex && index <= Image.DurableState.Applied)
+        var shortens = index == Image.Accepted.StartIndex && Image.Accepted.Backlog.SizeBytes > 0;
+        if ((index > Image.Accepted.StartIndex || shortens) && index <= Image.DurableState.Applied)
         {
             Disk.Witness?.Compacted(this, to);
-            await store.AcceptAsync(Image, new() { CompactTo = to }).WaitAsync(cancellationToken);
+            await store.AcceptAsync(Image, new() { CompactTo = to, KeepAfter = keepAfter }).WaitAsync(cancellationToken);
         }
     }
 
@@ -103,6 +124,18 @@ internal sealed class SimulatedStorage : IReplicaStorage
         {
             throw new FencedException(Replica, Epoch, new Epoch(Image.Accepted.Epoch));
         }
+    }
+
+    private Task WaitForDiskAsync(CancellationToken cancellationToken)
+    {
+        if (Disk.Timing is not { } timing)
+        {
+            return Task.CompletedTask;
+        }
+
+        var done = new TaskCompletionSource();
+        timing.Events.After(timing.NextRead(), done.SetResult);
+        return done.Task.WaitAsync(cancellationToken);
     }
 
     private Task Accept(ReplicaWrite write)

@@ -27,12 +27,8 @@ internal sealed class ProcessTransport(SimulatedWorld world, ReplicaProcess proc
                 }
             }
 
-            world.Network.Send(process.Replica.Number, receiver.Number, new RaftFrame(
-                process.Replica, receiver, new(sender.Address.Shard, sender.Address.Datacenter, sender.StoreId, sender.Epoch.Value, sender.OpeningId, FrameMessages.Encode(together))
-                {
-                    Member = sender.Member,
-                    AnswersProbes = sender.AnswersProbes,
-                }));
+            var frame = new RaftFrame(process.Replica, receiver, sender.Frame(to, together));
+            world.Network.Send(process.Replica.Number, receiver.Number, frame);
         }
     }
 
@@ -46,6 +42,7 @@ internal sealed class ProcessTransport(SimulatedWorld world, ReplicaProcess proc
             return answer.Task;
         }
 
+        world.Checks.Backlogs.SendingSnapshot(process, receiver);
         world.Network.Send(process.Replica.Number, receiver.Number, new ChunkParcel(process, receiver, chunk, answer));
         world.Events.After(timeout, () =>
         {

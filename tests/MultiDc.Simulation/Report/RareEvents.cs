@@ -155,6 +155,15 @@ internal enum RareEvent
 
     /// <summary>An empty probe was answered, after a probe had failed.</summary>
     ProbesResumed,
+
+    /// <summary>A leader read entries from its backlog.</summary>
+    BacklogRead,
+
+    /// <summary>A backlog was shortened while a read of it waited.</summary>
+    BacklogGoneUnderRead,
+
+    /// <summary>A read found a damaged entry in a backlog.</summary>
+    BacklogDamaged,
 }
 
 /// <summary>Counts them.</summary>

@@ -320,6 +320,8 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
                 Time = Replica.Clock,
                 Metrics = world.Metrics,
                 Logger = world.Logger,
+                BacklogBudget = new(world.Plan.Backlog?.DrawBudget(world.Random.Branch(4_000_000 + randomName)) ?? 0),
+                BacklogWindow = new(world.Plan.Backlog?.WindowBytes ?? long.MaxValue),
                 RefillBudget = new(8 * world.Plan.Pump.CompactAfterBytes, world.Metrics),
                 RefillRate = new(long.MaxValue, Replica.Clock, world.Metrics),
                 Heard = (message, termAtMatch) =>

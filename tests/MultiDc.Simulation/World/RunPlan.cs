@@ -53,6 +53,9 @@ internal sealed record RunPlan
     /// <summary>Null: replicas stay where they are, and <see cref="Membership"/> changes the members.</summary>
     public MovesPlan? Moves { get; init; }
 
+    /// <summary>Null: no replica keeps a backlog.</summary>
+    public BacklogPlan? Backlog { get; init; }
+
     public required FaultPlan Faults { get; init; }
 
     /// <summary>
@@ -66,6 +69,9 @@ internal sealed record RunPlan
 
     /// <summary>See <see cref="LastSeedWithoutMoves"/>.</summary>
     public const ulong LastSeedOfMoves = 40_000;
+
+    /// <summary>Replicas keep backlogs in most runs of the seeds after this one.</summary>
+    public const ulong LastSeedWithoutBacklog = 60_000;
 
     /// <summary>
     /// Seeds after this one are for sweeps that look for defects: replicas move in some of these runs, and in the others one change of
@@ -159,6 +165,7 @@ internal sealed record RunPlan
         plan = seed > LastRecordedSeed ? plan with { Coordination = CoordinationPlan.Draw(random.Branch(8), plan.Node) } : plan;
         plan = seed > LastRecordedSeed ? plan.WithoutJam() : plan;
         plan = seed > LastSeedOfMoves && random.Branch(31).OneIn(2) ? plan.WithProbes(random.Branch(32)) : plan;
+        plan = seed > LastSeedWithoutBacklog && !random.Branch(50).OneIn(5) ? plan.WithBacklog(random.Branch(51)) : plan;
         var hasMoves = seed is > LastSeedWithoutMoves and <= LastSeedOfMoves || (seed > LastSeedOfTests && random.Branch(10).OneIn(3));
         return hasMoves ? plan.WithMoves(MovesPlan.Draw(random.Branch(9))) : plan;
     }
@@ -178,6 +185,19 @@ internal sealed record RunPlan
         ProbeTimeout = TimeSpan.FromMilliseconds(random.PickOf(100, 1_000, 1_000, 200_000)),
         StoresCanBeReadAnywhere = !random.OneIn(10),
         Node = Node with { AskQuickestForReads = true, Lease = random.OneIn(4) ? Node.Lease : null },
+    };
+
+    private RunPlan WithBacklog(RunRandom random) => this with
+    {
+        Backlog = BacklogPlan.Draw(random, Node),
+        Pump = Pump with
+        {
+            BacklogPageBytes = random.PickOf(500, 4_000, 1_048_576),
+
+            // Mostly a short tail, so that short absences reach the backlog.
+            CompactAfterBytes = random.PickOf(1_500, 1_500, Pump.CompactAfterBytes),
+            KeepEntries = random.PickOf(0, 5, Pump.KeepEntries),
+        },
     };
 
     private RunPlan WithMoves(MovesPlan moves) => this with
@@ -203,6 +223,7 @@ internal sealed record RunPlan
     [
         $"group: {Shape}",
         $"membership: {Membership}",
+        $"backlog: {Backlog?.ToString() ?? "none"}, pages of {Pump.BacklogPageBytes} B",
         $"moves: {Moves?.ToString() ?? "none"}",
         $"tick {Tick.TotalMilliseconds:0} ms, election {Node.ElectionTimeoutTicks} ticks, heartbeat {Node.HeartbeatTicks} ticks, clock drift up to {MaxDriftPpm} ppm, "
             + $"{(Node.Lease is { } lease ? $"leases with {lease.MaxDriftPpm} ppm, margin {lease.MarginNanoseconds / 1e6:0} ms, window {lease.ClockWindowNanoseconds / 1e9:0} s" : "no leases")}, "

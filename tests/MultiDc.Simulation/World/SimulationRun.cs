@@ -78,6 +78,7 @@ internal sealed class SimulationRun(ulong seed, TextWriter? conversation = null)
             coordination.Watchers.ToList().ForEach(watcher => watcher.Finish(leader));
         }
 
+        LetBacklogsGo(world);
         LinearizableHistory.Check(world);
         var model = DumbStateMachine.Of(world.Checks.Committed);
         ExactlyOnce.Check(world, model);
@@ -186,6 +187,20 @@ internal sealed class SimulationRun(ulong seed, TextWriter? conversation = null)
             {
                 Step(world);
             }
+        }
+    }
+
+    private static void LetBacklogsGo(SimulatedWorld world)
+    {
+        var until = world.Events.Now + (20 * world.Plan.ElectionTimeout) + TimeSpan.FromSeconds(60);
+        while (world.Checks.Backlogs.FindNeedless() is { } replica)
+        {
+            if (world.Events.Now > until)
+            {
+                world.Violations.Report(nameof(Backlogs), $"{replica} keeps a backlog, although all members have the whole log");
+            }
+
+            Step(world);
         }
     }
 
