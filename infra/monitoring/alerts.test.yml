@@ -193,6 +193,21 @@ tests:
               summary: the store of east-1 writes nothing (health 1)
               runbook: docs/alerts.md#multidcstoreunusable
 
+  - name: a disk near a large reserve
+    interval: 15s
+    input_series:
+      - { series: 'multidc_store_disk_free_bytes{instance="east-1"}', values: '30e9x40' }
+      - { series: 'multidc_store_disk_reserve_bytes{instance="east-1"}', values: '20e9x40' }
+      - { series: 'multidc_store_disk_size_bytes{instance="east-1"}', values: '100e9x40' }
+    alert_rule_test:
+      - alertname: MultiDcDiskNearlyFull
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: east-1 }
+            exp_annotations:
+              summary: the disk of east-1 has 30% left
+              runbook: docs/alerts.md#multidcdisknearlyfull
+
   - name: the first event counts, and is forgotten later
     interval: 15s
     input_series:

@@ -80,7 +80,9 @@ groups:
           runbook: docs/alerts.md#multidcslowflushes
 
       - alert: MultiDcDiskNearlyFull
-        expr: multidc_store_disk_free_bytes / multidc_store_disk_size_bytes < 0.1
+        expr: >-
+          multidc_store_disk_free_bytes / multidc_store_disk_size_bytes < 0.1
+          or (multidc_store_disk_free_bytes < 2 * multidc_store_disk_reserve_bytes) / multidc_store_disk_size_bytes
         for: 5m
         labels: { severity: warning }
         annotations:

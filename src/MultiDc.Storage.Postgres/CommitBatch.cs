@@ -151,6 +151,10 @@ internal sealed class ReplicaChanges(ReplicaSlot slot, ulong epoch, int generati
     /// <summary>Stored entries up to and including this index are deleted. Null: none.</summary>
     public ulong? DeleteTo { get; private set; }
 
+    public BacklogBounds Backlog { get; private set; } = BacklogBounds.Empty(EntryId.Zero);
+
+    public bool HasBacklogRecord { get; private set; }
+
     public SnapshotMetadata? Start { get; private set; }
 
     public HardState? HardState { get; set; }
@@ -164,6 +168,7 @@ internal sealed class ReplicaChanges(ReplicaSlot slot, ulong epoch, int generati
         if (Opening is null)
         {
             (Opening, LogStart, LogLast) = (opening, opening.LogStart, opening.LogLast);
+            (Backlog, HasBacklogRecord) = (opening.Backlog, opening.HasBacklogRecord);
         }
     }
 
@@ -200,7 +205,7 @@ internal sealed class ReplicaChanges(ReplicaSlot slot, ulong epoch, int generati
         LogLast = added.LastIndex;
     }
 
-    public void Compact(SnapshotMetadata to)
+    public void Compact(SnapshotMetadata to, long bytes)
     {
         var index = to.LastIncluded.Index.Value;
         if (entries.Count > 0 && FirstIndex <= index)
@@ -209,14 +214,31 @@ internal sealed class ReplicaChanges(ReplicaSlot slot, ulong epoch, int generati
             throw new RaftInvariantException("an applied entry is never replaced");
         }
 
-        (Start, DeleteTo, LogStart) = (to, index, index);
+        (Start, LogStart, Backlog) = (to, index, Backlog.Extend(index, bytes));
+    }
+
+    /// <summary>Keeps the entries after <paramref name="keepAfter"/>, or none. Returns true if the record must be written.</summary>
+    public bool TrimBacklog(EntryId? keepAfter)
+    {
+        var end = Start?.LastIncluded ?? new(Opening!.LogStartTerm, new(LogStart));
+        Backlog = Backlog.Trim(keepAfter is { } id && id.Index < end.Index ? id : end);
+        HasBacklogRecord |= !Backlog.IsEmpty;
+        if (!HasBacklogRecord && Start is not null)
+        {
+            DeleteTo = LogStart;
+        }
+
+        return HasBacklogRecord && Backlog != Opening!.Backlog;
     }
 
     public void Install(PostgresStagedSnapshot snapshot)
     {
         entries.Clear();
         (Installed, Generation, Start) = (snapshot, snapshot.Generation, snapshot.Metadata);
-        (DeleteFrom, DeleteTo) = (0, null);
+
+        // The new generation outdates the backlog's record. Its entries may be too many for this statement.
+        (DeleteFrom, DeleteTo) = (HasBacklogRecord ? Math.Min(LogStart, snapshot.Index) + 1 : 0, null);
+        Backlog = BacklogBounds.Empty(snapshot.Metadata.LastIncluded);
         (LogStart, LogLast) = (snapshot.Index, snapshot.Index);
     }
 
@@ -225,6 +247,8 @@ internal sealed class ReplicaChanges(ReplicaSlot slot, ulong epoch, int generati
         if (Opening is { } opening)
         {
             (opening.LogStart, opening.LogLast) = (LogStart, LogLast);
+            (opening.Backlog, opening.HasBacklogRecord) = (Backlog, HasBacklogRecord);
+            opening.LogStartTerm = Start?.LastIncluded.Term ?? opening.LogStartTerm;
         }
     }
 }

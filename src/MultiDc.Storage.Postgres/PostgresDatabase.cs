@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 
@@ -38,12 +39,15 @@ internal sealed class PostgresDatabase : IAsyncDisposable
     private readonly string clusterId;
     private readonly SemaphoreSlim views;
     private readonly SemaphoreSlim errands = new(MaxErrands);
+    private readonly ConcurrentDictionary<NpgsqlConnection, long> viewStarts = new();
+    private readonly TimeProvider time;
     private StoreIdentity? identity;
     private int health;
     private volatile bool commitsFail;
 
-    public PostgresDatabase(PostgresReplicaStoreOptions options, StoreFailure failure, ILogger logger)
+    public PostgresDatabase(PostgresReplicaStoreOptions options, StoreFailure failure, TimeProvider time, ILogger logger)
     {
+        this.time = time;
         this.logger = logger;
         this.failure = failure;
         clusterId = options.ClusterId;
@@ -86,6 +90,9 @@ internal sealed class PostgresDatabase : IAsyncDisposable
 
     /// <summary>The health of the database. Does not include <see cref="StoreFailure"/>.</summary>
     public StoreHealth Health => (StoreHealth)Volatile.Read(ref health);
+
+    /// <summary>For how long the oldest view has held back vacuum. Zero if none is open.</summary>
+    public TimeSpan OldestViewAge => viewStarts.Select(view => time.GetElapsedTime(view.Value)).DefaultIfEmpty().Max();
 
     /// <summary>The host and the database of a connection string.</summary>
     public static string Describe(string connectionString)
@@ -130,13 +137,33 @@ internal sealed class PostgresDatabase : IAsyncDisposable
         }
     }
 
+    /// <summary>Runs one short statement, and returns its rows.</summary>
+    public Task<List<T>> QueryAsync<T>(string sql, object[] values, Func<NpgsqlDataReader, T> read, CancellationToken cancellationToken) =>
+        RunAsync(
+            async connection =>
+            {
+                await using var command = new NpgsqlCommand(sql, connection);
+                command.Parameters.AddRange(Array.ConvertAll(values, static value => new NpgsqlParameter { Value = value }));
+                await using var reader = await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
+                var rows = new List<T>();
+                while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
+                {
+                    rows.Add(read(reader));
+                }
+
+                return rows;
+            },
+            cancellationToken);
+
     /// <summary>Opens a connection for a view. The view must close it with <see cref="CloseViewConnection"/>.</summary>
     public async Task<NpgsqlConnection> OpenViewConnectionAsync(CancellationToken cancellationToken)
     {
         await views.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            return await viewSource.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+            var connection = await viewSource.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+            viewStarts[connection] = time.GetTimestamp();
+            return connection;
         }
         catch
         {
@@ -147,6 +174,7 @@ internal sealed class PostgresDatabase : IAsyncDisposable
 
     public void CloseViewConnection(NpgsqlConnection connection)
     {
+        viewStarts.TryRemove(connection, out _);
         connection.Dispose();
         views.Release();
     }

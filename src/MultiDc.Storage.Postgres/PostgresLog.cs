@@ -54,6 +54,9 @@ internal static partial class PostgresLog
         + "If a standby takes over, do not run multidc.nothing_was_lost() there")]
     public static partial void StandbyNotAwaited(ILogger logger, string database, string reason);
 
+    [LoggerMessage(2115, LogLevel.Warning, "Old log entries in {Database} were not all deleted; a later compaction or start tries again")]
+    public static partial void LogNotSwept(ILogger logger, string database, Exception exception);
+
     [LoggerMessage(2114, LogLevel.Information, "Writes to {Database} wait for its synchronous standby again")]
     public static partial void StandbyAwaited(ILogger logger, string database);
 }

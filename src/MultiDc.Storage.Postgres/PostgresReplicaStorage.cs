@@ -6,7 +6,7 @@ namespace MultiDc.Storage.Postgres;
 internal sealed class PostgresReplicaStorage(
     ReplicaOpening opening,
     RaftRecovery recovered,
-    ReplicaRecoveryReader recovery,
+    PostgresBacklog backlog,
     Committer committer,
     StateFlusher flusher,
     RowReader reader,
@@ -24,6 +24,8 @@ internal sealed class PostgresReplicaStorage(
     public RaftRecovery Recovered { get; private set; } = recovered;
 
     public IReplicaState State => state;
+
+    public IReplicaBacklog Backlog => backlog;
 
     // The committer has its own thread and connection.
     public bool CanGoOnWhileWriting => true;
@@ -63,15 +65,7 @@ internal sealed class PostgresReplicaStorage(
     public async ValueTask CompactToAsync(SnapshotMetadata to, CancellationToken cancellationToken = default)
     {
         ObjectDisposedException.ThrowIf(disposed, this);
-        var id = to.LastIncluded;
-        if (id.Index.Value > opening.LogStart && id.Index <= State.DurableApplied)
-        {
-            // The next recovery starts from this id. If its term were not that of the entry, Log Matching (§3.5) would be violated.
-            var entry = await recovery.ReadEntryAsync(opening, id.Index.Value, cancellationToken).ConfigureAwait(false);
-            Invariant.Require(entry is not { } stored || stored.Id == id, "the log is compacted to an entry it holds");
-        }
-
-        await committer.SubmitAsync(new CompactCommand(opening, to), cancellationToken).ConfigureAwait(false);
+        await backlog.CompactAsync(to, keepAfter: null, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -122,6 +116,7 @@ internal sealed class PostgresReplicaStorage(
         }
 
         await QueueAsync(write, install, cancellationToken).ConfigureAwait(false);
+        backlog.Sweep();
     }
 
     private Task<bool> QueueAsync(ReplicaWrite write, PostgresStagedSnapshot? install, CancellationToken cancellationToken) =>

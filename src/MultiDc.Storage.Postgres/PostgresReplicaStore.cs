@@ -28,6 +28,7 @@ public sealed class PostgresReplicaStore : IReplicaStore
     private readonly RowReader reader;
     private readonly StateFlusher flusher;
     private readonly StateSweeper sweeper;
+    private readonly LogSweeper logSweeper;
     private readonly ReplicaRecoveryReader recovery;
     private readonly ILogger logger;
     private int disposed;
@@ -50,8 +51,10 @@ public sealed class PostgresReplicaStore : IReplicaStore
         reader = new RowReader(database);
         flusher = new StateFlusher(options, database, failure, metrics, time);
         sweeper = new StateSweeper(database, logger);
+        logSweeper = new LogSweeper(database, logger);
         recovery = new ReplicaRecoveryReader(database, sweeper, new(options.MaxRecoveredBytes), logger);
         metrics.Watch(() => committer.QueueDepth, () => Health);
+        metrics.WatchViews(() => database.OldestViewAge.TotalSeconds);
     }
 
     /// <inheritdoc/>
@@ -59,6 +62,9 @@ public sealed class PostgresReplicaStore : IReplicaStore
 
     /// <inheritdoc/>
     public StoreHealth Health => failure.HasFailed ? StoreHealth.Failed : database.Health;
+
+    /// <summary>For tests that count the entries after a trim.</summary>
+    internal Task SweepingLogs => logSweeper.Running;
 
     private bool IsDisposed => Volatile.Read(ref disposed) != 0;
 
@@ -83,7 +89,7 @@ public sealed class PostgresReplicaStore : IReplicaStore
         options.Validate();
         var log = (ILogger?)logger ?? NullLogger.Instance;
         var failure = new StoreFailure(PostgresDatabase.Describe(options.ConnectionString), log);
-        var database = new PostgresDatabase(options, failure, log);
+        var database = new PostgresDatabase(options, failure, time ?? TimeProvider.System, log);
         try
         {
             await database.OpenAsync(cancellationToken).ConfigureAwait(false);
@@ -94,7 +100,9 @@ public sealed class PostgresReplicaStore : IReplicaStore
             throw;
         }
 
-        return new PostgresReplicaStore(options, database, failure, time ?? TimeProvider.System, meters, log);
+        var store = new PostgresReplicaStore(options, database, failure, time ?? TimeProvider.System, meters, log);
+        await store.logSweeper.ResumeAsync().ConfigureAwait(false);
+        return store;
     }
 
     /// <inheritdoc/>
@@ -111,13 +119,15 @@ public sealed class PostgresReplicaStore : IReplicaStore
         }
 
         var recovered = await recovery.ReadAsync(opening, cancellationToken).ConfigureAwait(false);
+        var backlog = new PostgresBacklog(opening, database, committer, reader, logSweeper, logger);
+        backlog.Sweep();
         if (opening.RecoveredLog is { IsShortened: true })
         {
-            await committer.SubmitAsync(new CompactCommand(opening, recovered.Snapshot), cancellationToken).ConfigureAwait(false);
+            await backlog.CompactAsync(recovered.Snapshot, backlog.Start, cancellationToken).ConfigureAwait(false);
         }
 
         var state = new PostgresReplicaState(opening, options, database, failure, reader, flusher, sweeper, () => IsDisposed);
-        return new PostgresReplicaStorage(opening, recovered, recovery, committer, flusher, reader, failure, logger, state);
+        return new PostgresReplicaStorage(opening, recovered, backlog, committer, flusher, reader, failure, logger, state);
     }
 
     /// <inheritdoc/>
@@ -225,6 +235,7 @@ public sealed class PostgresReplicaStore : IReplicaStore
 
         await reader.StopAsync().ConfigureAwait(false);
         await sweeper.StopAsync().ConfigureAwait(false);
+        await logSweeper.StopAsync().ConfigureAwait(false);
         await database.DisposeAsync().ConfigureAwait(false);
         metrics.Dispose();
     }

@@ -48,6 +48,7 @@ internal sealed class ReplicaOpening(ReplicaSlot slot, Epoch epoch, int generati
     private IOException? ended;
     private ulong logStart;
     private ulong logLast;
+    private BacklogBounds backlog = BacklogBounds.Empty(EntryId.Zero);
 
     public ReplicaSlot Slot { get; } = slot;
 
@@ -65,6 +66,19 @@ internal sealed class ReplicaOpening(ReplicaSlot slot, Epoch epoch, int generati
         get => Volatile.Read(ref logLast);
         set => Volatile.Write(ref logLast, value);
     }
+
+    /// <summary>The entries up to <see cref="LogStart"/> that are kept. Any thread may read it.</summary>
+    public BacklogBounds Backlog
+    {
+        get => Volatile.Read(ref backlog);
+        set => Volatile.Write(ref backlog, value);
+    }
+
+    /// <summary>The term of the entry at <see cref="LogStart"/>.</summary>
+    public Term LogStartTerm { get; set; }
+
+    /// <summary>Whether the replica ever had a backlog. Then <see cref="LogSweeper"/> deletes its compacted entries.</summary>
+    public bool HasBacklogRecord { get; set; }
 
     public UnwrittenRows Rows { get; } = new(generation);
 

@@ -40,14 +40,17 @@ internal sealed class ReplicaRecoveryReader(PostgresDatabase database, StateSwee
             .BeginTransactionAsync(IsolationLevel.RepeatableRead, cancellationToken)
             .ConfigureAwait(false);
         await using var batch = new NpgsqlBatch(connection, transaction);
-        Add("SELECT epoch, generation, hard_state, start_index, log_start FROM multidc.replica WHERE slot = $1");
+        Add($"SELECT epoch, generation, hard_state, start_index, log_start, {PostgresBacklog.RecordSql} "
+            + "FROM multidc.replica WHERE slot = $1");
         Add("SELECT a.record FROM multidc.applied a JOIN multidc.replica r USING (slot, generation) WHERE slot = $1");
         Add("SELECT greatest("
             + "(SELECT generation FROM multidc.state WHERE slot = $1 ORDER BY generation DESC LIMIT 1), "
             + "(SELECT generation FROM multidc.applied WHERE slot = $1 ORDER BY generation DESC LIMIT 1)), "
             + "(SELECT generation FROM multidc.state WHERE slot = $1 ORDER BY generation LIMIT 1)");
-        Add("SELECT l.index, l.entry FROM multidc.log l JOIN multidc.replica r USING (slot) "
-            + "WHERE slot = $1 AND l.index > r.start_index ORDER BY l.index");
+
+        // No join: its plan could read the whole backlog, only to filter it out.
+        Add("SELECT index, entry FROM multidc.log "
+            + "WHERE slot = $1 AND index > (SELECT start_index FROM multidc.replica WHERE slot = $1) ORDER BY index");
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
         return await ReadAsync(opening, reader, cancellationToken).ConfigureAwait(false);
 
@@ -57,28 +60,6 @@ internal sealed class ReplicaRecoveryReader(PostgresDatabase database, StateSwee
             command.CommandText = sql;
             command.Parameters.Add(new NpgsqlParameter<int> { TypedValue = opening.Slot.Number });
             batch.BatchCommands.Add(command);
-        }
-    }
-
-    /// <summary>Reads an entry. Null if there is none.</summary>
-    public async Task<LogEntry?> ReadEntryAsync(ReplicaOpening opening, ulong index, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var stored = await database.RunAsync(
-                async connection =>
-                {
-                    await using var command = new NpgsqlCommand("SELECT entry FROM multidc.log WHERE slot = $1 AND index = $2", connection);
-                    command.Parameters.Add(new NpgsqlParameter<int> { TypedValue = opening.Slot.Number });
-                    command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = (long)index });
-                    return await command.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false) as byte[];
-                },
-                cancellationToken).ConfigureAwait(false);
-            return stored is null ? null : DecodeEntry(opening.Slot, index, stored);
-        }
-        catch (Exception exception) when (exception is not StoreCorruptedException && PostgresDatabase.IsOfDatabase(exception))
-        {
-            throw database.Explain(exception);
         }
     }
 
@@ -98,6 +79,10 @@ internal sealed class ReplicaRecoveryReader(PostgresDatabase database, StateSwee
         {
             throw Corrupted(slot, "replica", $"start_index is {reader.GetInt64(3)}, and log_start says {startIndex}");
         }
+
+        (opening.HasBacklogRecord, opening.LogStartTerm) = (!reader.IsDBNull(5), start.LastIncluded.Term);
+        opening.Backlog = PostgresBacklog.BoundsOf(slot.Name, reader[5] as byte[], startIndex, opening.Rows.Generation, logger)
+            ?? BacklogBounds.Empty(start.LastIncluded);
 
         await reader.NextResultAsync(cancellationToken).ConfigureAwait(false);
         var applied = await reader.ReadAsync(cancellationToken).ConfigureAwait(false)
@@ -163,7 +148,7 @@ internal sealed class ReplicaRecoveryReader(PostgresDatabase database, StateSwee
         opening.Rows.Start(applied);
     }
 
-    private static LogEntry DecodeEntry(ReplicaSlot slot, ulong index, byte[] bytes)
+    public static LogEntry DecodeEntry(ReplicaSlot slot, ulong index, byte[] bytes)
     {
         var entry = Decode(slot, $"log/{index}", "entry", bytes, static value => EntryCodec.Decode(value));
         return entry.Index.Value == index ? entry : throw Corrupted(slot, $"log/{index}", $"it holds the entry of index {entry.Index}");

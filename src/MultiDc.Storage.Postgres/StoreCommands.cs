@@ -40,8 +40,12 @@ internal sealed class WriteCommand(
     }
 }
 
-/// <summary>Deletes the beginning of the log, if its entries are durably applied.</summary>
-internal sealed class CompactCommand(ReplicaOpening opening, SnapshotMetadata to) : StoreCommand<CommitBatch, bool>
+/// <summary>
+/// Moves the start of the log, if the entries before it are durably applied. Those after <paramref name="keepAfter"/> stay as the backlog.
+/// Null keeps none.
+/// </summary>
+internal sealed class CompactCommand(ReplicaOpening opening, SnapshotMetadata to, long bytes, EntryId? keepAfter)
+    : StoreCommand<CommitBatch, bool>
 {
     public override bool NeedsSpace => false;
 
@@ -52,7 +56,12 @@ internal sealed class CompactCommand(ReplicaOpening opening, SnapshotMetadata to
         if (index > changes.LogStart && index <= opening.Rows.DurableApplied)
         {
             Invariant.Require(index <= changes.LogLast, "what is applied is in the log");
-            changes.Compact(to);
+            changes.Compact(to, bytes);
+        }
+
+        if (changes.TrimBacklog(keepAfter))
+        {
+            batch.Replacements[$"{PostgresBacklog.RecordPrefix}{opening.Slot.Number}"] = changes.Backlog.Encode((uint)changes.Generation);
         }
     }
 

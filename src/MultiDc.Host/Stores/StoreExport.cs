@@ -36,7 +36,8 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
             JsonLine.Write(output, json => StoreJson.WriteReplica(json, replica));
             if (withLog)
             {
-                store.ReadLog(replica, entry => WriteEntry(output, name, entry));
+                WriteBacklog(output, replica, problems);
+                store.ReadLog(replica, entry => WriteEntry(output, "entry", name, entry));
             }
 
             if (withState)
@@ -58,12 +59,25 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
         return problems;
     }
 
-    private void WriteEntry(TextWriter output, ReplicaName replica, LogEntry entry)
+    private void WriteBacklog(TextWriter output, StoredReplica replica, List<string> problems)
+    {
+        try
+        {
+            store.ReadBacklog(replica, entry => WriteEntry(output, "backlogEntry", replica.Name, entry));
+        }
+        catch (StoreCorruptedException damage)
+        {
+            // The log and the state do not depend on it.
+            problems.Add($"the backlog of replica {replica.Name}: {damage.Key}: {damage.Problem}");
+        }
+    }
+
+    private void WriteEntry(TextWriter output, string type, ReplicaName replica, LogEntry entry)
     {
         cancellationToken.ThrowIfCancellationRequested();
         JsonLine.Write(output, json =>
         {
-            json.WriteString("type", "entry");
+            json.WriteString("type", type);
             json.WriteString("replica", replica.Value);
             json.WriteNumber("index", entry.Index.Value);
             json.WriteNumber("term", entry.Term.Value);

@@ -28,6 +28,8 @@ internal static class StoreJson
         json.WriteNumber("logStartTerm", replica.LogStart.LastIncluded.Term.Value);
         json.WriteNumber("logStartIndex", replica.LogStart.LastIncluded.Index.Value);
         json.WriteNumber("lastIndex", replica.LastIndex.Value);
+        json.WriteNumber("backlogEntries", replica.BacklogEntries);
+        json.WriteNumber("backlogBytes", replica.BacklogBytes);
         WriteMembers(json, replica.LogStart.Configuration);
     }
 

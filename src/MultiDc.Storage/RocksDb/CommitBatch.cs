@@ -30,6 +30,8 @@ internal sealed class CommitBatch(StoreDatabase database, ReplicaTable replicas,
 
     public void PutHard(byte[] key, ReadOnlySpan<byte> value) => batch.Put(key, value, Database.Hard.Handle);
 
+    public void DeleteHard(byte[] key) => batch.Delete(key, Database.Hard.Handle);
+
     public void PutHardState(uint slot, HardState hardState)
     {
         scratch.ResetWrittenCount();
@@ -62,6 +64,36 @@ internal sealed class CommitBatch(StoreDatabase database, ReplicaTable replicas,
         var from = StoreKeys.Log(slot, first);
         var to = StoreKeys.Log(slot, checked(last + 1));
         batch.DeleteRange(from, (ulong)from.Length, to, (ulong)to.Length, Database.Log.Handle);
+    }
+
+    /// <summary>Deletes all entries of an opening, also its backlog. Called before the bounds of its log change.</summary>
+    public void ClearLog(ReplicaOpening opening, EntryId start)
+    {
+        var first = opening.Backlog.Start.Index.Value + 1;
+        if (opening.LogLast >= first)
+        {
+            DeleteEntries(opening.Slot.Number, first, opening.LogLast);
+            CompactedBytes += opening.Backlog.SizeBytes + opening.LogBytes;
+        }
+
+        (opening.LogBytes, opening.LogStartTerm) = (0, start.Term);
+        PutBacklog(opening, BacklogBounds.Empty(start));
+    }
+
+    /// <summary>Sets the bounds of a backlog. An empty one has no record.</summary>
+    public void PutBacklog(ReplicaOpening opening, BacklogBounds bounds)
+    {
+        var slot = opening.Slot;
+        opening.Backlog = bounds;
+        if (!bounds.IsEmpty)
+        {
+            Database.Backlogs.Set(slot.Number, bounds);
+            PutHard(StoreKeys.Backlog(slot.Number), StoreRecords.EncodeRecord(bounds.Encode(slot.Generation)));
+        }
+        else if (Database.Backlogs.Remove(slot.Number))
+        {
+            DeleteHard(StoreKeys.Backlog(slot.Number));
+        }
     }
 
     /// <summary>Writes the batch. It can be read at once, and is durable after the next <see cref="StoreDatabase.SyncLog"/>.</summary>

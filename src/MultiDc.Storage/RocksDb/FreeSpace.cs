@@ -19,8 +19,16 @@ internal sealed class FreeSpace(RocksDbReplicaStoreOptions options, TimeProvider
     private Exception? probeFailure;
     private volatile Disk? measured;
     private int isMeasuring;
+    private Func<long>? tableBytes;
+    private long reserveBytes = options.MinFreeBytes;
 
     private sealed record Disk(long Free, long Size, long At);
+
+    /// <summary>Writes are refused below this much free space.</summary>
+    public long ReserveBytes => Volatile.Read(ref reserveBytes);
+
+    /// <summary>They are accepted again from this much on.</summary>
+    public long ResumeBytes => ReserveBytes - options.MinFreeBytes + options.ResumeFreeBytes;
 
     public bool IsFull => Volatile.Read(ref full) || IsDatabaseFull;
 
@@ -33,8 +41,8 @@ internal sealed class FreeSpace(RocksDbReplicaStoreOptions options, TimeProvider
     /// </summary>
     public void NoteDatabaseFull() => Volatile.Write(ref databaseFull, true);
 
-    /// <summary>Sets the function that returns whether RocksDB accepts writes again.</summary>
-    public void WatchDatabase(Func<bool> recovers) => databaseRecovers = recovers;
+    /// <summary>Sets the functions that return whether RocksDB accepts writes again, and the size of its tables.</summary>
+    public void WatchDatabase(Func<bool> recovers, Func<long> tables) => (databaseRecovers, tableBytes) = (recovers, tables);
 
     /// <summary>Whether RocksDB reports that the disk is full. Its errors differ only in their texts.</summary>
     public static bool IsNoSpace(Exception exception) => exception.Message.Contains("No space left on device", StringComparison.Ordinal);
@@ -48,12 +56,12 @@ internal sealed class FreeSpace(RocksDbReplicaStoreOptions options, TimeProvider
             {
                 Volatile.Write(ref full, true);
             }
-            else if (!full && (free < options.MinFreeBytes || Volatile.Read(ref databaseFull)))
+            else if (!full && (free < ReserveBytes || Volatile.Read(ref databaseFull)))
             {
                 Volatile.Write(ref full, true);
-                StoreLog.Full(logger, options.Folder, free, options.MinFreeBytes);
+                StoreLog.Full(logger, options.Folder, free, ReserveBytes);
             }
-            else if (full && free >= options.ResumeFreeBytes && DatabaseTakesWrites())
+            else if (full && free >= ResumeBytes && DatabaseTakesWrites())
             {
                 Volatile.Write(ref full, false);
                 StoreLog.SpaceReturned(logger, options.Folder, free);
@@ -75,9 +83,11 @@ internal sealed class FreeSpace(RocksDbReplicaStoreOptions options, TimeProvider
     {
         try
         {
-            measured = new(probe(), DriveOf(options).TotalSize, time.GetTimestamp());
+            var disk = new Disk(probe(), DriveOf(options).TotalSize, time.GetTimestamp());
+            Volatile.Write(ref reserveBytes, options.ReserveBytesFor(tableBytes?.Invoke() ?? 0, disk.Size));
+            measured = disk;
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {
             measured = null;
         }
@@ -102,7 +112,7 @@ internal sealed class FreeSpace(RocksDbReplicaStoreOptions options, TimeProvider
     }
 
     public StoreFullException Exception() => new(
-        $"the store in {options.Folder} has too little free space; writes are taken again from {options.ResumeFreeBytes} bytes on",
+        $"the store in {options.Folder} has too little free space; writes are taken again from {ResumeBytes} bytes on",
         probeFailure);
 
     // On Windows, DriveInfo refuses a relative path.

@@ -5,7 +5,8 @@ namespace MultiDc.Storage;
 
 /// <summary>
 /// Frees the disk space of compacted log entries and erased replicas. RocksDB frees the space of deleted data only when it merges files. If
-/// a log stops growing, this may never happen. So when enough is deleted, this class merges the files.
+/// a log stops growing, this may never happen. So when enough is deleted, this class merges the files. It pauses between its
+/// runs unless the disk is short, because RocksDB merges a busy log by itself, and each run forces small flushes.
 /// </summary>
 internal sealed class LogReclaimer(
     RocksDbReplicaStoreOptions options,
@@ -13,11 +14,13 @@ internal sealed class LogReclaimer(
     StateFlusher flusher,
     StoreFailure failure,
     FreeSpace space,
+    TimeProvider time,
     ILogger logger)
 {
     private readonly Lock gate = new();
     private readonly List<uint> erased = [];
     private long compactedBytes;
+    private long? lastRun;
     private Task running = Task.CompletedTask;
 
     /// <summary>Completes when the current run has freed the space. For tests.</summary>
@@ -35,10 +38,35 @@ internal sealed class LogReclaimer(
     /// <summary>Called when entries were deleted durably. "bytes" is about their size.</summary>
     public void NoteCompacted(long bytes)
     {
+        if (bytes > 0)
+        {
+            lock (gate)
+            {
+                compactedBytes += bytes;
+                Look();
+            }
+        }
+    }
+
+    /// <summary>Called when the backlogs are known. The rest of the files may be entries that the last process has deleted.</summary>
+    public void NoteStart()
+    {
+        var bytes = database.TableBytesOf(database.Log) - database.Backlogs.SizeBytes;
         lock (gate)
         {
-            compactedBytes += bytes;
-            if (running.IsCompleted && compactedBytes >= options.ReclaimLogBytes)
+            if (bytes >= options.ReclaimLogBytes)
+            {
+                (compactedBytes, lastRun) = (bytes, time.GetTimestamp());
+            }
+        }
+    }
+
+    /// <summary>Begins a run if one is due.</summary>
+    public void Look()
+    {
+        lock (gate)
+        {
+            if (running.IsCompleted && IsDue())
             {
                 running = StartReclaiming();
             }
@@ -58,13 +86,25 @@ internal sealed class LogReclaimer(
         }
     }
 
+    private bool IsDue()
+    {
+        if (compactedBytes < options.ReclaimLogBytes || space.IsDatabaseFull || failure.HasFailed)
+        {
+            return false;
+        }
+
+        var isDiskShort = space.IsFull || space.Measured?.Free - space.ResumeBytes < compactedBytes + options.MaxWalBytes;
+        var hasPaused = lastRun is not { } last || time.GetElapsedTime(last) >= options.ReclaimLogPause || erased.Count > 0;
+        return isDiskShort || (hasPaused && compactedBytes >= database.Backlogs.RewrittenBytes / 2);
+    }
+
     // On a thread of its own. A merge takes up to seconds, and the silo may need every thread of the pool to receive messages.
     private Task StartReclaiming() =>
         Task.Factory.StartNew(Reclaim, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private void Reclaim()
     {
-        while (Take(out var logs, out var slots))
+        while (Take(out var logBytes, out var slots))
         {
             try
             {
@@ -75,10 +115,15 @@ internal sealed class LogReclaimer(
                     database.CompactState(StoreKeys.Generation(slot, 0), StoreKeys.Generation(checked(slot + 1), 0));
                 }
 
-                if (logs)
+                if (logBytes > 0)
                 {
                     database.FlushLogs();
                     database.CompactLog();
+                    lock (gate)
+                    {
+                        // Only now, so that a run that met a full disk is repeated.
+                        (compactedBytes, lastRun) = (compactedBytes - logBytes, time.GetTimestamp());
+                    }
                 }
 
                 StoreLog.Reclaimed(logger, options.Folder);
@@ -101,21 +146,20 @@ internal sealed class LogReclaimer(
         }
     }
 
-    private bool Take(out bool logs, out uint[] slots)
+    private bool Take(out long logBytes, out uint[] slots)
     {
         lock (gate)
         {
-            logs = compactedBytes >= options.ReclaimLogBytes;
+            logBytes = IsDue() ? compactedBytes : 0;
             slots = [.. erased];
             erased.Clear();
-            if (!logs && slots.Length == 0)
+            if (logBytes == 0 && slots.Length == 0)
             {
                 // Under the lock, so that the next compaction starts a new run.
                 running = Task.CompletedTask;
                 return false;
             }
 
-            compactedBytes = logs ? 0 : compactedBytes;
             return true;
         }
     }

@@ -9,6 +9,7 @@ internal sealed class ReplicaOpening(ReplicaSlot slot, Epoch epoch, AppliedRowsB
     private ulong applied;
     private ulong durableApplied;
     private uint generation;
+    private BacklogBounds backlog = BacklogBounds.Empty(EntryId.Zero);
 
     public ReplicaSlot Slot { get; } = slot;
 
@@ -18,6 +19,16 @@ internal sealed class ReplicaOpening(ReplicaSlot slot, Epoch epoch, AppliedRowsB
     public ulong LogStart { get; set; }
 
     public ulong LogLast { get; set; }
+
+    /// <summary>The entries up to <see cref="LogStart"/> that are kept. Any thread may read it.</summary>
+    public BacklogBounds Backlog
+    {
+        get => Volatile.Read(ref backlog);
+        set => Volatile.Write(ref backlog, value);
+    }
+
+    /// <summary>The term of the entry at <see cref="LogStart"/>.</summary>
+    public Term LogStartTerm { get; set; }
 
     /// <summary>The approximate size of the log. Never too small, because replaced entries are still counted.</summary>
     public long LogBytes { get; set; }

@@ -59,6 +59,8 @@ internal sealed class ReplicaRecoveryReader(StoreDatabase database, RocksDbState
         var entries = opening.RecoveredLog = new RecoveredLog(start, applied, budget);
         ReadEntries(entries, slot, start.LastIncluded.Index.Value, snapshot, out var logBytes);
         opening.LogBytes = logBytes;
+        opening.LogStartTerm = start.LastIncluded.Term;
+        opening.Backlog = database.Backlogs.Find(slot.Number) ?? BacklogBounds.Empty(start.LastIncluded);
         Fill(opening, start.LastIncluded.Index.Value, entries.Count, applied);
         StoreLog.ReplicaOpened(logger, slot.Name, opening.Epoch.Value, (int)entries.Count);
         return entries.Finish(hardState);

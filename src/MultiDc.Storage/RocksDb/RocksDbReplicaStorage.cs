@@ -4,7 +4,7 @@ namespace MultiDc.Storage;
 internal sealed class RocksDbReplicaStorage(
     ReplicaOpening opening,
     RaftRecovery recovered,
-    StoreDatabase database,
+    RocksDbBacklog backlog,
     Committer committer,
     StateFlusher flusher,
     StoreFailure failure,
@@ -20,6 +20,8 @@ internal sealed class RocksDbReplicaStorage(
     public RaftRecovery Recovered { get; private set; } = recovered;
 
     public IReplicaState State { get; } = state;
+
+    public IReplicaBacklog Backlog => backlog;
 
     public bool CanBeReadAnywhere => true;
 
@@ -58,8 +60,7 @@ internal sealed class RocksDbReplicaStorage(
     public async ValueTask CompactToAsync(SnapshotMetadata to, CancellationToken cancellationToken = default)
     {
         ObjectDisposedException.ThrowIf(disposed, this);
-        RequireSameTerm(to.LastIncluded);
-        await committer.SubmitAsync(new CompactCommand(opening, to), cancellationToken).ConfigureAwait(false);
+        await backlog.CompactAsync(to, keepAfter: null, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -103,21 +104,4 @@ internal sealed class RocksDbReplicaStorage(
     private Task<bool> QueueAsync(ReplicaWrite write, RocksDbStagedSnapshot? install, CancellationToken cancellationToken) =>
         committer.SubmitAsync(
             new WriteCommand(opening, write.HardState, install, new EncodedEntries(write.Entries)), cancellationToken);
-
-    /// <summary>
-    /// The next recovery starts from this id. If its term were not that of the entry, Log Matching (§3.5) would be violated.
-    /// </summary>
-    private void RequireSameTerm(EntryId id)
-    {
-        if (id.Index.Value <= opening.LogStart || id.Index > State.DurableApplied)
-        {
-            return;
-        }
-
-        var key = StoreKeys.Log(opening.Slot.Number, id.Index.Value);
-        var stored = HardRecords.Get(database, database.Log, key, Replica) is { } bytes
-            ? HardRecords.Decode(database.Log, key, Replica, bytes, value => EntryCodec.Decode(value))
-            : throw HardRecords.Corrupted(database.Log, key, Replica, "it is missing");
-        Invariant.Require(stored.Id == id, "the log is compacted to an entry it holds");
-    }
 }

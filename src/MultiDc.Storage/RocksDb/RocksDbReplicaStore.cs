@@ -59,10 +59,10 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
         rowsWriter = new AppliedRowsWriter(options, stateWriter, failure);
         readers = new DiskReaders(metrics, options.BeforeDiskRead);
         flusher = new StateFlusher(options, database, stateWriter, failure, space, metrics, time);
-        reclaimer = new LogReclaimer(options, database, flusher, failure, space, logger);
+        reclaimer = new LogReclaimer(options, database, flusher, failure, space, time, logger);
         rowReclaimer = new RowReclaimer(options, database, flusher, failure, space, time, logger);
         committer = new Committer(options, database, new ReplicaTable(folder.NextSlot), failure, space, reclaimer, metrics, time, logger);
-        space.WatchDatabase(stateWriter.TakesWrites);
+        space.WatchDatabase(stateWriter.TakesWrites, () => database.TableBytesOf(database.State) + database.TableBytesOf(database.Log));
         recoveryReader = new ReplicaRecoveryReader(database, stateWriter, new(options.MaxRecoveredBytes), logger);
         metrics.WatchMemory(database.MemoryBytes);
         metrics.Watch(
@@ -72,8 +72,9 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
             () => appliedRows.HandedOverBytes,
             () => space.Measured);
         metrics.WatchReads(() => readers.Waiting);
+        metrics.WatchReserve(() => space.ReserveBytes);
         space.Measure();
-        spaceTimer = time.CreateTimer(_ => space.LookAndMeasure(), null, options.FreeSpaceInterval, options.FreeSpaceInterval);
+        spaceTimer = time.CreateTimer(_ => LookAtDisk(), null, options.FreeSpaceInterval, options.FreeSpaceInterval);
     }
 
     /// <inheritdoc/>
@@ -85,6 +86,9 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
 
     /// <summary>The disk of the store's folder, as last measured. It never waits. Null if the disk does not answer.</summary>
     public (long FreeBytes, long TotalBytes)? Disk => space.Measured;
+
+    /// <inheritdoc/>
+    public long? SpareBytes => space.Measured?.Free - space.ResumeBytes;
 
     /// <inheritdoc/>
     public Func<bool> CommitsHere
@@ -140,7 +144,18 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
         var clock = time ?? TimeProvider.System;
         var space = new FreeSpace(options, clock, log);
         var folder = await Task.Run(() => StoreFolder.Open(options, Note, log), cancellationToken).ConfigureAwait(false);
-        return new RocksDbReplicaStore(options, folder, failure, space, clock, meters, log);
+        var store = new RocksDbReplicaStore(options, folder, failure, space, clock, meters, log);
+        try
+        {
+            await BacklogLoader.LoadAsync(store.database, store.committer, options.Folder, log).ConfigureAwait(false);
+            store.reclaimer.NoteStart();
+            return store;
+        }
+        catch
+        {
+            await store.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
 
         void Note(RocksDbException exception)
         {
@@ -174,13 +189,14 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
         }
 
         var recovered = Recover(opening);
+        var backlog = new RocksDbBacklog(opening, database, committer, readers, logger);
         if (opening.RecoveredLog is { IsShortened: true })
         {
-            await committer.SubmitAsync(new CompactCommand(opening, recovered.Snapshot), cancellationToken).ConfigureAwait(false);
+            await backlog.CompactAsync(recovered.Snapshot, backlog.Start, cancellationToken).ConfigureAwait(false);
         }
 
         var state = new RocksDbReplicaState(opening, database, stateWriter, rowsWriter, flusher, rowReclaimer, failure, readers, metrics);
-        return new RocksDbReplicaStorage(opening, recovered, database, committer, flusher, failure, state);
+        return new RocksDbReplicaStorage(opening, recovered, backlog, committer, flusher, failure, state);
     }
 
     /// <inheritdoc/>
@@ -289,6 +305,12 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
         folderLock.Dispose();
         metrics.Dispose();
         StoreLog.Closed(logger, options.Folder);
+    }
+
+    private void LookAtDisk()
+    {
+        space.LookAndMeasure();
+        reclaimer.Look();
     }
 
     private RaftRecovery Recover(ReplicaOpening opening)

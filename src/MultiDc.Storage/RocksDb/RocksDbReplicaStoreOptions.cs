@@ -8,6 +8,8 @@ public sealed record RocksDbReplicaStoreOptions
     private const long MiB = 1024 * 1024;
 
     private readonly long? writeBufferBytes;
+    private readonly long? minFreeBytes;
+    private readonly long? resumeFreeBytes;
 
     /// <summary>The data folder. Created if it does not exist. Only one process can use it at a time. Required.</summary>
     public required string Folder { get; init; }
@@ -15,14 +17,36 @@ public sealed record RocksDbReplicaStoreOptions
     /// <summary>The system to which the store belongs. The folder of another cluster is refused. Required.</summary>
     public required string ClusterId { get; init; }
 
-    /// <summary>Below this much free space, in bytes, writes are refused with <see cref="StoreFullException"/>. Default 64 MiB.</summary>
+    /// <summary>
+    /// Below this much free space, in bytes, writes are refused with <see cref="StoreFullException"/>. Default 64 MiB. Unless this or
+    /// <see cref="ResumeFreeBytes"/> is set, it grows to a quarter of the store's tables, at most to 2 GiB and to a 20th of the disk.
+    /// </summary>
     /// <remarks>The store needs this reserve while it is read-only: it still applies, flushes and compacts what it has.</remarks>
-    public long MinFreeBytes { get; init; } = 64 * MiB;
+    public long MinFreeBytes
+    {
+        get => minFreeBytes ?? 64 * MiB;
+        init => minFreeBytes = value;
+    }
 
     /// <summary>
-    /// With this much free space, in bytes, writes are accepted again. Must be greater than <see cref="MinFreeBytes"/>. Default 96 MiB.
+    /// With this much free space, in bytes, writes are accepted again. Must be greater than <see cref="MinFreeBytes"/>. Default 96 MiB,
+    /// and as much more as that has grown.
     /// </summary>
-    public long ResumeFreeBytes { get; init; } = 96 * MiB;
+    public long ResumeFreeBytes
+    {
+        get => resumeFreeBytes ?? 96 * MiB;
+        init => resumeFreeBytes = value;
+    }
+
+    /// <summary>These options with a fixed reserve. Writes are accepted again 32 MiB above it.</summary>
+    /// <param name="bytes">The value of <see cref="MinFreeBytes"/>. Zero changes nothing.</param>
+    public RocksDbReplicaStoreOptions WithReserve(long bytes) =>
+        bytes == 0 ? this : this with { MinFreeBytes = bytes, ResumeFreeBytes = bytes + (32 * MiB) };
+
+    /// <summary>The free space below which writes are refused. A compaction writes its new files before it deletes the old ones.</summary>
+    internal long ReserveBytesFor(long tableBytes, long diskBytes) => minFreeBytes is null && resumeFreeBytes is null
+        ? Math.Clamp(Math.Min(tableBytes / 4, diskBytes / 20), MinFreeBytes, 2048 * MiB)
+        : MinFreeBytes;
 
     /// <summary>How often the free space is checked while nothing is written. Default 1 s.</summary>
     public TimeSpan FreeSpaceInterval { get; init; } = TimeSpan.FromSeconds(1);
@@ -74,6 +98,9 @@ public sealed record RocksDbReplicaStoreOptions
     /// The size of compacted log entries, in bytes, at which the store frees their disk space. Default 64 MiB.
     /// </summary>
     public long ReclaimLogBytes { get; init; } = 64 * MiB;
+
+    /// <summary>The least time between two runs of <see cref="LogReclaimer"/>, unless the disk is short.</summary>
+    internal TimeSpan ReclaimLogPause { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// The size of deleted rows, in bytes, at which the store frees their disk space, if they are also a quarter of all rows.

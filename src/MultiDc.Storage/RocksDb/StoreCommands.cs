@@ -98,37 +98,44 @@ internal sealed class EraseReplicaCommand(ReplicaOpening opening, RaftRecovery r
         batch.PutReplica(slot.Number, new ReplicaRecord(opening.Epoch.Value, slot.Generation));
         batch.PutHardState(slot.Number, recovered.HardState with { Commit = default });
         batch.PutLogStart(slot.Number, new SnapshotMetadata(EntryId.Zero, recovered.Snapshot.Configuration));
-        if (opening.LogLast > opening.LogStart)
-        {
-            batch.DeleteEntries(slot.Number, opening.LogStart + 1, opening.LogLast);
-            batch.CompactedBytes += opening.TakeLogBytes(opening.LogLast - opening.LogStart);
-        }
-
+        batch.ClearLog(opening, EntryId.Zero);
         (opening.LogStart, opening.LogLast) = (0, 0);
     }
 
     protected override uint Result() => last;
 }
 
-/// <summary>Deletes the beginning of the log, if its entries are durably applied.</summary>
-internal sealed class CompactCommand(ReplicaOpening opening, SnapshotMetadata to) : StoreCommand<CommitBatch, bool>
+/// <summary>
+/// Moves the start of the log, if the entries before it are durably applied. Those after <paramref name="keepAfter"/> stay as the backlog.
+/// Null keeps none.
+/// </summary>
+internal sealed class CompactCommand(ReplicaOpening opening, SnapshotMetadata to, EntryId? keepAfter) : StoreCommand<CommitBatch, bool>
 {
     public override bool NeedsSpace => false;
 
     public override void Stage(CommitBatch batch)
     {
         opening.RequireLatest();
-        var index = to.LastIncluded.Index.Value;
-        if (index <= opening.LogStart || index > opening.DurableApplied)
+        var (index, all) = (to.LastIncluded.Index.Value, opening.Backlog);
+        if (index > opening.LogStart && index <= opening.DurableApplied)
         {
-            return;
+            Invariant.Require(index <= opening.LogLast, "what is applied is in the log");
+            batch.PutLogStart(opening.Slot.Number, to);
+            all = all.Extend(index, opening.TakeLogBytes(index - opening.LogStart));
+            (opening.LogStart, opening.LogStartTerm) = (index, to.LastIncluded.Term);
         }
 
-        Invariant.Require(index <= opening.LogLast, "what is applied is in the log");
-        batch.PutLogStart(opening.Slot.Number, to);
-        batch.DeleteEntries(opening.Slot.Number, opening.LogStart + 1, index);
-        batch.CompactedBytes += opening.TakeLogBytes(index - opening.LogStart);
-        opening.LogStart = index;
+        var kept = all.Trim(keepAfter is { } id && id.Index.Value < all.Last ? id : new(opening.LogStartTerm, new(all.Last)));
+        if (kept != all)
+        {
+            batch.DeleteEntries(opening.Slot.Number, all.Start.Index.Value + 1, kept.Start.Index.Value);
+            batch.CompactedBytes += all.SizeBytes - kept.SizeBytes;
+        }
+
+        if (kept != opening.Backlog)
+        {
+            batch.PutBacklog(opening, kept);
+        }
     }
 
     protected override bool Result() => true;

@@ -7,7 +7,7 @@ namespace MultiDc.Storage;
 /// to <c>state</c> do not, and LAYOUT.md explains why this is safe. All methods throw <see cref="RocksDbException"/> for errors of the
 /// database, and <see cref="ObjectDisposedException"/> when it is closed.
 /// </summary>
-internal sealed class StoreDatabase
+internal sealed partial class StoreDatabase
 {
     // ReadTier, as rocksdb/options.h has it: a read fails if it needs a file.
     private const int BlockCacheTier = 1;
@@ -100,12 +100,15 @@ internal sealed class StoreDatabase
 
     /// <summary>
     /// Rewrites the table files of <see cref="Log"/> without deleted data. Other calls can read and write meanwhile. Closing the database
-    /// cancels it. Its errors are reported as background errors.
+    /// cancels it. Its errors are reported as background errors. It leaves the files within large backlogs alone.
     /// </summary>
     public void CompactLog()
     {
         using var lease = gate.Enter();
-        database.CompactRange((byte[]?)null, null, Log.Handle);
+        foreach (var (from, to) in Backlogs.RangesToCompact())
+        {
+            database.CompactRange(from, to, Log.Handle);
+        }
     }
 
     /// <summary>

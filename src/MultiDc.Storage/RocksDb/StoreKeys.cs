@@ -20,6 +20,7 @@ internal static class StoreKeys
     private const byte HardStateKind = 0x03;
     private const byte LogStartKind = 0x04;
     private const byte RecordKind = 0x05;
+    private const byte BacklogKind = 0x06;
 
     private const byte AppliedKind = 0x00;
     private const byte RowKind = 0x01;
@@ -44,6 +45,8 @@ internal static class StoreKeys
     public static byte[] HardState(uint slot) => Hard(HardStateKind, slot);
 
     public static byte[] LogStart(uint slot) => Hard(LogStartKind, slot);
+
+    public static byte[] Backlog(uint slot) => Hard(BacklogKind, slot);
 
     /// <summary>The slot in the key of a replica record. Null if the key is of another kind.</summary>
     public static uint? SlotOfReplica(ReadOnlySpan<byte> key) =>

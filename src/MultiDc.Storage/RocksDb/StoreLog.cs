@@ -49,6 +49,12 @@ internal static partial class StoreLog
     [LoggerMessage(2230, LogLevel.Debug, "About {Bytes} bytes of deleted rows were cleared out of the files in {Folder}")]
     public static partial void RowsReclaimed(ILogger logger, long bytes, string folder);
 
+    [LoggerMessage(2040, LogLevel.Warning, "The backlog of {Replica} is damaged and is dropped; members that lack it get a snapshot")]
+    public static partial void BacklogDamaged(ILogger logger, string replica, Exception exception);
+
+    [LoggerMessage(2041, LogLevel.Information, "{Count} backlogs in {Folder} no longer fit their logs, and were dropped")]
+    public static partial void BacklogsDropped(ILogger logger, int count, string folder);
+
     [LoggerMessage(2011, LogLevel.Warning, "Rows of {Generations} abandoned snapshots of replica {Replica} were dropped")]
     public static partial void Swept(ILogger logger, ReplicaName replica, uint generations);
 

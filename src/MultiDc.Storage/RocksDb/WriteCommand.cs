@@ -31,7 +31,7 @@ internal sealed class WriteCommand(
                 }
 
                 last = entries.LastIndex;
-                opening.LogBytes += entries.SizeBytes;
+                opening.LogBytes += entries.SizeBytes + (entries.Count * StoreKeys.LogKeyBytes);
             }
 
             if (hardState is { } value)
@@ -64,10 +64,6 @@ internal sealed class WriteCommand(
         slot.Generation = snapshot.Generation;
         batch.PutReplica(slot.Number, new ReplicaRecord(opening.Epoch.Value, snapshot.Generation));
         batch.PutLogStart(slot.Number, snapshot.Metadata);
-        if (opening.LogLast > opening.LogStart)
-        {
-            batch.DeleteEntries(slot.Number, opening.LogStart + 1, opening.LogLast);
-            batch.CompactedBytes += opening.TakeLogBytes(opening.LogLast - opening.LogStart);
-        }
+        batch.ClearLog(opening, snapshot.Metadata.LastIncluded);
     }
 }

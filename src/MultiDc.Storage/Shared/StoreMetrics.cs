@@ -28,6 +28,8 @@ internal sealed class StoreMetrics : IDisposable
     private Func<int>? waitingReads;
     private Func<long>? appliedBytes;
     private Func<long>? handedOverBytes;
+    private Func<long>? reserveBytes;
+    private Func<double>? viewAgeSeconds;
     private Func<StoreHealth>? health;
     private Func<(long Free, long Size)?>? disk;
 
@@ -66,6 +68,11 @@ internal sealed class StoreMetrics : IDisposable
             null,
             "0 ok, 1 read-only, 2 failed, 3 unavailable.");
         meter.CreateObservableGauge(
+            "multidc.store.view.age", () => Observe(viewAgeSeconds), "s",
+            "Age of the silo's oldest open snapshot in PostgreSQL. Vacuum frees no row that was deleted since.");
+        meter.CreateObservableGauge(
+            "multidc.store.disk.reserve", () => Observe(reserveBytes), "By", "Free space below which the store refuses writes.");
+        meter.CreateObservableGauge(
             "multidc.store.disk.free", () => ObserveDisk(static one => one.Free), "By", "Free space on the disk of the data folder.");
         meter.CreateObservableGauge(
             "multidc.store.disk.size", () => ObserveDisk(static one => one.Size), "By", "Size of the disk of the data folder.");
@@ -96,6 +103,10 @@ internal sealed class StoreMetrics : IDisposable
         "multidc.store.memory", () => Observe<long>(read() is { } bytes ? () => bytes : null), "By",
         "Memory of RocksDB, outside the heap: its cache, write buffers and open files.");
 
+    public void WatchReserve(Func<long> bytes) => reserveBytes = bytes;
+
+    public void WatchViews(Func<double> ageSeconds) => viewAgeSeconds = ageSeconds;
+
     public void Fenced() => fenced.Add(1);
 
     public void RefusedFull() => refusedFull.Add(1);
@@ -105,6 +116,7 @@ internal sealed class StoreMetrics : IDisposable
     {
         (queueDepth, appliedBytes, handedOverBytes, health, disk, waitingReads) = (null, null, null, null, null, null);
         meter.Dispose();
+        (reserveBytes, viewAgeSeconds) = (null, null);
     }
 
     private IEnumerable<Measurement<long>> ObserveDisk(Func<(long Free, long Size), long> read) =>

@@ -391,7 +391,7 @@ public sealed class InspectionTests : IDisposable
         HardStateFlipped, LogStartFlipped, ReplicaMissing, HardStateMissing, LogStartMissing, RecordFlipped,
     }
 
-    private sealed class Trusting : IStoredContentCheck
+    internal sealed class Trusting : IStoredContentCheck
     {
         public string? ProblemOf(StoreRecord record) => null;
 

@@ -39,6 +39,15 @@ public sealed class LayoutTests
     }
 
     [Fact]
+    public void The_record_of_a_backlog()
+    {
+        Assert.Equal("0601020304", Hex(StoreKeys.Backlog(0x01020304)));
+        Assert.Equal(
+            "010700000002000000000000000300000000000000090000000000000000010000000000005929f6a7",
+            Hex(StoreRecords.EncodeRecord(BacklogBounds.Empty(new(new(2), new(3))).Extend(9, 256).Encode(7))));
+    }
+
+    [Fact]
     public void Values_of_the_core()
     {
         var entry = new LogEntry(new EntryId(new Term(2), new LogIndex(3)), EntryKind.Command, "put"u8.ToArray());

@@ -15,6 +15,7 @@ internal static class RocksDbTestStore
         ClusterId = "test",
         CacheBytes = 16 * 1024 * 1024,
         WriteBufferBytes = 8 * 1024 * 1024,
+        ReclaimLogPause = TimeSpan.Zero,
         FreeSpaceProbe = () => long.MaxValue,
     };
 

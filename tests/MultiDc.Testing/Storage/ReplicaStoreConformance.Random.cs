@@ -49,10 +49,11 @@ public abstract partial class ReplicaStoreConformance
             6 => model.Storage!.State.FlushAsync().AsTask(),
             7 => CompactAsync(model, random),
             8 => InstallAsync(model, random),
-            _ => Task.CompletedTask,
+            _ => KeepBacklogAsync(model, random),
         });
         Assert.InRange(model.Storage!.State.DurableApplied.Value, model.Durable.Value, model.Storage.State.Applied.Value);
         model.Durable = model.Storage.State.DurableApplied;
+        await AssertBacklogAsync(model.Storage.Backlog!, model.BacklogStart, model.Backlog);
     }
 
     private async Task OpenAndCompareAsync(ReplicaModel model, Random random)
@@ -125,6 +126,26 @@ public abstract partial class ReplicaStoreConformance
             model.Log.RemoveRange(0, (int)(to - model.StartIndex));
             model.Start = snapshot;
         }
+
+        // Whether a compaction that is refused empties the backlog is left to the store.
+        if (to <= durable.Value || model.Storage.Backlog!.SizeBytes == 0)
+        {
+            model.ClearBacklog();
+        }
+    }
+
+    private static async Task KeepBacklogAsync(ReplicaModel model, Random random)
+    {
+        await ApplyAsync(model, random);
+        await model.Storage!.State.FlushAsync();
+        var moved = random.Next(4) == 0 ? 0 : (int)(model.Applied.Value - model.StartIndex);
+        model.Start = moved == 0 ? model.Start : new(model.Log[moved - 1].Id, model.Start.Configuration);
+        model.Backlog.AddRange(model.Log[..moved]);
+        model.Log.RemoveRange(0, moved);
+        var dropped = random.Next(2) * random.Next(model.Backlog.Count + 1);
+        model.BacklogStart = dropped == 0 ? model.BacklogStart : model.Backlog[dropped - 1].Id;
+        model.Backlog.RemoveRange(0, dropped);
+        await model.Storage.Backlog!.CompactToAsync(model.Start, dropped == 0 ? default : model.BacklogStart.Index);
     }
 
     private static async Task InstallAsync(ReplicaModel model, Random random)
@@ -145,6 +166,7 @@ public abstract partial class ReplicaStoreConformance
         model.Log.AddRange(entries);
         model.Start = snapshot;
         model.Install(rows, index);
+        model.ClearBacklog();
         Assert.Equal(model.RowsAt[index], await AllRowsAsync(model.Storage));
     }
 
@@ -167,6 +189,10 @@ public abstract partial class ReplicaStoreConformance
 
         public List<LogEntry> Log { get; } = [];
 
+        public List<LogEntry> Backlog { get; private set; } = [];
+
+        public EntryId BacklogStart { get; set; }
+
         public LogIndex Applied { get; private set; }
 
         public LogIndex Durable { get; set; }
@@ -176,6 +202,8 @@ public abstract partial class ReplicaStoreConformance
         public ulong StartIndex => Start.LastIncluded.Index.Value;
 
         public ulong Last => StartIndex + (ulong)Log.Count;
+
+        public void ClearBacklog() => (Backlog, BacklogStart) = ([], Start.LastIncluded);
 
         public void Apply(IEnumerable<(string Key, string? Value)> changes, ulong applied)
         {

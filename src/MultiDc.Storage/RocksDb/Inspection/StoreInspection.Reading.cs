@@ -11,7 +11,9 @@ public sealed partial class StoreInspection : IStoppedStore
     byte[]? IStoppedStore.GetRecord(string name) => HardRecords.Read(database, StoreKeys.Record(name), null, StoreRecords.DecodeRecord);
 
     IEnumerable<LogEntry> IStoppedStore.EntriesOf(StoredReplica replica, LogIndex after) =>
-        Scan(database.Log, StoreKeys.Log(replica.Slot, after.Value + 1), StoreKeys.Log(replica.Slot, ulong.MaxValue), replica.Name)
+        Scan(
+                database.Log, StoreKeys.Log(replica.Slot, Math.Max(after.Value, replica.StaleUpTo) + 1),
+                StoreKeys.Log(replica.Slot, ulong.MaxValue), replica.Name)
             .Select(row => HardRecords.Decode(database.Log, row.Key, replica.Name, row.Value, static bytes => EntryCodec.Decode(bytes)));
 
     ReadOnlyMemory<byte>? IStoppedStore.GetRow(StoredReplica replica, ReadOnlyMemory<byte> key) =>

@@ -132,7 +132,10 @@ public sealed partial class StoreInspection : IDisposable
         var record = HardRecords.Require(database, StoreKeys.Replica(slot), replica, StoreRecords.DecodeReplica);
         var hardState = HardRecords.Require(database, StoreKeys.HardState(slot), replica, static bytes => HardStateCodec.Decode(bytes));
         var start = HardRecords.Require(database, StoreKeys.LogStart(slot), replica, static bytes => SnapshotMetadataCodec.Decode(bytes));
-        var last = LastIndexOf(replica, slot) ?? start.LastIncluded.Index.Value;
+        var (startIndex, stored) = (start.LastIncluded.Index.Value, BacklogOf(replica, slot));
+        var backlog = stored?.IsCurrent(startIndex, record.Generation) == true ? stored.Bounds : null;
+        var staleUpTo = backlog is null ? stored?.Bounds.Last ?? 0 : 0;
+        var last = LastIndexOf(replica, slot) is { } found && found > Math.Max(startIndex, staleUpTo) ? found : startIndex;
         var appliedKey = StoreKeys.Applied(slot, record.Generation);
         var applied = HardRecords.Get(database, database.State, appliedKey, replica) is { } bytes
             ? HardRecords.Decode(database.State, appliedKey, replica, bytes, StoreRecords.DecodeApplied)
@@ -145,15 +148,30 @@ public sealed partial class StoreInspection : IDisposable
             hardState,
             start,
             new(last),
-            new(applied));
+            new(applied))
+        {
+            BacklogEntries = backlog is null ? 0 : startIndex - backlog.Start.Index.Value,
+            BacklogBytes = backlog?.SizeBytes ?? 0,
+            StaleUpTo = staleUpTo,
+        };
     }
 
-    /// <summary>Calls <paramref name="entry"/> for each entry of a replica's log, in order.</summary>
+    /// <summary>Calls <paramref name="entry"/> for each entry of a replica's log after its start, in order.</summary>
     /// <exception cref="StoreCorruptedException">
     /// An entry is damaged. <paramref name="entry"/> was called for all entries before it.
     /// </exception>
     public void ReadLog(StoredReplica replica, Action<LogEntry> entry) =>
-        Read(database.Log, StoreKeys.Log(replica.Slot, 0), StoreKeys.Log(replica.Slot, ulong.MaxValue), replica.Name, (key, value) =>
+        ReadEntries(replica, Math.Max(replica.LogStart.LastIncluded.Index.Value, replica.StaleUpTo) + 1, ulong.MaxValue, entry);
+
+    /// <summary>Like <see cref="ReadLog"/>, for the backlog.</summary>
+    internal void ReadBacklog(StoredReplica replica, Action<LogEntry> entry)
+    {
+        var end = replica.LogStart.LastIncluded.Index.Value + 1;
+        ReadEntries(replica, end - replica.BacklogEntries, end, entry);
+    }
+
+    private void ReadEntries(StoredReplica replica, ulong first, ulong end, Action<LogEntry> entry) =>
+        Read(database.Log, StoreKeys.Log(replica.Slot, first), StoreKeys.Log(replica.Slot, end), replica.Name, (key, value) =>
             entry(HardRecords.Decode(database.Log, key, replica.Name, value, static bytes => EntryCodec.Decode(bytes))));
 
     /// <summary>Calls <paramref name="row"/> for each row of a replica's state, in key order.</summary>
@@ -173,6 +191,21 @@ public sealed partial class StoreInspection : IDisposable
         // This does not block, because nobody else uses the database.
         database.CloseAsync().GetAwaiter().GetResult();
         stopped.Dispose();
+    }
+
+    private BacklogRecord? BacklogOf(ReplicaName replica, uint slot)
+    {
+        try
+        {
+            return HardRecords.Get(database, database.Hard, StoreKeys.Backlog(slot), replica) is { } bytes
+                ? BacklogBounds.Decode(bytes)
+                : null;
+        }
+        catch (Exception exception) when (exception is CodecException or StoreCorruptedException)
+        {
+            // Verify reports it. A salvage needs no backlog, and must go on.
+            return null;
+        }
     }
 
     private ulong? LastIndexOf(ReplicaName replica, uint slot)

@@ -40,7 +40,17 @@ public sealed record StoredReplica(
     HardState HardState,
     SnapshotMetadata LogStart,
     LogIndex LastIndex,
-    LogIndex Applied);
+    LogIndex Applied)
+{
+    /// <summary>How many entries up to <see cref="LogStart"/> an embedded store keeps for other members.</summary>
+    internal ulong BacklogEntries { get; init; }
+
+    /// <summary>About their size.</summary>
+    internal long BacklogBytes { get; init; }
+
+    /// <summary>Entries up to this index belong to no log, even after its start: an earlier release has erased around a backlog.</summary>
+    internal ulong StaleUpTo { get; init; }
+}
 
 /// <summary>
 /// Checks stored contents that the store does not understand. The calls come in key order: first all records, then the entries and rows of

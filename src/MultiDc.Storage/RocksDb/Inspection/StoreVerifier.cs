@@ -13,6 +13,7 @@ internal sealed class StoreVerifier(
     private readonly Dictionary<uint, ReplicaRecord> replicas = [];
     private readonly Dictionary<uint, HardState> hardStates = [];
     private readonly Dictionary<uint, SnapshotMetadata> logStarts = [];
+    private readonly Dictionary<uint, BacklogRecord> backlogs = [];
     private readonly HashSet<uint> damaged = [];
     private long entries;
     private long rows;
@@ -43,7 +44,7 @@ internal sealed class StoreVerifier(
             }
         });
 
-        var slots = replicas.Keys.Concat(hardStates.Keys).Concat(logStarts.Keys).Distinct();
+        var slots = replicas.Keys.Concat(hardStates.Keys).Concat(logStarts.Keys).Concat(backlogs.Keys).Distinct();
         foreach (var slot in slots.Where(slot => !names.ContainsKey(slot)).Order())
         {
             Tell(database.Hard, StoreKeys.Replica(slot), null, $"slot {slot} has records, but no replica has its number");
@@ -103,6 +104,10 @@ internal sealed class StoreVerifier(
         {
             Keep(logStarts, static bytes => SnapshotMetadataCodec.Decode(bytes));
         }
+        else if (key.AsSpan().SequenceEqual(StoreKeys.Backlog(slot)))
+        {
+            Keep(backlogs, BacklogBounds.Decode);
+        }
         else
         {
             return false;
@@ -159,7 +164,16 @@ internal sealed class StoreVerifier(
         var hasRecord = Has(replicas, StoreKeys.Replica(slot), out var replica);
         var hasHardState = Has(hardStates, StoreKeys.HardState(slot), out var hardState);
         var hasStart = Has(logStarts, StoreKeys.LogStart(slot), out var start);
-        var last = CheckLog(slot, name, hasStart ? start!.LastIncluded : null);
+        var backlog = backlogs.GetValueOrDefault(slot);
+        var isKept = hasStart && backlog?.IsCurrent(start!.LastIncluded.Index.Value, replica.Generation) == true;
+        if (isKept)
+        {
+            CheckBacklog(slot, name, backlog!.Bounds.Start, start!.LastIncluded);
+        }
+
+        // The next start drops a backlog whose record is outdated or damaged.
+        var first = (backlog?.Bounds.Last ?? (damaged.Contains(slot) ? start?.LastIncluded.Index.Value : null)) + 1 ?? 0;
+        var last = CheckLog(slot, name, hasStart ? start!.LastIncluded : null, StoreKeys.Log(slot, first), AfterSlot(slot));
         if (hasHardState)
         {
             CheckHardState(slot, name, hardState, hasStart ? start!.LastIncluded : null, last);
@@ -187,13 +201,21 @@ internal sealed class StoreVerifier(
         }
     }
 
+    private void CheckBacklog(uint slot, ReplicaName name, EntryId start, EntryId end)
+    {
+        if (CheckLog(slot, name, start, StoreKeys.Log(slot, 0), StoreKeys.Log(slot, end.Index.Value + 1)) is { } last && last != end)
+        {
+            Tell(database.Log, StoreKeys.Log(slot, end.Index.Value), name, $"the backlog ends at {last}, but the log starts after {end}");
+        }
+    }
+
     /// <summary>
     /// Returns the id of the last entry, or <paramref name="start"/> if the log is empty. Null if the log cannot be read.
     /// </summary>
-    private EntryId? CheckLog(uint slot, ReplicaName name, EntryId? start)
+    private EntryId? CheckLog(uint slot, ReplicaName name, EntryId? start, byte[] from, byte[] to)
     {
         var (expected, term, last) = (start?.Index.Value + 1, start?.Term ?? Term.Zero, start);
-        var readAll = Read(database.Log, StoreKeys.Log(slot, 0), AfterSlot(slot), name, (key, value) =>
+        var readAll = Read(database.Log, from, to, name, (key, value) =>
         {
             entries++;
             if (key.Length != StoreKeys.LogKeyBytes)
