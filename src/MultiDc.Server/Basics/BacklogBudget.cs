@@ -46,6 +46,8 @@ internal sealed class BacklogBudget(long maxBytes, Func<long?>? spareBytes = nul
             Ask(BacklogYield.Absent, static share => share.Bytes - share.UrgentBytes);
             if (urgentBytes > limit)
             {
+                // A follower's copy is needed only after an election.
+                Ask(BacklogYield.Any, static share => share.Leads ? 0 : share.Bytes);
                 Ask(BacklogYield.Any, static share => share.Bytes);
             }
         }
@@ -74,6 +76,8 @@ internal sealed class BacklogBudget(long maxBytes, Func<long?>? spareBytes = nul
             get => asked;
             set => asked = value;
         }
+
+        public bool Leads { get; set; }
 
         public long AskedBytes { get; set; }
 

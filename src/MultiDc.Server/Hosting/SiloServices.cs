@@ -75,6 +75,9 @@ internal static class SiloServices
                 var store = provider.Get<IReplicaStore>();
                 return provider.Get<ReplicaMetrics>().Watch(new BacklogBudget(options.BacklogBytes, () => store.SpareBytes));
             })
+
+            // One lane may take half of the outbox, and other messages need room too.
+            .AddSingleton(new BacklogWindow(options.Memory.OutboxBytes / 3))
             .AddSingleton(provider => new RefillBudget(options.RefillLogBytes, provider.Get<ReplicaMetrics>()))
             .AddSingleton(provider => provider.Create<RefillRate>(options.RefillBytesPerSecond));
     }

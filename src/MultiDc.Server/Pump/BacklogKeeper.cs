@@ -70,6 +70,7 @@ internal sealed class BacklogKeeper
     public bool DecideToShorten()
     {
         var bytes = StoredBytesAfter(0);
+        share.Leads = node.Role == RaftRole.Leader;
         share.Report(bytes, StoredBytesAfter(UrgentAfter), isYielding);
         var asked = share.Asked;
         isYielding = asked != BacklogYield.None;

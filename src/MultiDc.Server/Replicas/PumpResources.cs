@@ -1,6 +1,5 @@
 using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
-using MultiDc.Server.Replicas.Transport;
 using MultiDc.Server.Ring;
 using MultiDc.Server.StateMachine;
 using MultiDc.Server.Transactions;
@@ -11,11 +10,8 @@ namespace MultiDc.Server.Replicas;
 internal sealed record PumpResources(
     PumpScheduler Scheduler, ITickSource Ticks, IRaftTransport Transport, LogBudget Log, HistoryBudget History, RefillBudget Refills,
     RefillRate RefillRate, ISuspicions Suspicions, LocalStamps Stamps, SiloProbes Probes, SiloJournal Journal, SystemShards Shards,
-    BacklogBudget Backlogs)
+    BacklogBudget Backlogs, BacklogWindow BacklogWindow)
 {
-    /// <summary>One lane may take half of the outbox, and other messages need room too.</summary>
-    public BacklogWindow BacklogWindow { get; } = new(new OutboxOptions().MaxBytes / 3);
-
     public QuickestStores Quickest { get; } = new();
 
     public TransactionBudget Transactions { get; } = new();

@@ -181,6 +181,17 @@ public sealed class PumpBacklogTests : IDisposable
         Assert.Equal((BacklogYield.Any, BacklogYield.Absent, BacklogYield.None), (refill.Asked, small.Asked, large.Asked));
     }
 
+    [Fact]
+    public void The_copy_of_a_follower_yields_before_the_log_that_a_leader_sends()
+    {
+        var budget = new BacklogBudget(100);
+        var (leader, follower) = (budget.Join(static () => { }), budget.Join(static () => { }));
+        leader.Leads = true;
+        leader.Report(80, 80);
+        follower.Report(30, 30);
+        Assert.Equal((BacklogYield.None, BacklogYield.Any), (leader.Asked, follower.Asked));
+    }
+
     private static long BacklogOf(Replica replica) => replica.Storage.Backlog!.SizeBytes;
 
     private static long BytesOf(Parcel parcel) => (parcel.Message as AppendRequest)?.Entries.Sum(static entry => entry.SizeBytes) ?? 0;
