@@ -15,6 +15,9 @@ public interface IReplicaStore : IAsyncDisposable
     /// <summary>The free disk space above the store's reserve, as last measured. It may be negative. Default: null, unknown.</summary>
     long? SpareBytes => null;
 
+    /// <summary>Measures the work in the background. Any thread may call it. Default: none.</summary>
+    StoreLoad MeasureLoad() => StoreLoad.None;
+
     /// <summary>
     /// Opens a replica, or creates it from <paramref name="founding"/>, and fences every earlier opening. The epoch is raised durably
     /// before this returns. From then on a write through an earlier opening fails with <see cref="FencedException"/>.

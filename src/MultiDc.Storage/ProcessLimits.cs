@@ -24,7 +24,8 @@ public static class ProcessLimits
     public static long PartOfHeap(int parts, int mostMiB) => Math.Clamp(HeapBytes / parts, 1L << 20, (long)mostMiB << 20);
 
     /// <summary>How many table files the embedded store keeps open under a limit of open files.</summary>
-    public static int TableFilesOf(int? openFiles) => Math.Clamp((openFiles ?? int.MaxValue) / 8, 32, 512);
+    public static int TableFilesOf(int? openFiles) =>
+        Math.Clamp((openFiles ?? int.MaxValue) / 8, 32, Math.Clamp((openFiles ?? 0) / 32, 512, 4096));
 
     private static int? ReadOpenFiles()
     {

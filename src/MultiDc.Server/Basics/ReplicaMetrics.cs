@@ -14,6 +14,10 @@ internal sealed class ReplicaMetrics : IDisposable
         var options = new MeterOptions("MultiDc");
         meter = meters?.Create(options) ?? new Meter(options);
         MessagesDropped = meter.CreateCounter<long>("multidc.replica.messages.dropped", "{message}", "Raft messages dropped, by reason.");
+        Keepalives = meter.CreateCounter<long>(
+            "multidc.replica.keepalives", "{keepalive}", "Times that a replica was held up, and only told its group that it lives.");
+        RefusedBusy = meter.CreateCounter<long>(
+            "multidc.store.refused_busy", "{write}", "Writes refused because RocksDB is behind with its files.");
         ParcelsSent = meter.CreateCounter<long>("multidc.transport.parcels", "{parcel}", "Parcels of Raft messages sent, by datacenter.");
         FramesSent = meter.CreateCounter<long>("multidc.transport.frames", "{frame}", "Frames sent in parcels, each of one replica to one other, by datacenter.");
         BytesSent = meter.CreateCounter<long>("multidc.transport.sent", "By", "Raft messages sent, with their entries, by datacenter.");
@@ -79,6 +83,10 @@ internal sealed class ReplicaMetrics : IDisposable
     }
 
     public Counter<long> MessagesDropped { get; }
+
+    public Counter<long> Keepalives { get; }
+
+    public Counter<long> RefusedBusy { get; }
 
     public Counter<long> Suspicions { get; }
 

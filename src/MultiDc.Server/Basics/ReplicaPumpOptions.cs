@@ -70,6 +70,9 @@ internal sealed record ReplicaPumpOptions
     /// <summary>A follower holds fewer committed entries than this back, to apply them together. Zero: none. Default: 64.</summary>
     public int ApplyTogetherEntries { get; init; } = 64;
 
+    /// <summary>An apply takes no further entry when it has read this many rows. Then other pumps get the thread. Default: any.</summary>
+    public int MaxRowsPerApply { get; init; } = int.MaxValue;
+
     /// <summary>True if the end of each write wakes the pump, even if nothing follows from it. Default: false.</summary>
     public bool WakeForEveryWrite { get; init; }
 

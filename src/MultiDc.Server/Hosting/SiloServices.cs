@@ -118,6 +118,7 @@ internal static class SiloServices
             .AddSingleton<GroupContacts>()
             .AddSingleton<FormerSeats>()
             .AddSingleton<ReplicaSetChanger>()
+            .AddSingleton(static provider => new SiloLoad(provider.Get<IReplicaStore>().MeasureLoad, provider.Get<TimeProvider>()))
             .AddSingleton<SiloProber>()
             .AddSingleton<ISuspicions>(static provider => provider.Get<SiloProber>())
             .AddHostedService(static provider => provider.Get<SiloProber>())

@@ -21,7 +21,8 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node)
     /// <summary>Call this at every tick.</summary>
     public void Tick()
     {
-        if (setup.Suspicions is not { } suspicions)
+        // Under strain, pings are late because they wait behind writes. Another leader would be no quicker.
+        if (setup.Suspicions is not { } suspicions || setup.Load?.IsStrained == true)
         {
             return;
         }

@@ -87,6 +87,7 @@ internal sealed partial class PumpLoop
         Node.Step(message);
         traces.Hear(message);
         HeldBack.Hear(message);
+        Keepalive?.NoteHeard(message);
         setup.Heard?.Invoke(message, message switch
         {
             AppendAccepted accepted when Node.Role == RaftRole.Leader && Node.Term == accepted.Term => Node.TermAt(accepted.Match),

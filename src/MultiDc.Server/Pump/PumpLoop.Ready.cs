@@ -54,7 +54,7 @@ internal sealed partial class PumpLoop
             RequirePayloads(ready.EntriesToApply);
             traces.BeginApply(ready.EntriesToApply);
             await readAhead.WaitAsync(ready.EntriesToApply);
-            Answer(ready.EntriesToApply, await stateMachine.ApplyAsync(ready.EntriesToApply));
+            await ApplyAsync(ready.EntriesToApply);
         }
 
         reads.Take(ready, findLeader);
@@ -68,6 +68,23 @@ internal sealed partial class PumpLoop
         }
     }
 
+    // The round goes on until all is applied. Otherwise a follower could take entries faster than it applies them.
+    private async ValueTask ApplyAsync(IReadOnlyList<LogEntry> entries)
+    {
+        while (true)
+        {
+            var results = await stateMachine.ApplyAsync(entries, options.MaxRowsPerApply);
+            Answer(entries, results);
+            if (results.Length == entries.Count)
+            {
+                return;
+            }
+
+            entries = [.. entries.Skip(results.Length)];
+            await Task.Yield();
+        }
+    }
+
     // A witness applies nothing: its applied index moves over entries of which it has only the ids.
     private void RequirePayloads(IReadOnlyList<LogEntry> entries)
     {
@@ -78,7 +95,7 @@ internal sealed partial class PumpLoop
 
     private void Answer(IReadOnlyList<LogEntry> entries, ApplyResult[] results)
     {
-        setup.History.Add(stateMachine.Changes, entries[^1].Index);
+        setup.History.Add(stateMachine.Changes, entries[results.Length - 1].Index);
         stateMachine.ForgetChanges();
         for (var i = 0; i < results.Length; i++)
         {

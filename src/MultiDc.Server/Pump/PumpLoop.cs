@@ -63,7 +63,8 @@ internal sealed partial class PumpLoop
         compaction = new(setup, Node, Memory, refills, backlog, turns, background, stopping.Token);
         Arrivals = new(setup, Node, inbox, InstallAsync);
         traces = new(setup.Members);
-        writer = new(setup, Node, Arrivals, compaction, traces, inbox.WakeAgain);
+        Keepalive = setup.Load is { } load ? new(setup, load, Node, inbox.Wake, () => stateMachine.RowsRead) : null;
+        writer = new(setup, Node, Arrivals, compaction, traces, inbox.WakeAgain, Keepalive);
         placement = new(setup, Node);
         suspicion = new(setup, Node);
         KeyLeases = new(setup, Node, stateMachine, inbox, turns, background, stopping.Token);
@@ -75,7 +76,7 @@ internal sealed partial class PumpLoop
         Status = new(setup, Node);
 
         // Skip at most a third of the election timeout. After a pause of this process, a follower still has the rest to hear its leader.
-        Ticks = new(inbox.Wake, Node, epochCheckTicks / 3);
+        Ticks = new(inbox.Wake, Node, epochCheckTicks / 3, Keepalive);
     }
 
     /// <summary>The core. Only the pump's own turns may change it.</summary>
@@ -87,6 +88,8 @@ internal sealed partial class PumpLoop
     public PublishedStatus Status { get; }
 
     public PumpTicks Ticks { get; }
+
+    public PumpKeepalive? Keepalive { get; }
 
     public HeldBackApply HeldBack { get; }
 
@@ -140,6 +143,7 @@ internal sealed partial class PumpLoop
                 return new(PumpStopReason.Requested, "the replica was closed");
             }
 
+            Keepalive?.BeginRound();
             inbox.ResetWake();
             setup.Metrics.Rounds.Add(1);
             if (HeldBack.IsHolding && inbox.RequestCount > 0)
@@ -182,6 +186,7 @@ internal sealed partial class PumpLoop
             compaction.BeginIfLarge();
             backlogReads.Begin();
             writer.ExpectEnd();
+            Keepalive?.EndRound();
         }
     }
 

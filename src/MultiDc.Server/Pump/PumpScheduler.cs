@@ -15,6 +15,7 @@ namespace MultiDc.Server.Pump;
 /// A thread that has nothing to do commits what the pumps have written, and another one handles new work meanwhile. So everything that
 /// arrives during a commit is sent and flushed together. Tasks that are started on the scheduler itself, such as the outboxes, belong to
 /// no thread. They run after all that was queued before them, so one parcel takes the frames of all these pumps.
+/// If they wait for long while no thread is free, a spare thread runs them. So keepalives leave while all others wait for the store.
 /// </para>
 /// </summary>
 internal sealed class PumpScheduler : TaskScheduler, IDisposable
@@ -30,6 +31,8 @@ internal sealed class PumpScheduler : TaskScheduler, IDisposable
 
     /// <summary>A commit waits for at most this many further tasks.</summary>
     private const int MaxTasksBeforeCommit = 1024;
+
+    private const int SpareAfterMs = 25;
 
     private readonly Lock waking = new();
     private readonly PumpQueue[] queues;
@@ -49,6 +52,7 @@ internal sealed class PumpScheduler : TaskScheduler, IDisposable
     private ulong sleeping;
     private ulong working;
     private uint pumps;
+    private Task spare = Task.CompletedTask;
     private volatile bool isOneWaking;
     private volatile bool hasEnded;
 
@@ -197,6 +201,18 @@ internal sealed class PumpScheduler : TaskScheduler, IDisposable
             {
                 Wake(BitOperations.TrailingZeroCount(sleeping));
             }
+            else if (sleeping == 0 && spare.IsCompleted && shared.OldestAt < Now - (time.TimestampFrequency * SpareAfterMs / 1000))
+            {
+                spare = Task.Factory.StartNew(RunShared, CancellationToken.None, TaskCreationOptions.LongRunning, Default);
+            }
+        }
+    }
+
+    private void RunShared()
+    {
+        while (shared.TryTake(out var work))
+        {
+            shared.Run(work);
         }
     }
 

@@ -11,7 +11,7 @@ namespace MultiDc.Server.Pump;
 /// vote while the leader's lease holds (§6.4.1).</item>
 /// </list>
 /// </summary>
-internal sealed class PumpTicks(WakeSignal wake, RaftNode node, int maxUneventful) : IDisposable
+internal sealed class PumpTicks(WakeSignal wake, RaftNode node, int maxUneventful, PumpKeepalive? keepalive = null) : IDisposable
 {
     private int waiting;
     private int uneventful;
@@ -24,7 +24,7 @@ internal sealed class PumpTicks(WakeSignal wake, RaftNode node, int maxUneventfu
     /// <summary>One tick has passed. Can be called from any thread.</summary>
     public void Tick()
     {
-        if (Interlocked.Increment(ref waiting) > Volatile.Read(ref uneventful))
+        if (keepalive?.Tick() != false && Interlocked.Increment(ref waiting) > Volatile.Read(ref uneventful))
         {
             wake.Set();
         }

@@ -93,6 +93,9 @@ internal sealed class ReplicaPump : IAsyncDisposable
 
     internal int OpenProposals => loop.OpenProposals;
 
+    // The ring's shard is never slowed: everything else depends on it.
+    private SiloLoad? Throttle => setup.Sender.Address.Shard == ShardId.Ring ? null : setup.Load;
+
     /// <summary>Starts the loop, which then stays on the scheduler.</summary>
     /// <param name="scheduler">Runs the pump.</param>
     /// <param name="ticks">Ticks the pump while it needs ticks. Null: the caller calls <see cref="Tick"/>.</param>
@@ -135,9 +138,15 @@ internal sealed class ReplicaPump : IAsyncDisposable
         }
 
         var bytes = PumpLoop.BytesOf(message);
-        if (bytes > 0 && !loop.Memory.TryAddEntries(bytes))
+        var isBusy = bytes > 0 && Throttle?.AdmitsEntries(bytes) == false;
+        if (isBusy || (bytes > 0 && !loop.Memory.TryAddEntries(bytes)))
         {
-            setup.Metrics.MessagesDropped.Add(1, new KeyValuePair<string, object?>("reason", "memory_full"));
+            setup.Metrics.MessagesDropped.Add(1, new KeyValuePair<string, object?>("reason", isBusy ? "store_busy" : "memory_full"));
+            if (loop.Keepalive is { } keepalive)
+            {
+                _ = inbox.TryAddMessage(keepalive.ReplaceDropped(message));
+            }
+
             return false;
         }
 
@@ -305,7 +314,18 @@ internal sealed class ReplicaPump : IAsyncDisposable
     public Task<SnapshotChunkReply> TakeChunkAsync(SnapshotRequest request, SnapshotChunk chunk)
     {
         var arrival = new ChunkArrival(request, chunk, loop.Arrivals.TakeAsync);
-        return turns.TryAdd(arrival) is null ? arrival.Reply : Task.FromResult(new SnapshotChunkReply(false));
+        setup.Load?.NoteWritten(chunk.Rows.Sum(static row => (long)row.Key.Length + row.Value.Length));
+        var delay = Throttle?.ChunkDelay ?? TimeSpan.Zero;
+        return turns.TryAdd(arrival) is not null ? Task.FromResult(new SnapshotChunkReply(false))
+            : delay > TimeSpan.Zero ? ReplyLateAsync()
+            : arrival.Reply;
+
+        // The sender then sends less at once.
+        async Task<SnapshotChunkReply> ReplyLateAsync()
+        {
+            await Task.Delay(delay, time);
+            return await arrival.Reply;
+        }
     }
 
     /// <summary>Begins to hand the leadership over.</summary>
@@ -404,7 +424,14 @@ internal sealed class ReplicaPump : IAsyncDisposable
 
     private void HandIn(ProposeRequest request)
     {
-        if (request.WaitingBytes > 0 && !loop.Memory.TryAddWrite(request.WaitingBytes, request.HasPriority))
+        if (request.WaitingBytes > 0 && Status.Role == RaftRole.Leader
+            && Throttle?.AdmitsWrite(request.WaitingBytes, request.HasPriority) == false)
+        {
+            const string why = "the silo's disk is behind with earlier writes";
+            setup.Metrics.RefusedBusy.Add(1);
+            request.Complete(new(new Rejected(RejectionReason.Overloaded, why) { RetryAfter = setup.Options.RetryAfter }));
+        }
+        else if (request.WaitingBytes > 0 && !loop.Memory.TryAddWrite(request.WaitingBytes, request.HasPriority))
         {
             request.Complete(new(RefuseForLackOfMemory()));
         }

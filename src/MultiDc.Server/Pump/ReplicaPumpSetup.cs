@@ -76,6 +76,9 @@ internal sealed record ReplicaPumpSetup
     /// <summary>What the silo suspects of other datacenters. Null: only the election timeout finds a lost leader.</summary>
     public ISuspicions? Suspicions { get; init; }
 
+    /// <summary>The load of the silo. Null: its store slows no writer, and the replica sends no keepalives.</summary>
+    public SiloLoad? Load { get; init; }
+
     /// <summary>
     /// Asks another replica for the remaining time of all leases by its clock. It may throw any exception if there is no answer, and ends
     /// when the token is cancelled. Null: no replica is asked.

@@ -8,16 +8,18 @@ namespace MultiDc.Server.Pump;
 /// <para>
 /// Most writes run in the background (<see cref="ReadyWrite.MayRunInBackground"/>). The pump goes on meanwhile: reads and later entries do
 /// not wait for the disk, and the entries that have come by then are written together. After half an election timeout the pump waits for
-/// the write. So a replica with a stuck disk falls silent, and its group goes on without it.
+/// the write. So a replica with a stuck disk falls silent, and its group goes on without it. A busy store gets more time.
 /// </para>
 /// </summary>
 internal sealed class ReplicaWriter(
-    ReplicaPumpSetup setup, RaftNode node, SnapshotArrivals arrivals, LogCompaction compaction, WriteTraces traces, Action wakeWhenWritten)
+    ReplicaPumpSetup setup, RaftNode node, SnapshotArrivals arrivals, LogCompaction compaction, WriteTraces traces, Action wakeWhenWritten,
+    PumpKeepalive? keepalive)
 {
     private readonly IReplicaStorage storage = setup.Storage;
     private IReadOnlyList<RaftMessage> messagesWhenDurable = [];
     private long startedAt;
     private int backgroundTicksLeft;
+    private bool isInBackground;
     private Action? noteWritten;
     private volatile bool wakesWhenWritten = true;
 
@@ -66,8 +68,10 @@ internal sealed class ReplicaWriter(
                 Entries = write.Entries,
             }).AsTask();
             messagesWhenDurable = waitsForWrite ? [.. ready.Messages, .. write.MessagesWhenDurable] : write.MessagesWhenDurable;
-            backgroundTicksLeft = write.MayRunInBackground && storage.CanGoOnWhileWriting ? setup.Node.ElectionTimeoutTicks / 2 : 0;
-            if (backgroundTicksLeft > 0 && !CurrentWrite.IsCompleted)
+            keepalive?.NoteWrite(CurrentWrite, write.Entries);
+            isInBackground = write.MayRunInBackground && storage.CanGoOnWhileWriting;
+            backgroundTicksLeft = setup.Node.ElectionTimeoutTicks / 2;
+            if (isInBackground && !CurrentWrite.IsCompleted)
             {
                 CurrentWrite.GetAwaiter().UnsafeOnCompleted(noteWritten ??= NoteWritten);
             }
@@ -105,7 +109,9 @@ internal sealed class ReplicaWriter(
 
     /// <summary>Like <see cref="EndAsync"/>, but does nothing while the write may go on in the background.</summary>
     public ValueTask EndUnlessInBackgroundAsync() =>
-        CurrentWrite is { IsCompleted: false } && backgroundTicksLeft > 0 ? ValueTask.CompletedTask : EndAsync();
+        CurrentWrite is { IsCompleted: false } && isInBackground && (backgroundTicksLeft > 0 || keepalive?.ExcusesWrite == true)
+            ? ValueTask.CompletedTask
+            : EndAsync();
 
     /// <summary>
     /// Waits until the current write is durable, sends the messages that waited for it, and tells the node. Does nothing if there is none.
@@ -145,6 +151,7 @@ internal sealed class ReplicaWriter(
         if (messages.Count > 0)
         {
             setup.Transport.Send(setup.Sender, messages);
+            keepalive?.NoteSent(messages);
         }
     }
 

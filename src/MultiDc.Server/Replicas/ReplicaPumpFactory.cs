@@ -59,6 +59,7 @@ internal sealed class ReplicaPumpFactory(
             Options = new()
             {
                 CompactSilentAfterBytes = 256 * 1024,
+                MaxRowsPerApply = 1024,
                 UnsafeReadsWithoutReadIndex = options.Value.UnsafeReadsWithoutReadIndex,
             },
             Storage = opened.Storage,
@@ -79,6 +80,7 @@ internal sealed class ReplicaPumpFactory(
                 shared.Quickest,
                 id => members.PlaceOf(id) is { } place ? judge.StoreOf(new(ReplicaAddress.Of(address.Shard, place), id)) : Guid.Empty),
             Suspicions = shared.Suspicions,
+            Load = shared.Load,
             Stamps = shared.Stamps,
             Probes = shared.Probes,
             Journal = Names.IsAcceptor(address.Shard.Keyspace) ? null : shared.Journal,

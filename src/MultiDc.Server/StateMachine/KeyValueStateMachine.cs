@@ -61,20 +61,28 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         await LoadClockAsync();
     }
 
-    /// <summary>Applies committed entries, in order.</summary>
-    /// <returns>One result for each entry. An entry that is not a command changes nothing and succeeds.</returns>
-    public async ValueTask<ApplyResult[]> ApplyAsync(IReadOnlyList<LogEntry> entries)
+    /// <summary>Counts the rows that entries have read. It wraps around. Any thread may read it.</summary>
+    public int RowsRead { get; private set; }
+
+    /// <summary>Applies committed entries, in order. It begins no further one when it has read <paramref name="maxRows"/> rows.</summary>
+    /// <returns>One result for each applied entry. An entry that is not a command changes nothing and succeeds.</returns>
+    public async ValueTask<ApplyResult[]> ApplyAsync(IReadOnlyList<LogEntry> entries, int maxRows = int.MaxValue)
     {
         var results = new ApplyResult[entries.Count];
         changed.Clear();
         changes.Clear();
         rows.FreedBytes = 0;
-        for (var i = 0; i < entries.Count; i++)
+        var rowsBefore = RowsRead;
+        for (var i = 0; i < results.Length; i++)
         {
             results[i] = entries[i].Kind == EntryKind.Command
                 ? await ApplyAsync(entries[i].Id, KeyValueCommandCodec.Decode(entries[i].Payload))
                 : new(new Applied(new(entries[i].Index.Value)));
             TellChanges(new(entries[i].Index.Value));
+            if (unchecked(RowsRead - rowsBefore) >= maxRows)
+            {
+                Array.Resize(ref results, i + 1);
+            }
         }
 
         rows.Changes.Clear();
@@ -83,7 +91,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
             rows.Changes.Add((key, value));
         }
 
-        await state.ApplyAsync(rows, entries[^1].Index);
+        await state.ApplyAsync(rows, entries[results.Length - 1].Index);
         rows.Changes.Clear();
         changed.Clear();
         return results;
@@ -183,8 +191,11 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         _ => throw new System.Diagnostics.UnreachableException(),
     };
 
-    private ValueTask<ReadOnlyMemory<byte>?> CurrentAsync(ReadOnlyMemory<byte> row) =>
-        batch.TryGetValue(row, out var value) || changed.TryGetValue(row, out value) ? new(value) : state.GetAsync(row);
+    private ValueTask<ReadOnlyMemory<byte>?> CurrentAsync(ReadOnlyMemory<byte> row)
+    {
+        RowsRead = unchecked(RowsRead + 1);
+        return batch.TryGetValue(row, out var value) || changed.TryGetValue(row, out value) ? new(value) : state.GetAsync(row);
+    }
 
     // The results for retries are not kept in memory: retries are rare, and results may be large.
     private async ValueTask<WriteAnswer?> AnswerOfAsync(SessionId session) =>

@@ -32,6 +32,7 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
     private readonly RocksDbStateWriter stateWriter;
     private readonly AppliedRowsWriter rowsWriter;
     private readonly DiskReaders readers;
+    private readonly WritePressure pressure;
     private readonly ReplicaRecoveryReader recoveryReader;
     private readonly ITimer spaceTimer;
     private readonly ILogger logger;
@@ -54,6 +55,8 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
         this.failure = failure;
         this.space = space;
         metrics = new StoreMetrics(meters);
+        pressure = new WritePressure(database);
+        metrics.WatchPressure(() => MeasureLoad().Pressure, pressure.CountStalls);
         appliedRows = new AppliedRowsBudget(options.MaxAppliedBytes);
         stateWriter = new RocksDbStateWriter(database, failure, space, logger);
         rowsWriter = new AppliedRowsWriter(options, stateWriter, failure);
@@ -99,6 +102,10 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
 
     /// <inheritdoc/>
     public bool CommitWaiting() => committer.CommitWaiting();
+
+    /// <inheritdoc/>
+    /// <remarks>A full or failed store reports none, because it refuses writes with its own reason.</remarks>
+    public StoreLoad MeasureLoad() => Health == StoreHealth.Ok ? pressure.Measure() : StoreLoad.None;
 
     /// <summary>For tests that read or damage what is on disk.</summary>
     internal StoreDatabase Database => database;

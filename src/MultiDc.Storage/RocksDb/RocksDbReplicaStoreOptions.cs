@@ -111,7 +111,9 @@ public sealed record RocksDbReplicaStoreOptions
     /// <summary>How often the store looks whether to free the space of deleted rows. Default 10 s.</summary>
     public TimeSpan ReclaimRowsInterval { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How many files RocksDB keeps open at most. Default: an eighth of the process's limit, from 32 to 512.</summary>
+    /// <summary>
+    /// How many files RocksDB keeps open at most. Default: an eighth of the process's limit, from 32 to 512, or a 32nd up to 4,096.
+    /// </summary>
     public int MaxOpenFiles { get; init; } = ProcessLimits.TableFilesOf(ProcessLimits.OpenFiles);
 
     /// <summary>

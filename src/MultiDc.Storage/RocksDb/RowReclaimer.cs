@@ -6,9 +6,13 @@ namespace MultiDc.Storage;
 /// <summary>
 /// Frees the disk space of deleted rows. RocksDB merges its files only when more is written, and a deletion writes next to nothing. So when
 /// a quarter of the rows is deleted, this class merges all files of rows. That rewrites at most three bytes for each byte that it frees.
+/// It merges piece by piece, so that it needs little free space, and RocksDB's own merges get their turn.
 /// </summary>
 internal sealed class RowReclaimer : IAsyncDisposable
 {
+    // The size of a piece, as a multiple of ReclaimRowBytes.
+    private const int PieceFactor = 16;
+
     private readonly RocksDbReplicaStoreOptions options;
     private readonly StoreDatabase database;
     private readonly StateFlusher flusher;
@@ -17,6 +21,10 @@ internal sealed class RowReclaimer : IAsyncDisposable
     private readonly ILogger logger;
     private readonly ITimer timer;
     private readonly Lock gate = new();
+
+    // What is left of the current pass over all rows, and what was deleted before it.
+    private readonly Queue<(byte[]? First, byte[]? Last)> pieces = new();
+    private long freed;
     private long freedBytes;
     private volatile Task running = Task.CompletedTask;
 
@@ -56,18 +64,63 @@ internal sealed class RowReclaimer : IAsyncDisposable
         }
     }
 
+    /// <summary>Divides all keys into ranges that end with a file. The files are in the order of their last keys.</summary>
+    internal static IEnumerable<(byte[]? First, byte[]? Last)> Divide(IEnumerable<(byte[] LastKey, long Bytes)> files, long pieceBytes)
+    {
+        byte[]? first = null;
+        var bytes = 0L;
+        foreach (var file in files)
+        {
+            bytes += file.Bytes;
+            if (bytes >= pieceBytes && file.LastKey.AsSpan().SequenceCompareTo(first) >= 0)
+            {
+                yield return (first, file.LastKey);
+                first = [.. file.LastKey, 0];
+                bytes = 0;
+            }
+        }
+
+        yield return (first, null);
+    }
+
+    private bool TryBeginPass()
+    {
+        freed = Interlocked.Read(ref freedBytes);
+        if (freed < database.StateFileBytes() / 4)
+        {
+            return false;
+        }
+
+        flusher.FlushAsync().GetAwaiter().GetResult();
+        foreach (var piece in Divide(database.ListStateFiles(), PieceFactor * options.ReclaimRowBytes))
+        {
+            pieces.Enqueue(piece);
+        }
+
+        return true;
+    }
+
+    // While writers are slowed, each run merges one piece only.
+    private bool TryEndPass()
+    {
+        var pressure = new WritePressure(database);
+        do
+        {
+            var (first, last) = pieces.Dequeue();
+            database.RewriteState(first, last);
+        }
+        while (pieces.Count > 0 && pressure.Measure().Pressure == 0);
+        return pieces.Count == 0;
+    }
+
     private void Reclaim()
     {
         try
         {
-            var freed = Interlocked.Read(ref freedBytes);
-            if (freed < database.StateFileBytes() / 4)
+            if ((pieces.Count == 0 && !TryBeginPass()) || !TryEndPass())
             {
                 return;
             }
-
-            flusher.FlushAsync().GetAwaiter().GetResult();
-            database.CompactState();
 
             // The entries that wrote these rows are compacted, but their last files may still be there.
             database.FlushLogs();

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using RocksDbSharp;
 
 namespace MultiDc.Storage;
@@ -120,8 +121,8 @@ internal sealed partial class StoreDatabase
         database.CompactRange(from, to, State.Handle);
     }
 
-    /// <summary>Like <see cref="CompactLog"/>, for all of <see cref="State"/>.</summary>
-    public void CompactState()
+    /// <summary>Like <see cref="CompactLog"/>, for a range of <see cref="State"/> with both its ends. Null: no end.</summary>
+    public unsafe void RewriteState(byte[]? first, byte[]? last)
     {
         // Also the last level: RocksDB moves a file there as it is, if it overlaps no other.
         const byte forceOptimized = 3;
@@ -130,12 +131,58 @@ internal sealed partial class StoreDatabase
         try
         {
             Native.Instance.rocksdb_compactoptions_set_bottommost_level_compaction(options, forceOptimized);
-            Native.Instance.rocksdb_compact_range_cf_opt(database.Handle, State.Handle.Handle, options, IntPtr.Zero, 0, IntPtr.Zero, 0);
+            fixed (byte* start = first, end = last)
+            {
+                var (startBytes, endBytes) = ((nuint)(first?.Length ?? 0), (nuint)(last?.Length ?? 0));
+                Native.Instance.rocksdb_compact_range_cf_opt(
+                    database.Handle, State.Handle.Handle, options, (nint)start, startBytes, (nint)end, endBytes);
+            }
         }
         finally
         {
             Native.Instance.rocksdb_compactoptions_destroy(options);
         }
+    }
+
+    /// <summary>The table files of <see cref="State"/>, in the order of their last keys.</summary>
+    public List<(byte[] LastKey, long Bytes)> ListStateFiles()
+    {
+        using var lease = gate.Enter();
+        var (native, found) = (Native.Instance, new List<(byte[] LastKey, long Bytes)>());
+        var files = native.rocksdb_livefiles(database.Handle);
+        try
+        {
+            for (var i = 0; i < native.rocksdb_livefiles_count(files); i++)
+            {
+                if (Marshal.PtrToStringUTF8(native.rocksdb_livefiles_column_family_name(files, i)) == State.Name)
+                {
+                    var key = native.rocksdb_livefiles_largestkey(files, i, out var length);
+                    found.Add((new byte[(int)length], (long)native.rocksdb_livefiles_size(files, i)));
+                    Marshal.Copy(key, found[^1].LastKey, 0, (int)length);
+                }
+            }
+        }
+        finally
+        {
+            native.rocksdb_livefiles_destroy(files);
+        }
+
+        found.Sort(static (x, y) => x.LastKey.AsSpan().SequenceCompareTo(y.LastKey));
+        return found;
+    }
+
+    /// <summary>Changes one of RocksDB's options. For tests.</summary>
+    public void Change(Family family, string option, string value)
+    {
+        using var lease = gate.Enter();
+        Native.Instance.rocksdb_set_options_cf(database.Handle, family.Handle.Handle, 1, new[] { option }, new[] { value });
+    }
+
+    /// <summary>Reads one of RocksDB's properties.</summary>
+    public string Describe(Family family, string property)
+    {
+        using var lease = gate.Enter();
+        return database.GetProperty(property, family.Handle);
     }
 
     /// <summary>The size of the table files of <see cref="State"/>.</summary>

@@ -18,7 +18,7 @@ internal static class StoreDatabaseOptions
         {
             { LogFamily, InsertedInOrder(Uncompressed(Family(cache, options.WriteBufferBytes / 2))) },
             { HardFamily, Family(cache, options.WriteBufferBytes / 16) },
-            { StateFamily, InsertedInOrder(Family(ForLookups(Tables(cache)), options.WriteBufferBytes / 2)) },
+            { StateFamily, ForRandomKeys(InsertedInOrder(Family(ForLookups(Tables(cache)), options.WriteBufferBytes / 2))) },
         };
 
         var database = new DbOptions()
@@ -29,6 +29,11 @@ internal static class StoreDatabaseOptions
             .SetWalRecoveryMode(Recovery.TolerateCorruptedTailRecords)
             .SetMaxTotalWalSize((ulong)options.MaxWalBytes)
             .SetMaxOpenFiles(options.MaxOpenFiles)
+            // A long merge or flush must not hold up those of another family.
+            .SetMaxBackgroundCompactions(Math.Clamp(Environment.ProcessorCount / 2, 2, 8))
+            .SetMaxBackgroundFlushes(2)
+            // Table files reach the disk while they are written. Otherwise a sync of the log can wait behind a whole file.
+            .SetBytesPerSync(1024 * 1024)
             // Threads that wait to write sleep. If they spun, they would take processor time from the thread that writes.
             .SetEnableWriteThreadAdaptiveYield(false)
             .SetKeepLogFileNum(4)
@@ -108,9 +113,19 @@ internal static class StoreDatabaseOptions
     /// The entries and rows of a slot are written in key order. With this option RocksDB begins the search for the place of a key at the
     /// last key of the same slot, which is much faster than a search among the keys of all slots.
     /// </summary>
-    private static ColumnFamilyOptions InsertedInOrder(ColumnFamilyOptions family)
+    private static ColumnFamilyOptions InsertedInOrder(ColumnFamilyOptions family) =>
+        With(family, $"memtable_insert_with_hint_prefix_extractor=fixed:{StoreKeys.SlotBytes}");
+
+    /// <summary>
+    /// Each file of level 0 overlaps the whole next level, so many are merged at once. A put of a new key looks for it everywhere, so the
+    /// memtables have filters too.
+    /// </summary>
+    private static ColumnFamilyOptions ForRandomKeys(ColumnFamilyOptions family) => With(
+        family, "level0_file_num_compaction_trigger=8;memtable_whole_key_filtering=true;memtable_prefix_bloom_size_ratio=0.02");
+
+    private static ColumnFamilyOptions With(ColumnFamilyOptions family, string settings)
     {
-        var text = Marshal.StringToCoTaskMemUTF8($"memtable_insert_with_hint_prefix_extractor=fixed:{StoreKeys.SlotBytes}");
+        var text = Marshal.StringToCoTaskMemUTF8(settings);
         try
         {
             Native.Instance.rocksdb_get_options_from_string(family.Handle, text, family.Handle);
@@ -132,6 +147,13 @@ internal static class StoreDatabaseOptions
     private static BlockBasedTableOptions ForLookups(BlockBasedTableOptions tables)
     {
         Native.Instance.rocksdb_block_based_options_set_partition_filters(tables.Handle, 1);
+
+        // In 10 bits for a key, a Ribbon filter errs a seventh as often as a Bloom filter. Level 0 gets the latter, which is built sooner.
+        Native.Instance.rocksdb_block_based_options_set_filter_policy(
+            tables.Handle, Native.Instance.rocksdb_filterpolicy_create_ribbon_hybrid(14, 1));
+
+        // Level 0 can have many files, and pinned blocks would exceed the cache.
+        tables.SetPinL0FilterAndIndexBlocksInCache(false);
         return tables.SetIndexType(BlockBasedTableIndexType.TwoLevelIndex).SetBlockSize(4 * 1024);
     }
 
@@ -146,7 +168,9 @@ internal static class StoreDatabaseOptions
 
     private static ColumnFamilyOptions Family(BlockBasedTableOptions tables, long writeBufferBytes) => new ColumnFamilyOptions()
         .SetWriteBufferSize((ulong)writeBufferBytes)
-        .SetMaxWriteBufferNumber(3)
+        .SetMaxWriteBufferNumber(WritePressure.StopAtMemtables)
+        .SetLevel0SlowdownWritesTrigger(WritePressure.DelayAtFiles)
+        .SetLevel0StopWritesTrigger(WritePressure.StopAtFiles)
         .SetCompression(Compression.Lz4)
         .SetLevelCompactionDynamicLevelBytes(true)
         .SetBlockBasedTableFactory(tables);

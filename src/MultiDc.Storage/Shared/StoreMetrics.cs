@@ -24,6 +24,8 @@ internal sealed class StoreMetrics : IDisposable
     private readonly Counter<long> refusedFull;
     private readonly Counter<long> scannedRows;
     private readonly Counter<long> diskReads;
+    private Func<double>? pressure;
+    private Func<long>? stalls;
     private Func<int>? queueDepth;
     private Func<int>? waitingReads;
     private Func<long>? appliedBytes;
@@ -46,6 +48,11 @@ internal sealed class StoreMetrics : IDisposable
             "multidc.store.fenced", "{write}", "Writes refused because a later opening of the replica exists.");
         refusedFull = meter.CreateCounter<long>(
             "multidc.store.refused_full", "{write}", "Writes refused because the disk has too little free space.");
+        meter.CreateObservableGauge(
+            "multidc.store.pressure", () => Observe(pressure), null,
+            "How near RocksDB is to a stall, up to 1. Above 0 writers are slowed.");
+        meter.CreateObservableCounter(
+            "multidc.store.stalls", () => Observe(stalls), "{stall}", "Times that RocksDB itself has delayed or stopped all writes.");
         scannedRows = meter.CreateCounter<long>("multidc.store.rows.scanned", "{row}", "Rows that scans have read from RocksDB.");
         diskReads = meter.CreateCounter<long>(
             "multidc.store.disk.reads", "{read}",
@@ -107,6 +114,8 @@ internal sealed class StoreMetrics : IDisposable
 
     public void WatchViews(Func<double> ageSeconds) => viewAgeSeconds = ageSeconds;
 
+    public void WatchPressure(Func<double> pressure, Func<long> stalls) => (this.pressure, this.stalls) = (pressure, stalls);
+
     public void Fenced() => fenced.Add(1);
 
     public void RefusedFull() => refusedFull.Add(1);
@@ -117,6 +126,7 @@ internal sealed class StoreMetrics : IDisposable
         (queueDepth, appliedBytes, handedOverBytes, health, disk, waitingReads) = (null, null, null, null, null, null);
         meter.Dispose();
         (reserveBytes, viewAgeSeconds) = (null, null);
+        (pressure, stalls) = (null, null);
     }
 
     private IEnumerable<Measurement<long>> ObserveDisk(Func<(long Free, long Size), long> read) =>

@@ -116,6 +116,7 @@ internal sealed class PumpGroup : IDisposable
             Time = replica.Time,
             Metrics = metrics,
             Logger = NullLogger<ReplicaPump>.Instance,
+            Load = replica.Load,
             PreferredLeaders = preferredLeaders,
             Suspicions = hasSuspicions ? replica.Suspicions : null,
             LogBudget = logBudgets?.Invoke(replica) ?? new(long.MaxValue),
@@ -297,6 +298,9 @@ internal sealed class Replica(ReplicaAddress address, MemoryDisk disk)
     public FakeTimeProvider Time { get; } = new();
 
     public Suspicion.SetSuspicions Suspicions { get; } = new();
+
+    /// <summary>For the next pump.</summary>
+    public SiloLoad? Load { get; set; }
 
     public MemoryReplicaStore Store { get; set; } = null!;
 

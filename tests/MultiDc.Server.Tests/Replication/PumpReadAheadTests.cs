@@ -90,11 +90,14 @@ public sealed class PumpReadAheadTests
         new(new(new(1), new(index)), EntryKind.Command, KeyValueCommandCodec.Encode(Put(new(1), index, key, "v")));
 
     /// <summary>Notes the keys that are read ahead.</summary>
-    private sealed class ColdStorage(IReplicaStorage inner) : IReplicaStorage, IReplicaState
+    internal sealed class ColdStorage(IReplicaStorage inner) : IReplicaStorage, IReplicaState
     {
         public List<string> Asked { get; } = [];
 
         public Task Reading { get; set; } = Task.CompletedTask;
+
+        /// <summary>Reads of rows wait for this, and then find nothing.</summary>
+        public TaskCompletionSource<ReadOnlyMemory<byte>?>? Row { get; set; }
 
         public bool ReadsFromDisk { get; set; }
 
@@ -130,7 +133,7 @@ public sealed class PumpReadAheadTests
         public ValueTask FlushAsync(CancellationToken cancellationToken = default) => inner.State.FlushAsync(cancellationToken);
 
         public ValueTask<ReadOnlyMemory<byte>?> GetAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) =>
-            inner.State.GetAsync(key, cancellationToken);
+            Row is { } row ? new(row.Task) : inner.State.GetAsync(key, cancellationToken);
 
         public IReplicaStateView OpenView() => inner.State.OpenView();
 

@@ -83,6 +83,22 @@ public sealed class PumpSchedulerTests
     }
 
     [Fact]
+    public async Task Outboxes_run_while_all_threads_wait_for_the_store()
+    {
+        var (time, ticks) = (new FakeTimeProvider(), new ManualTicks());
+        using var scheduler = new PumpScheduler(1, time: time, ticks: ticks);
+        using var open = new ManualResetEventSlim();
+        var stuck = OnPump(scheduler.NextQueue(), () => open.Wait(Guard));
+        SpinWait.SpinUntil(() => scheduler.Waiting == 0);
+        var sent = OnPump(scheduler, () => !stuck.IsCompleted);
+        time.Advance(TimeSpan.FromMilliseconds(50));
+        ticks.Tick!();
+        Assert.True(await sent);
+        open.Set();
+        await stuck;
+    }
+
+    [Fact]
     public async Task The_shards_of_a_thread_that_is_stuck_are_served_though_the_other_thread_always_has_work_of_its_own()
     {
         var time = new FakeTimeProvider();

@@ -171,7 +171,7 @@ public sealed class DiskReadTests : IDisposable
         await storage.State.FlushAsync();
 
         // The cache always keeps the filters and indexes of the first level.
-        store.Database.CompactState();
+        store.Database.RewriteState(null, null);
         return folder;
     }
 

@@ -1,0 +1,118 @@
+using MultiDc.Storage;
+
+namespace MultiDc.Server.Pump;
+
+/// <summary>
+/// Knows whether the silo's store is busy, and admits writes at the rate that the store can take. Any thread may use it.
+/// </summary>
+/// <param name="measure">Asks the store.</param>
+/// <param name="time">The clock.</param>
+internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
+{
+    /// <summary>Many writes count for this long, because they leave work for the disk. So does a delay.</summary>
+    public static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
+
+    private const int BusyBytesPerSecond = 1024 * 1024;
+    private const int BusyBurstBytes = 2 * BusyBytesPerSecond;
+    private const int SmallWriteBytes = 1024;
+    private const int VitalWriteBytes = 64 * 1024;
+    private const double MostBytesPerSecond = 64 * 1024 * 1024;
+    private const double LeastBytesPerSecond = 256 * 1024;
+
+    private static readonly TimeSpan MeasureEvery = TimeSpan.FromMilliseconds(50);
+
+    private readonly Lock gate = new();
+    private readonly long startedAt = time.GetTimestamp();
+    private readonly LeakyBucket written = new();
+    private readonly LeakyBucket admitted = new();
+    private readonly LeakyBucket small = new();
+    private volatile StoreLoad measured = StoreLoad.None;
+    private long measureAtTicks;
+    private long busyUntilTicks;
+    private long delayedUntilTicks;
+
+    /// <summary>True if a slow sync is no sign of a broken disk.</summary>
+    public bool IsBusy => Now.Ticks < Volatile.Read(ref busyUntilTicks) || Store is { IsMerging: true } or { Pressure: > 0 };
+
+    /// <summary>True if the store is busy, and pumps were delayed lately. Other silos get the same writes, and may be late too.</summary>
+    public bool IsStrained => Now.Ticks < Volatile.Read(ref delayedUntilTicks) && IsBusy;
+
+    /// <summary>How long the answer to a chunk of a snapshot waits. It stays far below the sender's time limit.</summary>
+    public TimeSpan ChunkDelay => TimeSpan.FromSeconds(Math.Pow(Store.Pressure, 2));
+
+    private TimeSpan Now => time.GetElapsedTime(startedAt);
+
+    // One thread asks the store. The others do not wait for it.
+    private StoreLoad Store
+    {
+        get
+        {
+            var due = Volatile.Read(ref measureAtTicks);
+            if (Now.Ticks >= due && Interlocked.CompareExchange(ref measureAtTicks, long.MaxValue, due) == due)
+            {
+                try
+                {
+                    measured = measure();
+                }
+                finally
+                {
+                    Volatile.Write(ref measureAtTicks, (Now + MeasureEvery).Ticks);
+                }
+            }
+
+            return measured;
+        }
+    }
+
+    /// <summary>A replica gives the store entries, or rows of a snapshot.</summary>
+    public void NoteWritten(long bytes)
+    {
+        lock (gate)
+        {
+            written.Leak(BusyBytesPerSecond, Now);
+            written.Bytes = Math.Min(written.Bytes + bytes, BusyBurstBytes);
+            if (written.Bytes >= BusyBurstBytes)
+            {
+                Volatile.Write(ref busyUntilTicks, (Now + Memory).Ticks);
+            }
+        }
+    }
+
+    /// <summary>A round or a write of a pump has taken longer than a tick.</summary>
+    public void NoteDelay() => Volatile.Write(ref delayedUntilTicks, (Now + Memory).Ticks);
+
+    /// <summary>False if a leader must refuse this write. Each eighth of the pressure halves the rate.</summary>
+    public bool AdmitsWrite(long bytes, bool hasPriority)
+    {
+        var pressure = Store.Pressure;
+        return pressure == 0
+            || (hasPriority && bytes <= VitalWriteBytes)
+            || (bytes <= SmallWriteBytes && TryAdd(small, bytes, LeastBytesPerSecond))
+            || TryAdd(admitted, bytes, MostBytesPerSecond * Math.Pow(LeastBytesPerSecond / MostBytesPerSecond, pressure));
+    }
+
+    /// <summary>False if a follower must drop these entries. That is the last resort, because its leader sends them again.</summary>
+    public bool AdmitsEntries(long bytes) => Store.Pressure < 1 || AdmitsWrite(bytes, hasPriority: false);
+
+    // A write of any size gets its turn. The bucket holds a quarter of a second, because refused writers come back after nearly as long.
+    private bool TryAdd(LeakyBucket bucket, long bytes, double bytesPerSecond)
+    {
+        lock (gate)
+        {
+            bucket.Leak(bytesPerSecond, Now);
+            var hasRoom = bucket.Bytes < bytesPerSecond / 4;
+            bucket.Bytes += hasRoom ? bytes : 0;
+            return hasRoom;
+        }
+    }
+
+    private sealed class LeakyBucket
+    {
+        private TimeSpan leakedAt;
+
+        public double Bytes { get; set; }
+
+        public void Leak(double bytesPerSecond, TimeSpan now) =>
+            (Bytes, leakedAt) = (Math.Max(0, Bytes - (bytesPerSecond * (now - leakedAt).TotalSeconds)), now);
+    }
+}
