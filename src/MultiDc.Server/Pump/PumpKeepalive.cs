@@ -53,7 +53,7 @@ internal sealed class PumpKeepalive(ReplicaPumpSetup setup, SiloLoad load, RaftN
     {
         Volatile.Write(ref writeTicks, 0);
         write = begun;
-        load.NoteWritten(entries.Sum(static entry => (long)entry.SizeBytes));
+        load.NoteWritten(entries.Sum(SiloLoad.WeighBytes));
     }
 
     public void NoteSent(IReadOnlyList<RaftMessage> messages)

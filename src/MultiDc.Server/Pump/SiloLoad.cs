@@ -14,6 +14,7 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
 
     private const int BusyBytesPerSecond = 1024 * 1024;
     private const int BusyBurstBytes = 2 * BusyBytesPerSecond;
+    private const int BulkEntryBytes = 16 * 1024;
     private const int SmallWriteBytes = 1024;
     private const int VitalWriteBytes = 64 * 1024;
     private const double MostBytesPerSecond = 64 * 1024 * 1024;
@@ -63,6 +64,9 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
             return measured;
         }
     }
+
+    /// <summary>Large entries count eightfold. A silo that is cold or short of processors takes few bytes even at full load.</summary>
+    public static long WeighBytes(LogEntry entry) => entry.SizeBytes * (entry.SizeBytes >= BulkEntryBytes ? 8L : 1L);
 
     /// <summary>A replica gives the store entries, or rows of a snapshot.</summary>
     public void NoteWritten(long bytes)

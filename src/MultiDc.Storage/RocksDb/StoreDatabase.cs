@@ -175,7 +175,8 @@ internal sealed partial class StoreDatabase
     public void Change(Family family, string option, string value)
     {
         using var lease = gate.Enter();
-        Native.Instance.rocksdb_set_options_cf(database.Handle, family.Handle.Handle, 1, new[] { option }, new[] { value });
+        string[] names = [option], values = [value];
+        Native.Instance.rocksdb_set_options_cf(database.Handle, family.Handle.Handle, 1, names, values);
     }
 
     /// <summary>Reads one of RocksDB's properties.</summary>

@@ -92,6 +92,18 @@ public sealed class PumpBusyTests : IDisposable
     }
 
     [Fact]
+    public void The_first_batches_of_a_load_make_all_silos_busy_and_a_slow_sync_strains_one()
+    {
+        Start();
+        Assert.All(Enumerable.Range(0, 8), _ => Assert.IsType<Applied>(group.Settled(Put(33_000)).Result));
+        using var hold = leader.Disk.HoldFlushes();
+        _ = Put();
+        group.Run();
+        group.Tick(2);
+        Assert.All(group.Replicas, replica => Assert.Equal((true, replica == leader), (replica.Load!.IsBusy, replica.Load.IsStrained)));
+    }
+
+    [Fact]
     public void Keepalives_confirm_no_read()
     {
         Start();
