@@ -171,6 +171,8 @@ internal static class StoreDatabaseOptions
         .SetMaxWriteBufferNumber(WritePressure.StopAtMemtables)
         .SetLevel0SlowdownWritesTrigger(WritePressure.DelayAtFiles)
         .SetLevel0StopWritesTrigger(WritePressure.StopAtFiles)
+        // A merge needs this much free space beside its input.
+        .SetMaxCompactionBytes(512 * 1024 * 1024)
         .SetCompression(Compression.Lz4)
         .SetLevelCompactionDynamicLevelBytes(true)
         .SetBlockBasedTableFactory(tables);
