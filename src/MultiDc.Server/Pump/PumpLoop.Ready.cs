@@ -74,12 +74,13 @@ internal sealed partial class PumpLoop
         while (true)
         {
             var results = await stateMachine.ApplyAsync(entries, options.MaxRowsPerApply);
-            Answer(entries, results);
             if (results.Length == entries.Count)
             {
+                Answer(entries, results);
                 return;
             }
 
+            Answer([.. entries.Take(results.Length)], results);
             entries = [.. entries.Skip(results.Length)];
             await Task.Yield();
         }
@@ -95,7 +96,7 @@ internal sealed partial class PumpLoop
 
     private void Answer(IReadOnlyList<LogEntry> entries, ApplyResult[] results)
     {
-        setup.History.Add(stateMachine.Changes, entries[results.Length - 1].Index);
+        setup.History.Add(stateMachine.Changes, entries[^1].Index);
         stateMachine.ForgetChanges();
         for (var i = 0; i < results.Length; i++)
         {
