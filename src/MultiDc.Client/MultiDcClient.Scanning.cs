@@ -48,7 +48,7 @@ internal sealed partial class MultiDcClient
 
     public async Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
     {
-        var request = RequestForKeys(keys);
+        var request = RequestForKeys(keys) with { CountsOnly = true };
         var patience = WaitTime.Require(timeout ?? options.DefaultTimeout, nameof(timeout));
         var descriptor = await FindForScanAsync(keyspace, patience, cancellationToken).ConfigureAwait(false);
         try
@@ -77,13 +77,7 @@ internal sealed partial class MultiDcClient
             new ParallelOptions { MaxDegreeOfParallelism = ShardsAtOnce, CancellationToken = cancellationToken },
             async (number, stop) =>
             {
-                var ofShard = 0L;
-                var scan = ScanOf(descriptor, number, request, () => patience, stop);
-                while (await scan.MoveNextAsync(AllEntries, stop).ConfigureAwait(false))
-                {
-                    ofShard++;
-                }
-
+                var ofShard = await ScanOf(descriptor, number, request, () => patience, stop).CountAsync(stop).ConfigureAwait(false);
                 Interlocked.Add(ref count, ofShard);
             }).ConfigureAwait(false);
         return count;
@@ -99,6 +93,14 @@ internal sealed partial class MultiDcClient
     internal IAsyncEnumerable<KeyValueEntry> ScanKeysAsync(
         string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken) =>
         ScanRangeAsync(keyspace, RequestForKeys(keys), timeout, cancellationToken);
+
+    /// <summary>The keys of each shard. All are in one group if the keyspace is not known.</summary>
+    internal async Task<IEnumerable<IEnumerable<ReadOnlyMemory<byte>>>> GroupByShardAsync(
+        string keyspace, IEnumerable<ReadOnlyMemory<byte>> keys, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        var (descriptor, _) = await ring.FindAsync(keyspace, timeout ?? options.DefaultTimeout, cancellationToken).ConfigureAwait(false);
+        return keys.GroupBy(key => descriptor?.ShardOf(key.Span).Number);
+    }
 
     private async Task<KeyspaceDescriptor> FindForScanAsync(string keyspace, TimeSpan patience, CancellationToken cancellationToken)
     {

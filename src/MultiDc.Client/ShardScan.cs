@@ -7,7 +7,13 @@ namespace MultiDc.Client;
 /// <param name="readPage">Reads a page.</param>
 internal sealed class ShardScan(ScanRequest first, Func<ScanRequest, Task<ScanReply>> readPage)
 {
+    // A scan without a limit that has come this far asks for full pages, and for each while its caller still reads the one before.
+    private const int PagesUntilLong = 4;
+    private const int LongPageEntries = 1000;
+
     private ScanReply? page;
+    private Task<ScanReply>? ahead;
+    private long pages;
     private int position;
 
     public bool HasCurrent => page is not null && position < page.Entries.Count;
@@ -31,14 +37,37 @@ internal sealed class ShardScan(ScanRequest first, Func<ScanRequest, Task<ScanRe
         position++;
         if (page is null || (position >= page.Entries.Count && page.HasMore))
         {
-            var next = page is null ? first : first.Backwards ? first with { Before = page.Entries[^1].Key }
-                : first with { After = page.Entries[^1].Key };
-            next = next with { MaxEntries = (int)Math.Clamp(wanted, 1, first.MaxEntries) };
-            page = Within(await readPage(next).ConfigureAwait(false), first.Before);
+            page = await (ahead ?? ReadNextAsync((int)Math.Clamp(wanted, 1, first.MaxEntries))).ConfigureAwait(false);
             position = 0;
+            ahead = ++pages >= PagesUntilLong && page.HasMore && wanted > int.MaxValue ? ReadNextAsync(LongPageEntries) : null;
+
+            // The caller may stop before it needs that page.
+            _ = ahead?.ContinueWith(
+                static failed => failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         }
 
         return HasCurrent;
+    }
+
+    /// <summary>Counts the entries instead of returning them.</summary>
+    public async Task<long> CountAsync(CancellationToken cancellationToken)
+    {
+        var count = 0L;
+        do
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            page = await ReadNextAsync(first.MaxEntries).ConfigureAwait(false);
+            count += page.KeysLeftOut + page.Entries.Count;
+        }
+        while (page is { HasMore: true, Entries.Count: > 0 });
+        return count;
+    }
+
+    private async Task<ScanReply> ReadNextAsync(int maxEntries)
+    {
+        var next = page is null ? first : first.Backwards ? first with { Before = page.Entries[^1].Key }
+            : first with { After = page.Entries[^1].Key };
+        return Within(await readPage(next with { MaxEntries = maxEntries }).ConfigureAwait(false), first.Before);
     }
 
     // Silos of release 0.1.0 do not know where to stop.

@@ -168,8 +168,8 @@ public interface IReplicaStorage : IAsyncDisposable
 
     /// <summary>
     /// True if all other methods can be called while <see cref="WriteAsync"/> writes entries without a snapshot. Only a second
-    /// <see cref="WriteAsync"/> must wait. So a leader can send heartbeats, however slow the store is. Default: the same as
-    /// <see cref="CanBeReadAnywhere"/>.
+    /// <see cref="WriteAsync"/> must wait. So a leader can send heartbeats, however slow the store is. Such a store also gets several
+    /// calls of <see cref="IReplicaState.GetAsync"/> at once, beside other calls. Default: the same as <see cref="CanBeReadAnywhere"/>.
     /// </summary>
     bool CanGoOnWhileWriting => CanBeReadAnywhere;
 
@@ -236,6 +236,13 @@ public interface IReplicaStateView : IDisposable
     /// </summary>
     IAsyncEnumerable<StateRow> ScanAsync(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// The rows of <see cref="ScanAsync"/>, for a caller that reads very many once. They should not push others out of the store's cache.
+    /// </summary>
+    IAsyncEnumerable<StateRow> ScanUncachedAsync(
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, CancellationToken cancellationToken = default) =>
+        ScanAsync(from, to, cancellationToken);
 
     /// <summary>
     /// The rows of <see cref="ScanAsync"/>, the last one first. Default: reads all of them, and keeps them in memory meanwhile.

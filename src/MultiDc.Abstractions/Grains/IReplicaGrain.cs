@@ -253,6 +253,10 @@ public sealed record ScanRequest(
     /// <inheritdoc cref="WriteRequest.HasPriority"/>
     [Id(10)]
     internal bool HasPriority { get; init; }
+
+    /// <summary>True if the reply may have <see cref="ScanReply.KeysLeftOut"/>. Silos up to release 0.3.0 return all keys.</summary>
+    [Id(11)]
+    internal bool CountsOnly { get; init; }
 }
 
 /// <summary>A page of a scan, or why there is none.</summary>
@@ -272,6 +276,10 @@ public sealed record ScanReply(
     /// <summary>For a <see cref="CutStep"/>: no key has changed after this revision. Null if an intent may change one.</summary>
     [Id(5)]
     internal Revision? UnchangedSince { get; init; }
+
+    /// <summary>How many keys the page has before its entries. If more follow, the entries have at least its last key.</summary>
+    [Id(6)]
+    internal long KeysLeftOut { get; init; }
 }
 
 /// <summary>The status of a replica.</summary>

@@ -17,6 +17,7 @@ internal sealed partial class PumpLoop
         {
             await stateMachine.LoadAsync();
             setup.History.BeginAt(storage.State.Applied);
+            await Size.OpenAsync();
             ExpectTicks();
             compaction.Report();
             stop = await RunRoundsAsync();
@@ -116,6 +117,7 @@ internal sealed partial class PumpLoop
         backlog.GiveBackBudget();
         backlogReads.GiveBackWindow();
         Memory.Dispose();
+        await Size.CloseAsync(stop);
         await storage.DisposeAsync();
     }
 }

@@ -46,6 +46,7 @@ internal sealed partial class PumpLoop
             await stateMachine.LoadAsync();
             proposals.ForgetUpTo(installed.LastIncluded.Index);
             setup.History.BeginAt(storage.State.Applied);
+            Size.Reset(Arrivals.Size);
             PumpLog.SnapshotInstalled(setup.Logger, setup.Sender.Address, installed.LastIncluded);
         }
 
@@ -98,6 +99,7 @@ internal sealed partial class PumpLoop
     {
         setup.History.Add(stateMachine.Changes, entries[^1].Index);
         stateMachine.ForgetChanges();
+        Size.NoteApplied(entries[^1].Id);
         for (var i = 0; i < results.Length; i++)
         {
             proposals.Settle(entries[i], results[i]);

@@ -56,7 +56,7 @@ internal sealed partial class PumpLoop
         // A follower may take minutes to install a large snapshot. On disk, the log can wait for that.
         var patience = (setup.KeepsBacklog ? 10 : 1) * options.SnapshotChunkAttempts * options.SnapshotChunkTimeout;
         var refills = new Refills(setup.Time, patience, options.FinishSnapshots);
-        Size = new(storage.State, stateMachine, turns);
+        Size = new(setup, stateMachine, turns, stopping.Token);
         backlog = new(setup, Node, refills, Size, inbox.WakeAgain);
         backlogReads = new(setup, Node, backlog, turns, background, stopping.Token);
         refillStreams = new(setup, Node, refills, turns, background, stopping.Token);
@@ -69,7 +69,7 @@ internal sealed partial class PumpLoop
         suspicion = new(setup, Node);
         KeyLeases = new(setup, Node, stateMachine, inbox, turns, background, stopping.Token);
         Pause = new(setup.Time);
-        Clock = new(setup.Time, Node, stateMachine, inbox, turns);
+        Clock = new(setup.Time, Node, stateMachine, inbox, turns, new(setup, stateMachine, background, inbox.WakeAgain, stopping.Token));
         Lease = new(Node, storage, readClock, usesLeases && storage.CanBeReadAnywhere);
         stamp = new(setup.Stamps, setup.Sender.OpeningId, storage);
         Probes = new(setup, Node, turns);
@@ -173,6 +173,7 @@ internal sealed partial class PumpLoop
             placement.Follow();
             KeyLeases.Keep(mayExpire: !Pause.IsOn);
             Clock.Keep(mayExpire: !Pause.IsOn);
+            Size.Keep();
             if (!Open.IsEmpty && Node.Role == RaftRole.Leader)
             {
                 // A silent group would not notice the loss of its leader, and its keys would stay held.

@@ -53,6 +53,12 @@ internal sealed record ReplicaPumpSetup
     /// <summary>The recent changes of the state, for watches.</summary>
     public ChangeHistory History { get; init; } = new();
 
+    /// <summary>Null: the replica neither saves nor counts its size, and has no quota.</summary>
+    public SizeSetup? Sizes { get; init; }
+
+    /// <summary>Null: expired keys are neither paced nor read ahead.</summary>
+    public ExpiryBudget? Expiry { get; init; }
+
     /// <summary>
     /// Where leaders should be, best first, asked again at each tick. Null: as <see cref="ReplicaPumpOptions.PreferredLeaders"/> says.
     /// </summary>

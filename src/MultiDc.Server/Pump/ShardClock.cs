@@ -11,7 +11,8 @@ namespace MultiDc.Server.Pump;
 /// <remarks>
 /// A replica that restarts has lost the time since the last reading. So the leader logs one now and then while keys have deadlines.
 /// </remarks>
-internal sealed class ShardClock(TimeProvider time, RaftNode node, KeyValueStateMachine stateMachine, ReplicaInbox inbox, PumpTurns turns)
+internal sealed class ShardClock(
+    TimeProvider time, RaftNode node, KeyValueStateMachine stateMachine, ReplicaInbox inbox, PumpTurns turns, ExpiryReadAhead readAhead)
     : IDisposable
 {
     // The next reading is logged after a twentieth of the time until the first deadline, within these bounds. Each wakes a silent group.
@@ -73,10 +74,20 @@ internal sealed class ShardClock(TimeProvider time, RaftNode node, KeyValueState
         Follow();
         if (Due is not { } due)
         {
+            readAhead.Forget();
             return;
         }
 
         var now = Read();
+        if (stateMachine.FirstDeadline is { } first && first <= now)
+        {
+            mayExpire &= readAhead.Prepare(first, now, leads: node.Role == RaftRole.Leader);
+        }
+        else
+        {
+            readAhead.Forget();
+        }
+
         var isProposed = proposed.Term == node.Term && proposed.Index > node.Applied;
         if (node.Role == RaftRole.Leader && now >= due && !isProposed && mayExpire
             && Propose(KeyValueCommandCodec.Encode(new ExpireKeysCommand(now))) is { Accepted: true } accepted)
@@ -95,7 +106,11 @@ internal sealed class ShardClock(TimeProvider time, RaftNode node, KeyValueState
         }
     }
 
-    public void Dispose() => timer?.Dispose();
+    public void Dispose()
+    {
+        timer?.Dispose();
+        readAhead.Forget();
+    }
 
     /// <summary>The present reading, in milliseconds.</summary>
     public ulong Read()

@@ -1,4 +1,5 @@
 using MultiDc.Server.Basics;
+using MultiDc.Server.StateMachine;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Pump;
@@ -24,6 +25,9 @@ internal sealed class SnapshotArrivals(ReplicaPumpSetup setup, RaftNode node, Re
 
     /// <summary>How much has arrived of the snapshot that is on its way. Null: none is. Any thread may ask.</summary>
     public ArrivedPart? Arrived => arrived;
+
+    /// <inheritdoc cref="SnapshotReceiver.Size"/>
+    public ShardSize Size => receiver.Size;
 
     /// <summary>
     /// Only a witness gets a snapshot without a state. The configuration in the snapshot may lack a new witness, because the entry that

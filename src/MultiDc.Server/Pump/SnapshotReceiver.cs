@@ -1,4 +1,5 @@
 using MultiDc.Server.Basics;
+using MultiDc.Server.StateMachine;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Pump;
@@ -19,6 +20,9 @@ internal sealed class SnapshotReceiver(IReplicaState state)
 
     /// <summary>The snapshot that is being put together. Null if there is none.</summary>
     public SnapshotRequest? UnderWay => underWay;
+
+    /// <summary>The keys and values that have arrived of the latest snapshot.</summary>
+    public ShardSize Size { get; private set; }
 
     /// <summary>True if a snapshot is the current one, or the last that was complete.</summary>
     public bool Knows(SnapshotRequest of) => of == underWay || of == completed;
@@ -54,6 +58,7 @@ internal sealed class SnapshotReceiver(IReplicaState state)
 
         await staged!.AddAsync([.. chunk.Rows.Select(static row => row.ToStateRow())]);
         nextNumber++;
+        Size = chunk.Rows.Aggregate(chunk.Number == 0 ? default : Size, static (sum, row) => sum + StateRows.SizeOf(row.ToStateRow()));
         Bytes += chunk.Rows.Sum(static row => (long)row.Key.Length + row.Value.Length);
         if (!chunk.IsLast)
         {

@@ -14,5 +14,9 @@ internal sealed record PumpResources(
 {
     public QuickestStores Quickest { get; } = new();
 
+    public CountLanes Counts { get; } = new();
+
+    public ExpiryBudget Expiry { get; } = new();
+
     public TransactionBudget Transactions { get; } = new();
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Options;
+using MultiDc.Ring;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
@@ -13,6 +14,8 @@ internal sealed class ReplicaPumpFactory(
     IOptions<MultiDcOptions> options, RingView policies, ReplicaRecords records, RollbackDetector judge, PumpResources shared,
     IDatacenterLinks links, SiloAuthenticator gate, TimeProvider time, ReplicaMetrics metrics, ILogger<ReplicaPump> logger)
 {
+    private Task<RingSnapshot?>? storedRing;
+
     /// <summary>Starts the pump of an opening that may take part in its group.</summary>
     /// <param name="self">The replica.</param>
     /// <param name="opened">Its opening.</param>
@@ -82,6 +85,8 @@ internal sealed class ReplicaPumpFactory(
             Suspicions = shared.Suspicions,
             Load = shared.Load,
             Stamps = shared.Stamps,
+            Sizes = SizesOf(address),
+            Expiry = shared.Expiry,
             Probes = shared.Probes,
             Journal = Names.IsAcceptor(address.Shard.Keyspace) ? null : shared.Journal,
             ListensTo = frame => judge.ListensTo(frame.Sender, frame.StoreId, frame.Epoch, frame.OpeningId),
@@ -119,6 +124,26 @@ internal sealed class ReplicaPumpFactory(
             TaskContinuationOptions.None,
             TaskScheduler.Default);
         return pump;
+    }
+
+    // A replica can lead before its silo has heard of the ring. Until then, the ring in the store has the quota.
+    private SizeSetup SizesOf(ReplicaAddress address)
+    {
+        var (group, storedQuota) = (address.Shard.Keyspace, default(long?));
+        return new(
+            shared.Counts, LoadAsync, size => records.SetSizeAsync(address, size),
+            () => policies.Ring.Version == default ? storedQuota : policies.MaxShardBytesOf(group));
+
+        async ValueTask<ReadOnlyMemory<byte>?> LoadAsync()
+        {
+            if (policies.Ring.Version == default && !Names.IsSystemKeyspace(group)
+                && await (storedRing ??= policies.GetStoredAsync().AsTask()) is { } ring && ring.TryGetGroup(group, out var keyspace))
+            {
+                storedQuota = keyspace.MaxShardBytes;
+            }
+
+            return await records.GetSizeAsync(address);
+        }
     }
 
     private static LeaseOptions LeaseOptions(MultiDcOptions options) => new()

@@ -224,6 +224,12 @@ internal sealed class ReplicaRecords(IReplicaStore store)
     public async ValueTask<RingVersion> GetRestingAsync(ReplicaAddress replica) =>
         new(await store.GetRecordAsync(RestingKey(replica)) is { } bytes ? BinaryPrimitives.ReadUInt64LittleEndian(bytes.Span) : 0);
 
+    /// <summary>Records how much the replica holds. Each call replaces the record.</summary>
+    public ValueTask SetSizeAsync(ReplicaAddress replica, ReadOnlyMemory<byte> size) => store.PutRecordAsync($"size/{replica}", size);
+
+    /// <summary>The last record that was given to <see cref="SetSizeAsync"/>. Null if there was none.</summary>
+    public ValueTask<ReadOnlyMemory<byte>?> GetSizeAsync(ReplicaAddress replica) => store.GetRecordAsync($"size/{replica}");
+
     /// <summary>Records that a dropped replica is erased.</summary>
     public async ValueTask SetErasedAsync(ReplicaAddress replica) => await store.AddRecordAsync($"erased/{replica}", ReadOnlyMemory<byte>.Empty);
 

@@ -22,6 +22,8 @@ internal sealed class ClientRequests(
     // parts are small.
     private const int ReadsOfPart = 32;
 
+    private static readonly TimeSpan SizeRetryAfter = TimeSpan.FromMilliseconds(20);
+
     private ReplicaPump? Pump => activation.Running?.Pump;
 
     // These rejections are immediate. Measured, they would make the latencies look better than they are.
@@ -135,15 +137,21 @@ internal sealed class ClientRequests(
         return new([.. results]);
     }
 
-    public Task<ScanReply> ScanAsync(ScanRequest request)
+    public async Task<ScanReply> ScanAsync(ScanRequest request)
     {
         activation.Running?.Transactions.Reads.PauseOrResume(request.Cut);
-        return ReadAsync(
+        var pump = Pump;
+        var first = await ReadAsync(
             (held, state) => held.ScanAsync(state, request),
             static rejected => new ScanReply([], false, rejected),
             (held, page, left) => held.WaitIfPageIsHeldAsync(page, request, left),
             request.Timeout,
             request.HasPriority);
+
+        // Not on the grain's turns, which the shard's other requests need. A later opening may have an older state.
+        return request.CountsOnly && pump is not null && pump == Pump
+            ? await Task.Run(() => new KeyCounter(pump, time).CountOnAsync(request, first))
+            : first;
     }
 
     public Task<ReadResult> ReadAsync(Grains.ReadRequest request) => DescribeOtherShard(request.Key.Span) is { } other
@@ -251,7 +259,7 @@ internal sealed class ClientRequests(
     private Rejected? RefusalOf(WriteOperation operation) =>
         (OperationLimits.DescribeProblem(operation) ?? policies.DescribeProblem(address.Shard.Keyspace, operation)) is { } problem
             ? new(RejectionReason.InvalidArgument, problem)
-        : DescribeOverQuota(operation) is { } full ? new(RejectionReason.QuotaExceeded, full)
+        : RefusalByQuota(operation) is { } full ? full
         : KeyExpiry.IsUsedBy(operation) && ReleaseGate.ShardClocks.Ask(policies.Ring).IsUnknown
             ? new(RejectionReason.NotReady, "this silo does not know yet whether all silos can keep a time to live")
         : null;
@@ -334,25 +342,26 @@ internal sealed class ClientRequests(
         ? new(RejectionReason.WrongShard, $"shard {address.Shard} has {range}")
         : null;
 
-    private string? DescribeOverQuota(WriteOperation operation)
+    private Rejected? RefusalByQuota(WriteOperation operation)
     {
-        if (policies.MaxShardBytesOf(address.Shard.Keyspace) is not { } max || Pump is not { Status.Role: RaftRole.Leader } leader || !MayGrow(operation))
+        if (Pump is not { Status: { Role: RaftRole.Leader, Term: var term }, Size.MaxBytes: { } max } leader || !MayGrow(operation))
         {
             return null;
         }
 
-        if (leader.Size.Bytes is not { } used)
+        if (leader.Size.FindUsedBytes(term, max) is not { } used)
         {
-            // Do not let clients wait until a new leader has counted.
-            _ = leader.Size.CountAsync();
-            return null;
+            return new(RejectionReason.Overloaded, $"shard {address.Shard} has a quota, and its new leader does not know its size yet")
+            {
+                RetryAfter = SizeRetryAfter,
+            };
         }
 
         // Each shard checks its own part.
         var own = operation is BatchOperation { SpansShards: true } batch
             ? batch with { Then = batch.Then.RemoveAll(step => !leader.Range.Contains(step.Key.Span)) }
             : operation;
-        return DescribeOverQuota(address.Shard, own, used, max);
+        return DescribeOverQuota(address.Shard, own, used, max) is { } full ? new(RejectionReason.QuotaExceeded, full) : null;
     }
 
     /// <summary>Why a shard that has this many bytes refuses the operation. Null if it does not.</summary>

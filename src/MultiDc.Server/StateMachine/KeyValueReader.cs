@@ -56,14 +56,14 @@ internal static class KeyValueReader
         && (request.After is not { } after || key.SequenceCompareTo(after.Span) > 0)
         && (request.Before is not { } before || key.SequenceCompareTo(before.Span) < 0);
 
-    private static ReadOnlyMemory<byte> EndOf(ScanRequest request)
+    public static ReadOnlyMemory<byte> EndOf(ScanRequest request)
     {
         var end = StateRows.AfterPrefix(request.Prefix.Span);
         return request.Before is { } before && StateRows.EntryKey(before.Span) is var row && row.Span.SequenceCompareTo(end.Span) < 0 ? row
             : end;
     }
 
-    private static ReadOnlyMemory<byte> FirstRow(ScanRequest request)
+    public static ReadOnlyMemory<byte> FirstRow(ScanRequest request)
     {
         var prefix = StateRows.EntryKey(request.Prefix.Span);
         if (request.After is not { } after)

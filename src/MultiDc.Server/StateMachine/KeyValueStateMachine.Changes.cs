@@ -10,8 +10,16 @@ internal sealed partial class KeyValueStateMachine
 
     private readonly record struct WrittenKey(ReadOnlyMemory<byte> Key, EntryHead? Before, EntryHead? After, ReadOnlyMemory<byte> Value);
 
-    /// <summary>The change of the total size of keys and values in bytes since the rows were last loaded.</summary>
-    public long SizeChange { get; private set; }
+    /// <summary>The change of the shard's size since the rows were last loaded.</summary>
+    public ShardSize SizeChange { get; private set; }
+
+    /// <summary>The entry after which <see cref="SizeChangeAtMark"/> is noted.</summary>
+    public LogIndex MarkedIndex { get; set; }
+
+    public ShardSize? SizeChangeAtMark { get; private set; }
+
+    /// <summary>True if the loaded rows had no key. Every write needs a session, and only a newer session removes one.</summary>
+    public bool WasNeverWritten { get; private set; }
 
     /// <summary>The number of times that the rows were loaded.</summary>
     public int Loads { get; private set; }
@@ -49,7 +57,7 @@ internal sealed partial class KeyValueStateMachine
     {
         foreach (var (key, before, after, value) in written)
         {
-            SizeChange += SizeOf(key, after) - SizeOf(key, before);
+            SizeChange += new ShardSize((after is null ? 0 : 1) - (before is null ? 0 : 1), SizeOf(key, after) - SizeOf(key, before));
             rows.FreedBytes += Math.Max(0, SizeOf(key, before) - SizeOf(key, after));
             if (before is not null || after is not null)
             {

@@ -32,6 +32,14 @@ internal sealed partial class KeyValueStateMachine
     /// </summary>
     public ulong? FirstDeadline { get; private set; }
 
+    /// <summary>How many entries have expired keys since the opening.</summary>
+    public int Expiries { get; private set; }
+
+    /// <summary>About how many keys have got a deadline since the opening.</summary>
+    public long DeadlinesSet { get; private set; }
+
+    public ExpiringHeads Expiring { get; } = new();
+
     private static ulong DeadlineAfter(ulong clock, ulong length)
     {
         // The clock was rounded down, so the key gets one more millisecond.
@@ -76,6 +84,7 @@ internal sealed partial class KeyValueStateMachine
 
         changes[StateRows.BoundKey(lease, key.Span)] = StateRows.Bound;
         FirstDeadline = Math.Min(FirstDeadline ?? deadline, deadline);
+        DeadlinesSet++;
         return true;
     }
 
@@ -94,6 +103,7 @@ internal sealed partial class KeyValueStateMachine
         }
 
         FirstDeadline = await FindDeadlineAsync(first);
+        Expiries++;
     }
 
     private async ValueTask<ulong?> FindDeadlineAsync(ulong from) =>

@@ -12,6 +12,8 @@ internal readonly record struct LeaseChange(LeaseId Lease, LeaseRecord? Record);
 /// <summary>Grants, renews and ends leases, with the keys bound to them. It reads no clock.</summary>
 internal sealed partial class KeyValueStateMachine
 {
+    private const long MaxBytesReadAhead = 4 * 1024 * 1024;
+
     private readonly List<LeaseChange> leaseChanges = [];
     private readonly Dictionary<string, int> leasesOfOwner = new(StringComparer.Ordinal);
     private bool leasesLoaded;
@@ -124,12 +126,21 @@ internal sealed partial class KeyValueStateMachine
 
     private async ValueTask DeleteBoundKeysAsync(ReadOnlyMemory<byte>[] bound)
     {
+        if (state.ReadsFromDisk)
+        {
+            // For a lease, and for a follower that is behind. The store's threads overtake the loop below.
+            var entries = bound.Select(static row => StateRows.EntryKey(StateRows.BoundKeyOfRow(row).Key.Span));
+            _ = state.ReadAheadAsync(entries.Where(entry => Expiring.Find(entry) is null), MaxBytesReadAhead);
+        }
+
         foreach (var row in bound)
         {
             var key = StateRows.BoundKeyOfRow(row).Key;
-            NoteWritten(key, await HeadAsync(StateRows.EntryKey(key.Span)), null, default);
+            var entry = StateRows.EntryKey(key.Span);
+            var known = changed.ContainsKey(entry) ? null : Expiring.Find(entry);
+            NoteWritten(key, known ?? await HeadAsync(entry), null, default);
             changed[row] = null;
-            changed[StateRows.EntryKey(key.Span)] = null;
+            changed[entry] = null;
         }
     }
 

@@ -38,7 +38,8 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
     /// <summary>Reads the sessions from the state, after it was opened or replaced by a snapshot.</summary>
     public async ValueTask LoadAsync()
     {
-        (SizeChange, Loads) = (0, Loads + 1);
+        (SizeChange, Loads) = (default, Loads + 1);
+        Expiring.Clear();
         var known = new List<(SessionId, SessionRecord)>();
         using var view = state.OpenView();
         isMarked = false;
@@ -54,6 +55,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         }
 
         sessions.Load(known);
+        WasNeverWritten = known.Count == 0;
         limitsMet.Clear();
         await LoadGuardsAsync(view);
         await LoadLeasesAsync(view);
@@ -79,6 +81,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
                 ? await ApplyAsync(entries[i].Id, KeyValueCommandCodec.Decode(entries[i].Payload))
                 : new(new Applied(new(entries[i].Index.Value)));
             TellChanges(new(entries[i].Index.Value));
+            SizeChangeAtMark = entries[i].Index == MarkedIndex ? SizeChange : SizeChangeAtMark;
             if (unchecked(RowsRead - rowsBefore) >= maxRows)
             {
                 Array.Resize(ref results, i + 1);
@@ -92,6 +95,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         }
 
         await state.ApplyAsync(rows, entries[results.Length - 1].Index);
+        Expiring.Forget(rows);
         rows.Changes.Clear();
         changed.Clear();
         return results;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using MultiDc.Storage;
 
 namespace MultiDc.Server.StateMachine;
 
@@ -86,6 +87,11 @@ internal static partial class StateRows
             hasLease ? new(BinaryPrimitives.ReadUInt64LittleEndian(row[EntryHeaderBytes..])) : default,
             row.Length - header);
     }
+
+    /// <summary>What a row adds to the size of its shard. Only entries add something.</summary>
+    public static ShardSize SizeOf(StateRow row) => row.Key.Span is [EntryPrefix, .. var key]
+        ? new(1, key.Length + row.Value.Length - EntryHeaderBytes - (row.Value.Span is [EntryVersionWithLease, ..] ? 8 : 0))
+        : default;
 
     public static ReadOnlyMemory<byte> SessionKey(SessionId session)
     {

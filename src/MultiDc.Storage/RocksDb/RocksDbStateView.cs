@@ -21,6 +21,7 @@ internal sealed class RocksDbStateView(
     // A client's page has 256 rows or 256 KiB, and its reader looks at one more row. So that row belongs to the same page here.
     private const int PageRows = 257;
     private const int PageBytes = 256 * 1024;
+    private const int UncachedPageRows = 2048;
 
     private readonly ReadOptions readOptions = new ReadOptions().SetSnapshot(snapshot);
     private bool disposed;
@@ -56,7 +57,11 @@ internal sealed class RocksDbStateView(
 
     public IAsyncEnumerable<StateRow> ScanAsync(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, CancellationToken cancellationToken = default) =>
-        ForwardsAsync(from, to, wanted: 0, cancellationToken);
+        ForwardsAsync(from, to, wanted: 0, fillsCache: true, cancellationToken);
+
+    public IAsyncEnumerable<StateRow> ScanUncachedAsync(
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, CancellationToken cancellationToken = default) =>
+        ForwardsAsync(from, to, wanted: 0, fillsCache: false, cancellationToken);
 
     public IAsyncEnumerable<StateRow> ScanBackwardsAsync(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, CancellationToken cancellationToken = default) =>
@@ -65,10 +70,12 @@ internal sealed class RocksDbStateView(
     public IAsyncEnumerable<StateRow> ScanFirstAsync(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, bool isBackwards, int maxRows,
         CancellationToken cancellationToken = default) =>
-        isBackwards ? BackwardsAsync(from, to, maxRows, cancellationToken) : ForwardsAsync(from, to, maxRows, cancellationToken);
+        isBackwards ? BackwardsAsync(from, to, maxRows, cancellationToken)
+            : ForwardsAsync(from, to, maxRows, fillsCache: true, cancellationToken);
 
     private async IAsyncEnumerable<StateRow> ForwardsAsync(
-        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, long wanted, [EnumeratorCancellation] CancellationToken cancellationToken)
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to, long wanted, bool fillsCache,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var next = StoreKeys.Row(slot.Number, generation, from.Span);
         var end = to is { } key ? StoreKeys.Row(slot.Number, generation, key.Span) : StoreKeys.AfterRows(slot.Number, generation);
@@ -76,7 +83,8 @@ internal sealed class RocksDbStateView(
         for (var more = true; more;)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            (var page, more) = await ReadPageAsync(next, end, isBackwards: false, wanted).ConfigureAwait(true);
+            var reading = fillsCache ? ReadPageAsync(next, end, isBackwards: false, wanted) : ReadUncachedAsync(next, end);
+            (var page, more) = await reading.ConfigureAwait(true);
             wanted -= page.Count;
             foreach (var row in page)
             {
@@ -197,7 +205,11 @@ internal sealed class RocksDbStateView(
         return page is ([], true) ? new(readers.ReadAsync(() => ReadPage(from, to, isBackwards, maxRows, isCachedOnly: false))) : new(page);
     }
 
-    private (List<StateRow> Rows, bool HasMore) ReadPage(byte[] from, byte[] to, bool isBackwards, int maxRows, bool isCachedOnly)
+    private ValueTask<(List<StateRow> Rows, bool HasMore)> ReadUncachedAsync(byte[] from, byte[] to) =>
+        new(readers.ReadAsync(() => ReadPage(from, to, isBackwards: false, UncachedPageRows, isCachedOnly: false, fillsCache: false)));
+
+    private (List<StateRow> Rows, bool HasMore) ReadPage(
+        byte[] from, byte[] to, bool isBackwards, int maxRows, bool isCachedOnly, bool fillsCache = true)
     {
         var page = new List<StateRow>();
         var bytes = 0;
@@ -221,7 +233,7 @@ internal sealed class RocksDbStateView(
                         hasMore = page.Count == maxRows || bytes > PageBytes;
                         bytes += row.Key.Length + row.Value.Length;
                         return !hasMore;
-                    });
+                    }, fillsCache);
                     hasMore |= !wasInReach;
                 }
             }

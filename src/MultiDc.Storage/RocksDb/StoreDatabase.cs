@@ -263,10 +263,11 @@ internal sealed partial class StoreDatabase
     /// it would have to read a file, or at which anything fails.
     /// </summary>
     public bool TryRead(
-        Family family, byte[] from, byte[] to, Snapshot at, bool isBackwards, bool isCachedOnly, Func<byte[], byte[], bool> row)
+        Family family, byte[] from, byte[] to, Snapshot at, bool isBackwards, bool isCachedOnly, Func<byte[], byte[], bool> row,
+        bool fillsCache = true)
     {
         using var lease = gate.Enter();
-        var options = (isCachedOnly ? CachedOnly(new()) : new()).SetSnapshot(at).SetIterateUpperBound(to);
+        var options = (isCachedOnly ? CachedOnly(new()) : new()).SetSnapshot(at).SetIterateUpperBound(to).SetFillCache(fillsCache);
         try
         {
             using var iterator = database.NewIterator(family.Handle, isBackwards ? options.SetIterateLowerBound(from) : options);

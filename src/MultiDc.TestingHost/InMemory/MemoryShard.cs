@@ -48,7 +48,7 @@ internal sealed class MemoryShard : IDisposable
     public ChangeHistory History { get; } = new();
 
     /// <summary>The bytes of all keys and values.</summary>
-    public long Bytes => Run(() => machine.SizeChange);
+    public long Bytes => Run(() => machine.SizeChange.Bytes);
 
     // It stands still during a call.
     private ulong ClockMilliseconds { get; set; }

@@ -1,5 +1,6 @@
 using System.Text;
 using MultiDc.Client;
+using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Testing.Cluster;
 
@@ -126,16 +127,42 @@ public sealed class KeyspaceTests(SharedCluster shared)
         await cluster.WaitAsync(
             "more is allowed", () => cluster.Client.PutAsync("bounded", "k3", "v", MultiDcTestCluster.Patience), static result => result is Applied, static result => result.ToString());
 
-        // A leader that was just elected lets writes through until it has counted.
         async Task RequireFullAsync(IMultiDcClient client, string key)
         {
             var refused = await cluster.WaitAsync(
                 "the shard is full",
                 () => client.PutAsync("bounded", key, "v", MultiDcTestCluster.Patience),
-                static result => result is Rejected,
+                static result => result is not Unknown,
                 static result => result.ToString());
             Assert.Equal(RejectionReason.QuotaExceeded, Assert.IsType<Rejected>(refused).Reason);
         }
+    }
+
+    [Fact]
+    public async Task Many_keys_are_counted_without_being_sent_and_are_deleted_in_batches()
+    {
+        var (client, patience, many) = (cluster.Client, MultiDcTestCluster.Patience, KeyInterval.OfPrefix("k"));
+        await cluster.CreateKeyspaceAsync(KeyspaceDescriptor.OfRanges("many", [Bytes("k3500")]));
+        string[] keys = [.. Enumerable.Range(0, 6000).Select(static i => $"k{i:0000}")];
+        await Task.WhenAll(keys.Chunk(100).Select(async some => Assert.IsType<AppliedBatch>(
+            await client.WriteAsync("many", BatchOperation.Of(null, some.Select(static key => Do.Put(key, "v"))), patience))));
+        var before = Assert.IsType<Applied>(await client.PutAsync("many", "z", "v", patience)).Revision;
+
+        var count = new ScanRequest(default, null, 10, patience) { KeysOnly = true, CountsOnly = true };
+        var replies = await cluster.WaitAsync(
+            "the leader answers",
+            () => Task.WhenAll(cluster.Options.Datacenters.Select(at => cluster.Replica(new(new("many", 0), new(at))).ScanAsync(count))),
+            static all => all.Any(static reply => reply.Rejection is null),
+            static all => $"{all[0]}");
+        Assert.Equal(3500, replies.Max(static reply => reply.KeysLeftOut));
+        Assert.Equal(6001, await client.CountAsync("many", KeyInterval.All, patience));
+        Assert.Equal(5800, await client.CountAsync("many", KeyInterval.Between("k0100", "k5900"), patience));
+        Assert.Equal(keys, await client.ScanRangeAsync("many", many, false, patience).Select(static one => one.KeyText()).ToArrayAsync());
+
+        Assert.Equal(new DeletedKeys(6000), await client.DeleteRangeAsync("many", many, patience));
+        var after = Assert.IsType<Applied>(await client.PutAsync("many", "z", "v", patience)).Revision;
+        Assert.InRange(after.Value - before.Value, 20UL, 1000UL);
+        Assert.Equal(1, await client.CountAsync("many", KeyInterval.All, patience));
     }
 
     [Fact]

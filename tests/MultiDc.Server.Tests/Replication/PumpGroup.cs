@@ -128,6 +128,8 @@ internal sealed class PumpGroup : IDisposable
                 ? asked.GetRemainingLeasesAsync()
                 : Task.FromException<System.Collections.Immutable.ImmutableArray<RemainingLease>>(new TimeoutException()),
             History = new(history, metrics: metrics),
+            Sizes = replica.Sizes,
+            Expiry = replica.Expiry,
         });
         replica.Pump.Start(replica.Scheduler, ticks);
     }
@@ -301,6 +303,10 @@ internal sealed class Replica(ReplicaAddress address, MemoryDisk disk)
 
     /// <summary>For the next pump.</summary>
     public SiloLoad? Load { get; set; }
+
+    public SizeSetup? Sizes { get; set; }
+
+    public ExpiryBudget? Expiry { get; set; } = new();
 
     public MemoryReplicaStore Store { get; set; } = null!;
 

@@ -5,7 +5,7 @@ using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Tests.Replication;
 
-/// <summary>How many bytes a shard holds: counted once, and right ever after.</summary>
+/// <summary>How many bytes a shard holds: known from the start or counted once, and right ever after.</summary>
 public sealed class PumpSizeTests
 {
     [Theory]
@@ -21,23 +21,24 @@ public sealed class PumpSizeTests
         var model = new Dictionary<string, string>();
         var sequence = 0UL;
         Write(40);
-        Assert.Null(leader.Pump!.Size.Bytes);
-        var first = leader.Pump.Size.CountAsync();
-
-        // What is applied while it counts is in the sum, and not twice.
-        Write(10);
-        group.Settled(first.ContinueWith(static _ => true, TaskScheduler.Default));
         Check(leader);
         Write(60);
         Check(leader);
 
-        // Another replica counts for itself, also one that opened its store again.
+        // A replica that has no record counts.
         var other = group.Followers[0];
+        other.Storage.State.FlushAsync().AsTask().Wait();
         PumpGroup.Stop(other);
+        other.Sizes = new(new(), static () => default, static _ => default, static () => null);
         group.Start(other);
         group.Tick(30);
         Assert.Null(other.Pump!.Size.Bytes);
-        group.Settled(other.Pump.Size.CountAsync().ContinueWith(static _ => true, TaskScheduler.Default));
+        var counting = other.Pump.Size.CountAsync();
+
+        // What is applied while it counts is in the sum, and not twice.
+        Write(10);
+        group.Tick(5);
+        group.Settled(counting.ContinueWith(static _ => true, TaskScheduler.Default));
         Check(other);
         Write(20);
         group.Tick(5);

@@ -17,6 +17,22 @@ public sealed class DiskReadTests : IDisposable
 
     public void Dispose() => folders.Dispose();
 
+    [Fact]
+    public async Task An_uncached_scan_finds_all_rows_and_leaves_none_in_the_cache()
+    {
+        await using var store = await RocksDbTestStore.OpenAsync(await FilledAsync(5000, 100));
+        await using var storage = await store.OpenReplicaAsync();
+
+        // A get brings the filter into the cache.
+        await storage.State.GetAsync(KeyOf(2400));
+        using var view = storage.State.OpenView();
+        Assert.Equal(5000, await view.ScanUncachedAsync(default, null).CountAsync());
+        Assert.False(IsInMemory(store, KeyOf(2500)));
+
+        Assert.Equal(5000, await view.ScanAsync(default, null).CountAsync());
+        Assert.True(IsInMemory(store, KeyOf(2500)));
+    }
+
     /// <summary>What RocksDB answers without reading a file must be true: the state machine builds on it.</summary>
     [Fact]
     public async Task Rows_of_many_files_are_right_and_no_caller_reads_a_file()
