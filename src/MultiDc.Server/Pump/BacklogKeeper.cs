@@ -60,9 +60,10 @@ internal sealed class BacklogKeeper
     {
         if (Needs is not null)
         {
-            var start = new LogIndex(Math.Max(Start, givenUp));
-            node.BacklogStart = start;
-            Needs.Follow(start);
+            Needs.Follow(new(Math.Max(Start, givenUp)));
+
+            // Earlier entries may go at any time. A follower that was probed there would then get a needless snapshot.
+            node.BacklogStart = Needs.After;
         }
     }
 
