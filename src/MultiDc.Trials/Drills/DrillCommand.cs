@@ -5,6 +5,7 @@ using MultiDc.Trials.Drills.Journey;
 using MultiDc.Trials.Drills.Overload;
 using MultiDc.Trials.Drills.Retrying;
 using MultiDc.Trials.Drills.Shop;
+using MultiDc.Trials.Drills.Soak;
 using MultiDc.Trials.Drills.Watching;
 
 namespace MultiDc.Trials.Drills;
@@ -27,6 +28,7 @@ internal static class DrillCommand
         command.Add(new StuckDrill().Create(surroundings, script));
         command.Add(new StormDrill().Create(surroundings, script));
         command.Add(new BankDrill().Create(surroundings, script));
+        command.Add(new SoakDrill().Create(surroundings, script));
         command.Add(JourneyDrill.Create(surroundings));
         return command;
     }

@@ -14,6 +14,7 @@ using MultiDc.Trials.Drills.Bank;
 using MultiDc.Trials.Drills.Journey;
 using MultiDc.Trials.Drills.Overload;
 using MultiDc.Trials.Drills.Retrying;
+using MultiDc.Trials.Drills.Soak;
 using MultiDc.Trials.Drills.Watching;
 
 namespace MultiDc.Trials.Drills;
@@ -56,6 +57,7 @@ internal static class DrillPartCommand
         [JourneyPart.Name] = static surroundings => new JourneyPart(surroundings),
         [StormPart.Name] = static surroundings => new StormPart(surroundings),
         [BankPart.Name] = static surroundings => new BankPart(surroundings),
+        [SoakPart.Name] = static surroundings => new SoakPart(surroundings),
     };
 
     public static Command Create()

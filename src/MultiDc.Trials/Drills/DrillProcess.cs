@@ -15,6 +15,7 @@ internal sealed class DrillProcess : IDisposable
     private readonly Process process;
     private readonly string name;
     private readonly Task<string> complaints;
+    private readonly SemaphoreSlim turn = new(1);
 
     private DrillProcess(Process process, string name)
     {
@@ -41,15 +42,29 @@ internal sealed class DrillProcess : IDisposable
         })!,
         name);
 
-    /// <summary>Gives an order and waits until it is done.</summary>
+    /// <summary>Gives an order and waits until it is done. Concurrent callers take turns.</summary>
     /// <param name="order">The order and its arguments, separated by spaces.</param>
     /// <param name="stop">Cancels the wait.</param>
     /// <returns>The result of the order.</returns>
     public async Task<string> OrderAsync(string order, CancellationToken stop)
     {
-        await process.StandardInput.WriteLineAsync(order.AsMemory(), stop);
-        await process.StandardInput.FlushAsync(stop);
-        var answer = await process.StandardOutput.ReadLineAsync(stop);
+        string? answer;
+        await turn.WaitAsync(stop);
+        try
+        {
+            await process.StandardInput.WriteLineAsync(order.AsMemory(), stop);
+            await process.StandardInput.FlushAsync(stop);
+            answer = await process.StandardOutput.ReadLineAsync(stop);
+        }
+        catch (IOException exception)
+        {
+            answer = exception.Message;
+        }
+        finally
+        {
+            turn.Release();
+        }
+
         return answer?.Split(Separator, 2) is [var done, var told] && done == order
             ? told
             : throw new DrillFailedException($"{name} did not carry out '{order}' but said '{answer}': {(process.HasExited ? (await complaints).Trim() : "")}");

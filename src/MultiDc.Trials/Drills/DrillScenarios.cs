@@ -77,7 +77,7 @@ internal static class DrillScenarios
                 await stage.KillDatacenterAsync(victim, led, length);
                 break;
             case DrillKind.Partition:
-                await stage.FaultAsync($"{victim} is cut off", victim, led, () => stage.DoAsync("cut", victim), length, () => stage.DoAsync("heal"));
+                await stage.CutOffAsync(victim, led, length);
                 break;
             case DrillKind.Oneway:
                 await stage.FaultAsync($"nothing gets out of {victim}", victim, led, () => stage.DoAsync("cut-oneway", victim), length, () => stage.DoAsync("heal"));
@@ -157,7 +157,7 @@ internal static class DrillScenarios
             // Do not wait until all replicas have recovered from the last cut.
             var view = await stage.ViewAsync(stage.System.Datacenters.First());
             var victim = view.Leading(stage.System.FullDatacenters);
-            await stage.FaultAsync($"{victim} is cut off", victim, view.LedBy(victim), () => stage.DoAsync("cut", victim), FlapLength, () => stage.DoAsync("heal"));
+            await stage.CutOffAsync(victim, view.LedBy(victim), FlapLength);
             await stage.WaitAsync(FlapLength);
         }
 

@@ -253,6 +253,10 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
         }
     }
 
+    /// <summary>Cuts a datacenter off in both directions, waits, and connects it again.</summary>
+    public Task CutOffAsync(string name, IReadOnlyList<int> led, TimeSpan length) =>
+        FaultAsync($"{name} is cut off", name, led, () => DoAsync("cut", name), length, () => DoAsync("heal"));
+
     /// <summary>Causes a fault, waits, and heals it.</summary>
     public async Task FaultAsync(
         string what, string datacenter, IReadOnlyList<int> shards, Func<Task> make, TimeSpan length, Func<Task> undo)

@@ -71,12 +71,25 @@ internal sealed class LocalSystem(string script)
     /// <summary>The configuration of a datacenter. Clients can use it too, because it lists all datacenters.</summary>
     public string ConfigurationOf(string datacenter) => Path.Combine(Folder, Silos[datacenter][0], "appsettings.json");
 
+    /// <summary>The id of a silo's latest process, which may have ended. 0 if there is none.</summary>
+    public int ProcessIdOf(string silo)
+    {
+        try
+        {
+            return int.TryParse(File.ReadAllText(Path.Combine(Folder, $"{silo}.pid")).Split(' ')[0], out var id) ? id : 0;
+        }
+        catch (FileNotFoundException)
+        {
+            return 0;
+        }
+    }
+
     /// <summary>The resident memory of a silo's process in bytes. 0 if it does not run.</summary>
     public long ResidentBytesOf(string silo)
     {
         try
         {
-            var process = File.ReadAllText(Path.Combine(Folder, $"{silo}.pid")).Split(' ')[0];
+            var process = ProcessIdOf(silo);
             var resident = File.ReadLines($"/proc/{process}/status").First(static line => line.StartsWith("VmRSS:", StringComparison.Ordinal));
             return long.Parse(resident.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) * 1024;
         }

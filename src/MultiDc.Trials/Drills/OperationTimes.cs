@@ -42,5 +42,5 @@ internal sealed record OperationTimes(int Count, int Unserved, TimeSpan Median, 
 
     private static long EndOf(Operation operation) => operation.End ?? operation.Start + (long)DrillWorkload.Timeout.TotalNanoseconds;
 
-    private static TimeSpan LengthOf(Operation operation) => TimeSpan.FromMicroseconds((EndOf(operation) - operation.Start) / 1_000);
+    public static TimeSpan LengthOf(Operation operation) => TimeSpan.FromMicroseconds((EndOf(operation) - operation.Start) / 1_000);
 }

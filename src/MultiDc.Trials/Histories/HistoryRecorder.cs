@@ -63,6 +63,18 @@ internal sealed class HistoryRecorder(TimeProvider time, string keyspace, long s
         });
     }
 
+    /// <summary>Returns the operations since the last call, and forgets them.</summary>
+    public List<Operation> TakeOperations()
+    {
+        var taken = new List<Operation>();
+        while (operations.TryDequeue(out var operation))
+        {
+            taken.Add(operation);
+        }
+
+        return taken;
+    }
+
     /// <summary>Returns the latencies since the last call, in microseconds.</summary>
     public HistogramBase TakeLatencies() => Interlocked.Exchange(ref latencies, NewHistogram());
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Net;
+using static MultiDc.Trials.Svg;
 
 namespace MultiDc.Comparison.Results;
 
@@ -14,14 +14,12 @@ internal static class ComparisonPlot
     private const int FigureWidth = 110;
     private const int Top = 64;
     private const int Width = LabelWidth + (2 * (PanelWidth + FigureWidth));
-    private static readonly string[] Colours = ["#8a8f98", "#2563eb", "#0d9488", "#d97706", "#9333ea", "#be123c"];
 
     public static void Write(TextWriter output, string network, IReadOnlyList<ComparedCell> cells)
     {
         var systems = cells.SelectMany(static cell => cell.Names).Distinct().ToArray();
         var height = Top + cells.Sum(static cell => (cell.Systems.Count * BarHeight) + CellGap);
-        output.WriteLine($"""<svg xmlns="http://www.w3.org/2000/svg" width="{Width}" height="{height}" viewBox="0 0 {Width} {height}" font-family="sans-serif" font-size="12">""");
-        output.WriteLine($"""<rect width="{Width}" height="{height}" fill="#ffffff"/>""");
+        Begin(output, Width, height);
         Text(output, 10, 20, $"Medians, {network}", "font-weight=\"bold\" font-size=\"14\"");
         var x = LegendLeft;
         foreach (var system in systems)
@@ -65,11 +63,4 @@ internal static class ComparisonPlot
             y += CellGap;
         }
     }
-
-    private static string ColourOf(string[] systems, string system) => Colours[Array.IndexOf(systems, system) % Colours.Length];
-
-    private static void Text(TextWriter output, int x, int y, string text, string attributes = "") =>
-        output.WriteLine($"""<text x="{x}" y="{y}" {attributes}>{WebUtility.HtmlEncode(text)}</text>""");
-
-    private static string Number(double value) => value.ToString("0.#", CultureInfo.InvariantCulture);
 }

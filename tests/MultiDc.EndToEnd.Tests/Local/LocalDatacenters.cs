@@ -21,6 +21,9 @@ internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDispos
     /// <summary>The test that is told what is done. Null between the tests that share a trial.</summary>
     public ITestOutputHelper? Output { get; set; } = output;
 
+    /// <summary>How long a verb or a drill may take.</summary>
+    public TimeSpan Limit { get; init; } = TimeSpan.FromMinutes(10);
+
     /// <summary>The trial's own folder.</summary>
     public string Folder => folder.File("run");
 
@@ -56,7 +59,8 @@ internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDispos
     private async Task<ProcessResult> RunAsync(string[] command)
     {
         var startedAt = Stopwatch.GetTimestamp();
-        var result = await new TestProcess(command[0], command[1..]) { Environment = { ["MULTIDC_LOCAL"] = Folder } }.RunAsync();
+        var process = new TestProcess(command[0], command[1..]) { Environment = { ["MULTIDC_LOCAL"] = Folder }, Limit = Limit };
+        var result = await process.RunAsync();
         Output?.WriteLine($"[{Stopwatch.GetElapsedTime(startedAt).TotalSeconds:0.0} s] {result}");
         return result;
     }

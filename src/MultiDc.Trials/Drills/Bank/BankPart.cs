@@ -3,7 +3,6 @@ using System.Globalization;
 using MultiDc.Client;
 using MultiDc.Linearizability;
 using MultiDc.Raft;
-using MultiDc.Ring;
 using MultiDc.Trials.Histories;
 
 namespace MultiDc.Trials.Drills.Bank;
@@ -16,7 +15,6 @@ internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
     // Every read has its whole list. So the clients move on to new lists from time to time.
     private const long ListLifeNanoseconds = 5_000_000_000;
     private const int ListsAtOnce = 8;
-    private const int OpeningAttempts = 3;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -32,16 +30,14 @@ internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
     private volatile bool isResting;
     private Task work = Task.CompletedTask;
 
+    private BankAccounts Bank => field ??= new(client, keyspace, accounts);
+
     private long Now => TimeProvider.System.NanosecondsSince(surroundings.StartedAt);
 
     public async Task<string?> ObeyAsync(string[] order, CancellationToken stop)
     {
         switch (order)
         {
-            case ["open"]:
-                return await OpenAsync(stop);
-            case ["group"]:
-                return await client.GetRingAsync(stop) is { } ring && ring.TryGetKeyspace(keyspace, out var found) ? found.Group : keyspace;
             case ["work", var seed, .. var tellers]:
                 var first = 100 * (int)(1 + ToNumber(surroundings.Arguments[0]));
                 var random = ulong.Parse(seed, CultureInfo.InvariantCulture);
@@ -57,11 +53,9 @@ internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
             case ["touch"]:
                 return string.Join(' ', await FindHeldAsync(stop));
             case ["sum", var of]:
-                return $"{await SumAsync(of, Patience)}";
-            case ["drop", var name]:
-                return await client.DropKeyspaceAsync(name, stop) is Applied ? "" : $"keyspace '{name}' may still be there";
+                return $"{await Bank.SumAsync(of, Patience)}";
             default:
-                return null;
+                return await Bank.ObeyAsync(order, stop);
         }
     }
 
@@ -86,28 +80,6 @@ internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
     private bool End(BankNote note, OperationResult result) =>
         journal.Add(note with { End = Now, Result = result }).Result == OperationResult.Ok;
 
-    // Adding under a condition opens the accounts once, even if an attempt with an unknown outcome arrives late.
-    private async Task<string> OpenAsync(CancellationToken stop)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            var result = await client.CreateKeyspaceAsync(new(keyspace, BankOptions.Shards, default) { HasTransactions = true }, stop);
-            result = result is Applied ? await client.TransactAsync(keyspace, FillAsync, Patience, stop) : result;
-            if (result is Applied || attempt == OpeningAttempts)
-            {
-                return result is Applied ? "" : $"the accounts were not opened: {result}".ReplaceLineEndings(" ");
-            }
-        }
-
-        async Task FillAsync(MultiDcTransaction transaction)
-        {
-            if (await transaction.GetStringAsync(accounts[0]) is null)
-            {
-                Array.ForEach(accounts, account => transaction.Add(account, BankOptions.OpeningBalance));
-            }
-        }
-    }
-
     private Task RepeatAsync(
         int number, ulong seed, Func<int, IRandomSource, Task<bool>> once, bool isHurried = false) => Task.Run(async () =>
     {
@@ -131,30 +103,17 @@ internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
 
     private async Task<bool> TransferAsync(int number, IRandomSource random)
     {
-        var (at, amount) = (random.Next(0, accounts.Length), random.Next(1, 100));
-        var (from, to) = (accounts[at], accounts[(at + random.Next(1, accounts.Length)) % accounts.Length]);
+        var transfer = Bank.ChooseTransfer(random);
         var note = journal.Add(new(Next(), BankWork.Transfer, number, Now));
-        return End(note, ResultOf(await client.TransactAsync(keyspace, MoveAsync, Timeout)));
-
-        async Task MoveAsync(MultiDcTransaction transaction)
-        {
-            await transaction.LoadAsync(from, to);
-            transaction.PutValue(from, await transaction.GetNumberAsync(from) - amount);
-            transaction.PutValue(to, await transaction.GetNumberAsync(to) + amount);
-        }
+        return End(note, ResultOf(await client.TransactAsync(keyspace, transfer, Timeout)));
     }
 
     private async Task<bool> AuditAsync(int number, IRandomSource random)
     {
         await Task.Delay(Pause * random.Next(1, 4));
-        var note = new BankNote(Next(), BankWork.Audit, number, Now) { Sum = await SumAsync(keyspace, Timeout) };
+        var note = new BankNote(Next(), BankWork.Audit, number, Now) { Sum = await Bank.SumAsync(keyspace, Timeout) };
         return End(note, note.Sum is null ? OperationResult.Fail : OperationResult.Ok);
     }
-
-    private async Task<long?> SumAsync(string of, TimeSpan timeout) =>
-        await client.GetManyAsync(of, accounts, timeout) is { Rejection: null } read
-            ? read.Entries.Sum(static entry => ToNumber(entry?.ValueText() ?? "0"))
-            : null;
 
     private Task<bool> UseListsAsync(int number, IRandomSource random)
     {

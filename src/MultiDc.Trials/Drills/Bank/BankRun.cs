@@ -89,9 +89,7 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
         await BreakAsync((victim, view) => stage.KillDatacenterAsync(victim, view.LedBy(victim), options.FaultLength));
         if (stage.System.NearestRoundTripMs.Count > 0)
         {
-            await BreakAsync((victim, view) => stage.FaultAsync(
-                $"{victim} is cut off", victim, view.LedBy(victim), () => stage.DoAsync("cut", victim), options.FaultLength,
-                () => stage.DoAsync("heal")));
+            await BreakAsync((victim, view) => stage.CutOffAsync(victim, view.LedBy(victim), options.FaultLength));
         }
 
         if (datacenters.All(datacenter => stage.System.Silos[datacenter].Count > 1))

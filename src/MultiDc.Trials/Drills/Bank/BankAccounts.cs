@@ -1,0 +1,64 @@
+using System.Globalization;
+using MultiDc.Client;
+using MultiDc.Raft;
+
+namespace MultiDc.Trials.Drills.Bank;
+
+/// <summary>Accounts in a keyspace of their own. Transfers never change their sum.</summary>
+internal sealed class BankAccounts(IMultiDcClient client, string keyspace, string[] accounts)
+{
+    private const int OpeningAttempts = 3;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    public long OpeningSum => accounts.Length * BankOptions.OpeningBalance;
+
+    /// <summary>Carries out a drill's orders for the keyspace. "open" and "drop" answer with their problem, or with nothing.</summary>
+    public async Task<string?> ObeyAsync(string[] order, CancellationToken stop) => order switch
+    {
+        ["open"] => await OpenAsync(stop),
+        ["group"] => await client.GetRingAsync(stop) is { } ring && ring.TryGetKeyspace(keyspace, out var found) ? found.Group : keyspace,
+        ["drop", var name] => await client.DropKeyspaceAsync(name, stop) is Applied ? "" : $"keyspace '{name}' may still be there",
+        _ => null,
+    };
+
+    public Func<MultiDcTransaction, Task> ChooseTransfer(IRandomSource random)
+    {
+        var (at, amount) = (random.Next(0, accounts.Length), random.Next(1, 100));
+        var (from, to) = (accounts[at], accounts[(at + random.Next(1, accounts.Length)) % accounts.Length]);
+        return async transaction =>
+        {
+            await transaction.LoadAsync(from, to);
+            transaction.PutValue(from, await transaction.GetNumberAsync(from) - amount);
+            transaction.PutValue(to, await transaction.GetNumberAsync(to) + amount);
+        };
+    }
+
+    /// <summary>Reads the sum in this keyspace, or in a copy of it. Null if the read was not served.</summary>
+    public async Task<long?> SumAsync(string of, TimeSpan timeout) =>
+        await client.GetManyAsync(of, accounts, timeout) is { Rejection: null } read
+            ? read.Entries.Sum(static entry => long.Parse(entry?.ValueText() ?? "0", CultureInfo.InvariantCulture))
+            : null;
+
+    // Adding under a condition opens the accounts once, even if an attempt with an unknown outcome arrives late.
+    private async Task<string> OpenAsync(CancellationToken stop)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var result = await client.CreateKeyspaceAsync(new(keyspace, BankOptions.Shards, default) { HasTransactions = true }, stop);
+            result = result is Applied ? await client.TransactAsync(keyspace, FillAsync, Patience, stop) : result;
+            if (result is Applied || attempt == OpeningAttempts)
+            {
+                return result is Applied ? "" : $"the accounts were not opened: {result}".ReplaceLineEndings(" ");
+            }
+        }
+
+        async Task FillAsync(MultiDcTransaction transaction)
+        {
+            if (await transaction.GetStringAsync(accounts[0]) is null)
+            {
+                Array.ForEach(accounts, account => transaction.Add(account, BankOptions.OpeningBalance));
+            }
+        }
+    }
+}
