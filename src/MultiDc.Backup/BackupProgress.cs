@@ -26,6 +26,9 @@ public enum BackupStep
 /// <param name="Bytes">Their size in the backup.</param>
 public sealed record BackupProgress(BackupStep Step, string Keyspace, long Keys, long Bytes)
 {
+    /// <summary>How many more keys a restore has left alone, because they have their values already.</summary>
+    public long SameKeys { get; init; }
+
     /// <summary>A line for people.</summary>
     public override string ToString() => Step switch
     {
@@ -33,6 +36,6 @@ public sealed record BackupProgress(BackupStep Step, string Keyspace, long Keys,
         BackupStep.Reading => $"{Keyspace}: {Counted.Of(Keys, "key")} read, {ByteCount.Describe(Bytes)}",
         BackupStep.Completing => $"{Keyspace}: adding what has changed meanwhile",
         BackupStep.Checking => $"{ByteCount.Describe(Bytes)} checked",
-        _ => $"{Keyspace}: {Counted.Of(Keys, "key")} written",
+        _ => $"{Keyspace}: {Counted.Of(Keys, "key")} written" + (SameKeys > 0 ? $", {SameKeys} were the same already" : ""),
     };
 }

@@ -54,7 +54,7 @@ internal sealed class BackupRestore(BackupWork work)
                 BackupError.Rejected,
                 $"keyspace {Shown.Quoted(name)} has keys, so nothing was written to it. Restore under another name with "
                     + $"{work.Words.NewName}, or give {work.Words.Overwrite}: then the keyspace gets exactly the keys of the backup, and "
-                    + "loses all others");
+                    + "loses all others. That also goes on with an interrupted restore, and writes only what differs");
     }
 
     /// <summary>
@@ -120,7 +120,10 @@ internal sealed class BackupRestore(BackupWork work)
         KeyspaceBackup backup, KeyspaceDescriptor keyspace, bool hasKeys, bool onlyDeletes, Counts counts,
         CancellationToken cancellationToken)
     {
-        await using var writes = new ShardBatches(client, keyspace, timeout, cancellationToken);
+        await using var writes = new BulkWriter(client, keyspace.Name, keyspace, timeout, BulkWriter.DefaultConcurrency, cancellationToken)
+        {
+            OnDelay = work.Progress.Notice,
+        };
         byte[]? after = null;
         for (var i = 0; i < backup.Parts.Count; i++)
         {
@@ -167,12 +170,23 @@ internal sealed class BackupRestore(BackupWork work)
             }
         }
 
-        await writes.CompleteAsync().ConfigureAwait(false);
+        await CompleteAsync(writes, keyspace.Name, cancellationToken).ConfigureAwait(false);
+
+        void Report() => work.Progress.Report(BackupStep.Writing, keyspace.Name, counts.Written, counts.Bytes, counts.Same);
+
+        async ValueTask AddAsync(WriteOperation operation, KeyValueEntry? present)
+        {
+            if (!await writes.AddAsync(new(operation, Present: present?.ModifyRevision ?? default)).ConfigureAwait(false))
+            {
+                await CompleteAsync(writes, keyspace.Name, cancellationToken).ConfigureAwait(false);
+            }
+        }
 
         async ValueTask DeleteAsync(KeyValueEntry present)
         {
             counts.Deleted++;
-            await writes.AddAsync(new DeleteOperation(present.Key), present).ConfigureAwait(false);
+            Report();
+            await AddAsync(new DeleteOperation(present.Key.ToArray()), present).ConfigureAwait(false);
         }
 
         async ValueTask RestoreAsync(BackupEntry entry, KeyValueEntry? present)
@@ -199,11 +213,13 @@ internal sealed class BackupRestore(BackupWork work)
             if (left is null && present is { Lease.IsNone: true } && present.Value.Span.SequenceEqual(entry.Value!.Value.Span))
             {
                 counts.Same++;
+                Report();
                 return;
             }
 
             counts.Written++;
-            work.Progress.Report(BackupStep.Writing, keyspace.Name, counts.Written, counts.Bytes += EntryCodec.LengthOf(entry));
+            counts.Bytes += EntryCodec.LengthOf(entry);
+            Report();
             await work.Rate.SpendAsync(EntryCodec.LengthOf(entry), cancellationToken).ConfigureAwait(false);
 
             // Copies: a key that waits for others of its shard would keep its whole part in memory.
@@ -211,7 +227,26 @@ internal sealed class BackupRestore(BackupWork work)
             WriteOperation put = left is { } life
                 ? new ExpiringPutOperation(key, value, new(life < TimeToLive.MaxLength ? life : TimeToLive.MaxLength))
                 : new PutOperation(key, value);
-            await writes.AddAsync(put, present).ConfigureAwait(false);
+            await AddAsync(put, present).ConfigureAwait(false);
+        }
+    }
+
+    // Throws if the writer has stopped.
+    private static async Task CompleteAsync(BulkWriter writes, string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await writes.CompleteAsync().ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception is not OperationCanceledException)
+        {
+            throw new BackupException(BackupError.Unexpected, exception.Message, exception);
+        }
+
+        cancellationToken.ThrowIfCancellationRequested();
+        if (writes.Failure is var (_, result))
+        {
+            throw BackupProblem.Of(name, result);
         }
     }
 

@@ -10,6 +10,8 @@ namespace MultiDc.Backup;
 /// </summary>
 internal sealed class HeldLocks(IMultiDcClient client, TimeSpan timeout)
 {
+    private static readonly TimeSpan OverloadPause = TimeSpan.FromMilliseconds(100);
+
     private static ReadOnlySpan<byte> Locks => "multidc.lock/"u8;
 
     private static ReadOnlySpan<byte> Semaphores => "multidc.semaphore/"u8;
@@ -25,6 +27,11 @@ internal sealed class HeldLocks(IMultiDcClient client, TimeSpan timeout)
         {
             var fence = BatchOperation.Of([Compare.Absent(place)], [new FenceOperation(place, guard)]);
             var result = await client.WriteAsync(keyspace, fence, timeout, cancellationToken).ConfigureAwait(false);
+            while (result is Rejected { Reason: RejectionReason.Overloaded } refusal)
+            {
+                await Task.Delay(OverloadPause + refusal.RetryAfter.GetValueOrDefault(), cancellationToken).ConfigureAwait(false);
+                result = await client.WriteAsync(keyspace, fence, timeout, cancellationToken).ConfigureAwait(false);
+            }
 
             // Such a guard is higher already, or no lock can have its name, or the shard is full. The keys matter more.
             if (result is not (Applied or Rejected

@@ -11,11 +11,11 @@ internal sealed class Reporter(IProgress<BackupProgress>? progress, Action<strin
 
     public IReadOnlyList<string> Notices => notices;
 
-    public void Report(BackupStep step, string keyspace, long keys, long bytes)
+    public void Report(BackupStep step, string keyspace, long keys, long bytes, long sameKeys = 0)
     {
         if (progress is not null && (last?.Step != step || last.Keyspace != keyspace || time.GetElapsedTime(reportedAt) >= Period))
         {
-            (last, reportedAt) = (new(step, keyspace, keys, bytes), time.GetTimestamp());
+            (last, reportedAt) = (new(step, keyspace, keys, bytes) { SameKeys = sameKeys }, time.GetTimestamp());
             progress.Report(last);
         }
     }

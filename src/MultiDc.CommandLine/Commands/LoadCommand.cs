@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using MultiDc.CommandLine.Loading;
 using MultiDc.CommandLine.Output;
 
@@ -8,7 +7,6 @@ namespace MultiDc.CommandLine.Commands;
 /// <summary><c>multidc load FILE --key COLUMN</c></summary>
 internal static class LoadCommand
 {
-    private const int DefaultConcurrency = 32;
     private const int MaxConcurrency = 1024;
     private const int MaxProblemsTold = 20;
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromMilliseconds(250);
@@ -49,26 +47,32 @@ internal static class LoadCommand
         onBadLine.AcceptOnlyFromAmong("stop", "skip");
         var concurrency = new Option<int>("--concurrency")
         {
-            Description = "How many rows are written at once.",
+            Description = "The most batches of rows that are written at once.",
             HelpName = "count",
-            DefaultValueFactory = static _ => DefaultConcurrency,
+            DefaultValueFactory = static _ => BulkWriter.DefaultConcurrency,
         };
         concurrency.RequireRange(1, MaxConcurrency);
         var dryRun = new Option<bool>("--dry-run")
         {
             Description = "Print the keys and values, but write nothing and connect to no datacenter.",
         };
+        var resume = new Option<bool>("--resume")
+        {
+            Description = "Leave out the rows that an interrupted load has stored. If rows or keyspace are not the same, load all.",
+        };
+        var connecting = new ConnectOptions(surroundings);
         var keyspace = ClientCommand.KeyspaceOption();
-        var command = new Command("load", Description) { file, key, value, onBadLine, concurrency, dryRun, keyspace };
+        var command = new Command("load", Description) { file, key, value, onBadLine, concurrency, resume, dryRun, keyspace };
         writing.AddTo(command);
-        return command.Connected(surroundings, parsed =>
+        return command.Connected(surroundings, connecting, parsed =>
         {
             var stopOnBadLine = parsed.GetValue(onBadLine) == "stop";
             var options = writing.OptionsOf(parsed, parsed.GetRequiredValue(key)) with { ValueColumn = parsed.GetValue(value) };
             var rows = new RowFile(parsed.GetRequiredValue(file), options, surroundings.In);
-            var progress = new LoadProgress(surroundings, ProgressPeriod);
+            var progress = new LoadProgress(surroundings, ProgressPeriod) { IsLogged = true };
             var interrupted = new CancellationTokenSource();
-            var total = stopOnBadLine ? Check(rows, surroundings.Error, progress) : (long?)null;
+            var mayBeResumed = !parsed.GetValue(dryRun) && (!rows.IsPipe || parsed.GetValue(resume));
+            var digest = stopOnBadLine || mayBeResumed ? Check(rows, stopOnBadLine, progress) : null;
             var lines = stopOnBadLine ? rows.ReadLines() : WithUsableBeginning(rows, surroundings.Error, interrupted.Token);
             if (rows.Reading is { } reading)
             {
@@ -85,39 +89,44 @@ internal static class LoadCommand
             {
                 using var file = rows;
                 await using var interrupting = cancellationToken.Register(interrupted.Cancel).ConfigureAwait(false);
-                var loader = new RowLoader(work.Client, parsed.GetRequiredValue(keyspace), work.Timeout, parsed.GetValue(concurrency));
-                var summary = await loader
-                    .LoadAsync(lines, Tell, () => progress.Show(loader.Loaded, total, "loaded"), cancellationToken)
-                    .ConfigureAwait(false);
+                var topology = connecting.TopologyOf(parsed);
+                var loader = new RowLoader(work, parsed.GetRequiredValue(keyspace), surroundings, progress)
+                {
+                    Concurrency = parsed.GetValue(concurrency),
+                    Digest = digest,
+                    Resumes = parsed.GetValue(resume),
+                    Addresses = string.Join(' ', topology.Datacenters.SelectMany(static datacenter => datacenter.Gateways)),
+                };
+                var summary = await loader.LoadAsync(lines, rows.Describe, cancellationToken).ConfigureAwait(false);
                 progress.End();
-                return Conclude(work.Results, rows, summary, stopOnBadLine, surroundings.Error, cancellationToken);
-            };
+                var exitCode = Conclude(work.Results, rows, summary, stopOnBadLine, surroundings.Error, cancellationToken);
+                if (summary.CheckpointRows > 0)
+                {
+                    progress.Notice($"To go on after {Counted.Of(summary.CheckpointRows, "row")}, repeat the command with --resume");
+                }
 
-            void Tell(RowProblem problem)
-            {
-                progress.End();
-                surroundings.Error.WriteLine(rows.Describe(problem));
-            }
+                return exitCode;
+            };
         });
     }
 
-    /// <summary>Reads the whole file, and ends the command if any line is bad. Returns the number of rows.</summary>
-    private static long Check(RowFile file, TextWriter error, LoadProgress progress)
+    /// <summary>Reads the whole file, and ends the command if a line is bad and may not be.</summary>
+    private static RowDigest Check(RowFile file, bool stopOnBadLine, LoadProgress progress)
     {
-        var (rows, problems, endsFile) = (0L, 0L, false);
+        var (rows, problems, endsFile) = (new RowDigest(), 0L, false);
         foreach (var line in file.ReadLines(isReadAgain: true))
         {
             if (line is not RowProblem problem)
             {
-                progress.Show(++rows, null, "checked");
+                rows.Add((Row)line);
+                progress.Show(rows.Rows, null, "checked");
                 continue;
             }
 
             endsFile |= problem.EndsFile;
-            if (++problems <= MaxProblemsTold)
+            if (stopOnBadLine && ++problems <= MaxProblemsTold)
             {
-                progress.End();
-                error.WriteLine(file.Describe(problem));
+                progress.Notice(file.Describe(problem));
             }
         }
 
@@ -182,8 +191,7 @@ internal static class LoadCommand
             }
             else
             {
-                surroundings.Out.WriteLine(
-                    $"{Shown.Of(Encoding.UTF8.GetBytes(row.Key))}\t{Shown.Of(Encoding.UTF8.GetBytes(row.ValueJson))}");
+                surroundings.Out.WriteLine($"{Shown.Of(row.KeyBytes)}\t{Shown.Of(row.ValueBytes)}");
             }
         }
     }
@@ -205,7 +213,8 @@ internal static class LoadCommand
 
         if (summary.FirstFailure is var (row, result))
         {
-            error.WriteLine($"{file.Name}:{row.LineNumber}: key {Shown.Quoted(row.Key)} was not loaded: {Outcomes.Describe(result)}");
+            var key = Shown.Quoted(row.Operation.Key.Span);
+            error.WriteLine($"{file.Name}:{row.Line}: key {key} was not loaded: {Outcomes.Describe(result)}");
             return summary.Unknown > 0 ? ExitCode.UnknownOutcome : Outcomes.ExitCodeOf(result);
         }
 

@@ -1,11 +1,17 @@
 namespace MultiDc.CommandLine.Commands;
 
-/// <summary>One line on a terminal that tells how far a load or a deletion is; silent elsewhere.</summary>
+/// <summary>One line on a terminal that tells how far a load or a deletion is.</summary>
 internal sealed class LoadProgress(Surroundings surroundings, TimeSpan period, string things = "rows")
 {
+    /// <summary>How often progress gets a line of its own where there is no terminal.</summary>
+    public static readonly TimeSpan LogPeriod = TimeSpan.FromSeconds(10);
+
     private readonly Lock writing = new();
     private long shownAt = surroundings.Time.GetTimestamp();
     private bool shown;
+
+    /// <summary>True if it is told without a terminal too.</summary>
+    public bool IsLogged { get; init; }
 
     /// <summary>Tells it, unless something was told a moment ago.</summary>
     /// <param name="count">How many rows.</param>
@@ -13,19 +19,30 @@ internal sealed class LoadProgress(Surroundings surroundings, TimeSpan period, s
     /// <param name="done">What was done with them.</param>
     public void Show(long count, long? total, string done)
     {
-        if (!surroundings.ErrorIsTerminal)
+        if (!surroundings.ErrorIsTerminal && !IsLogged)
         {
             return;
         }
 
         lock (writing)
         {
-            if (surroundings.Time.GetElapsedTime(shownAt) >= period)
+            if (surroundings.Time.GetElapsedTime(shownAt) >= (surroundings.ErrorIsTerminal ? period : LogPeriod))
             {
                 shownAt = surroundings.Time.GetTimestamp();
-                shown = true;
-                surroundings.Error.Write(total is null ? $"\r{count} {things} {done}" : $"\r{count} of {total} {things} {done}");
+                shown = surroundings.ErrorIsTerminal;
+                var line = total is null ? $"{count} {things} {done}" : $"{count} of {total} {things} {done}";
+                surroundings.Error.Write(shown ? $"\r{line}" : line + surroundings.Error.NewLine);
             }
+        }
+    }
+
+    /// <summary>Writes a line that stays.</summary>
+    public void Notice(string text)
+    {
+        lock (writing)
+        {
+            End();
+            surroundings.Error.WriteLine(text);
         }
     }
 

@@ -17,6 +17,8 @@ internal static class CsvRowReader
         var malformed = new Queue<RowProblem>();
         using var csv = CsvReader.Create(stream, OptionsFor(header.Separator, options, malformed.Enqueue), leaveOpen: true);
         var buffer = new ArrayBufferWriter<byte>();
+        using var json = new Utf8JsonWriter(buffer, RowRules.Writing);
+        var valueIndex = header.Columns.ToList().FindLastIndex(column => column == options.ValueColumn);
         while (true)
         {
             var (more, tooLong) = ReadNext(csv);
@@ -41,7 +43,9 @@ internal static class CsvRowReader
 
             if (csv.LineNumber > header.LineNumber && HasContent(csv))
             {
-                yield return ToRow(csv, header, buffer);
+                yield return FindProblem(csv, header) ?? (options.ValueColumn is not { } column ? WholeRow(csv, header, json, buffer)
+                    : valueIndex < 0 ? ValueColumn.Missing(csv.LineNumber, column)
+                    : OneColumn(csv, header, valueIndex));
             }
         }
     }
@@ -90,7 +94,7 @@ internal static class CsvRowReader
         return false;
     }
 
-    private static RowLine ToRow(CsvReader csv, CsvHeader header, ArrayBufferWriter<byte> buffer)
+    private static RowProblem? FindProblem(CsvReader csv, CsvHeader header)
     {
         if (!Utf8.IsValid(csv.RawRecord))
         {
@@ -105,24 +109,26 @@ internal static class CsvRowReader
             filled--;
         }
 
-        if (filled != columns.Count)
-        {
-            return new RowProblem(csv.LineNumber, $"has {Counted.Of(filled, "column")}; the header has {columns.Count}");
-        }
+        return filled == columns.Count ? null : new(csv.LineNumber, $"has {Counted.Of(filled, "column")}; the header has {columns.Count}");
+    }
 
+    private static RowLine OneColumn(CsvReader csv, CsvHeader header, int valueIndex) => RowRules.Make(
+        csv.LineNumber, header.Columns[header.KeyIndex], SpreadsheetText.Unprotect(csv.GetSpan(header.KeyIndex)).ToArray(),
+        SpreadsheetText.Unprotect(csv.GetSpan(valueIndex)));
+
+    private static RowLine WholeRow(CsvReader csv, CsvHeader header, Utf8JsonWriter json, ArrayBufferWriter<byte> buffer)
+    {
         buffer.ResetWrittenCount();
-        using (var json = new Utf8JsonWriter(buffer, RowRules.Writing))
+        json.Reset();
+        json.WriteStartObject();
+        for (var i = 0; i < header.Columns.Count; i++)
         {
-            json.WriteStartObject();
-            for (var i = 0; i < columns.Count; i++)
-            {
-                json.WriteString(columns[i], csv.GetSpan(i));
-            }
-
-            json.WriteEndObject();
+            json.WriteString(header.Columns[i], csv.GetSpan(i));
         }
 
-        return RowRules.Make(csv.LineNumber, columns[header.KeyIndex], csv.GetString(header.KeyIndex), buffer.WrittenSpan);
+        json.WriteEndObject();
+        json.Flush();
+        return RowRules.Make(csv.LineNumber, header.Columns[header.KeyIndex], csv.GetSpan(header.KeyIndex).ToArray(), buffer.WrittenSpan);
     }
 
     private static string Describe(CsvMalformedReason reason) =>

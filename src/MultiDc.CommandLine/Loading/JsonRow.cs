@@ -56,7 +56,7 @@ internal static class JsonRow
                 row.WriteTo(writer);
             }
 
-            return RowRules.Make(lineNumber, name, key, buffer.WrittenSpan);
+            return RowRules.Make(lineNumber, name, Encoding.UTF8.GetBytes(key), buffer.WrittenSpan);
         }
         catch (JsonException exception)
         {

@@ -6,6 +6,12 @@ internal sealed record LoadSummary
     /// <summary>Rows that are stored.</summary>
     public required long Loaded { get; init; }
 
+    /// <summary>Rows that were left out, because an earlier run has stored them.</summary>
+    public long LoadedBefore { get; init; }
+
+    /// <summary>Rows that <c>--resume</c> would leave out now.</summary>
+    public long CheckpointRows { get; init; }
+
     /// <summary>Lines that were no rows.</summary>
     public required long Skipped { get; init; }
 
@@ -25,7 +31,7 @@ internal sealed record LoadSummary
     public required TimeSpan Elapsed { get; init; }
 
     /// <summary>The first row that failed, and how; null when none did.</summary>
-    public required (Row Row, WriteResult Result)? FirstFailure { get; init; }
+    public required (BulkRow Row, WriteResult Result)? FirstFailure { get; init; }
 
     /// <summary>Something after which no line could be read any more; null when the file was read to its end.</summary>
     public required RowProblem? EndedBy { get; init; }

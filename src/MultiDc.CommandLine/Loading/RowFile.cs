@@ -36,6 +36,9 @@ internal sealed class RowFile : IDisposable
     /// <summary>How the file was read where that is not what its name says; null: as usual. Known once the first row was.</summary>
     public string? Reading { get; private set; }
 
+    /// <inheritdoc cref="RowSource.IsPipe"/>
+    public bool IsPipe => source.IsPipe;
+
     /// <summary>Whether this can separate columns.</summary>
     public static bool IsSeparator(char character) => char.IsAscii(character) && character is not ('"' or '\r' or '\n');
 
@@ -132,7 +135,7 @@ internal sealed class RowFile : IDisposable
             var rows = JsonValuesRowReader.IsFor(Beginning(text))
                 ? new JsonValuesRowReader(text, options.KeyColumn).Read()
                 : JsonLinesRowReader.Read(text, options.KeyColumn);
-            return ValueColumn.Take(rows, options.ValueColumn, isCsv: false);
+            return ValueColumn.Take(rows, options.ValueColumn);
         }
 
         var usual = extension == ".tsv" ? '\t' : ',';
@@ -145,7 +148,7 @@ internal sealed class RowFile : IDisposable
         }
 
         Reading = Describe(header, usual);
-        return ValueColumn.Take(CsvRowReader.Read(text, header, options), options.ValueColumn, isCsv: true);
+        return CsvRowReader.Read(text, header, options);
     }
 
     private string? Describe(CsvHeader header, char usual)

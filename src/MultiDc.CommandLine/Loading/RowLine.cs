@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace MultiDc.CommandLine.Loading;
 
 /// <summary>What one line (in CSV: one record) of a file turned out to be.</summary>
@@ -6,12 +8,26 @@ internal abstract record RowLine(long LineNumber);
 
 /// <summary>A row that can be stored.</summary>
 /// <param name="LineNumber">The line it begins on.</param>
-/// <param name="Key">The content of the key column; within <see cref="KeyLimits"/>.</param>
-/// <param name="ValueJson">
+/// <param name="KeyBytes">The content of the key column; within <see cref="KeyLimits"/>.</param>
+/// <param name="ValueBytes">
 /// The whole row as compact JSON, columns in the file's order; within <see cref="KeyLimits"/>. With
 /// <see cref="RowFileOptions.ValueColumn"/>, the text of that column.
 /// </param>
-internal sealed record Row(long LineNumber, string Key, string ValueJson) : RowLine(LineNumber);
+internal sealed record Row(long LineNumber, byte[] KeyBytes, byte[] ValueBytes) : RowLine(LineNumber)
+{
+    public Row(long lineNumber, string key, string value)
+        : this(lineNumber, Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value))
+    {
+    }
+
+    public string Key => Encoding.UTF8.GetString(KeyBytes);
+
+    public string ValueJson => Encoding.UTF8.GetString(ValueBytes);
+
+    public bool Equals(Row? other) => other is not null && (LineNumber, Key, ValueJson) == (other.LineNumber, other.Key, other.ValueJson);
+
+    public override int GetHashCode() => LineNumber.GetHashCode();
+}
 
 /// <summary>A line that cannot be stored.</summary>
 /// <param name="LineNumber">The line it begins on.</param>

@@ -1,143 +1,159 @@
-using System.Diagnostics;
-using System.Text;
-using System.Threading.Channels;
 using MultiDc.Client;
-using MultiDc.Ring;
+using MultiDc.CommandLine.Commands;
+using MultiDc.CommandLine.Output;
+using MultiDc.Grains;
 
 namespace MultiDc.CommandLine.Loading;
 
-/// <summary>
-/// Writes rows, some at a time. Rows of one key are written one after the other in the order of the file, so the last one wins. After the
-/// first row that is not applied no further row is begun: the same file can be loaded again without harm, and a keyspace that cannot be
-/// written would cost every row its time-out.
-/// </summary>
-internal sealed class RowLoader(IMultiDcClient client, string keyspace, TimeSpan rowTimeout, int concurrency)
+/// <summary>Hands the rows of a file to a <see cref="BulkWriter"/>, shows how far it is, and keeps the checkpoint.</summary>
+internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings surroundings, LoadProgress progress)
 {
-    // Enough that a lane never waits for the reader, few enough that rows of the greatest size do not fill the memory.
-    private const int RowsWaitingPerLane = 4;
+    // A shard checks its quota before it takes a batch. So all batches under way can exceed it, but only by this part of it.
+    private const int QuotaParts = 16;
 
-    private long loaded;
-    private long rejected;
-    private long unknown;
-    private long notTried;
-    private bool stopped;
-    private readonly Lock failing = new();
-    private (Row Row, WriteResult Result)? firstFailure;
+    private static readonly TimeSpan CheckpointPeriod = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Rows stored so far.</summary>
-    public long Loaded => Interlocked.Read(ref loaded);
+    public required int Concurrency { get; init; }
+
+    /// <summary>All rows, if the file was read before.</summary>
+    public required RowDigest? Digest { get; init; }
+
+    /// <summary>True if rows before the checkpoint are left out.</summary>
+    public required bool Resumes { get; init; }
+
+    /// <summary>The addresses by which the system was reached.</summary>
+    public required string Addresses { get; init; }
 
     /// <summary>Loads all rows; a cancellation counts as the failure of the rows that are under way.</summary>
     /// <param name="lines">The rows; problems among them are told and passed over.</param>
-    /// <param name="onProblem">Is told every problem.</param>
-    /// <param name="onLoaded">Is called after every stored row, from several threads.</param>
+    /// <param name="describe">Words a problem.</param>
     /// <param name="cancellationToken">Begins no further row.</param>
-    public async Task<LoadSummary> LoadAsync(IEnumerable<RowLine> lines, Action<RowProblem> onProblem, Action onLoaded, CancellationToken cancellationToken)
+    public async Task<LoadSummary> LoadAsync(
+        IEnumerable<RowLine> lines, Func<RowProblem, string> describe, CancellationToken cancellationToken)
     {
-        var startedAt = Stopwatch.GetTimestamp();
-        using var broken = new CancellationTokenSource();
-        var lanes = Enumerable.Range(0, concurrency)
-            .Select(static _ => Channel.CreateBounded<Row>(new BoundedChannelOptions(RowsWaitingPerLane) { SingleReader = true, SingleWriter = true }))
-            .ToArray();
-        var writing = lanes.Select(lane => WriteLaneAsync(lane.Reader, onLoaded, broken, cancellationToken)).ToArray();
-        var skipped = 0L;
-        var skippedLines = new LineNumbers();
+        var startedAt = surroundings.Time.GetTimestamp();
+        var keyspaces = await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false);
+        var found = keyspaces?.FirstOrDefault(one => one.Name == keyspace);
+        var checkpoint = found is not null && LoadCheckpoint.FolderOf(surroundings.Variable) is { } folder
+            ? new LoadCheckpoint(folder, LoadCheckpoint.TargetOf(found, Addresses), Digest, progress.Notice)
+            : null;
+        var before = Resumes ? await FindStartAsync(checkpoint, cancellationToken).ConfigureAwait(false) : 0;
+        if (before == 0)
+        {
+            checkpoint?.DeleteAll();
+        }
+
+        // If the keyspace is dropped and created again meanwhile, the new one would silently lack the first rows.
+        var client = (work.Client as IBindableClient)?.BindToFirstKeyspace() ?? work.Client;
+        await using var writer = new BulkWriter(client, keyspace, found, work.Timeout, Concurrency, cancellationToken)
+        {
+            BatchBytes = Math.Min(BulkWriter.DefaultBatchBytes, (found?.MaxShardBytes ?? long.MaxValue) / QuotaParts / Concurrency),
+            Time = surroundings.Time,
+            OnDelay = progress.Notice,
+        };
+        using var timer = new PeriodicTimer(CheckpointPeriod, surroundings.Time);
+        var reporting = ReportAsync();
+        var (rows, skipped, skippedLines) = (0L, 0L, new LineNumbers());
         RowProblem? endedBy = null;
         try
         {
-            foreach (var line in lines)
-            {
-                if (line is Row row)
-                {
-                    await lanes[HashRange.HashOf(Encoding.UTF8.GetBytes(row.Key)) % (ulong)lanes.Length].Writer.WriteAsync(row, broken.Token).ConfigureAwait(false);
-                }
-                else
-                {
-                    skipped++;
-                    skippedLines.Add(line.LineNumber);
-                    var problem = (RowProblem)line;
-                    endedBy = problem.EndsFile ? problem : endedBy;
-                    onProblem(problem);
-                }
-            }
-        }
-        catch (OperationCanceledException) when (broken.IsCancellationRequested)
-        {
-            // The lane that broke says why, below.
-        }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-        {
-            // A pipe that had no more to say for now.
+            await AddAllAsync().ConfigureAwait(false);
+            await writer.CompleteAsync().ConfigureAwait(false);
         }
         finally
         {
-            Array.ForEach(lanes, static lane => lane.Writer.Complete());
-            await Task.WhenAll(writing).ConfigureAwait(false);
+            timer.Dispose();
+            await reporting.ConfigureAwait(false);
+        }
+
+        var (loaded, rejected, unknown) = writer.Counts;
+        if (before + loaded < rows)
+        {
+            checkpoint?.Save(before + writer.WrittenWithoutGap);
+        }
+        else
+        {
+            checkpoint?.Delete();
         }
 
         return new()
         {
             Loaded = loaded,
+            LoadedBefore = before,
+            CheckpointRows = checkpoint?.Rows ?? 0,
             Skipped = skipped,
             SkippedLines = skipped > 0 ? skippedLines : null,
             Rejected = rejected,
             Unknown = unknown,
-            NotTried = notTried,
-            Elapsed = Stopwatch.GetElapsedTime(startedAt),
-            FirstFailure = firstFailure,
+            NotTried = Math.Max(0, rows - before - loaded - rejected - unknown),
+            Elapsed = surroundings.Time.GetElapsedTime(startedAt),
+            FirstFailure = writer.Failure,
             EndedBy = endedBy,
         };
-    }
 
-    private async Task WriteLaneAsync(ChannelReader<Row> rows, Action onLoaded, CancellationTokenSource broken, CancellationToken cancellationToken)
-    {
-        try
+        async Task AddAllAsync()
         {
-            await foreach (var row in rows.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
+            try
             {
-                if (cancellationToken.IsCancellationRequested || Volatile.Read(ref stopped))
+                foreach (var line in lines)
                 {
-                    Interlocked.Increment(ref notTried);
-                    continue;
-                }
+                    if (line is not Row row)
+                    {
+                        skipped++;
+                        skippedLines.Add(line.LineNumber);
+                        var problem = (RowProblem)line;
+                        endedBy = problem.EndsFile ? problem : endedBy;
+                        progress.Notice(describe(problem));
+                        continue;
+                    }
 
-                Count(row, await PutAsync(row, cancellationToken).ConfigureAwait(false), onLoaded);
+                    var goesOn = ++rows <= before
+                        ? !cancellationToken.IsCancellationRequested
+                        : await writer.AddAsync(new(new PutOperation(row.KeyBytes, row.ValueBytes), row.LineNumber)).ConfigureAwait(false);
+
+                    // Without a digest, only reading on tells how many rows are not tried.
+                    if (!goesOn && Digest is not null)
+                    {
+                        rows = Digest.Rows;
+                        return;
+                    }
+                }
+            }
+            catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+            {
+                // A pipe that had no more to say for now.
             }
         }
-        catch
+
+        async Task ReportAsync()
         {
-            await broken.CancelAsync().ConfigureAwait(false);
-            throw;
+            while (await timer.WaitForNextTickAsync(CancellationToken.None).ConfigureAwait(false))
+            {
+                checkpoint?.Save(before + writer.WrittenWithoutGap);
+                progress.Show(before + writer.Counts.Written, Digest?.Rows, "loaded");
+            }
         }
     }
 
-    private async Task<WriteResult> PutAsync(Row row, CancellationToken cancellationToken)
+    private async Task<long> FindStartAsync(LoadCheckpoint? checkpoint, CancellationToken cancellationToken)
     {
-        try
+        if (checkpoint?.Read() is not (> 0 and long rows) || Digest?.FirstKey is not { } key)
         {
-            return await client.PutAsync(keyspace, Encoding.UTF8.GetBytes(row.Key), Encoding.UTF8.GetBytes(row.ValueJson), rowTimeout, cancellationToken).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-        {
-            return new Unknown("interrupted");
-        }
-    }
-
-    private void Count(Row row, WriteResult result, Action onLoaded)
-    {
-        if (result is Applied)
-        {
-            Interlocked.Increment(ref loaded);
-            onLoaded();
-            return;
+            progress.Notice($"Beginning at the first row: there is no checkpoint of these rows for keyspace {Shown.Quoted(keyspace)}");
+            return 0;
         }
 
-        Interlocked.Increment(ref result is Unknown ? ref unknown : ref rejected);
-        lock (failing)
+        // Somebody may have emptied the keyspace since, or restored a backup over it.
+        switch (await work.Client.GetAsync(keyspace, key, ReadLevel.Linearizable, work.Timeout, cancellationToken).ConfigureAwait(false))
         {
-            firstFailure ??= (row, result);
+            case ReadRejected no:
+                throw new CommandException(Outcomes.ExitCodeOf(no), $"nothing was loaded: {Outcomes.Describe(no.Reason, no.Detail)}");
+            case ReadServed { Entry: null }:
+                progress.Notice($"Beginning at the first row: key {Shown.Quoted(key)} was deleted since the checkpoint");
+                return 0;
+            default:
+                progress.Notice($"Going on after {Counted.Of(rows, "row")}");
+                return rows;
         }
-
-        Volatile.Write(ref stopped, true);
     }
 }

@@ -39,18 +39,17 @@ internal static class RowRules
         return $"is not valid UTF-8: {told}; name the file's encoding with --encoding, such as windows-1252";
     }
 
-    /// <summary>The whole row as it was written, or why it has no key.</summary>
-    public static RowLine Make(long lineNumber, string keyColumn, string key, ReadOnlySpan<byte> json) =>
+    /// <summary>The row, or why it has no key.</summary>
+    public static RowLine Make(long lineNumber, string keyColumn, byte[] key, ReadOnlySpan<byte> value) =>
         key.Length == 0
             ? new RowProblem(lineNumber, $"the key column {Shown.Quoted(keyColumn)} is empty")
-            : new Row(lineNumber, key, Encoding.UTF8.GetString(json));
+            : new Row(lineNumber, key, value.ToArray());
 
     /// <summary>The line, or why its key or value is too long to be stored.</summary>
     /// <param name="line">A line whose value is what will be stored: one column may be much shorter than its row.</param>
     public static RowLine WithinLimits(RowLine line) =>
         line is Row row
-        && (KeyLimits.DescribeKeyProblem(Encoding.UTF8.GetBytes(row.Key))
-            ?? KeyLimits.DescribeValueProblem(Encoding.UTF8.GetBytes(row.ValueJson))) is { } problem
+        && (KeyLimits.DescribeKeyProblem(row.KeyBytes) ?? KeyLimits.DescribeValueProblem(row.ValueBytes)) is { } problem
             ? new RowProblem(row.LineNumber, problem)
             : line;
 }

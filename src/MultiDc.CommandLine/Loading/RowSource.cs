@@ -33,6 +33,9 @@ internal sealed class RowSource : IDisposable
         }
     }
 
+    /// <summary>True if reading it twice takes a temporary file.</summary>
+    public bool IsPipe => !stream.CanSeek;
+
     /// <summary>Everything from the beginning.</summary>
     /// <param name="isReadAgain">Whether it will be asked for once more.</param>
     /// <param name="cancellationToken">Ends a wait for a pipe.</param>

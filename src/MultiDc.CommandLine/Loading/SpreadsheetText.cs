@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 
 namespace MultiDc.CommandLine.Loading;
 
@@ -21,6 +22,10 @@ internal static class SpreadsheetText
 
     /// <summary>The text that was protected.</summary>
     public static string Unprotect(string text) => text.StartsWith(Mark) && NeedsMark(text[1..]) ? text[1..] : text;
+
+    /// <summary>The same in UTF-8.</summary>
+    public static ReadOnlySpan<byte> Unprotect(ReadOnlySpan<byte> text) =>
+        text is [(byte)Mark, ..] ? Encoding.UTF8.GetBytes(Unprotect(Encoding.UTF8.GetString(text))) : text;
 
     private static bool NeedsMark(string text)
     {

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using MultiDc.CommandLine.Output;
 
@@ -8,21 +9,20 @@ internal static class ValueColumn
 {
     /// <param name="lines">What a file has.</param>
     /// <param name="column">The column. Null: rows stay as they are.</param>
-    /// <param name="isCsv">Whether an apostrophe can protect text from spreadsheets.</param>
-    public static IEnumerable<RowLine> Take(IEnumerable<RowLine> lines, string? column, bool isCsv) =>
-        column is null ? lines : lines.Select(line => line is Row row ? Of(row, column, isCsv) : line);
+    public static IEnumerable<RowLine> Take(IEnumerable<RowLine> lines, string? column) =>
+        column is null ? lines : lines.Select(line => line is Row row ? Of(row, column) : line);
 
-    private static RowLine Of(Row row, string column, bool isCsv)
+    public static RowProblem Missing(long lineNumber, string column) => new(lineNumber, $"has no value column {Shown.Quoted(column)}");
+
+    private static RowLine Of(Row row, string column)
     {
-        using var json = JsonDocument.Parse(row.ValueJson);
+        using var json = JsonDocument.Parse(row.ValueBytes);
         if (!json.RootElement.TryGetProperty(column, out var value))
         {
-            return new RowProblem(row.LineNumber, $"has no value column {Shown.Quoted(column)}");
+            return Missing(row.LineNumber, column);
         }
 
         var text = value.ValueKind == JsonValueKind.String ? value.GetString()! : value.GetRawText();
-        return isCsv
-            ? row with { Key = SpreadsheetText.Unprotect(row.Key), ValueJson = SpreadsheetText.Unprotect(text) }
-            : row with { ValueJson = text };
+        return row with { ValueBytes = Encoding.UTF8.GetBytes(text) };
     }
 }

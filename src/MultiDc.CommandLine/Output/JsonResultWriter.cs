@@ -389,6 +389,10 @@ internal sealed class JsonResultWriter(TextWriter output) : IResultWriter
         json.WriteNumber("unknown", summary.Unknown);
         json.WriteNumber("notTried", summary.NotTried);
         json.WriteNumber("seconds", Math.Round(summary.Elapsed.TotalSeconds, 3));
+        if (summary.LoadedBefore > 0)
+        {
+            json.WriteNumber("loadedBefore", summary.LoadedBefore);
+        }
     });
 
     private void Line(Action<Utf8JsonWriter> write) => JsonLine.Write(output, write);

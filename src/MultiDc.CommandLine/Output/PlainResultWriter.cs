@@ -407,6 +407,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
             parts.Add($"{Counted.Of(summary.Skipped, "bad line")} skipped{(summary.SkippedLines is { } lines ? $" ({lines})" : "")}");
         }
 
+        AddUnlessZero(summary.LoadedBefore, "loaded before");
         AddUnlessZero(summary.Rejected, "rejected");
         AddUnlessZero(summary.Unknown, "unknown");
         AddUnlessZero(summary.NotTried, "not tried");

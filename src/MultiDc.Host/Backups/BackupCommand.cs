@@ -167,7 +167,7 @@ internal static class BackupCommand
 
             return async (work, cancellationToken) =>
             {
-                var progress = new ProgressLine(surroundings);
+                var progress = new ProgressLine(surroundings) { IsLogged = true };
                 var options = wanted with
                 {
                     BackupId = chosenId,

@@ -1,5 +1,6 @@
 using MultiDc.Backup;
 using MultiDc.CommandLine;
+using MultiDc.CommandLine.Commands;
 
 namespace MultiDc.Host.Backups;
 
@@ -12,13 +13,17 @@ internal sealed class ProgressLine(Surroundings surroundings) : IProgress<Backup
     private long shownAt = surroundings.Time.GetTimestamp();
     private int width;
 
+    /// <summary>True if progress is told without a terminal too, in lines of its own.</summary>
+    public bool IsLogged { get; init; }
+
     public void Report(BackupProgress value) => Show(value.ToString);
 
-    /// <summary>Shows it on a terminal, unless something was shown a moment ago.</summary>
+    /// <summary>Shows it, unless something was shown a moment ago.</summary>
     /// <param name="describe">Called only if the text is shown.</param>
     public void Show(Func<string> describe)
     {
-        if (!surroundings.ErrorIsTerminal || surroundings.Time.GetElapsedTime(Volatile.Read(ref shownAt)) < Period)
+        var period = surroundings.ErrorIsTerminal ? Period : IsLogged ? LoadProgress.LogPeriod : TimeSpan.MaxValue;
+        if (surroundings.Time.GetElapsedTime(Volatile.Read(ref shownAt)) < period)
         {
             return;
         }
@@ -27,6 +32,12 @@ internal sealed class ProgressLine(Surroundings surroundings) : IProgress<Backup
         {
             Volatile.Write(ref shownAt, surroundings.Time.GetTimestamp());
             var line = describe();
+            if (!surroundings.ErrorIsTerminal)
+            {
+                surroundings.Error.WriteLine(line);
+                return;
+            }
+
             surroundings.Error.Write($"\r{line.PadRight(width)}");
             width = line.Length;
         }

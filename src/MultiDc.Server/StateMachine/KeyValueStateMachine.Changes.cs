@@ -39,10 +39,11 @@ internal sealed partial class KeyValueStateMachine
         }
     }
 
-    private void NoteWritten(ReadOnlyMemory<byte> key, EntryHead? before, EntryHead? after, ReadOnlyMemory<byte> value)
+    private void NoteWritten(
+        ReadOnlyMemory<byte> key, EntryHead? before, EntryHead? after, ReadOnlyMemory<byte> value, bool isFirstChange = false)
     {
         // Only a batch operation can write a key more than once. Watchers see that as one change.
-        if (batch.Count > 0 && IndexOfWritten(key) is var earlier and >= 0)
+        if (!isFirstChange && batch.Count > 0 && IndexOfWritten(key) is var earlier and >= 0)
         {
             written[earlier] = written[earlier] with { After = after, Value = value };
             return;

@@ -222,8 +222,9 @@ internal sealed partial class KeyValueStateMachine
         var revision = new Revision(index.Value);
         var version = before is { } present ? (present.ModifyRevision == revision ? present.Version : present.Version + 1) : 1;
         var after = new EntryHead(before?.CreateRevision ?? revision, revision, version, lease, value.Length);
+        var changedRows = changes.Count;
         changes[row] = StateRows.Encode(after, value.Span);
-        NoteWritten(key, before, after, value);
+        NoteWritten(key, before, after, value, isFirstChange: changes.Count > changedRows);
         return SessionOutcome.Applied;
     }
 

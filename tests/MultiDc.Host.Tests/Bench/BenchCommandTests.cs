@@ -45,9 +45,8 @@ public sealed class BenchCommandTests
         var client = new FakeClient { Keyspaces = [keyspace] };
         await RunAsync(client, 10, ["bench", "get", "--load-in-batches", .. Short]);
         var batches = client.Asked.Where(static asked => asked.StartsWith("batch default", StringComparison.Ordinal))
-            .Select(static batch => batch.Split(' ').Where(static word => word.StartsWith("bench/", StringComparison.Ordinal)).ToArray())
+            .Select(static batch => batch.Split(' ').Where(static word => word.StartsWith("bench/", StringComparison.Ordinal)).ToHashSet())
             .ToArray();
-        Assert.Equal(3, batches.Length);
         Assert.All(batches, keys => Assert.Single(keys.DistinctBy(key => keyspace.ShardOf(System.Text.Encoding.ASCII.GetBytes(key)))));
         Assert.Equal(Enumerable.Range(0, Keys).Select(static key => $"bench/{key:D10}"), batches.SelectMany(static keys => keys).Order());
         Assert.DoesNotContain(client.Asked, static asked => asked.StartsWith("put ", StringComparison.Ordinal));

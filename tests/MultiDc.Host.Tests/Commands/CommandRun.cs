@@ -17,6 +17,9 @@ internal sealed class CommandRun(FakeClient client)
     /// <summary>The client's connections, for commands that do more than a client can.</summary>
     public IDatacenterLinks? Links { get; init; }
 
+    /// <summary>The client that commands get instead of the fake one.</summary>
+    public MultiDc.Client.IMultiDcClient? OtherClient { get; set; }
+
     public Exception? ConnectFailure { get; set; }
 
     /// <summary>The environment that the commands see.</summary>
@@ -57,7 +60,7 @@ internal sealed class CommandRun(FakeClient client)
             Connect = (topology, _, _) =>
             {
                 Topology = topology;
-                return ConnectFailure is null ? Task.FromResult(new ClientConnection(client, static () => ValueTask.CompletedTask) { Links = Links }) : Task.FromException<ClientConnection>(ConnectFailure);
+                return ConnectFailure is null ? Task.FromResult(new ClientConnection(OtherClient ?? client, static () => ValueTask.CompletedTask) { Links = Links }) : Task.FromException<ClientConnection>(ConnectFailure);
             },
         };
         var exitCode = await MultiDcCommand.InvokeAsync(MultiDcCommand.Create(surroundings), arguments, surroundings, cancellationToken);

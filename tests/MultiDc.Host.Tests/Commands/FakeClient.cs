@@ -78,7 +78,7 @@ internal sealed class FakeClient : IMultiDcClient
         WriteAsync(key, $"cas {keyspace} {Text(key)} {(expected is { } bytes ? $"'{Text(bytes)}'" : "absent")} {Text(value)}", cancellationToken);
 
     public Task<WriteResult> WriteAsync(string keyspace, WriteOperation operation, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        operation is BatchOperation batch ? WriteAsync(operation.Key, Describe(keyspace, batch), cancellationToken)
+        operation is BatchOperation batch ? WriteBatchAsync(keyspace, batch, cancellationToken)
             : WriteAsync(operation.Key, $"{operation.GetType().Name} {keyspace} {Text(operation.Key)} {(operation as AddOperation)?.Delta}".TrimEnd(), cancellationToken);
 
     public Task<LeaseReply> GetLeaseAsync(string keyspace, ReadOnlyMemory<byte> key, LeaseId lease, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
@@ -176,6 +176,19 @@ internal sealed class FakeClient : IMultiDcClient
 
     /// <summary>Calls back when so many writes are under way.</summary>
     public void WhenUnderWay(int count, Action callback) => whenUnderWay = (count, callback);
+
+    /// <summary>The puts within all batches, in order.</summary>
+    public ConcurrentQueue<string> BatchedPuts { get; } = new();
+
+    private Task<WriteResult> WriteBatchAsync(string keyspace, BatchOperation batch, CancellationToken cancellationToken)
+    {
+        foreach (var put in batch.Then.OfType<PutOperation>())
+        {
+            BatchedPuts.Enqueue($"put {keyspace} {Text(put.Key)} {Text(put.Value)}");
+        }
+
+        return WriteAsync(batch.Key, Describe(keyspace, batch), cancellationToken);
+    }
 
     private async Task<WriteResult> WriteAsync(ReadOnlyMemory<byte> key, string asked, CancellationToken cancellationToken)
     {

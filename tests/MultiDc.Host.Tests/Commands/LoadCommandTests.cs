@@ -32,7 +32,7 @@ public sealed class LoadCommandTests : IDisposable
         Assert.Equal(0, exitCode);
         Assert.StartsWith("2 rows loaded, 1 bad line skipped (line 3) in ", output, StringComparison.Ordinal);
         Assert.Equal($"{file}:3: has 1 column; the header has 2\n", error.ReplaceLineEndings("\n"));
-        Assert.Equal(["""put people 1 {"id":"1","v":"a"}""", """put people 3 {"id":"3","v":"c"}"""], command.Client.Asked.Order());
+        Assert.Equal(["""put people 1 {"id":"1","v":"a"}""", """put people 3 {"id":"3","v":"c"}"""], command.Client.BatchedPuts.Order());
     }
 
     [Theory]
@@ -80,13 +80,13 @@ public sealed class LoadCommandTests : IDisposable
         command.Input = Rows;
         command.InputIsPipe = true;
         Assert.Equal(0, (await command.RunAsync("load", "-", "--key", "id", "--on-bad-line", onBadLine)).ExitCode);
-        Assert.Equal(asked, command.Client.Asked.Order());
+        Assert.Equal(asked, command.Client.BatchedPuts.Order());
         if (OperatingSystem.IsWindows())
         {
             return; // which has no named pipes among its files
         }
 
-        command.Client.Asked.Clear();
+        command.Client.BatchedPuts.Clear();
         var pipe = Path.Combine(folder.Path, "pipe");
         (await new TestProcess("mkfifo", pipe).RunAsync()).EnsureSuccess();
 
@@ -94,7 +94,7 @@ public sealed class LoadCommandTests : IDisposable
         var writing = Task.Run(() => File.WriteAllText(pipe, Rows));
         Assert.Equal(0, (await command.RunAsync("load", pipe, "--key", "id", "--on-bad-line", onBadLine)).ExitCode);
         await writing;
-        Assert.Equal(asked, command.Client.Asked.Order());
+        Assert.Equal(asked, command.Client.BatchedPuts.Order());
     }
 
     [Fact]
@@ -145,7 +145,7 @@ public sealed class LoadCommandTests : IDisposable
         {
             Assert.Equal(
                 key.Select(r => $"put default {r.Key} {{\"id\":\"{r.Key}\",\"n\":\"{r.Number}\"}}"),
-                command.Client.Asked.Where(asked => asked.StartsWith($"put default {key.Key} ", StringComparison.Ordinal)));
+                command.Client.BatchedPuts.Where(asked => asked.StartsWith($"put default {key.Key} ", StringComparison.Ordinal)));
         }
     }
 
@@ -159,7 +159,7 @@ public sealed class LoadCommandTests : IDisposable
         var (exitCode, _, _) = await command.RunAsync("load", file, "--key", "id", "--concurrency", "3");
 
         Assert.Equal(0, exitCode);
-        Assert.Equal(2000, command.Client.Asked.Count);
+        Assert.Equal(2000, command.Client.BatchedPuts.Count);
         Assert.Equal(3, command.Client.MostUnderWay);
     }
 

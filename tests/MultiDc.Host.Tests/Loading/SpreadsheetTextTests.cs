@@ -100,6 +100,6 @@ public sealed class SpreadsheetTextTests : IDisposable
         var file = folder.File($"table.{format}", from.RawOut);
         var loaded = await to.RunAsync("load", file, "--key", "key", "--value", "value");
         Assert.True(loaded.ExitCode == 0, loaded.Error);
-        Assert.Equal(table.Select(static row => $"put default {row.Key} {row.Value}").Order(), to.Client.Asked.Order());
+        Assert.Equal(table.Select(static row => $"put default {row.Key} {row.Value}").Order(), to.Client.BatchedPuts.Order());
     }
 }

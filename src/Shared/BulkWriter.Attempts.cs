@@ -1,0 +1,204 @@
+#if !MULTIDC_BACKUP
+using MultiDc.CommandLine.Output;
+#endif
+using MultiDc.Grains;
+
+#if MULTIDC_BACKUP
+namespace MultiDc.Backup.Shared;
+#else
+namespace MultiDc.CommandLine.Loading;
+#endif
+
+/// <summary>The attempts at one batch.</summary>
+internal sealed partial class BulkWriter
+{
+    /// <summary>How many attempts in a row may find no leader, or get no answer. Overload is waited for without a limit.</summary>
+    public const int MaxAttempts = 5;
+
+    // After so many, others keep writing the keys. The rows then go without a condition, and are not repeated if no answer comes.
+    private const int MaxConflicts = 8;
+
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan NoticePeriod = TimeSpan.FromSeconds(30);
+
+    // Only one batch is repeated at a time, so silos that refuse are not flooded.
+    private readonly SemaphoreSlim repeating = new(1);
+    private long? noticedAt;
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Is told now and then why a batch has waited for longer than its time limit. Calls do not overlap.</summary>
+    public Action<string>? OnDelay { get; init; }
+
+    private static bool IsFinal(WriteResult result) => result is Rejected rejected && !Outcomes.IsUnavailable(rejected.Reason);
+
+    private async Task<bool> WriteAsync(Batch batch, BulkRow[] rows)
+    {
+        var result = await SettleAsync(batch, rows).ConfigureAwait(false);
+        if (rows.Length > 1 && IsFinal(result))
+        {
+            // The refusal does not say which row it means.
+            foreach (var row in rows)
+            {
+                if (!await WriteAsync(batch, [row]).ConfigureAwait(false))
+                {
+                    return false;
+                }
+            }
+
+            return true;
+        }
+
+        lock (gate)
+        {
+            if (result is Applied)
+            {
+                counts.Written += rows.Length;
+                return true;
+            }
+
+            (result is Unknown ? ref counts.Unknown : ref counts.Rejected) += rows.Length;
+            Stop(rows[0], result);
+            return false;
+        }
+    }
+
+    private void Stop(BulkRow row, WriteResult result)
+    {
+        lock (gate)
+        {
+            isStopped = true;
+            if (Failure is not { } first || (IsFinal(result) && row.Line < first.Row.Line))
+            {
+                Failure = (row, result);
+            }
+        }
+    }
+
+    private async Task<WriteResult> SettleAsync(Batch batch, BulkRow[] rows)
+    {
+        var (conflicts, failures, pause, startedAt, hasTurn) = (0, 0, FirstPause, Time.GetTimestamp(), false);
+        var seen = hasBatches ? RevisionOf(batch.Shard) : rows[0].Present;
+        var request = RequestFor(rows, seen, conflicts);
+        var mayHaveHappened = false;
+        try
+        {
+            while (true)
+            {
+                var result = await AttemptAsync(batch, request).ConfigureAwait(false);
+                var conflictAt = result switch
+                {
+                    AppliedBatch { Succeeded: false } failed => failed.Revision,
+                    Rejected { Reason: RejectionReason.PreconditionFailed } failed => failed.Revision,
+                    _ => null,
+                };
+                if (conflictAt is { } revision)
+                {
+                    // Nobody knows whether an earlier attempt or somebody else has written the key, so the rows are written again.
+                    // A register that has the expected revision and fails the condition is deleted.
+                    seen = revision == seen ? default : revision;
+                    request = RequestFor(rows, seen, ++conflicts);
+                    continue;
+                }
+
+                if (result is Applied)
+                {
+                    return result;
+                }
+
+                mayHaveHappened |= result is Unknown;
+                failures = result is Rejected { Reason: RejectionReason.Overloaded } ? 0 : failures + 1;
+                var outcome = result is Rejected no && mayHaveHappened
+                    ? new Unknown($"an earlier attempt may have happened; the last one: {no.Detail}")
+                    : result;
+                if (IsFinal(result) || failures == MaxAttempts || (result is Unknown && conflicts >= MaxConflicts))
+                {
+                    // Before the next batch takes its turn. It would wait for a whole time limit in vain.
+                    if (!IsFinal(outcome))
+                    {
+                        Stop(rows[0], outcome);
+                    }
+
+                    return outcome;
+                }
+
+                var asked = (result as Rejected)?.RetryAfter ?? TimeSpan.Zero;
+                await Task.Delay(pause + asked, Time, cancellationToken).ConfigureAwait(false);
+                pause = 2 * pause < LongestPause ? 2 * pause : LongestPause;
+                await (hasTurn ? Task.CompletedTask : repeating.WaitAsync(cancellationToken)).ConfigureAwait(false);
+                hasTurn = true;
+                if (isStopped)
+                {
+                    return outcome;
+                }
+
+                NoticeDelay(startedAt, result);
+            }
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            return new Unknown("interrupted");
+        }
+        finally
+        {
+            if (hasTurn)
+            {
+                repeating.Release();
+            }
+        }
+    }
+
+    private WriteOperation RequestFor(BulkRow[] rows, Revision seen, int conflicts) =>
+        conflicts >= MaxConflicts ? BulkRow.RequestOf(rows, [])
+        : keyspace is { HasRegisters: true }
+            ? BulkRow.RequestOf(rows, [Compare.ModifyRevision(rows[0].Operation.Key, CompareRelation.Equal, seen)])
+            : BulkRow.Fenced(rows, seen, conflicts);
+
+    private async Task<WriteResult> AttemptAsync(Batch batch, WriteOperation request)
+    {
+        var sentAt = Time.GetTimestamp();
+        var result = await client.WriteAsync(name, request, timeout, cancellationToken).ConfigureAwait(false);
+        var (took, shard) = (Time.GetElapsedTime(sentAt), batch.Shard);
+        lock (gate)
+        {
+            if (result is Applied applied)
+            {
+                shard.Revision = Math.Max(shard.Revision, applied.Revision.Value);
+                shard.Quickest = took < shard.Quickest ? took : shard.Quickest;
+                if (!BulkWindow.IsLate(took, shard.Quickest))
+                {
+                    window.Grow();
+                    return result;
+                }
+
+                // A batch that was alone has waited behind no other: the leader or its majority is farther away now.
+                shard.Quickest = window.Size == 1 ? took / 2 : shard.Quickest;
+            }
+            else if (IsFinal(result))
+            {
+                return result;
+            }
+
+            window.Shrink(batch.Number, lastBatch - waiting.Count);
+            return result;
+        }
+    }
+
+    private Revision RevisionOf(Shard shard)
+    {
+        lock (gate)
+        {
+            return new(shard.Revision);
+        }
+    }
+
+    private void NoticeDelay(long startedAt, WriteResult result)
+    {
+        if (Time.GetElapsedTime(startedAt) >= timeout && (noticedAt is not { } last || Time.GetElapsedTime(last) >= NoticePeriod))
+        {
+            noticedAt = Time.GetTimestamp();
+            OnDelay?.Invoke($"{name}: a batch is being repeated: {Outcomes.Describe(result)}");
+        }
+    }
+}

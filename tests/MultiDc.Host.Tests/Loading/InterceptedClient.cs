@@ -1,0 +1,26 @@
+using System.Reflection;
+using MultiDc.Client;
+using MultiDc.Grains;
+
+namespace MultiDc.Host.Tests.Loading;
+
+/// <summary>Wraps a client. The test gets each batch, and decides whether and when it is sent.</summary>
+public class InterceptedClient : DispatchProxy
+{
+    private IMultiDcClient? inner;
+
+    public IMultiDcClient Proxy => (IMultiDcClient)this;
+
+    public Func<BatchOperation, Func<Task<WriteResult>>, Task<WriteResult>> OnBatch { get; set; } = static (_, send) => send();
+
+    public static InterceptedClient Around(IMultiDcClient client)
+    {
+        var self = (InterceptedClient)Create<IMultiDcClient, InterceptedClient>();
+        self.inner = client;
+        return self;
+    }
+
+    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => args is [string keyspace, BatchOperation batch, ..]
+        ? OnBatch(batch, () => inner!.WriteAsync(keyspace, batch))
+        : targetMethod!.Invoke(inner, args);
+}
