@@ -25,7 +25,7 @@ public sealed class BacklogTests
             await store.SweepingLogs;
             Assert.Equal(1 + 500 + 2L, await AskAsync(database, CountEntries));
 
-            await store.EraseAsync(Shard);
+            await ((IReplicaStore)store).EraseAsync(Shard);
             await store.SweepingLogs;
             Assert.Equal(1L, await AskAsync(database, CountEntries));
             await transaction.RollbackAsync();

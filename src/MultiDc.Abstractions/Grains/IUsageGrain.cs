@@ -56,4 +56,8 @@ public sealed record SiloUsage(
     /// </summary>
     [Id(9)]
     public DateTimeOffset? CertificateEnd { get; init; }
+
+    /// <summary>The free disk space above its store's reserve. It may be negative. Null if the silo does not know or tell it.</summary>
+    [Id(10)]
+    public long? DiskSpareBytes { get; init; }
 }

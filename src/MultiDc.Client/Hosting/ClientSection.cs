@@ -19,7 +19,7 @@ internal static class ClientSection
     [
         "Access", "DataFolder", "ElectionTimeoutTicks", "FoundingDelay", "HeartbeatTicks", "Keyspaces", "LeaderLeases", "LeaseMargin",
         "LeaseMaxDriftPpm", "LogMemoryBytes", "MaxWaitingWatchers", "MemoryLimitBytes",
-        "PreferredLeaderDatacenters", "PumpThreads", "QuiesceAfterTicks",
+        "PreferredLeaderDatacenters", "PumpThreads", "QuiesceAfterTicks", "StoreReserveBytes",
         "RefillBytesPerSecond", "RefillLogBytes", "ReplaceLostStores", "ShowCallsToFilters", "SiloKey", "StoreCacheBytes", "TickInterval",
         "UnsafeFollowerReadsWithoutReadIndex", "UnsafeReadsOfAnyAge", "UnsafeReadsWithoutReadIndex", "UnsafeSecondActivationPeriod",
         "UnsafeWatchesResumeFromNow", "WatchHistoryBytes", "WatchHistoryBytesPerReplica", "Weight", "BacklogBytes",

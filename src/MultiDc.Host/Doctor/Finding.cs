@@ -47,6 +47,7 @@ internal static class Check
     public const string Silos = "silos";
     public const string Balance = "balance";
     public const string Machines = "machines";
+    public const string Disks = "disks";
     public const string Clocks = "clocks";
     public const string Releases = "releases";
     public const string Certificates = "certificates";

@@ -7,6 +7,8 @@ namespace MultiDc.Host.Doctor;
 /// <summary>What silos tell about themselves: their machines, clocks, releases and certificates, and who can use them.</summary>
 internal static class SiloChecks
 {
+    private const long DiskWarningMiB = 256;
+
     /// <summary>What silos and clients warn of, too.</summary>
     private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(30);
     private static readonly TimeSpan CertificateAlarm = TimeSpan.FromDays(3);
@@ -19,8 +21,18 @@ internal static class SiloChecks
             && (datacenters > 1 || facts.Datacenters.Count == 1)
             && facts.Silos.All(one => one.Usage.Machine is { } machine && machine == facts.Silos[0].Usage.Machine);
         return (isOneMachine ? [DescribeDevelopment(facts)] : OfMachines(facts).Concat(OfOpenPorts(facts)))
-            .Concat(OfRights(facts)).Concat(OfClocks(facts)).Concat(OfReleases(facts)).Concat(OfCertificates(facts));
+            .Concat(OfRights(facts)).Concat(OfClocks(facts)).Concat(OfReleases(facts)).Concat(OfCertificates(facts))
+            .Concat(OfDisks(facts));
     }
+
+    private static IEnumerable<Finding> OfDisks(SystemFacts facts) => facts.Silos
+        .Where(static one => one.Usage.DiskSpareBytes < DiskWarningMiB << 20)
+        .GroupBy(static one => one.Usage.DiskSpareBytes < 0, static one => one.Name)
+        .Select(static silos => new Finding(
+            silos.Key ? Severity.Critical : Severity.Warning, Check.Disks,
+            $"The disk of {Examination.Name([.. silos])} {(silos.Key ? "has reached" : $"is within {DiskWarningMiB} MiB of")} "
+            + "the store's reserve. Below it, a silo writes nothing",
+            "Free some space, or make the disk larger: docs/alerts.md"));
 
     private static Finding DescribeDevelopment(SystemFacts facts) => new(
         Severity.Note, Check.Machines,

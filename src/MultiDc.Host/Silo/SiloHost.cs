@@ -85,7 +85,8 @@ internal static class SiloHost
         IReplicaStore store = silo.Store == SiloStore.Postgres
             ? await OpenPostgresAsync().ConfigureAwait(false)
             : await RocksDbReplicaStore.OpenAsync(
-                multiDc.Memory.SizeStore(new() { Folder = multiDc.DataFolder, ClusterId = multiDc.ClusterId }),
+                multiDc.Memory.SizeStore(new() { Folder = multiDc.DataFolder, ClusterId = multiDc.ClusterId })
+                    .WithReserve(multiDc.StoreReserveBytes),
                 logger: embeddedLogger, cancellationToken: cancellationToken).ConfigureAwait(false);
         builder.Services.AddSingleton(_ => store);
         var host = builder.Build();

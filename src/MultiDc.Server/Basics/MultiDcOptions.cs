@@ -16,6 +16,12 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public string DataFolder { get; set => field = value ?? ""; } = "";
 
     /// <summary>
+    /// The free disk space below which the embedded store refuses writes, in bytes; at least 16 MiB. Default 0: a quarter of the store's
+    /// tables, at most 2 GiB and a 20th of the disk, and at least 64 MiB.
+    /// </summary>
+    public long StoreReserveBytes { get; set; }
+
+    /// <summary>
     /// A secret that only the silos of the system know. It must be the same on all silos in all datacenters, and have at least 32
     /// characters; <c>openssl rand -hex 32</c> creates one. Replicas reject messages without it, because any Orleans client can call any
     /// grain. Set it in the environment or in a secret store, rather than in a file. No default. May be empty if there is only one

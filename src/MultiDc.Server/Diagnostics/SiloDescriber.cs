@@ -17,6 +17,8 @@ internal sealed class SiloDescriber(ILocalSiloDetails silo, IReplicaStore store,
     public (DateTimeOffset Own, DateTimeOffset Authority)? CertificateEnds =>
         security.Files?.Current is { } set ? (set.OwnEnd, set.AuthorityEnd) : null;
 
+    public long? DiskSpareBytes => store.SpareBytes;
+
     public SiloDetails Describe()
     {
         var (address, disk, ends) = (silo.SiloAddress.Endpoint, (store as RocksDbReplicaStore)?.Disk, CertificateEnds);

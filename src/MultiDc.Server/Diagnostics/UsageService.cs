@@ -36,6 +36,7 @@ internal sealed class UsageService(
         Machine = ProcessPlace.Machine,
         Release = ProcessPlace.Release,
         Clock = time.GetUtcNow(),
+        DiskSpareBytes = describer.DiskSpareBytes,
         CertificateEnd = describer.CertificateEnds is { } ends ? ends.Own < ends.Authority ? ends.Own : ends.Authority : null,
     });
 

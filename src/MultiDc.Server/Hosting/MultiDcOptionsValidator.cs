@@ -145,6 +145,11 @@ internal sealed class MultiDcOptionsValidator : IValidateOptions<MultiDcOptions>
             yield return $"RefillLogBytes {options.RefillLogBytes} must be between 0 and 1 TiB";
         }
 
+        if (options.StoreReserveBytes is not 0 and (< 16 << 20 or > 1L << 40))
+        {
+            yield return $"StoreReserveBytes {options.StoreReserveBytes} must be 0, or between 16777216 (16 MiB) and 1 TiB";
+        }
+
         if (options.RefillBytesPerSecond is < RefillRate.Least or > RefillRate.Most)
         {
             yield return $"RefillBytesPerSecond {options.RefillBytesPerSecond} must be between 65536 (64 KiB) and 1 TiB";

@@ -263,7 +263,8 @@ internal static class SiloServices
         ? throw new OptionsValidationException(
             "MultiDc", typeof(MultiDcOptions), ["MultiDc options: DataFolder is empty: name the folder of the silo's store"])
         : RocksDbReplicaStore.OpenAsync(
-            options.Memory.SizeStore(new() { Folder = options.DataFolder, ClusterId = options.ClusterId }),
+            options.Memory.SizeStore(new() { Folder = options.DataFolder, ClusterId = options.ClusterId })
+                .WithReserve(options.StoreReserveBytes),
             provider.GetRequiredService<TimeProvider>(),
             provider.GetService<IMeterFactory>(),
             provider.GetRequiredService<ILogger<RocksDbReplicaStore>>()).GetAwaiter().GetResult();

@@ -354,6 +354,11 @@ public sealed class BitFlipTests : IDisposable
         {
             Assert.Matches("damaged|corrupted|cannot be", exception.Message);
         }
+        catch (StoreFailedException exception)
+        {
+            // A compaction at the start has met the damage first.
+            Assert.Contains("Corruption", exception.Message, StringComparison.Ordinal);
+        }
         finally
         {
             Directory.Delete(copy, recursive: true);
