@@ -72,7 +72,9 @@ internal static class StoreInfoCommand
         var voted = replica.HardState.VotedFor.IsNone ? "nobody" : replica.HardState.VotedFor.ToString();
         output.WriteLine(
             $"{replica.Name}: term {replica.HardState.Term}, voted for {voted}, commit {replica.HardState.Commit}, applied {replica.Applied}, "
-            + $"log after {replica.LogStart.LastIncluded} up to {replica.LastIndex}, members {string.Join(' ', replica.LogStart.Configuration.Members)} at its start, epoch {replica.Epoch}, slot {replica.Slot}"
+            + $"log after {replica.LogStart.LastIncluded} up to {replica.LastIndex}, "
+            + $"members {string.Join(' ', replica.LogStart.Configuration.Members)} at its start, "
+            + $"epoch {replica.Epoch}, slot {replica.Slot}"
             + (replica.BacklogEntries > 0 ? $", backlog of {replica.BacklogEntries} entries and {replica.BacklogBytes} bytes" : ""));
     }
 }

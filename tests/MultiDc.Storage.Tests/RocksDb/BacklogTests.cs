@@ -193,7 +193,8 @@ public sealed class BacklogTests(ITestOutputHelper output) : IDisposable
         table.Set(2, BacklogBounds.Empty(Entry(7).Id).Extend(9, 4096 * MiB));
         Assert.Equal(
             ["-000000020000000000000007", "00000002FFFFFFFFFFFFFFFF-"],
-            table.RangesToCompact().Select(static range => $"{Convert.ToHexString(range.From ?? [])}-{Convert.ToHexString(range.To ?? [])}"));
+            table.RangesToCompact()
+                .Select(static range => $"{Convert.ToHexString(range.From ?? [])}-{Convert.ToHexString(range.To ?? [])}"));
     }
 
     [Fact]
@@ -240,7 +241,8 @@ public sealed class BacklogTests(ITestOutputHelper output) : IDisposable
     private static async Task GrowAsync(IReplicaStorage storage, ulong first, ulong last, int entryBytes, ulong keepAfter)
     {
         var payload = new byte[entryBytes];
-        await storage.WriteAsync(new() { Entries = [.. Append(first, last).Entries.Select(one => new LogEntry(one.Id, one.Kind, payload))] });
+        await storage.WriteAsync(
+            new() { Entries = [.. Append(first, last).Entries.Select(one => new LogEntry(one.Id, one.Kind, payload))] });
         await storage.State.ApplyAsync(Put("a", "1"), new(last));
         await storage.State.FlushAsync();
         await storage.Backlog!.CompactToAsync(At(last), new(keepAfter));

@@ -53,7 +53,7 @@ public abstract partial class ReplicaStoreConformance
         });
         Assert.InRange(model.Storage!.State.DurableApplied.Value, model.Durable.Value, model.Storage.State.Applied.Value);
         model.Durable = model.Storage.State.DurableApplied;
-        await AssertBacklogAsync(model.Storage.Backlog!, model.BacklogStart, model.Backlog);
+        Assert.Equal(model.BacklogStart, model.Storage.Backlog!.Start);
     }
 
     private async Task OpenAndCompareAsync(ReplicaModel model, Random random)
@@ -68,6 +68,7 @@ public abstract partial class ReplicaStoreConformance
         Assert.Equal(model.HardState, storage.Recovered.HardState);
         Assert.Equal(model.Start, storage.Recovered.Snapshot);
         AssertEntries(model.Log, storage.Recovered.Entries);
+        await AssertBacklogAsync(storage.Backlog!, model.BacklogStart, model.Backlog);
         Assert.InRange(storage.Recovered.Applied.Value, model.Durable.Value, model.Applied.Value);
         Assert.Equal(model.RowsAt[storage.Recovered.Applied.Value], await AllRowsAsync(storage));
         (model.Epoch, model.Durable) = (storage.Epoch, storage.Recovered.Applied);
@@ -146,6 +147,7 @@ public abstract partial class ReplicaStoreConformance
         model.BacklogStart = dropped == 0 ? model.BacklogStart : model.Backlog[dropped - 1].Id;
         model.Backlog.RemoveRange(0, dropped);
         await model.Storage.Backlog!.CompactToAsync(model.Start, dropped == 0 ? default : model.BacklogStart.Index);
+        await AssertBacklogAsync(model.Storage.Backlog!, model.BacklogStart, model.Backlog);
     }
 
     private static async Task InstallAsync(ReplicaModel model, Random random)
