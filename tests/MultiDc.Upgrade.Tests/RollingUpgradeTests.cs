@@ -45,6 +45,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
             () => client.ListKeyspacesAsync(), static all => all?.Count(static one => one.HasRegisters || one.HasTransactions) == 2);
         await AdvanceAsync(Today, 2);
         await programs.RequireFlawlessHistoryAsync();
+        Assert.False(await CatchUpSteps.MissAsync(system, "dc1", earlier), "the silo of 0.3.0 has needed a snapshot");
         await system.DeleteAsync();
 
         Task AdvanceAsync(Release program, int round) =>
@@ -53,6 +54,37 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         Task DropAsync(string keyspace) => Until.SeenAsync(
             () => client.DropKeyspaceAsync(keyspace),
             static result => result is Applied or Rejected { Reason: RejectionReason.UnknownKeyspace });
+    }
+
+    [EarlierReleaseFact]
+    [Trait("Tier", "long")]
+    public async Task Silos_of_0_3_0_and_of_today_catch_up_from_each_other_and_stores_with_a_backlog_go_back()
+    {
+        var earlier = await Release.EarlierAsync("0.3.0");
+        await using var system = new ThreeDatacenters();
+        await system.FoundAsync(earlier);
+        (await system.RunAsync(Today, "dc2", "status", "--wait", "safe")).EnsureSuccess();
+        Assert.True(await CatchUpSteps.MissAsync(system, "dc1", Today), "0.3.0 had the missed writes in memory, so they are too few");
+        await system.ReplaceAsync("dc2", Today);
+        Assert.False(await CatchUpSteps.MissAsync(system, "dc3", earlier), "the silo of 0.3.0 has needed a snapshot");
+        await system.ReplaceAsync("dc3", Today);
+
+        // Both kinds of store keep a backlog for dc1. 0.3.0 does not know it, and compacts the log after it.
+        await system.StopAsync("dc1");
+        await CatchUpSteps.WriteAsync(system);
+        await ReplaceOthersAsync(earlier);
+        var value = await CatchUpSteps.WriteAsync(system);
+        await ReplaceOthersAsync(Today);
+        await CatchUpSteps.ReturnAsync(system, "dc1", Today, value);
+
+        // A backlog outlasts the processes that wrote it.
+        await system.StopAsync("dc1");
+        value = await CatchUpSteps.WriteAsync(system);
+        await ReplaceOthersAsync(Today);
+        Assert.False(await CatchUpSteps.ReturnAsync(system, "dc1", earlier, value), "the restarts have lost the backlog");
+        await system.DeleteAsync();
+
+        Task ReplaceOthersAsync(Release release) => Task.WhenAll(system.ReplaceAsync("dc2", release), system.ReplaceAsync("dc3", release));
     }
 
     [EarlierReleaseFact]

@@ -49,11 +49,21 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
     /// <summary>Stops a datacenter's silo as an operator does and starts one of another release on its store.</summary>
     public async Task ReplaceAsync(string datacenter, Release release)
     {
+        await StopAsync(datacenter);
+        await StartAsync(datacenter, release);
+    }
+
+    public async Task StopAsync(string datacenter)
+    {
         var silo = silos[datacenter];
         await TestProcess.SignalAsync(silo.Id!.Value, "TERM");
         Assert.True(await silo.WaitForExitAsync() == 0, $"{silo.DescribeExit()}:\n{silo.ReadLog()}");
-        await StartAsync(silo, release);
     }
+
+    public Task StartAsync(string datacenter, Release release) => StartAsync(silos[datacenter], release);
+
+    /// <summary>What the datacenter's present silo has said.</summary>
+    public string LogOf(string datacenter) => silos[datacenter].ReadLog();
 
     public string File(string name) => Path.Combine(folder.FullName, name);
 
