@@ -57,17 +57,28 @@ only() { grep -E "^($1)\." <<<"$jobs" || true; }
 without() { grep -vE "^($1)\." <<<"$jobs" || true; }
 
 # These take all processors, so tests that wait for elections must not run beside them.
-computing='Simulation|KnownBugs|Raft|Linearizability'
+computing='KnownBugs|Linearizability'
+# These compute too, but have no time limits. They get the processor time that the others leave.
+patient='Simulation|Raft'
 # These start many processes. Side by side on two processors, their clients do not even connect in time. So they share a lane.
 crowded='EndToEnd|Upgrade'
 code=0
 if [ $mode = long ]; then
     TEST_LANES=1 in_lanes run_jobs "$jobs" || code=1
 else
+    # A job in the background ignores Ctrl-C, so it gets a process group that this script can end.
+    set -m
+    TEST_LANES=1 in_lanes run_when_idle "$(only "$patient")" &
+    background=$!
+    set +m
+    trap 'kill -- "-$background"' EXIT
     in_lanes run_jobs "$(only "$computing")" || code=1
-    # .NET optimizes nothing while new methods keep appearing, and in tests they always do. So count calls at once, to 0x400.
-    export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=400
-    in_lanes run_jobs "$(only "$crowded" | xargs | grep .; without "$computing|$crowded")" || code=1
+    # .NET optimizes nothing while new methods keep appearing, and in tests they always do. So count calls at once, to 0x4000.
+    # Fewer calls do not pay for the second compilation.
+    export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=4000
+    in_lanes run_jobs "$(only "$crowded" | xargs | grep .; without "$computing|$patient|$crowded")" || code=1
+    wait $background || code=1
+    trap - EXIT
     [ $mode = quick ] || print_etcd_figures "$names" || code=1
 fi
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Replaces the libraries in folders of built programs by their ReadyToRun images, as "dotnet publish --runtime" makes them.
+# Replaces the libraries in folders of built programs by their ReadyToRun images.
 # Tests start hundreds of processes that live for seconds, and each would compile the same code again. The next build undoes it.
 #   precompile.sh FOLDER...
 # An image depends only on its own library. So images are kept by the library's hash in ~/.cache/multidc, which may be deleted.
@@ -19,14 +19,23 @@ done
 # What every silo and client runs. The code of tests runs once, and so gains nothing.
 wanted='MultiDc\.|multidc|Orleans\.|Microsoft\.Extensions\.|System\.(CommandLine|Diagnostics|IO)|RocksDb|Npgsql|StackExchange|RESPite'
 
+# These also get the generic code of other libraries, such as that of each "async". Then a silo compiles half as many methods.
+# .NET checks such code against its library before it uses it.
+core='Orleans\.(Core|Core\.Abstractions|Runtime|Serialization)|MultiDc\.(Abstractions|Routing|Client|Raft|Storage|Server)'
+
 find -H "$@" -maxdepth 1 -regextype egrep -regex ".*/($wanted)[^/]*\.dll" ! -name '*.Tests.dll' ! -name MultiDc.Testing.dll \
     -exec sha1sum {} + | while read -r hash library; do
     # The header of a library names the processor i386. That of an image names the real one.
     [ "$(od -An -tx2 -j 132 -N 2 "$library")" = ' 014c' ] || continue
-    image=$cache/$hash.dll
+    image=$cache/$hash.dll options=()
+    if [[ ${library##*/} =~ ^($core)\.dll$ ]]; then
+        image=$cache/$hash-generics.dll options=(--opt-cross-module '*' --non-local-generics-module '*')
+    fi
+
     if [ ! -f "$image" ]; then
         work=$(mktemp -d "$cache/building-XXXXXX")
-        "$compiler/crossgen2" "$library" --out "$work/${library##*/}" --optimize --reference "${library%/*}/*.dll" "${references[@]}"
+        "$compiler/crossgen2" "$library" --out "$work/${library##*/}" --optimize --reference "${library%/*}/*.dll" "${references[@]}" \
+            "${options[@]}"
         mv "$work/${library##*/}" "$image"
         rmdir "$work"
     fi

@@ -91,9 +91,14 @@ run_jobs() {
     return $code
 }
 
+# run_when_idle JOB: with the least priority, so one test may take as long as all other jobs.
+# shellcheck disable=SC2016 # the inner shell expands it
+run_when_idle() { nice -n 19 bash -c 'source tests/scripts/steps.sh; run_job "$0" 60min' "$1"; }
+
+# run_job JOB [HANG]
 # A test that hangs is named and fails. The processor time lacks processes that leave their parent, such as those of local.sh.
 run_job() {
-    local name=${1%.*} outcome=passed filter hang=20min settings=() count times TIMEFORMAT='%0R %0U %0S' wall user system
+    local name=${1%.*} outcome=passed filter hang=${2:-20min} settings=() count times TIMEFORMAT='%0R %0U %0S' wall user system
     case ${1##*.} in
         # More threads than processors would only starve the few silos among the quick tests.
         quick) filter='Tier!=cluster&Tier!=system&Tier!=long' settings=(-- xUnit.MaxParallelThreads=1x) ;;
@@ -103,7 +108,7 @@ run_job() {
     esac
     times=$({ time dotnet test "tests/MultiDc.$name.Tests/bin/Release/net10.0/MultiDc.$name.Tests.dll" --filter "$filter" \
         --results-directory "$TEST_RESULTS" --logger "console;verbosity=minimal" --logger "trx;LogFileName=$1.trx" \
-        --blame-hang-timeout $hang --blame-hang-dump-type none "${settings[@]}" >"$TEST_RESULTS/$1.log" 2>&1; } 2>&1) || outcome=FAILED
+        --blame-hang-timeout "$hang" --blame-hang-dump-type none "${settings[@]}" >"$TEST_RESULTS/$1.log" 2>&1; } 2>&1) || outcome=FAILED
     count=$(grep -sc '<UnitTestResult ' "$TEST_RESULTS/$1.trx") || outcome='FAILED: it ran no test'
     [ "$outcome" = passed ] || mv "$TEST_RESULTS/$1.log" "$TEST_RESULTS/$1.failed.log"
     read -r wall user system <<<"${times##*$'\n'}"
