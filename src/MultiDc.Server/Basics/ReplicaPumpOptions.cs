@@ -73,6 +73,9 @@ internal sealed record ReplicaPumpOptions
     /// <summary>An apply takes no further entry when it has read this many rows. Then other pumps get the thread. Default: any.</summary>
     public int MaxRowsPerApply { get; init; } = int.MaxValue;
 
+    /// <summary>True if an apply reads several rows at once, because the store is a round trip away. Default: false.</summary>
+    public bool ReadsRowsTogether { get; init; }
+
     /// <summary>True if the end of each write wakes the pump, even if nothing follows from it. Default: false.</summary>
     public bool WakeForEveryWrite { get; init; }
 

@@ -74,7 +74,9 @@ internal sealed partial class PumpLoop
     {
         while (true)
         {
-            var results = await stateMachine.ApplyAsync(entries, options.MaxRowsPerApply);
+            var results = await stateMachine.ApplyAsync(
+                entries, options.MaxRowsPerApply,
+                options.ReadsRowsTogether ? new(storage.State, entries.SelectMany(ReadAhead.KeysOf)) : null);
             if (results.Length == entries.Count)
             {
                 Answer(entries, results);

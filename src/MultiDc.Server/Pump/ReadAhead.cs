@@ -99,7 +99,7 @@ internal sealed class ReadAhead(IReplicaState state, TimeProvider time)
     private Task ReadAsync(IReadOnlyList<LogEntry> entries) =>
         KeyValueReader.ReadAheadAsync(state, entries.SelectMany(KeysOf), MaxBytesOfBatch);
 
-    private static IEnumerable<ReadOnlyMemory<byte>> KeysOf(LogEntry entry)
+    public static IEnumerable<ReadOnlyMemory<byte>> KeysOf(LogEntry entry)
     {
         try
         {

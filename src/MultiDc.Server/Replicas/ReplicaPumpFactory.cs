@@ -63,6 +63,7 @@ internal sealed class ReplicaPumpFactory(
             {
                 CompactSilentAfterBytes = 256 * 1024,
                 MaxRowsPerApply = 1024,
+                ReadsRowsTogether = opened.Storage is { CanGoOnWhileWriting: true, CanBeReadAnywhere: false },
                 UnsafeReadsWithoutReadIndex = options.Value.UnsafeReadsWithoutReadIndex,
             },
             Storage = opened.Storage,

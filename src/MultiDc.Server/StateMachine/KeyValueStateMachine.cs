@@ -35,6 +35,9 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
     // The same for the write that is being applied.
     private string? limitMet;
 
+    // Only during an apply.
+    private RowWindow? window;
+
     /// <summary>Reads the sessions from the state, after it was opened or replaced by a snapshot.</summary>
     public async ValueTask LoadAsync()
     {
@@ -68,8 +71,9 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
 
     /// <summary>Applies committed entries, in order. It begins no further one when it has read <paramref name="maxRows"/> rows.</summary>
     /// <returns>One result for each applied entry. An entry that is not a command changes nothing and succeeds.</returns>
-    public async ValueTask<ApplyResult[]> ApplyAsync(IReadOnlyList<LogEntry> entries, int maxRows = int.MaxValue)
+    public async ValueTask<ApplyResult[]> ApplyAsync(IReadOnlyList<LogEntry> entries, int maxRows = int.MaxValue, RowWindow? oldRows = null)
     {
+        window = oldRows;
         var results = new ApplyResult[entries.Count];
         changed.Clear();
         changes.Clear();
@@ -94,6 +98,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
             rows.Changes.Add((key, value));
         }
 
+        window = null;
         await state.ApplyAsync(rows, entries[results.Length - 1].Index);
         Expiring.Forget(rows);
         rows.Changes.Clear();
@@ -198,7 +203,9 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
     private ValueTask<ReadOnlyMemory<byte>?> CurrentAsync(ReadOnlyMemory<byte> row)
     {
         RowsRead = unchecked(RowsRead + 1);
-        return batch.TryGetValue(row, out var value) || changed.TryGetValue(row, out value) ? new(value) : state.GetAsync(row);
+        return batch.TryGetValue(row, out var value) || changed.TryGetValue(row, out value) ? new(value)
+            : window is null ? state.GetAsync(row)
+            : window.GetAsync(row);
     }
 
     // The results for retries are not kept in memory: retries are rare, and results may be large.
