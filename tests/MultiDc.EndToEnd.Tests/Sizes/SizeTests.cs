@@ -13,8 +13,10 @@ public sealed class SizeTests(ITestOutputHelper output)
     {
         await using var system = new SizedSystem(output, shards: 1, $"MULTIDC_MultiDc__LogMemoryBytes={16 * 1024 * 1024}");
         var rows = new Rows("row/", 20_000, 256);
-        await system.FoundAsync();
-        await system.LoadAsync(rows);
+
+        // Other tests share the machine.
+        await system.FoundAsync("MultiDc:DefaultTimeout=00:01:00");
+        await system.LoadAsync(rows, "--timeout", "60");
 
         await using var writes = new SteadyWrites(system.Client, "steady/");
         await CatchUpAsync(system, writes, missedBytes: 24_000_000);

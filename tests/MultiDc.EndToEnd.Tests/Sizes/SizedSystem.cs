@@ -46,12 +46,12 @@ internal sealed class SizedSystem : IAsyncDisposable
 
     public void Tell(string what) => output.WriteLine($"[{Stopwatch.GetElapsedTime(startedAt).TotalSeconds,7:0.0} s] {what}");
 
-    public async Task FoundAsync()
+    public async Task FoundAsync(params string[] clientSettings)
     {
         await Task.WhenAll(Silos.Select(StartAsync));
-        client = await MultiDcConnection.ConnectAsync(
-            new ConfigurationBuilder().AddJsonFile(launcher.ClientConfigurationOf("dc1")).Build());
         await UntilSafeAsync();
+        client = await MultiDcConnection.ConnectAsync(
+            new ConfigurationBuilder().AddJsonFile(launcher.ClientConfigurationOf("dc1")).AddCommandLine(clientSettings).Build());
     }
 
     public async Task StartAsync(SiloProcess silo)
@@ -78,12 +78,12 @@ internal sealed class SizedSystem : IAsyncDisposable
         Tell("safe");
     }
 
-    public async Task LoadAsync(Rows rows)
+    public async Task LoadAsync(Rows rows, params string[] options)
     {
         var file = folder.File("rows.csv");
         rows.WriteCsv(file);
         var loadingFrom = Stopwatch.GetTimestamp();
-        await RunAsync("load", file, "--key", "key", "--value", "value");
+        await RunAsync(["load", file, "--key", "key", "--value", "value", .. options]);
         Tell($"{rows.Count} rows are loaded, {rows.Count / Stopwatch.GetElapsedTime(loadingFrom).TotalSeconds:0} a second");
         File.Delete(file);
     }
