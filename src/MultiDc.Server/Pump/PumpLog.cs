@@ -40,13 +40,13 @@ internal static partial class PumpLog
     [LoggerMessage(1008, LogLevel.Error, "Replica {Replica} stopped over something that cannot be, while its store was away")]
     public static partial void Unexplained(ILogger logger, ReplicaAddress replica, Exception exception);
 
-    [LoggerMessage(1060, LogLevel.Information, "Replica {Replica} drops the log after {Index}, which a member lacks: {Reason}")]
+    [LoggerMessage(1780, LogLevel.Information, "Replica {Replica} drops the log after {Index}, which a member lacks: {Reason}")]
     public static partial void BacklogDropped(ILogger logger, ReplicaAddress replica, ulong index, string reason);
 
-    [LoggerMessage(1061, LogLevel.Error, "Replica {Replica} sends a snapshot, because its backlog is damaged. Check the disk: {Problem}")]
+    [LoggerMessage(1781, LogLevel.Error, "Replica {Replica} sends a snapshot, because its backlog is damaged. Check the disk: {Problem}")]
     public static partial void BacklogDamaged(ILogger logger, ReplicaAddress replica, string problem);
 
-    [LoggerMessage(1062, LogLevel.Information, "Replica {Replica} could not read its backlog, and tries again: {Reason}")]
+    [LoggerMessage(1782, LogLevel.Information, "Replica {Replica} could not read its backlog, and tries again: {Reason}")]
     public static partial void BacklogUnavailable(ILogger logger, ReplicaAddress replica, string reason);
 
     [LoggerMessage(1004, LogLevel.Information, "Replica {Replica} installed a snapshot up to {LastIncluded}")]
