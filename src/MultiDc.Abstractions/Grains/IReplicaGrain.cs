@@ -320,6 +320,10 @@ public sealed record ReplicaStatus(
     [Id(11)]
     public int LeaderOrdinal { get; init; }
 
+    /// <summary>If it leads: the replicas that are behind. Null if none is.</summary>
+    [Id(12)]
+    internal ReplicaCatchUp[]? CatchUps { get; init; }
+
     /// <summary>The place of the leader, as far as the replica knows.</summary>
     public ReplicaPlace? LeaderPlace => Leader is { } leader ? new(leader, Math.Max(1, LeaderOrdinal)) : null;
 }

@@ -27,7 +27,8 @@ internal static class StatusCommand
         return new Command("status", Description) { wait }.Connected(surroundings, parsed => async (work, cancellationToken) =>
         {
             var untilSafe = parsed.GetValue(wait) is not null;
-            var look = await StatusLook.TakeAsync(work.Client, untilSafe, work.Remaining, surroundings.Time, cancellationToken)
+            var look = await StatusLook
+                .TakeAsync(work.Client, untilSafe, work.Remaining, surroundings.Time, surroundings.Error, cancellationToken)
                 .ConfigureAwait(false);
             work.Results.Status(look.Ring, look.Replicas, SecurityOf(work.Links), look.Verdict);
             return look.IsIncomplete || (untilSafe && !look.Verdict.IsSafe)

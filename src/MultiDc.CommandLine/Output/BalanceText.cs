@@ -73,7 +73,7 @@ internal static class BalanceText
         : move.TotalBytes is { } total ? $"{ByteCount.Describe(copied)} of {ByteCount.Describe(total)}"
         : ByteCount.Describe(copied);
 
-    private static string DescribeTime(TimeSpan time) => time.TotalMinutes < 2 ? $"{Math.Ceiling(time.TotalSeconds):0} s"
+    public static string DescribeTime(TimeSpan time) => time.TotalMinutes < 2 ? $"{Math.Ceiling(time.TotalSeconds):0} s"
         : time.TotalHours < 2 ? $"{time.TotalMinutes:0} min"
         : $"{time.TotalHours:0} h";
 

@@ -156,6 +156,11 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
                 r.Term.ToString(), r.LeaderPlace?.ToString() ?? "", r.CommitIndex.ToString(), r.AppliedIndex.ToString(),
                 r.LastIndex.ToString(), r.Silo, r.Detail,
             })]);
+        foreach (var line in CatchUpText.Lines(replicas))
+        {
+            output.WriteLine(line);
+        }
+
         if (verdict is not null)
         {
             output.WriteLine($"verdict: {verdict}");

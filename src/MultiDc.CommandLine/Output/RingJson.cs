@@ -187,5 +187,30 @@ internal static class RingJson
         json.WriteNumber("appliedIndex", replica.AppliedIndex);
         json.WriteNumber("lastIndex", replica.LastIndex);
         json.WriteNumber("epoch", replica.Epoch);
+        if (replica.CatchUps is { } behind)
+        {
+            json.WriteStartArray("catchUps");
+            Array.ForEach(behind, one => WriteCatchUp(json, one));
+            json.WriteEndArray();
+        }
+    }
+
+    private static void WriteCatchUp(Utf8JsonWriter json, ReplicaCatchUp one)
+    {
+        json.WriteStartObject();
+        json.WriteString("replica", one.Replica);
+        json.WriteBoolean("needsSnapshot", one.NeedsSnapshot);
+        WriteIfKnown("bytesLeft", one.BytesLeft);
+        WriteIfKnown("secondsLeft", one.SecondsLeft);
+        WriteIfKnown("writeBytesPerSecond", one.WriteBytesPerSecond);
+        json.WriteEndObject();
+
+        void WriteIfKnown(string name, long? number)
+        {
+            if (number is { } known)
+            {
+                json.WriteNumber(name, known);
+            }
+        }
     }
 }

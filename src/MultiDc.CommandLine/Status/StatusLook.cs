@@ -13,6 +13,8 @@ internal sealed record StatusLook(RingSnapshot? Ring, IReadOnlyList<ReplicaStatu
     /// <summary>A replica that keeps up applies within this time what its leader has committed.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
+    private const int LooksBetweenReports = 5;
+
     /// <summary>True if no replica answers, and no datacenter returns the ring.</summary>
     public bool IsSilent => Ring is null && !Answers.Any();
 
@@ -27,16 +29,24 @@ internal sealed record StatusLook(RingSnapshot? Ring, IReadOnlyList<ReplicaStatu
     /// <param name="untilSafe">True to go on until the verdict is "safe", too.</param>
     /// <param name="timeout">No look begins after this time, except the second one that tells whether replicas are behind.</param>
     /// <param name="time">The clock.</param>
+    /// <param name="progress">Is told now and then how much is left, while this waits for "safe".</param>
     /// <param name="cancellationToken">Gives up.</param>
     public static async Task<StatusLook> TakeAsync(
-        IMultiDcClient client, bool untilSafe, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
+        IMultiDcClient client, bool untilSafe, TimeSpan timeout, TimeProvider time, TextWriter progress,
+        CancellationToken cancellationToken)
     {
         var begunAt = time.GetTimestamp();
         var look = await TakeOneAsync(client, null, cancellationToken).ConfigureAwait(false);
         var needsSecond = look.Verdict.IsOnlyBehind;
+        var looksBehind = 0;
         while (needsSecond
             || ((look.IsIncomplete || (untilSafe && !look.Verdict.IsSafe)) && time.GetElapsedTime(begunAt) + Pause <= timeout))
         {
+            if (untilSafe && CatchUpText.Lines(look.Replicas) is [var most, .. var others] && looksBehind++ % LooksBetweenReports == 0)
+            {
+                await progress.WriteLineAsync(others.Length == 0 ? most : $"{most} (and {others.Length} more)").ConfigureAwait(false);
+            }
+
             await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
             look = await TakeOneAsync(client, look, cancellationToken).ConfigureAwait(false);
             needsSecond = false;

@@ -60,6 +60,14 @@ internal sealed class ReplicaMetrics : IDisposable
         SnapshotChunksResent = meter.CreateCounter<long>("multidc.replica.snapshot.chunks.resent", "{chunk}", "Snapshot chunks sent again, because no answer came.");
         SnapshotBytesSent = meter.CreateCounter<long>(
             "multidc.replica.snapshot.sent", "By", "Keys and values that replicas of this silo sent in snapshots.");
+        WritesSlowed = meter.CreateCounter<long>(
+            "multidc.replica.catch_up.slowed", "{attempt}", "Attempts at writes that were told to wait, so that a follower can catch up.");
+        meter.CreateObservableGauge(
+            "multidc.replica.catch_up.left", () => CatchUps.All.Sum(static one => one.BytesLeft ?? 0), "By",
+            "Snapshots and log that the followers of this silo's leaders still need.");
+        meter.CreateObservableGauge(
+            "multidc.replica.catch_up.time_left", () => CatchUps.All.Max(static one => one.SecondsLeft) ?? 0, "s",
+            "The longest time that a follower of this silo's leaders still needs, among those that gain.");
         SnapshotWaits = meter.CreateCounter<double>(
             "multidc.replica.snapshot.waits", "s", "How long snapshots waited, because of the limit of bytes per second.");
         BacklogBytesSent = meter.CreateCounter<long>(
@@ -137,6 +145,10 @@ internal sealed class ReplicaMetrics : IDisposable
     public Counter<long> SnapshotChunksResent { get; }
 
     public Counter<long> SnapshotBytesSent { get; }
+
+    public Counter<long> WritesSlowed { get; }
+
+    public SiloCatchUps CatchUps { get; } = new();
 
     public Counter<double> SnapshotWaits { get; }
 

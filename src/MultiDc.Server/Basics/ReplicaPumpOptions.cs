@@ -55,6 +55,9 @@ internal sealed record ReplicaPumpOptions
     /// </summary>
     public TimeSpan SnapshotMaxWait { get; init; } = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>A chunk gets one more attempt for so many bytes before it, up to five times as many. Default: 16 MiB.</summary>
+    public int SnapshotBytesPerAttempt { get; init; } = 16 * 1024 * 1024;
+
     /// <summary>How long a follower may take over a chunk. Default: 5 s.</summary>
     public TimeSpan SnapshotChunkTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -66,6 +69,9 @@ internal sealed record ReplicaPumpOptions
     /// if the new leader sends one from the beginning. Default: true.
     /// </summary>
     public bool FinishSnapshots { get; init; } = true;
+
+    /// <summary>True if a leader reports the followers that are behind, and slows writers for them. Default: false.</summary>
+    public bool PacesWriters { get; init; }
 
     /// <summary>A follower holds fewer committed entries than this back, to apply them together. Zero: none. Default: 64.</summary>
     public int ApplyTogetherEntries { get; init; } = 64;

@@ -22,6 +22,10 @@ internal readonly record struct ReplicaReport(
     [Id(9)]
     public long? Bytes { get; init; }
 
+    /// <summary>If it leads: the replicas that are behind. Null if none is.</summary>
+    [Id(10)]
+    public Grains.ReplicaCatchUp[]? CatchUps { get; init; }
+
     /// <summary>What tells it from the others of its silo.</summary>
     public (string Group, int Shard, int Ordinal) Key => (Group, Shard, Ordinal);
 }

@@ -37,4 +37,8 @@ internal sealed record SnapshotChunkReply([property: Id(0)] bool Accepted, [prop
     /// </summary>
     [Id(2)]
     public ulong? Awaited { get; init; }
+
+    /// <summary>How much has arrived of that snapshot. Zero up to release 0.3.0.</summary>
+    [Id(3)]
+    public long ArrivedBytes { get; init; }
 }

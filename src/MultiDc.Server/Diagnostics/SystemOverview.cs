@@ -23,6 +23,7 @@ internal sealed record SystemOverview(
 {
     private const int MaxEvents = 50;
     private const int MaxMoves = 200;
+    private const int MaxCatchUps = 200;
     private const int MaxConsoles = 50;
 
     /// <summary>The state of the worst shard.</summary>
@@ -36,6 +37,9 @@ internal sealed record SystemOverview(
 
     /// <summary>The number of shards that are down.</summary>
     public int UnavailableShards { get; init; }
+
+    /// <summary>The replicas that are behind, with the most bytes first.</summary>
+    public ImmutableArray<Grains.ReplicaCatchUp> CatchUps { get; init; } = [];
 
     /// <summary>The consoles of silos.</summary>
     public ImmutableArray<ConsoleLink> Consoles { get; init; } = [];
@@ -71,6 +75,7 @@ internal sealed record SystemOverview(
                 && now.Datacenters.All(static datacenter => datacenter.Report is not null),
             Shards = now.Shards.Count,
             UnavailableShards = now.Table.Down,
+            CatchUps = [.. now.Table.CatchUps.Take(MaxCatchUps)],
             Consoles = [.. ConsoleLink.AllOf(now).Take(MaxConsoles)],
         };
     }

@@ -121,6 +121,10 @@ internal sealed class ShardTable
         .. Shards.OrderByDescending(static shard => shard.Condition.State).ThenBy(static shard => !shard.IsStopped),
     ];
 
+    /// <summary>The replicas that are behind, with the most bytes first.</summary>
+    public IReadOnlyList<Grains.ReplicaCatchUp> CatchUps => field ??=
+        [.. Shards.SelectMany(static shard => shard.Leader?.Report.CatchUps ?? []).OrderByDescending(static one => one.BytesLeft)];
+
     /// <summary>The number of shards that cannot serve now.</summary>
     public int Unavailable { get; }
 

@@ -46,7 +46,7 @@ internal sealed class PublishedStatus
 
         var now = Read();
         current = now;
-        Interlocked.Exchange(ref whenChanged, null)?.Invoke();
+        TellChanged();
         if (now.Role != before.Role || now.HeardLeader != before.HeardLeader || now.IsHandingOver != before.IsHandingOver)
         {
             TellLeadershipChanged();
@@ -77,6 +77,8 @@ internal sealed class PublishedStatus
             lostLeadership.TrySetResult();
         }
     }
+
+    public void TellChanged() => Interlocked.Exchange(ref whenChanged, null)?.Invoke();
 
     public void Close()
     {

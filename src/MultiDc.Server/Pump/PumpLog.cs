@@ -49,6 +49,9 @@ internal static partial class PumpLog
     [LoggerMessage(1782, LogLevel.Information, "Replica {Replica} could not read its backlog, and tries again: {Reason}")]
     public static partial void BacklogUnavailable(ILogger logger, ReplicaAddress replica, string reason);
 
+    [LoggerMessage(1014, LogLevel.Warning, "Replica {Replica} slows writes to {BytesPerSecond} bytes a second, so that {To} can catch up")]
+    public static partial void Slowing(ILogger logger, ReplicaAddress replica, long bytesPerSecond, string to);
+
     [LoggerMessage(1004, LogLevel.Information, "Replica {Replica} installed a snapshot up to {LastIncluded}")]
     public static partial void SnapshotInstalled(ILogger logger, ReplicaAddress replica, EntryId lastIncluded);
 

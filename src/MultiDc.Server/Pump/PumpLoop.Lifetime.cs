@@ -111,6 +111,7 @@ internal sealed partial class PumpLoop
         reads.AbandonAll(stop);
         appliedWaits.AbandonAll(stop);
         setup.History.Close();
+        CatchUps.Clear();
         Status.Close();
         placement.Close();
         compaction.GiveBackBudget();

@@ -59,7 +59,6 @@ internal sealed partial class PumpLoop
         Size = new(setup, stateMachine, turns, stopping.Token);
         backlog = new(setup, Node, refills, Size, inbox.WakeAgain);
         backlogReads = new(setup, Node, backlog, turns, background, stopping.Token);
-        refillStreams = new(setup, Node, refills, turns, background, stopping.Token);
         compaction = new(setup, Node, Memory, refills, backlog, turns, background, stopping.Token);
         Arrivals = new(setup, Node, inbox, InstallAsync);
         traces = new(setup.Members);
@@ -74,6 +73,10 @@ internal sealed partial class PumpLoop
         stamp = new(setup.Stamps, setup.Sender.OpeningId, storage);
         Probes = new(setup, Node, turns);
         Status = new(setup, Node);
+        CatchUps = new(
+            setup, Node, Size, Status, backlog.BytesAfter,
+            () => new(Node.LogStart, backlog.HasRoom ? backlog.MaxBytes : 0, backlog.Fullness));
+        refillStreams = new(setup, Node, refills, turns, background, stopping.Token) { CatchUps = CatchUps };
 
         // Skip at most a third of the election timeout. After a pause of this process, a follower still has the rest to hear its leader.
         Ticks = new(inbox.Wake, Node, epochCheckTicks / 3, Keepalive);
@@ -102,6 +105,8 @@ internal sealed partial class PumpLoop
     public StateSize Size { get; }
 
     public SnapshotArrivals Arrivals { get; }
+
+    public CatchUps CatchUps { get; }
 
     public KeyLeases KeyLeases { get; }
 
@@ -171,6 +176,7 @@ internal sealed partial class PumpLoop
             Lease.Publish();
             Status.Publish();
             placement.Follow();
+            CatchUps.Follow();
             KeyLeases.Keep(mayExpire: !Pause.IsOn);
             Clock.Keep(mayExpire: !Pause.IsOn);
             Size.Keep();

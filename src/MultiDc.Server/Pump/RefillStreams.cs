@@ -14,6 +14,9 @@ internal sealed class RefillStreams(
     private readonly SnapshotSender streams = new(
         setup.Transport, setup.Sender, setup.Options, setup.RefillRate, setup.Time, setup.Metrics);
 
+    /// <summary>Is told how far the snapshots are.</summary>
+    public required CatchUps CatchUps { get; init; }
+
     /// <summary>Begins the snapshots that are due and have room.</summary>
     /// <param name="wanted">The followers for which the node asks for a snapshot now. Null: none.</param>
     public void Begin(IReadOnlyList<ReplicaId>? wanted = null)
@@ -49,7 +52,14 @@ internal sealed class RefillStreams(
         var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         var mayWait = refills.MayWait(to);
         refills.Begin(request, ending.Cancel);
+        var progress = new SnapshotProgress(view.Applied);
         background.Add(StreamAsync());
+
+        void Taken()
+        {
+            refills.Taken(request);
+            CatchUps.BeginSnapshot(to, progress);
+        }
 
         async Task StreamAsync()
         {
@@ -58,8 +68,7 @@ internal sealed class RefillStreams(
             {
                 using (view)
                 {
-                    outcome = await streams.SendAsync(
-                        request, view, place, mayWait, () => turns.Continue(() => refills.Taken(request)), ending.Token);
+                    outcome = await streams.SendAsync(request, view, place, mayWait, () => turns.Continue(Taken), progress, ending.Token);
                 }
             }
             catch (OperationCanceledException) when (ending.IsCancellationRequested)
@@ -84,6 +93,7 @@ internal sealed class RefillStreams(
                     node.ReportSnapshot(to, outcome.Delivered);
                 }
 
+                CatchUps.EndSnapshot(to, progress, outcome, ending.IsCancellationRequested);
                 ending.Dispose();
             });
         }

@@ -72,6 +72,12 @@ internal sealed class ReplicaPump : IAsyncDisposable
     /// <summary>How much has arrived of the snapshot that the replica gets now. Null: none is on its way.</summary>
     public ArrivedPart? Arrived => loop.Arrivals.Arrived;
 
+    /// <summary>If it leads: the followers that are behind. Null if none is.</summary>
+    public ReplicaCatchUp[]? CatchUps => loop.CatchUps.Current;
+
+    /// <inheritdoc cref="Pump.CatchUpThrottle"/>
+    public CatchUpThrottle CatchUpThrottle => loop.CatchUps.Throttle;
+
     /// <summary>Ends when the loop has ended, for whatever reason, and the store is closed. Never faults.</summary>
     public Task<PumpStop> Completion => completion ?? throw new InvalidOperationException("the pump was not started");
 
@@ -313,7 +319,9 @@ internal sealed class ReplicaPump : IAsyncDisposable
     /// <summary>Takes a chunk of a snapshot, after those before it.</summary>
     public Task<SnapshotChunkReply> TakeChunkAsync(SnapshotRequest request, SnapshotChunk chunk)
     {
-        var arrival = new ChunkArrival(request, chunk, loop.Arrivals.TakeAsync);
+        // A refusal ends the whole snapshot. So a chunk takes the reserve while callers crowd the inbox.
+        var isCrowded = inbox.RequestCount >= 4 * ReplicaInbox.ReservedRequests;
+        var arrival = new ChunkArrival(request, chunk, loop.Arrivals.TakeAsync) { HasPriority = isCrowded };
         setup.Load?.NoteWritten(chunk.Rows.Sum(static row => (long)row.Key.Length + row.Value.Length));
         var delay = Throttle?.ChunkDelay ?? TimeSpan.Zero;
         return turns.TryAdd(arrival) is not null ? Task.FromResult(new SnapshotChunkReply(false))

@@ -121,7 +121,7 @@ internal sealed class SnapshotArrivals(ReplicaPumpSetup setup, RaftNode node, Re
 
         if (chunk is { MayWait: true, Number: 0 } && FindOther(request) is { } other)
         {
-            return new(false, 0) { Awaited = other.Snapshot.LastIncluded.Index.Value };
+            return new(false, 0) { Awaited = other.Snapshot.LastIncluded.Index.Value, ArrivedBytes = receiver.Bytes };
         }
 
         var (reply, complete) = await receiver.TakeAsync(request, chunk);

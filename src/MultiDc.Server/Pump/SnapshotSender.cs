@@ -17,12 +17,14 @@ internal sealed class SnapshotSender(
     /// <param name="place">Given back while the follower is silent.</param>
     /// <param name="mayWait">True if the follower may first get the snapshot of an earlier leader.</param>
     /// <param name="begun">Called when the follower has taken the first chunk.</param>
+    /// <param name="progress">Counts what the follower has taken.</param>
     /// <param name="stopping">Ends the stream.</param>
     /// <returns>What became of it.</returns>
     /// <exception cref="TimeoutException">A chunk was sent <see cref="ReplicaPumpOptions.SnapshotChunkAttempts"/> times and never
     /// answered.</exception>
     public async Task<SnapshotOutcome> SendAsync(
-        SnapshotRequest request, IReplicaStateView view, StreamPlace place, bool mayWait, Action begun, CancellationToken stopping)
+        SnapshotRequest request, IReplicaStateView view, StreamPlace place, bool mayWait, Action begun, SnapshotProgress progress,
+        CancellationToken stopping)
     {
         var frame = sender.Frame(request.To, [request]);
         var window = new SnapshotWindow(options.SnapshotChunkBytes, options.SnapshotWindowChunks, options.SnapshotMaxWait);
@@ -66,6 +68,7 @@ internal sealed class SnapshotSender(
             if (reply is { Accepted: true })
             {
                 open.Dequeue();
+                progress.Add(first.Chunk.Rows);
                 if (taken++ == 0)
                 {
                     begun();
@@ -84,13 +87,16 @@ internal sealed class SnapshotSender(
             // The follower does not want this snapshot any more, or has lost the earlier chunks.
             if (reply is not null && (reply.NextNumber < 0 || first.IsNext))
             {
-                return new(false, reply.Awaited is { } index ? new LogIndex(index) : null);
+                return new(false, reply.Awaited is { } index ? new LogIndex(index) : null, reply.ArrivedBytes);
             }
 
             if (reply is null)
             {
                 place.GiveBack();
-                if (first.Attempts >= options.SnapshotChunkAttempts)
+
+                // A large snapshot is costly to repeat, and its follower may stand still for long while it compacts or installs.
+                var further = Math.Min(progress.Bytes / options.SnapshotBytesPerAttempt, 4L * options.SnapshotChunkAttempts);
+                if (first.Attempts >= options.SnapshotChunkAttempts + further)
                 {
                     throw new TimeoutException($"chunk {first.Chunk.Number} was sent {first.Attempts} times and never answered");
                 }
@@ -173,7 +179,8 @@ internal sealed class SnapshotSender(
 /// <param name="Awaited">
 /// The last index of the snapshot that the follower gets from an earlier leader. Null if it gets none.
 /// </param>
-internal readonly record struct SnapshotOutcome(bool Delivered, LogIndex? Awaited)
+/// <param name="ArrivedBytes">How much has arrived of that one.</param>
+internal readonly record struct SnapshotOutcome(bool Delivered, LogIndex? Awaited, long ArrivedBytes = 0)
 {
     public static readonly SnapshotOutcome IsDelivered = new(true, null);
 }

@@ -65,6 +65,7 @@ internal sealed class ReplicaPumpFactory(
                 MaxRowsPerApply = 1024,
                 ReadsRowsTogether = opened.Storage is { CanGoOnWhileWriting: true, CanBeReadAnywhere: false },
                 UnsafeReadsWithoutReadIndex = options.Value.UnsafeReadsWithoutReadIndex,
+                PacesWriters = true,
             },
             Storage = opened.Storage,
             Transport = shared.Transport,

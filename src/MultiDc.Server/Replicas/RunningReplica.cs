@@ -175,6 +175,7 @@ internal sealed partial class RunningReplica(
             leads ? group.Voters.Length : 0, leads ? group.OutgoingVoters.Length : 0)
         {
             Bytes = leads ? pump.Size.Bytes : null,
+            CatchUps = pump.CatchUps,
         };
     }
 

@@ -12,7 +12,7 @@ internal static partial class KeyValueCommandCodec
     private const int Length = 4;
     private const int Number = 8;
 
-    private static int LengthOf(KeyValueCommand command) => VersionAndKind + command switch
+    public static int LengthOf(KeyValueCommand command) => VersionAndKind + command switch
     {
         ExpireKeysCommand => Number,
         WriteCommand { ClockMilliseconds: not null } => Number + LengthOf(command with { ClockMilliseconds = null }),

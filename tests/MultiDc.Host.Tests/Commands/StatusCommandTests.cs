@@ -111,6 +111,19 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
+    public async Task Bytes_and_time_left_are_shown_also_during_the_wait()
+    {
+        const string line = "orders/0@west catches up from a snapshot: 250 MB left, about 40 s; writes are slowed to 125 MB/s";
+        ReplicaCatchUp[] behind = [new("orders/0@west", true, 250_000_000, 40, 125_000_000)];
+        Answer(With("orders/0@west", static one => one with { AppliedIndex = 0 })
+            .Select(one => one.Replica == "orders/0@east" ? one with { CatchUps = behind } : one));
+        var (_, output, error) = await command.RunAsync("status", "--wait", "safe", "--timeout", "8");
+        Assert.Contains(line, output);
+        Assert.Equal(2, error.Split(line).Length - 1);
+        Assert.Contains("\"bytesLeft\":250000000,\"secondsLeft\":40,", (await command.RunAsync("status", "--json")).Out);
+    }
+
+    [Fact]
     public void A_keyspace_that_cannot_survive_a_datacenter_is_named_but_does_not_close_the_gate()
     {
         var facts = SampleFacts.Of(new("local", 1, [SampleFacts.East]) { Replicas = [3] });

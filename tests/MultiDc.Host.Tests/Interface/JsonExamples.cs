@@ -94,6 +94,7 @@ internal static class JsonExamples
         await AddAsync("keyspace", "show", "r");
         run.Client.Ring = new(new(4), [new("dc1/silo-1", new("dc1"), 2)], [.. run.Client.Keyspaces]);
         run.Client.Replicas.Add(new("k/0@dc1", "dc1/silo-1", "running", "", "Leader", 5, new("dc1"), 10, 9, 11, 3) { LeaderOrdinal = 2 });
+        run.Client.Replicas[^1] = run.Client.Replicas[^1] with { CatchUps = [new("k/0@dc2", true, 3, 2, 1)] };
         run.Client.Replicas.Add(new("k/0@dc2", "", "unreachable", "why", "", 0, null, 0, 0, 0, 0));
         run.Client.Replicas.Add(new("multidc.acceptor.1~2/0@dc1", "dc1/silo-1", "running", "", "Leader", 1, new("dc1"), 4, 4, 4, 1));
         await AddAsync("status");

@@ -154,7 +154,7 @@ public sealed class LeaderChangeTests
         new(replica.Pump!, replica.Address.Place, replica.Time, group.Metrics);
 
     // Neither the silo nor the other replicas are asked here.
-    private static ReplicaActivation Activate(PumpGroup group, Replica replica)
+    internal static ReplicaActivation Activate(PumpGroup group, Replica replica)
     {
         var activation = new ReplicaActivation(
             replica.Address, static () => { }, null!, null!, null!, null!, null!, null!, replica.Time,

@@ -194,6 +194,37 @@ public sealed class PumpSnapshotTests
     }
 
     [Fact]
+    public void A_stream_that_has_come_far_gets_more_attempts()
+    {
+        using var group = new PumpGroup(options: SmallLog with { SnapshotChunkAttempts = 3, SnapshotBytesPerAttempt = 1 });
+        LetOneLagBehind(group);
+        group.Network.Rule = static p => p.Chunk is { Number: 2 } ? Fate.Drop : Fate.Deliver;
+        group.Network.CutOff.Clear();
+        TickUntilChunksAreSent(group);
+        Assert.Equal(15, group.Network.Sent.Count(static p => p.Chunk is { Number: 2 }));
+    }
+
+    [Fact]
+    public void A_full_inbox_does_not_end_a_stream()
+    {
+        using var group = new PumpGroup(options: SmallLog);
+        var (leader, lagging, _) = LetOneLagBehind(group);
+        group.Network.Rule = p =>
+        {
+            for (var i = 0; p.Chunk is { Number: 2 } && i < SmallLog.MaxWaitingRequests; i++)
+            {
+                _ = PumpGroup.Read(lagging, "k");
+            }
+
+            return Fate.Deliver;
+        };
+        group.Network.CutOff.Clear();
+        group.Tick(20);
+        Assert.Single(group.Network.Sent, static p => p.Chunk is { Number: 0 });
+        Assert.Equal(Rows(leader), Rows(lagging));
+    }
+
+    [Fact]
     public void A_late_chunk_of_an_earlier_snapshot_neither_counts_nor_disturbs()
     {
         using var group = new PumpGroup(options: SmallLog);

@@ -59,9 +59,10 @@ internal sealed class GrainRaftTransport : IRaftTransport, IDisposable
     {
         try
         {
-            return TryGetPeer(sender, to, out var peer)
-                ? await peer.DeliverChunkAsync(chunk, gate.Own).WaitAsync(timeout, time)
-                : new SnapshotChunkReply(false);
+            // A refusal ends the whole snapshot. One that has begun outlasts a new connection.
+            return TryGetPeer(sender, to, out var peer) ? await peer.DeliverChunkAsync(chunk, gate.Own).WaitAsync(timeout, time)
+                : chunk.Number == 0 ? new SnapshotChunkReply(false)
+                : throw new IOException("its datacenter is not connected");
         }
         catch (Exception exception) when (exception is not TimeoutException)
         {

@@ -27,6 +27,8 @@ export interface Overview {
   /** Now, for the whole system. */
   traffic: Traffic;
   moves: Move[];
+  /** At most 200, those with the most bytes left first. */
+  catchUps: CatchUp[];
   /** The last 50 events of history, latest first. */
   events: { at: string; text: string; isLoss: boolean }[];
   state: State;
@@ -75,6 +77,15 @@ export interface Traffic {
 
 /** part: how much has been copied, 0 to 1. */
 export interface Move { replica: string; from: string | null; to: string | null; detail: string; part: number | null }
+
+/** A replica that is behind. What is not known is null, and so is writeBytesPerSecond unless writers are slowed. */
+export interface CatchUp {
+  replica: string;
+  needsSnapshot: boolean;
+  bytesLeft: number | null;
+  secondsLeft: number | null;
+  writeBytesPerSecond: number | null;
+}
 
 /** GET shards?keyspace=NAME&skip=N: at most 50 shards, the worst first. Both parameters are optional. */
 export interface ShardPage { shards: Shard[]; total: number }

@@ -3,6 +3,7 @@ import type { History } from '../../api/history';
 import { Charts } from '../../charts/Charts';
 import { Answered, Empty, Loading } from '../../parts/Answered';
 import { Card, Scrolls } from '../../parts/Card';
+import { CatchUps } from '../../parts/CatchUps';
 import { Choice } from '../../parts/Choice';
 import { Events } from '../../parts/Events';
 import { Moves } from '../../parts/Moves';
@@ -47,6 +48,7 @@ export function OverviewScreen() {
         </div>
         <div class="datacenter-rows">{seen?.datacenters.map(one => <DatacenterRow key={one.name} datacenter={one} />) ?? <Loading />}</div>
       </section>
+      <CatchUps />
       <Traffic history={history} />
       <div class="columns wide-first">
         <Card title="Events" tools={<a href={addressOf('incident')}>Incidents</a>}>
