@@ -13,6 +13,19 @@ internal sealed class BatchStatement : IDisposable
     // standby may not have the existing record yet. So the statement also writes this message, and its commit always waits.
     private const string Durable = "CASE WHEN $11 THEN pg_logical_emit_message(true, 'multidc', '') END";
 
+    // An opening writes back the generation that it has read. The former owner may have installed a snapshot since, in the same epoch.
+    // The statement's own view is older than the lock, but FOR UPDATE returns the newest rows.
+    private const string InstalledSince = """
+        CASE WHEN multidc.lock_epochs(true)::text IS NOT NULL THEN (
+            SELECT array_agg(ARRAY[slot::bigint, r.epoch]) FILTER (WHERE r.generation > u.generation)
+            FROM (SELECT slot, epoch, generation FROM multidc.replica WHERE slot = ANY($19) FOR UPDATE) r
+            JOIN unnest($19, $21) AS u(slot, generation) USING (slot)) END
+        """;
+
+    private static readonly string Call = $"multidc.commit_batch({string.Join(',', Enumerable.Range(1, 33).Select(static i => $"${i}"))})";
+    private static readonly string WritingSql = $"SELECT {Call}, {ServerDurability.Sql}, {Durable}";
+    private static readonly string RaisingSql = $"SELECT coalesce({InstalledSince}, {Call}), {ServerDurability.Sql}, {Durable}";
+
     private readonly NpgsqlCommand command;
     private readonly CommitWitness witness;
     private readonly ServerDurability durability;
@@ -28,8 +41,7 @@ internal sealed class BatchStatement : IDisposable
     {
         this.durability = durability;
         witness = new CommitWitness(connection);
-        var parameters = string.Join(',', Enumerable.Range(1, 33).Select(static i => $"${i}"));
-        command = new NpgsqlCommand($"SELECT multidc.commit_batch({parameters}), {ServerDurability.Sql}, {Durable}", connection);
+        command = new NpgsqlCommand(WritingSql, connection);
         NpgsqlParameter[] inOrder =
         [
             raising,
@@ -53,12 +65,20 @@ internal sealed class BatchStatement : IDisposable
     public void Prepare() => command.Prepare();
 
     /// <summary>
-    /// Commits a batch. If some of its replicas are fenced, writes nothing, and returns their slots and current epochs. Otherwise returns
-    /// null.
+    /// Commits a batch. If some of its replicas are fenced or have a newer generation, writes nothing, and returns their slots and current
+    /// epochs. Otherwise returns null.
     /// </summary>
     public long[,]? Execute(CommitBatch batch)
     {
         Fill(batch);
+        var sql = raising.TypedValue ? RaisingSql : WritingSql;
+        if (command.CommandText != sql)
+        {
+            // The connection keeps both prepared.
+            command.CommandText = sql;
+            Prepare();
+        }
+
         long[,]? fenced;
         string settings;
         using (var reader = command.ExecuteReader())

@@ -144,6 +144,27 @@ public sealed class FencingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_opening_keeps_a_snapshot_that_is_installed_while_it_waits()
+    {
+        const string Locks = "SELECT count(*) FROM pg_locks WHERE relation = 'multidc.log'::regclass "
+            + "AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
+        var old = await one.OpenReplicaAsync();
+        var staged = await old.State.StageAsync(PostgresTestStore.SnapshotAt(9));
+        await staged.AddAsync([new StateRow("a"u8.ToArray(), "installed"u8.ToArray())]);
+        await using var locked = Locked("LOCK TABLE multidc.log IN SHARE MODE");
+        await LockingSession.UntilAsync(server, name, $"{Locks} AND mode = 'ShareLock' AND granted");
+        var install = old.WriteAsync(new ReplicaWrite { Install = staged }).AsTask();
+        await LockingSession.UntilAsync(server, name, $"{Locks} AND NOT granted");
+        var opening = other.OpenReplicaAsync();
+        await LockingSession.UntilAsync(server, name, AdvisoryWaiters);
+        locked.Release();
+
+        await install;
+        var latest = await opening;
+        Assert.Equal((new LogIndex(9), "installed"), (latest.Recovered.Applied, await latest.State.GetTextAsync("a")));
+    }
+
+    [Fact]
     public async Task A_process_that_was_stopped_in_the_middle_of_its_writes_gets_none_through_when_it_goes_on()
     {
         await using var process = KillLoop.Start(connectionString);
