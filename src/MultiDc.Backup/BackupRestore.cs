@@ -54,7 +54,7 @@ internal sealed class BackupRestore(BackupWork work)
                 BackupError.Rejected,
                 $"keyspace {Shown.Quoted(name)} has keys, so nothing was written to it. Restore under another name with "
                     + $"{work.Words.NewName}, or give {work.Words.Overwrite}: then the keyspace gets exactly the keys of the backup, and "
-                    + "loses all others. That also goes on with an interrupted restore, and writes only what differs");
+                    + "loses all others. To go on with an interrupted restore, also name its backup, and only its unfinished keyspaces");
     }
 
     /// <summary>

@@ -33,6 +33,12 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
     {
         var startedAt = surroundings.Time.GetTimestamp();
         var keyspaces = await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false);
+        if (Resumes && keyspaces is null)
+        {
+            // Beginning at the first row would overwrite what others have written since the checkpoint.
+            throw new CommandException(ExitCode.Unavailable, "nothing was loaded: no datacenter tells its keyspaces");
+        }
+
         var found = keyspaces?.FirstOrDefault(one => one.Name == keyspace);
         var checkpoint = found is not null && LoadCheckpoint.FolderOf(surroundings.Variable) is { } folder
             ? new LoadCheckpoint(folder, LoadCheckpoint.TargetOf(found, Addresses), Digest, progress.Notice)

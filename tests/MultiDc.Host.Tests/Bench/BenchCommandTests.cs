@@ -168,7 +168,8 @@ public sealed class BenchCommandTests
     // A run of 0.3 s on the machine's clock may well have ended before a busy machine did anything at all.
     private static async Task<(int ExitCode, string Out, string Error)> RunAsync(FakeClient client, int asked, string[] arguments)
     {
-        var time = new RunTime();
+        // In an open loop, the run and each client but the first set a timer. One that is set while the clock moves would be due too late.
+        var time = new RunTime(arguments.Contains("--rate") ? asked : 1);
         var run = new CommandRun(client) { Time = time }.RunAsync(arguments);
         await Task.WhenAny(run, time.Measures);
 
@@ -183,9 +184,10 @@ public sealed class BenchCommandTests
         return await run;
     }
 
-    private sealed class RunTime : FakeTimeProvider
+    private sealed class RunTime(int timers) : FakeTimeProvider
     {
         private readonly TaskCompletionSource measures = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private int created;
 
         /// <summary>The end of the measurement is waited for.</summary>
         public Task Measures => measures.Task;
@@ -193,7 +195,11 @@ public sealed class BenchCommandTests
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
             var timer = base.CreateTimer(callback, state, dueTime, period);
-            measures.TrySetResult();
+            if (Interlocked.Increment(ref created) == timers)
+            {
+                measures.SetResult();
+            }
+
             return timer;
         }
     }

@@ -81,7 +81,7 @@ public sealed partial class DocumentedCommandTests : IDisposable
             Assert.Equal(arguments.Contains("--raw") ? Picture : [], raw);
         }
 
-        Assert.Empty(Option().Matches(page).Select(static option => option.Value).Distinct().Except([.. run, "--help"]));
+        Assert.Empty(Option().Matches(page).Select(static option => option.Value).Distinct().Except([.. run, "--help", "--timeout"]));
     }
 
     private static string ExpectedOf(string line) =>

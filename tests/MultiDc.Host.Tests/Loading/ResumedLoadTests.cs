@@ -51,6 +51,15 @@ public sealed class ResumedLoadTests : IDisposable
     }
 
     [Fact]
+    public async Task A_load_that_cannot_look_for_its_checkpoint_does_not_begin_again()
+    {
+        var silent = new FakeClient { Keyspaces = null };
+        var (exitCode, _, _) = await new CommandRun(silent) { Input = Rows }.RunAsync("load", "-", "--key", "key", "--resume");
+        Assert.Equal((int)ExitCode.Unavailable, exitCode);
+        Assert.Empty(silent.BatchedPuts);
+    }
+
+    [Fact]
     public async Task A_running_load_has_a_checkpoint_for_a_kill()
     {
         At900(async _ =>
