@@ -1,3 +1,5 @@
+using MultiDc.Storage;
+
 namespace MultiDc.Server.Basics;
 
 /// <summary>
@@ -27,6 +29,10 @@ internal sealed class BacklogBudget(long maxBytes, Func<long?>? spareBytes = nul
     public double Fullness => Math.Min(1, (double)Volatile.Read(ref urgentBytes) / Math.Max(1, LimitBytes));
 
     public bool IsDiskShort => LimitBytes < Math.Min(maxBytes, LeastUsefulBytes);
+
+    /// <summary>Only the embedded store sees its disk. Elsewhere a large default could fill that of a healthy datacenter.</summary>
+    public static BacklogBudget Of(IReplicaStore store, long? maxBytes) =>
+        new(maxBytes ?? (store is RocksDbReplicaStore ? 16L << 30 : 1L << 30), () => store.SpareBytes);
 
     /// <summary>Adds a replica. It leaves by reporting an empty backlog.</summary>
     /// <param name="wake">Called on any thread when it shall yield. It must return at once.</param>

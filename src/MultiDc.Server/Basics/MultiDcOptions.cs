@@ -155,9 +155,10 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
 
     /// <summary>
     /// The disk space for log entries that the replicas of this silo keep for replicas that are absent or catch up, in bytes. With RocksDB
-    /// they take at most half of the free space. A replica that has missed more gets a snapshot. 0 keeps none. Default: 16 GiB.
+    /// they take at most half of the free space. A replica that has missed more gets a snapshot. 0 keeps none. Default: 16 GiB with
+    /// RocksDB, otherwise 1 GiB.
     /// </summary>
-    public long BacklogBytes { get; set; } = 16L << 30;
+    public long? BacklogBytes { get; set; }
 
     /// <summary>
     /// How many bytes per second the replicas of this silo may send in snapshots, all together, while they refill replicas elsewhere; at

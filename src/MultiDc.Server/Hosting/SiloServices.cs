@@ -73,7 +73,7 @@ internal static class SiloServices
             .AddSingleton(provider =>
             {
                 var store = provider.Get<IReplicaStore>();
-                return provider.Get<ReplicaMetrics>().Watch(new BacklogBudget(options.BacklogBytes, () => store.SpareBytes));
+                return provider.Get<ReplicaMetrics>().Watch(BacklogBudget.Of(store, options.BacklogBytes));
             })
 
             // One lane may take half of the outbox, and other messages need room too.

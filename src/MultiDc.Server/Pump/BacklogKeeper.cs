@@ -41,8 +41,8 @@ internal sealed class BacklogKeeper
     /// <inheritdoc cref="BacklogBudget.Fullness"/>
     public double Fullness => setup.BacklogBudget.Fullness;
 
-    /// <summary>The budget of the silo. Zero without a backlog.</summary>
-    public long MaxBytes => Needs is null ? 0 : setup.BacklogBudget.LimitBytes;
+    /// <summary>The budget of the silo. Zero if entries stay in memory.</summary>
+    public long MaxBytes => HasRoom ? setup.BacklogBudget.LimitBytes : 0;
 
     private ulong Start => Math.Max(dropped, store?.Start.Index.Value ?? End);
 

@@ -6,7 +6,11 @@ namespace MultiDc.Server.Pump;
 /// <param name="WrittenBytes">By how much the leader's log has grown.</param>
 /// <param name="SnapshotBytes">What it lacks of the snapshot that is on its way. Null: none is.</param>
 /// <param name="LogBytes">What it lacks of the log. Zero if it keeps up.</param>
-internal readonly record struct CatchUpSample(double Seconds, long TakenBytes, long WrittenBytes, long? SnapshotBytes, long LogBytes);
+internal readonly record struct CatchUpSample(double Seconds, long TakenBytes, long WrittenBytes, long? SnapshotBytes, long LogBytes)
+{
+    /// <summary>True if it is heard, but gets nothing because other shards have their turn.</summary>
+    public bool IsQueued { get; init; }
+}
 
 /// <summary>
 /// Decides how fast a shard may be written to, so that one follower catches up. Pure.
@@ -32,7 +36,11 @@ internal sealed class CatchUpPace
     private const double MostShareWhileGaining = 0.8;
     private const double LongestEstimateSeconds = 30 * 86_400;
 
+    // The queue itself stands still if the followers in front of it hang.
+    private const double LongestQueuedSeconds = 120;
+
     private CatchUpSample last;
+    private double queuedSeconds;
     private double speed;
     private double writeRate;
     private double silentSeconds;
@@ -47,7 +55,7 @@ internal sealed class CatchUpPace
     public double? Limit { get; private set; }
 
     /// <summary>True if the follower has confirmed nothing for long.</summary>
-    public bool IsStalled => silentSeconds >= PatienceSeconds;
+    public bool IsStalled => silentSeconds - Math.Min(queuedSeconds, LongestQueuedSeconds) >= PatienceSeconds;
 
     /// <summary>The time until it has caught up. Null if it does not gain.</summary>
     public long? SecondsLeft
@@ -92,7 +100,7 @@ internal sealed class CatchUpPace
         {
             // Rows and entries travel at different speeds. The sample in which one follows the other tells neither.
             sample = sample with { TakenBytes = 0 };
-            (speed, silentSeconds, losingSeconds, mustGain) = (0, 0, 0, false);
+            (speed, silentSeconds, queuedSeconds, losingSeconds, mustGain) = (0, 0, 0, 0, false);
         }
 
         last = sample;
@@ -102,6 +110,7 @@ internal sealed class CatchUpPace
         if (sample.TakenBytes == 0)
         {
             silentSeconds += sample.Seconds;
+            queuedSeconds += sample.IsQueued ? sample.Seconds : 0;
             return;
         }
 
@@ -115,7 +124,7 @@ internal sealed class CatchUpPace
             speed = Smooth(speed, sample.TakenBytes, (speed > 0 ? silentSeconds : 0) + sample.Seconds);
         }
 
-        silentSeconds = 0;
+        (silentSeconds, queuedSeconds) = (0, 0);
     }
 
     // The first quarter of the budget is free for all, because most snapshots end within it.

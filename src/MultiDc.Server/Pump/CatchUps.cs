@@ -140,7 +140,9 @@ internal sealed class CatchUps(
         var shards = setup.Metrics.CatchUps.LimitedShards + (Throttle.IsOn ? 0 : 1);
         var memoryBytes = (8.0 * setup.Options.CompactAfterBytes) + (setup.RefillBudget.MaxLogBytes / shards);
         var (fullness, share) = log.MaxBytes > 0 ? (log.Fullness, log.MaxBytes / (double)shards) : (logBytes / memoryBytes, memoryBytes);
-        follower.Pace.Take(new(seconds, taken, written, rowsLeft ?? snapshot?.Bytes, isBehind ? logBytes : 0), fullness, share);
+        var sample = new CatchUpSample(seconds, taken, written, rowsLeft ?? snapshot?.Bytes, isBehind ? logBytes : 0);
+        var isQueued = heard is not null && node.UnansweredBacklogBytes(id) == 0 && node.WantsBacklog(id, out _, out _);
+        follower.Pace.Take(sample with { IsQueued = isQueued }, fullness, share);
         if (!isBehind && follower.Pace.Limit is null)
         {
             followers.Remove(id);

@@ -139,13 +139,16 @@ internal sealed class ReplicaPumpFactory(
         async ValueTask<ReadOnlyMemory<byte>?> LoadAsync()
         {
             if (policies.Ring.Version == default && !Names.IsSystemKeyspace(group)
-                && await (storedRing ??= policies.GetStoredAsync().AsTask()) is { } ring && ring.TryGetGroup(group, out var keyspace))
+                && await ReadRingAsync() is { } ring && ring.TryGetGroup(group, out var keyspace))
             {
                 storedQuota = keyspace.MaxShardBytes;
             }
 
             return await records.GetSizeAsync(address);
         }
+
+        Task<RingSnapshot?> ReadRingAsync() =>
+            storedRing is { IsFaulted: false, IsCanceled: false } read ? read : storedRing = policies.GetStoredAsync().AsTask();
     }
 
     private static LeaseOptions LeaseOptions(MultiDcOptions options) => new()

@@ -15,6 +15,18 @@ public sealed class CatchUpPaceTests
     [Trait("Tier", "long")]
     public void Any_follower_catches_up_with_many_seeds() => RunSeeds(Enumerable.Range(25, 500));
 
+    [Theory]
+    [InlineData(false, 30, false)]
+    [InlineData(true, 30, true)]
+    [InlineData(true, 300, false)]
+    public void A_follower_that_waits_behind_other_shards_keeps_its_limit_for_a_while(bool isQueued, int seconds, bool isLimited)
+    {
+        var (pace, sample) = (new CatchUpPace(), new CatchUpSample(1, 1_000_000, 4_000_000, null, 1_000_000_000));
+        pace.Take(sample, 0.6, Budget);
+        pace.Take(sample with { Seconds = seconds, TakenBytes = 0, IsQueued = isQueued }, 0.6, Budget);
+        Assert.Equal(isLimited, pace.Limit is not null);
+    }
+
     private static void RunSeeds(IEnumerable<int> seeds)
     {
         foreach (var seed in seeds)
