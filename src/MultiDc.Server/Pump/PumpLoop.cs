@@ -106,7 +106,7 @@ internal sealed partial class PumpLoop
 
     public SnapshotArrivals Arrivals { get; }
 
-    public CatchUps CatchUps { get; }
+    public CatchUpSampler CatchUps { get; }
 
     public KeyLeases KeyLeases { get; }
 

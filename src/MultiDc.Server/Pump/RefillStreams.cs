@@ -15,7 +15,7 @@ internal sealed class RefillStreams(
         setup.Transport, setup.Sender, setup.Options, setup.RefillRate, setup.Time, setup.Metrics);
 
     /// <summary>Is told how far the snapshots are.</summary>
-    public required CatchUps CatchUps { get; init; }
+    public required CatchUpSampler CatchUps { get; init; }
 
     /// <summary>Begins the snapshots that are due and have room.</summary>
     /// <param name="wanted">The followers for which the node asks for a snapshot now. Null: none.</param>

@@ -12,7 +12,7 @@ internal readonly record struct KeptLog(LogIndex After, long MaxBytes, double Fu
 /// Samples a leader's followers once a second. It publishes what they lack, and sets the rate of writes that <see cref="CatchUpPace"/>
 /// decides. Only the pump's own turns call its methods.
 /// </summary>
-internal sealed class CatchUps(
+internal sealed class CatchUpSampler(
     ReplicaPumpSetup setup, RaftNode node, StateSize size, PublishedStatus status, Func<LogIndex, long> bytesAfter, Func<KeptLog> findLog)
 {
     private const int PlacesOfSilo = 65_536;
