@@ -17,12 +17,12 @@ internal static class ClientSection
     /// </summary>
     public static readonly IReadOnlyCollection<string> SettingsOfSilos =
     [
-        "Access", "DataFolder", "ElectionTimeoutTicks", "FoundingDelay", "HeartbeatTicks", "Keyspaces", "LeaderLeases", "LeaseMargin",
-        "LeaseMaxDriftPpm", "LogMemoryBytes", "MaxWaitingWatchers", "MemoryLimitBytes",
-        "PreferredLeaderDatacenters", "PumpThreads", "QuiesceAfterTicks", "StoreReserveBytes",
-        "RefillBytesPerSecond", "RefillLogBytes", "ReplaceLostStores", "ShowCallsToFilters", "SiloKey", "StoreCacheBytes", "TickInterval",
-        "UnsafeFollowerReadsWithoutReadIndex", "UnsafeReadsOfAnyAge", "UnsafeReadsWithoutReadIndex", "UnsafeSecondActivationPeriod",
-        "UnsafeWatchesResumeFromNow", "WatchHistoryBytes", "WatchHistoryBytesPerReplica", "Weight", "BacklogBytes",
+        "Access", "BacklogBytes", "DataFolder", "ElectionTimeoutTicks", "FoundingDelay", "HeartbeatTicks", "Keyspaces", "LeaderLeases",
+        "LeaseMargin", "LeaseMaxDriftPpm", "LogMemoryBytes", "MaxWaitingWatchers", "MemoryLimitBytes", "PreferredLeaderDatacenters",
+        "PumpThreads", "QuiesceAfterTicks", "RefillBytesPerSecond", "RefillLogBytes", "ReplaceLostStores", "ShowCallsToFilters", "SiloKey",
+        "StoreCacheBytes", "StoreReserveBytes", "TickInterval", "UnsafeFollowerReadsWithoutReadIndex", "UnsafeReadsOfAnyAge",
+        "UnsafeReadsWithoutReadIndex", "UnsafeSecondActivationPeriod", "UnsafeWatchesResumeFromNow", "WatchHistoryBytes",
+        "WatchHistoryBytesPerReplica", "Weight",
     ];
 
     /// <summary>Sets the options from the section.</summary>
