@@ -60,6 +60,10 @@ internal sealed class ReplicaMetrics : IDisposable
         SnapshotChunksResent = meter.CreateCounter<long>("multidc.replica.snapshot.chunks.resent", "{chunk}", "Snapshot chunks sent again, because no answer came.");
         SnapshotBytesSent = meter.CreateCounter<long>(
             "multidc.replica.snapshot.sent", "By", "Keys and values that replicas of this silo sent in snapshots.");
+        CountsWaiting = meter.CreateUpDownCounter<long>(
+            "multidc.replica.counts.waiting", "{count}", "Counts of keys or of a shard's size that wait for their turn.");
+        ExpiryWaits = meter.CreateCounter<double>(
+            "multidc.replica.expiry.waits", "s", "How long leaders waited before they deleted expired keys.");
         WritesSlowed = meter.CreateCounter<long>(
             "multidc.replica.catch_up.slowed", "{attempt}", "Attempts at writes that were told to wait, so that a follower can catch up.");
         meter.CreateObservableGauge(
@@ -84,7 +88,9 @@ internal sealed class ReplicaMetrics : IDisposable
         WatchHistoryBytes = meter.CreateUpDownCounter<long>("multidc.watch.history.size", "By", "Recent changes that replicas of this silo keep in memory for watches.");
         WatchersWaiting = meter.CreateUpDownCounter<long>("multidc.watch.waiting", "{watcher}", "Watchers that wait at replicas of this silo for a change.");
         WatchesRefused = meter.CreateCounter<long>("multidc.watch.refused", "{request}", "Requests of watchers that were not served, by reason; 'compacted' are those that asked for changes no longer remembered.");
-        meter.CreateObservableGauge("multidc.keyspace.size", Sizes, "By", "Bytes of keys and values in the shards that replicas of this silo lead, by keyspace; without shards whose size is not known.");
+        meter.CreateObservableGauge(
+            "multidc.keyspace.size", Sizes, "By",
+            "Bytes of keys and values in the shards that replicas of this silo lead, by keyspace; without shards whose size is not known.");
         PersistDuration = meter.CreateHistogram(
             "multidc.replica.persist.duration", "s", "How long a replica waited until its writes were durable.",
             advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = DurationBuckets.Seconds });
@@ -145,6 +151,10 @@ internal sealed class ReplicaMetrics : IDisposable
     public Counter<long> SnapshotChunksResent { get; }
 
     public Counter<long> SnapshotBytesSent { get; }
+
+    public UpDownCounter<long> CountsWaiting { get; }
+
+    public Counter<double> ExpiryWaits { get; }
 
     public Counter<long> WritesSlowed { get; }
 

@@ -10,6 +10,9 @@ internal readonly record struct CatchUpSample(double Seconds, long TakenBytes, l
 {
     /// <summary>True if it is heard, but gets nothing because other shards have their turn.</summary>
     public bool IsQueued { get; init; }
+
+    /// <summary>True if a limit has delayed writes lately.</summary>
+    public bool IsSlowed { get; init; }
 }
 
 /// <summary>
@@ -17,10 +20,11 @@ internal readonly record struct CatchUpSample(double Seconds, long TakenBytes, l
 /// <list type="bullet">
 /// <item>During a snapshot the log only grows. Writers get what is left of the budget, spread over the time that is left.</item>
 /// <item>After that the follower must gain. If it does not, writers get half of its speed until it has caught up.</item>
-/// <item>A follower that confirms nothing limits nobody.</item>
+/// <item>A follower that confirms nothing limits nobody. Nor does one that is far too slow (<see cref="CatchUpAllowance"/>).</item>
 /// </list>
 /// </summary>
-internal sealed class CatchUpPace
+/// <param name="harshSeconds">How long writers may be nearly stopped.</param>
+internal sealed class CatchUpPace(double harshSeconds = 600)
 {
     /// <summary>How long a follower may confirm nothing, or fail to gain, before that has consequences.</summary>
     public const double PatienceSeconds = 10;
@@ -39,6 +43,10 @@ internal sealed class CatchUpPace
     // The queue itself stands still if the followers in front of it hang.
     private const double LongestQueuedSeconds = 120;
 
+    // A follower that lacks the writes of fewer samples when it is first behind was not away.
+    private const int SlipSamples = 5;
+
+    private readonly CatchUpAllowance allowance = new(harshSeconds);
     private CatchUpSample last;
     private double queuedSeconds;
     private double speed;
@@ -49,7 +57,8 @@ internal sealed class CatchUpPace
     private double limitedSeconds;
     private double restSeconds;
     private bool mustGain;
-    private bool hasFailed;
+    private bool hasSlipped;
+    private int snapshots;
 
     /// <summary>The most bytes that the log may grow by in a second. Null: no limit.</summary>
     public double? Limit { get; private set; }
@@ -57,12 +66,16 @@ internal sealed class CatchUpPace
     /// <summary>True if the follower has confirmed nothing for long.</summary>
     public bool IsStalled => silentSeconds - Math.Min(queuedSeconds, LongestQueuedSeconds) >= PatienceSeconds;
 
+    /// <summary>True if nothing must be remembered of a follower that has caught up.</summary>
+    public bool IsSettled => Limit is null && !allowance.IsInUse;
+
     /// <summary>The time until it has caught up. Null if it does not gain.</summary>
     public long? SecondsLeft
     {
         get
         {
-            var gain = speed - (last.SnapshotBytes is not null || mustGain ? Math.Min(writeRate, ShareOfWriters * speed) : writeRate);
+            var isHelped = Limit is not null && (last.SnapshotBytes is not null || mustGain);
+            var gain = speed - (isHelped ? Math.Min(writeRate, ShareOfWriters * speed) : writeRate);
             if (IsStalled || gain <= 0)
             {
                 return null;
@@ -73,11 +86,13 @@ internal sealed class CatchUpPace
         }
     }
 
-    /// <summary>A follower with too small a disk fails again and again. It may limit writers for a tenth of the time.</summary>
-    public void NoteFailedSnapshot()
+    /// <summary>
+    /// A snapshot begins. A follower with too small a disk needs one after another. It may limit writers for a tenth of the time.
+    /// </summary>
+    public void NoteSnapshot()
     {
-        restSeconds += hasFailed ? 9 * limitedSeconds : 0;
-        (hasFailed, limitedSeconds) = (true, 0);
+        restSeconds += ++snapshots > 2 ? 9 * limitedSeconds : 0;
+        limitedSeconds = 0;
     }
 
     /// <summary>Decides anew. Call it about once a second.</summary>
@@ -91,7 +106,13 @@ internal sealed class CatchUpPace
         // The last tenth is a reserve, because the use of the budget is known late. Writers always get something.
         var roomBytes = Math.Max(0.9 - fullness, 0.01) * shareBytes;
         var limit = sample.SnapshotBytes is { } left ? LimitForSnapshot(left, fullness, roomBytes) : LimitForLog(fullness, roomBytes);
-        Limit = IsStalled || restSeconds > 0 ? null : limit;
+
+        // One that fell behind while it was present would do so again as soon as writers are free.
+        var bytes = sample.SnapshotBytes ?? (sample.LogBytes / (1 - ShareOfWriters));
+        var neededSeconds = hasSlipped ? double.PositiveInfinity : speed > 0 ? bytes / speed : 0;
+        var takesLog = limit is not null && sample.SnapshotBytes is null && speed > 0;
+        allowance.Take(sample, writeRate, takesLog ? ShareOfWriters * speed : limit, neededSeconds);
+        Limit = IsStalled || restSeconds > 0 || allowance.IsRefused ? null : limit;
     }
 
     private void Measure(CatchUpSample sample)
@@ -100,11 +121,15 @@ internal sealed class CatchUpPace
         {
             // Rows and entries travel at different speeds. The sample in which one follows the other tells neither.
             sample = sample with { TakenBytes = 0 };
-            (speed, silentSeconds, queuedSeconds, losingSeconds, mustGain) = (0, 0, 0, 0, false);
+            (speed, silentSeconds, queuedSeconds, losingSeconds, mustGain, hasSlipped) = (0, 0, 0, 0, false, false);
+        }
+        else if (last is { SnapshotBytes: null, LogBytes: 0 } && !mustGain)
+        {
+            (speed, silentSeconds, hasSlipped) = (0, 0, sample.LogBytes <= SlipSamples * sample.WrittenBytes);
         }
 
         last = sample;
-        limitedSeconds += Limit is null ? 0 : sample.Seconds;
+        limitedSeconds += Limit is not null && sample.IsSlowed ? sample.Seconds : 0;
         restSeconds = Math.Max(0, restSeconds - sample.Seconds);
         writeRate = Smooth(writeRate, sample.WrittenBytes, sample.Seconds);
         if (sample.TakenBytes == 0)
@@ -117,7 +142,7 @@ internal sealed class CatchUpPace
         // Neither an absence nor a lack of work tells how fast it is.
         if (IsStalled)
         {
-            (speed, losingSeconds, mustGain) = (0, 0, false);
+            (speed, losingSeconds, mustGain, hasSlipped) = (0, 0, false, false);
         }
         else if (!mustGain || sample.LogBytes > CaughtUpBytes)
         {

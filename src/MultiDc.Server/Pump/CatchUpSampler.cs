@@ -34,10 +34,11 @@ internal sealed class CatchUpSampler(
     {
         var follower = Find(to);
         (follower.Snapshot, follower.SnapshotBytes) = (progress, 0);
+        follower.Pace.NoteSnapshot();
     }
 
     /// <summary>A stream has ended.</summary>
-    public void EndSnapshot(ReplicaId to, SnapshotProgress progress, SnapshotOutcome outcome, bool wasCancelled)
+    public void EndSnapshot(ReplicaId to, SnapshotProgress progress, SnapshotOutcome outcome)
     {
         var follower = Find(to);
         if (outcome.Awaited is { } awaited)
@@ -52,10 +53,6 @@ internal sealed class CatchUpSampler(
         else if (follower.Snapshot == progress && !outcome.Delivered)
         {
             follower.Snapshot = null;
-            if (!wasCancelled)
-            {
-                follower.Pace.NoteFailedSnapshot();
-            }
         }
     }
 
@@ -142,8 +139,8 @@ internal sealed class CatchUpSampler(
         var (fullness, share) = log.MaxBytes > 0 ? (log.Fullness, log.MaxBytes / (double)shards) : (logBytes / memoryBytes, memoryBytes);
         var sample = new CatchUpSample(seconds, taken, written, rowsLeft ?? snapshot?.Bytes, isBehind ? logBytes : 0);
         var isQueued = heard is not null && node.UnansweredBacklogBytes(id) == 0 && node.WantsBacklog(id, out _, out _);
-        follower.Pace.Take(sample with { IsQueued = isQueued }, fullness, share);
-        if (!isBehind && follower.Pace.Limit is null)
+        follower.Pace.Take(sample with { IsQueued = isQueued, IsSlowed = Throttle.SlowedTo is not null }, fullness, share);
+        if (!isBehind && follower.Pace.IsSettled)
         {
             followers.Remove(id);
         }

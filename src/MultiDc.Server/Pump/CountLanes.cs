@@ -1,3 +1,5 @@
+using MultiDc.Server.Basics;
+
 namespace MultiDc.Server.Pump;
 
 /// <summary>
@@ -17,4 +19,18 @@ internal sealed class CountLanes
 
     /// <summary>For clients that count keys.</summary>
     public SemaphoreSlim Clients { get; } = new(Math.Clamp(Environment.ProcessorCount / 2, 2, 8));
+
+    /// <summary>Waits for a place in a lane. False if none was free in time.</summary>
+    public static async Task<bool> EnterAsync(SemaphoreSlim lane, TimeSpan timeout, ReplicaMetrics metrics, CancellationToken stopping)
+    {
+        metrics.CountsWaiting.Add(1);
+        try
+        {
+            return await lane.WaitAsync(timeout, stopping);
+        }
+        finally
+        {
+            metrics.CountsWaiting.Add(-1);
+        }
+    }
 }

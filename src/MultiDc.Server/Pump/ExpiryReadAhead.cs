@@ -67,6 +67,7 @@ internal sealed partial class ExpiryReadAhead(
             {
                 // Thousands of shards may wait, so none keeps its keys.
                 rows = [];
+                setup.Metrics.ExpiryWaits.Add(pause.TotalSeconds);
                 await Task.Delay(pause, setup.Time, stopping);
                 rows = await ListAsync(first, now);
             }

@@ -93,7 +93,7 @@ internal sealed class RefillStreams(
                     node.ReportSnapshot(to, outcome.Delivered);
                 }
 
-                CatchUps.EndSnapshot(to, progress, outcome, ending.IsCancellationRequested);
+                CatchUps.EndSnapshot(to, progress, outcome);
                 ending.Dispose();
             });
         }

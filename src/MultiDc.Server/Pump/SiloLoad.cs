@@ -1,3 +1,4 @@
+using MultiDc.Routing;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Pump;
@@ -9,17 +10,20 @@ namespace MultiDc.Server.Pump;
 /// <param name="time">The clock.</param>
 internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
 {
-    /// <summary>Many writes count for this long, because they leave work for the disk. So does a delay.</summary>
+    /// <summary>Many writes count for up to this long, because they leave work for the disk. So does a delay.</summary>
     public static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
 
     private const int BusyBytesPerSecond = 1024 * 1024;
     private const int BusyBurstBytes = 2 * BusyBytesPerSecond;
     private const int BulkEntryBytes = 16 * 1024;
+    private const int BulkWeight = 8;
+    private const double BusySecondsPerByte = 4.0 / BusyBytesPerSecond;
     private const int SmallWriteBytes = 1024;
     private const int VitalWriteBytes = 64 * 1024;
     private const double MostBytesPerSecond = 64 * 1024 * 1024;
     private const double LeastBytesPerSecond = 256 * 1024;
 
+    private static readonly TimeSpan ShortestBusy = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MeasureEvery = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock gate = new();
@@ -32,6 +36,12 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
     private long busyUntilTicks;
     private long delayedUntilTicks;
 
+    /// <summary>Runs a measurement. By default the thread pool does, which also brings the writes that it must slow.</summary>
+    public Action<Action> Run { private get; init; } = static work => _ = Background.Begin(() => Task.Run(work));
+
+    /// <summary>True if the store is behind, so that writes have a limit.</summary>
+    public bool HasPressure => Store.Pressure > 0;
+
     /// <summary>True if a slow sync is no sign of a broken disk.</summary>
     public bool IsBusy => Now.Ticks < Volatile.Read(ref busyUntilTicks) || Store is { IsMerging: true } or { Pressure: > 0 };
 
@@ -43,7 +53,7 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
 
     private TimeSpan Now => time.GetElapsedTime(startedAt);
 
-    // One thread asks the store. The others do not wait for it.
+    // RocksDB answers under the mutex of its database. Ticks and heartbeats must not wait for that, so callers get the last answer.
     private StoreLoad Store
     {
         get
@@ -51,33 +61,36 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
             var due = Volatile.Read(ref measureAtTicks);
             if (Now.Ticks >= due && Interlocked.CompareExchange(ref measureAtTicks, long.MaxValue, due) == due)
             {
-                try
-                {
-                    measured = measure();
-                }
-                finally
-                {
-                    Volatile.Write(ref measureAtTicks, (Now + MeasureEvery).Ticks);
-                }
+                Run(Measure);
             }
 
             return measured;
         }
     }
 
-    /// <summary>Large entries count eightfold. A silo that is cold or short of processors takes few bytes even at full load.</summary>
-    public static long WeighBytes(LogEntry entry) => entry.SizeBytes * (entry.SizeBytes >= BulkEntryBytes ? 8L : 1L);
+    /// <summary>
+    /// Large entries count more, because a silo that is cold or short of processors takes few bytes even at full load. But it takes
+    /// several to make a load.
+    /// </summary>
+    public static long WeighBytes(LogEntry entry) => entry.SizeBytes is >= BulkEntryBytes and < BusyBurstBytes / 4
+        ? Math.Min(BulkWeight * entry.SizeBytes, BusyBurstBytes / 4)
+        : entry.SizeBytes;
 
     /// <summary>A replica gives the store entries, or rows of a snapshot.</summary>
     public void NoteWritten(long bytes)
     {
         lock (gate)
         {
-            written.Leak(BusyBytesPerSecond, Now);
+            var now = Now;
+            written.Leak(BusyBytesPerSecond, now);
             written.Bytes = Math.Min(written.Bytes + bytes, BusyBurstBytes);
-            if (written.Bytes >= BusyBurstBytes)
+
+            // A load that has slowed down because the silo is delayed is still a load.
+            var goesOn = bytes >= BulkWeight * BulkEntryBytes && now.Ticks < Math.Min(busyUntilTicks, Volatile.Read(ref delayedUntilTicks));
+            if (written.Bytes >= BusyBurstBytes || goesOn)
             {
-                Volatile.Write(ref busyUntilTicks, (Now + Memory).Ticks);
+                var until = busyUntilTicks + TimeSpan.FromSeconds(bytes * BusySecondsPerByte).Ticks;
+                Volatile.Write(ref busyUntilTicks, Math.Clamp(until, (now + ShortestBusy).Ticks, (now + Memory).Ticks));
             }
         }
     }
@@ -97,6 +110,18 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
 
     /// <summary>False if a follower must drop these entries. That is the last resort, because its leader sends them again.</summary>
     public bool AdmitsEntries(long bytes) => Store.Pressure < 1 || AdmitsWrite(bytes, hasPriority: false);
+
+    private void Measure()
+    {
+        try
+        {
+            measured = measure();
+        }
+        finally
+        {
+            Volatile.Write(ref measureAtTicks, (Now + MeasureEvery).Ticks);
+        }
+    }
 
     // A write of any size gets its turn. The bucket holds a quarter of a second, because refused writers come back after nearly as long.
     private bool TryAdd(LeakyBucket bucket, long bytes, double bytesPerSecond)

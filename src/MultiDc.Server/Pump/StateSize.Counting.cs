@@ -66,7 +66,7 @@ internal sealed partial class StateSize
     {
         try
         {
-            await lane.WaitAsync(stopping);
+            await CountLanes.EnterAsync(lane, Timeout.InfiniteTimeSpan, setup.Metrics, stopping);
             try
             {
                 await CountRowsAsync(pace);

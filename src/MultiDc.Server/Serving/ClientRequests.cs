@@ -22,9 +22,6 @@ internal sealed class ClientRequests(
     // parts are small.
     private const int ReadsOfPart = 32;
 
-    // What LogEntry.SizeBytes adds to a command.
-    private const int EntryHeaderBytes = 32;
-
     private static readonly TimeSpan SizeRetryAfter = TimeSpan.FromMilliseconds(20);
 
     private ReplicaPump? Pump => activation.Running?.Pump;
@@ -73,6 +70,7 @@ internal sealed class ClientRequests(
         var left = await WaitForLeaderAsync(request.Timeout, isWrite: true);
         if (RefusalOf(request) is { } refusal)
         {
+            CountFailures(IsFailure(refusal) ? 1 : 0);
             return refusal;
         }
 
@@ -252,15 +250,7 @@ internal sealed class ClientRequests(
     private Rejected? RefusalInSharedCall(WriteRequest request) => RefusalOf(request)
         ?? (activation.Running is { } here ? ShardTransactions.RefusalInSharedCall(here.Transactions.Route(request.Operation)) : null);
 
-    private Rejected? RefusalOf(WriteRequest request) => RefusalOfContent(request) ?? RefusalForCatchUp(request);
-
-    // Not in the pump: there a transaction's decision could be delayed, and passed by a question about it.
-    private Rejected? RefusalForCatchUp(WriteRequest request) => Pump?.CatchUpThrottle is { IsOn: true } throttle
-        ? throttle.Admit(
-            request.Session, request.Sequence,
-            EntryHeaderBytes + KeyValueCommandCodec.LengthOf(new WriteCommand(request.Session, request.Sequence, request.Operation)),
-            isUrgent: HasPriority(request) || request.Operation is FinishOperation or AskOperation)
-        : null;
+    private Rejected? RefusalOf(WriteRequest request) => RefusalOfContent(request) ?? Pump?.Admission.Admit(request, HasPriority(request));
 
     private Rejected? RefusalOfContent(WriteRequest request) => request.Operation switch
     {

@@ -38,7 +38,7 @@ internal sealed class KeyCounter(ReplicaPump pump, TimeProvider time)
 
         var length = TimeSpan.FromTicks(Math.Clamp(request.Timeout.Ticks / PartsOfTimeout, 0, LongestCount.Ticks));
         var startedAt = time.GetTimestamp();
-        if (!await lane.WaitAsync(length))
+        if (!await CountLanes.EnterAsync(lane, length, pump.Metrics, CancellationToken.None))
         {
             return page;
         }

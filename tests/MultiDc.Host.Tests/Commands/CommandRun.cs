@@ -60,7 +60,9 @@ internal sealed class CommandRun(FakeClient client)
             Connect = (topology, _, _) =>
             {
                 Topology = topology;
-                return ConnectFailure is null ? Task.FromResult(new ClientConnection(OtherClient ?? client, static () => ValueTask.CompletedTask) { Links = Links }) : Task.FromException<ClientConnection>(ConnectFailure);
+                return ConnectFailure is null
+                    ? Task.FromResult(new ClientConnection(OtherClient ?? client, static () => ValueTask.CompletedTask) { Links = Links })
+                    : Task.FromException<ClientConnection>(ConnectFailure);
             },
         };
         var exitCode = await MultiDcCommand.InvokeAsync(MultiDcCommand.Create(surroundings), arguments, surroundings, cancellationToken);

@@ -9,7 +9,7 @@ public sealed class CatchUpPaceTests
     private const double Budget = 16_000 * Megabyte;
 
     [Fact]
-    public void Any_follower_catches_up_within_the_budget_under_any_load() => RunSeeds([.. Enumerable.Range(0, 25), 53, 365]);
+    public void Any_follower_that_gets_the_time_catches_up_within_the_budget() => RunSeeds([.. Enumerable.Range(0, 25), 53, 365]);
 
     [Fact]
     [Trait("Tier", "long")]
@@ -40,6 +40,7 @@ public sealed class CatchUpPaceTests
                 {
                     Snapshot = random.Next(3) > 0 ? speed * Between(1, 3_000) : 0,
                     Log = budget / count * Between(0.07, 0.6),
+                    Pace = new(harshSeconds: double.PositiveInfinity),
                     KnowsSize = random.Next(4) > 0,
                 }),
             ];
@@ -101,7 +102,7 @@ public sealed class CatchUpPaceTests
     [InlineData(40_000)]
     public void A_follower_that_stops_frees_the_writers(int snapshot)
     {
-        var shard = new Shard(100 * Megabyte, 10 * Megabyte) { Snapshot = snapshot * Megabyte, Log = 5_000 * Megabyte };
+        var shard = new Shard(20 * Megabyte, 10 * Megabyte) { Snapshot = snapshot * Megabyte, Log = 5_000 * Megabyte };
         Assert.InRange(shard.Run(30), 15, 30);
         Assert.InRange(shard.Run(100, luck: 0), 0, CatchUpPace.PatienceSeconds);
         Assert.Null(shard.Pace.SecondsLeft);
@@ -110,12 +111,12 @@ public sealed class CatchUpPaceTests
     [Fact]
     public void A_follower_whose_snapshots_always_fail_seldom_slows_writers()
     {
-        var (shard, slowed) = (new Shard(100 * Megabyte, 10 * Megabyte), 0);
+        var (shard, slowed) = (new Shard(12 * Megabyte, 10 * Megabyte), 0);
         for (var attempt = 0; attempt < 100; attempt++)
         {
             (shard.Snapshot, shard.Log) = (40_000 * Megabyte, Budget / 2);
+            shard.Pace.NoteSnapshot();
             slowed += shard.Run(50);
-            shard.Pace.NoteFailedSnapshot();
         }
 
         Assert.InRange(slowed, 100, 600);
@@ -128,12 +129,39 @@ public sealed class CatchUpPaceTests
         Assert.Equal(0, shard.Run(100));
     }
 
+    [Theory]
+    [InlineData(0, 0, 0.4)]
+    [InlineData(0, 1_000, 0.01)]
+    [InlineData(2_000, 0, 0.01)]
+    public void A_follower_that_only_trickles_does_not_stop_the_writers(int snapshot, int log, double speed)
+    {
+        var shard = new Shard(4 * Megabyte, speed * Megabyte) { Snapshot = snapshot * Megabyte, Log = log * Megabyte };
+        Assert.InRange(shard.Run(3_600), 0, CatchUpPace.PatienceSeconds);
+        Assert.Null(shard.Pace.SecondsLeft);
+    }
+
+    [Fact]
+    public void A_slow_follower_may_nearly_stop_the_writers_to_recover_but_not_again_and_again()
+    {
+        var shard = new Shard(20 * Megabyte, 2 * Megabyte) { Snapshot = 20 * Megabyte };
+        for (var second = 0; !shard.IsDone; second++)
+        {
+            Assert.InRange(second, 0, 600);
+            shard.Run(1);
+        }
+
+        Assert.InRange(shard.Run(300), 0, 30);
+        Assert.False(shard.Pace.IsSettled);
+        (shard.Snapshot, shard.Log) = (20 * Megabyte, 0);
+        Assert.InRange(shard.Run(300), 0, 30);
+    }
+
     private sealed class Shard(double offered, double speed)
     {
         private double taken;
         private double sent;
 
-        public CatchUpPace Pace { get; } = new();
+        public CatchUpPace Pace { get; init; } = new();
 
         public double Snapshot { get; set; }
 
@@ -148,7 +176,7 @@ public sealed class CatchUpPaceTests
         public void Step(double fullness, double share, double luck)
         {
             long? left = Snapshot > 0 ? (long)(KnowsSize ? Snapshot : sent) : null;
-            Pace.Take(new(1, (long)taken, (long)Written, left, (long)Log), fullness, share);
+            Pace.Take(new(1, (long)taken, (long)Written, left, (long)Log) { IsSlowed = Written > 0 && Written < offered }, fullness, share);
             Written = Math.Min(offered, Pace.Limit ?? offered);
             Log += Written;
             taken = Math.Min(speed * luck, Snapshot > 0 ? Snapshot : Log);

@@ -53,8 +53,10 @@ public sealed class ManyKeysTests : IDisposable
     [Fact]
     public void Keys_that_expire_at_once_go_at_the_silos_pace_and_are_readable_until_then()
     {
+        using var waits = new MeterReadings(group.Metrics.ExpiryWaits);
         Fill(6000, Second);
         Pass(2000);
+        Assert.InRange(waits.Sum, 0.001, 0.05);
         Assert.Equal(6000 - 2048, Keys);
         Assert.Equal("v", group.ReadNow(group.Leader, "k05999"));
         Pass(50);
@@ -188,7 +190,10 @@ public sealed class ManyKeysTests : IDisposable
             lanes.Clients.Wait();
         }
 
+        using var waiting = new MeterReadings(group.Metrics.CountsWaiting);
         Assert.Equal((10, true, "k00009"), Count(all));
+        Assert.Contains(waiting.All, static one => one.Value == 1);
+        Assert.Contains(waiting.All, static one => one.Value == -1);
 
         (int Keys, bool HasMore, string Last) Count(ScanRequest request)
         {

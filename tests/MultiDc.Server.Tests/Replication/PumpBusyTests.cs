@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using MultiDc.Grains;
 using MultiDc.Raft;
 using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
@@ -14,10 +15,7 @@ public sealed class PumpBusyTests : IDisposable
     private const int MiB = 1024 * 1024;
 
     private readonly Dictionary<Replica, StoreLoad> loads = [];
-    private readonly PumpGroup group = new(
-        options: new() { MaxRowsPerApply = 4 },
-        nodeOptions: PumpGroup.PlainNode with { SendWhilePersisting = true }, hasSuspicions: true);
-
+    private PumpGroup group = null!;
     private Replica leader = null!;
     private Term term;
     private SessionId session;
@@ -25,7 +23,7 @@ public sealed class PumpBusyTests : IDisposable
 
     private bool HasSameLeader => group.Leader == leader && group.Replicas.All(replica => replica.Pump!.Status.Term == term);
 
-    public void Dispose() => group.Dispose();
+    public void Dispose() => group?.Dispose();
 
     [Theory]
     [InlineData(true, true, 70, true)]
@@ -104,6 +102,32 @@ public sealed class PumpBusyTests : IDisposable
     }
 
     [Fact]
+    public void A_busy_leader_takes_requests_during_a_long_sync()
+    {
+        Start(writesInBackground: true);
+        Strain();
+        using var hold = leader.Disk.HoldFlushes();
+        _ = Put();
+        group.Tick(30);
+        var read = leader.Pump!.ReadOwnStateAsync(static _ => ValueTask.FromResult(true), static _ => false);
+        group.Run();
+        Assert.True(PumpGroup.Done(read));
+    }
+
+    [Fact]
+    public void A_leader_that_hears_nobody_ends_its_keepalives()
+    {
+        Start();
+        Strain();
+        group.Network.Rule = p => p.To == leader.Address.Datacenter ? Fate.Drop : Fate.Deliver;
+        group.Tick(60);
+        group.Network.Sent.Clear();
+        group.Tick(60);
+        Assert.DoesNotContain(group.Network.Sent, p => p.Message is HeartbeatRequest && p.From == leader.Address.Datacenter);
+        Assert.NotEqual(leader, group.Leader);
+    }
+
+    [Fact]
     public void Keepalives_confirm_no_read()
     {
         Start();
@@ -154,12 +178,18 @@ public sealed class PumpBusyTests : IDisposable
     public void A_leader_under_pressure_refuses_large_writes_and_takes_small_ones()
     {
         Start();
-        Press(1, leader);
-        Assert.IsType<Applied>(group.Settled(Put(100_000)).Result);
-        Assert.True(group.Settled(Put(100_000)).Result is Rejected { Reason: RejectionReason.Overloaded, RetryAfter: not null });
-        Assert.IsType<Applied>(group.Settled(Put()).Result);
+        Press(1, [.. group.Replicas]);
+        Assert.Null(Admit(leader, 100_000));
+        Assert.True(Admit(leader, 100_000) is { Reason: RejectionReason.Overloaded, RetryAfter: not null });
+        Assert.Null(Admit(leader, 1));
+
+        // A follower must name the leader instead.
+        Assert.Null(Admit(group.Followers[0], 100_000) ?? Admit(group.Followers[0], 100_000));
         Press(0, leader);
-        Assert.IsType<Applied>(group.Settled(Put(100_000)).Result);
+        Assert.Null(Admit(leader, 100_000));
+
+        Rejected? Admit(Replica replica, int bytes) => replica.Pump!.Admission.Admit(
+            new(session, new(++sequence), new PutOperation("k"u8.ToArray(), new byte[bytes]), TimeSpan.FromSeconds(1)), hasPriority: false);
     }
 
     [Fact]
@@ -202,7 +232,7 @@ public sealed class PumpBusyTests : IDisposable
     public void The_rate_of_writes_falls_with_the_pressure_and_renewals_go_on(double pressure, double mebibytesPerSecond)
     {
         var time = new FakeTimeProvider();
-        var (load, bytes) = (new SiloLoad(() => new(pressure, false), time), 0.0);
+        var (load, bytes) = (new SiloLoad(() => new(pressure, false), time) { Run = static work => work() }, 0.0);
         for (var i = 0; i < 50; i++)
         {
             bytes += Enumerable.Range(0, 500).Sum(_ => load.AdmitsWrite(20_000, hasPriority: false) ? 20_000 : 0);
@@ -233,12 +263,72 @@ public sealed class PumpBusyTests : IDisposable
         Assert.False(load.IsBusy);
     }
 
-    private void Start(bool isCold = false)
+    [Theory]
+    [InlineData(3, MiB / 4, 0)]
+    [InlineData(1, MiB, 0)]
+    [InlineData(8, 33_000, 5)]
+    [InlineData(50, 33_000, 30)]
+    public void A_few_large_writes_are_no_load_and_a_short_load_is_soon_forgotten(int writes, int bytes, int busySeconds)
     {
+        Start();
+        Assert.All(Enumerable.Range(0, writes), _ => Assert.IsType<Applied>(group.Settled(Put(bytes)).Result));
+        var seconds = 0;
+        for (; seconds < 100 && leader.Load!.IsBusy; seconds++)
+        {
+            leader.Time.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.Equal(busySeconds, seconds);
+    }
+
+    [Theory]
+    [InlineData(MiB / 4, true, true)]
+    [InlineData(MiB / 4, false, false)]
+    [InlineData(10_000, true, false)]
+    public void A_load_that_crawls_keeps_a_delayed_silo_busy(int bytes, bool isDelayed, bool isBusy)
+    {
+        var time = new FakeTimeProvider();
+        var load = new SiloLoad(static () => StoreLoad.None, time);
+        load.NoteWritten(2 * MiB);
+        for (var i = 0; i < 20; i++)
+        {
+            time.Advance(TimeSpan.FromSeconds(4));
+            if (isDelayed)
+            {
+                load.NoteDelay();
+            }
+
+            load.NoteWritten(bytes);
+        }
+
+        Assert.Equal(isBusy, load.IsBusy);
+    }
+
+    [Fact]
+    public async Task Nobody_waits_for_a_store_that_does_not_tell_its_load()
+    {
+        var answer = new TaskCompletionSource();
+        var load = new SiloLoad(Measure, new FakeTimeProvider());
+        Assert.False(load.IsBusy);
+        answer.SetResult();
+        Assert.True(await Task.Run(() => SpinWait.SpinUntil(() => load.IsBusy, 60_000)));
+
+        StoreLoad Measure()
+        {
+            SpinWait.SpinUntil(() => answer.Task.IsCompleted, 30_000);
+            return new(0, isMerging: true);
+        }
+    }
+
+    private void Start(bool isCold = false, bool writesInBackground = false)
+    {
+        group = new(
+            options: new() { MaxRowsPerApply = 4 }, nodeOptions: PumpGroup.PlainNode with { SendWhilePersisting = true },
+            canGoOnWhileWriting: writesInBackground, hasSuspicions: true);
         foreach (var replica in group.Replicas)
         {
             PumpGroup.Stop(replica);
-            replica.Load = new(() => loads.GetValueOrDefault(replica, StoreLoad.None), replica.Time);
+            replica.Load = new(() => loads.GetValueOrDefault(replica, StoreLoad.None), replica.Time) { Run = static work => work() };
             var storage = PumpGroup.Take(replica.Store.OpenAsync(replica.Name, null))!;
             group.StartPump(replica, replica.Storage = isCold ? new ColdStorage(storage) : storage);
         }

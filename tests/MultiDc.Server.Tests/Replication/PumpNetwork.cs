@@ -16,7 +16,9 @@ internal enum Fate
 }
 
 /// <summary>A Raft message or a snapshot chunk on its way.</summary>
-internal sealed record Parcel(DatacenterId From, DatacenterId To, RaftMessage? Message, SnapshotChunk? Chunk, TaskCompletionSource<SnapshotChunkReply>? Reply, int ToOrdinal = 1)
+internal sealed record Parcel(
+    DatacenterId From, DatacenterId To, RaftMessage? Message, SnapshotChunk? Chunk, TaskCompletionSource<SnapshotChunkReply>? Reply,
+    int ToOrdinal = 1)
 {
     /// <summary>The frame of a message, without the message.</summary>
     public ReplicaFrame? Header { get; init; }

@@ -19,17 +19,20 @@ public sealed class PumpPaceTests
     private static readonly PutOperation Put = new("w"u8.ToArray(), new byte[1_000]);
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(124_000)]
-    public void The_first_refill_ends_though_clients_offer_several_times_the_budget(long backlogBytes)
+    [InlineData(0, null)]
+    [InlineData(124_000, null)]
+    [InlineData(1L << 30, 50_000_000L)]
+    public void The_first_refill_ends_though_clients_offer_several_times_the_budget(long backlogBytes, long? spareDiskBytes)
     {
         DrivenTime.Begin();
         using var slowed = new CountedMeter("multidc.replica.catch_up.slowed");
         using var readings = new MeterReadings(slowed.Factory);
+        long? spare = spareDiskBytes is null ? null : 0;
         using var group = new PumpGroup(
             options: SmallLog, metrics: new(slowed.Factory), maxRefillLogBytes: 100_000, refillBytesPerSecond: 1_500,
-            backlogs: _ => new(backlogBytes));
+            backlogs: _ => new(backlogBytes, () => spare));
         var (leader, lagging, session) = LetOneLagBehind(group);
+        spare = spareDiskBytes;
         using var activation = LeaderChangeTests.Activate(group, leader);
         using var metrics = new SiloMetrics(null, null!);
         var requests = new ClientRequests(
@@ -65,8 +68,33 @@ public sealed class PumpPaceTests
         Assert.Equal(leader.Pump!.Status.Applied, lagging.Pump!.Status.Applied);
         Assert.Single(group.Network.Sent, static p => p.Chunk is { Number: 0 });
         Assert.InRange(slowed.Sum, 100, 450);
-        Assert.Equal((false, 0), (leader.Pump.CatchUpThrottle.IsOn, group.Metrics.CatchUps.LimitedShards));
+        Assert.Equal((false, 0), (leader.Pump.Admission.IsLimited, group.Metrics.CatchUps.LimitedShards));
         Assert.Null(leader.Pump.CatchUps);
+    }
+
+    [Fact]
+    public void Writers_rest_from_a_follower_that_needs_one_snapshot_after_another()
+    {
+        DrivenTime.Begin();
+        using var group = new PumpGroup(options: SmallLog, maxRefillLogBytes: 100_000, refillBytesPerSecond: 1_500);
+        var (leader, _, session) = LetOneLagBehind(group);
+        group.Network.Rule = static p => p.Chunk is { Number: >= 5 } ? Fate.Drop : Fate.Deliver;
+        var (sequence, slowedSnapshots) = (181UL, new HashSet<int>());
+        for (var step = 0; step < 1_000 && CountSnapshots() < 4; step++)
+        {
+            leader.Time.Advance(TimeSpan.FromMilliseconds(500));
+            group.Tick(1);
+            var large = new PutOperation(Put.Key, new byte[50_000]);
+            if (leader.Pump!.Admission.Admit(new(session, new(sequence++), large, Limit), hasPriority: false) is not null)
+            {
+                slowedSnapshots.Add(CountSnapshots());
+            }
+        }
+
+        Assert.Equal(4, CountSnapshots());
+        Assert.Equal([1, 2], slowedSnapshots.Order());
+
+        int CountSnapshots() => Math.Max(1, group.Network.Sent.Count(static p => p.Chunk is { Number: 4 }));
     }
 
     [Fact]
@@ -79,9 +107,9 @@ public sealed class PumpPaceTests
         group.Network.Rule = p => p.To == hung && p.Message is Raft.AppendRequest ? Fate.Drop : Fate.Deliver;
         group.Put(leader, session, 1, "k", new string('v', 100_000));
         Pass(group, leader, seconds: 3);
-        Assert.True(leader.Pump!.CatchUpThrottle.IsOn);
+        Assert.True(leader.Pump!.Admission.IsLimited);
         Pass(group, leader, seconds: 10);
-        Assert.False(leader.Pump.CatchUpThrottle.IsOn);
+        Assert.False(leader.Pump.Admission.IsLimited);
         Assert.True(leader.Pump.CatchUps is [{ NeedsSnapshot: false, BytesLeft: > 100_000 and < 101_000, SecondsLeft: null }]);
         PumpGroup.Stop(leader);
         Assert.Empty(group.Metrics.CatchUps.All);
@@ -98,6 +126,23 @@ public sealed class PumpPaceTests
         Assert.Equal(
             "20E840037241037341037441036441034C0103C101010501070109010B010121000321E840036601030119011DC101E0E0E0",
             Convert.ToHexString(bytes));
+    }
+
+    [Fact]
+    public void The_answer_to_a_chunk_is_written_as_ever_and_read() =>
+        RequireBytes(new SnapshotChunkReply(false, 1) { Awaited = 2, ArrivedBytes = 3 }, "20E8000101050105010DE0");
+
+    [Fact]
+    public void The_usage_of_a_silo_is_written_as_ever_and_read() => RequireBytes(
+        new SiloUsage("s", Guid.Empty, TimeSpan.FromTicks(1), 2, 3, 4) { DiskSpareBytes = -5 },
+        "20E84003734121000000000000000000000000000000008101000000000000000109010D0111C101C101C101C1010113E0");
+
+    private static void RequireBytes<T>(T value, string hex)
+    {
+        using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
+        var serializer = services.GetRequiredService<Serializer>();
+        Assert.Equal(hex, Convert.ToHexString(serializer.SerializeToArray(value)));
+        Assert.Equal(value, serializer.Deserialize<T>(Convert.FromHexString(hex)));
     }
 
     private static void Pass(PumpGroup group, Replica leader, int seconds) =>

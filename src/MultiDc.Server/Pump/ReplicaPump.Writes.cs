@@ -1,0 +1,92 @@
+using MultiDc.Server.Basics;
+using MultiDc.Server.StateMachine;
+
+namespace MultiDc.Server.Pump;
+
+/// <summary>Hands in commands, and changes of the membership.</summary>
+internal sealed partial class ReplicaPump
+{
+    /// <summary>
+    /// Proposes a command. The result comes when the entry at its index is applied: the command itself, or what another leader has put
+    /// there.
+    /// </summary>
+    /// <param name="payload">The command.</param>
+    /// <param name="patience">The time after which the caller waits no more, so that the command is not proposed. Null: no limit.</param>
+    /// <param name="trace">Null if nobody records one.</param>
+    /// <param name="hasPriority">True if it may use the reserve.</param>
+    public Task<ApplyResult> ProposeAsync(
+        ReadOnlyMemory<byte> payload, TimeSpan? patience = null, WriteTrace? trace = null, bool hasPriority = false) =>
+        ProposeAsync(_ => loop.Clock.Propose(payload), patience, trace, payload.Length, hasPriority);
+
+    /// <summary>Proposes a command whose result is returned together with others.</summary>
+    /// <param name="payload">The command.</param>
+    /// <param name="patience">The time after which the caller waits no more, so that the command is not proposed. Null: no limit.</param>
+    /// <param name="decisions">Collects the results.</param>
+    /// <param name="write">The index of the write among them.</param>
+    /// <param name="trace">Null if nobody records one.</param>
+    /// <param name="hasPriority">True if it may use the reserve.</param>
+    public void Propose(
+        ReadOnlyMemory<byte> payload, TimeSpan? patience, WriteDecisions decisions, int write, WriteTrace? trace,
+        bool hasPriority = false) =>
+        HandIn(new ProposeTogether(loop.Clock, payload, decisions, write)
+        {
+            GivenUpAt = GivenUpAt(patience),
+            Trace = trace,
+            WaitingBytes = payload.Length,
+            HasPriority = hasPriority,
+        });
+
+    /// <summary>
+    /// Changes the membership (dissertation §4). <see cref="Applied"/> when the first configuration of the change is committed. A joint
+    /// one is left later, see <see cref="PumpStatus.Configuration"/>.
+    /// </summary>
+    public async Task<WriteResult> ChangeConfigurationAsync(
+        IReadOnlyList<ConfigurationChange> changes, ConfigurationTransition transition) =>
+        (await ProposeAsync(node => node.ProposeConfiguration(changes, transition))).Result;
+
+    /// <summary>Leaves a joint configuration that was entered explicitly.</summary>
+    public async Task<WriteResult> LeaveJointAsync() => (await ProposeAsync(static node => node.ProposeLeaveJoint())).Result;
+
+    private Task<ApplyResult> ProposeAsync(
+        Func<RaftNode, ProposalResult> propose, TimeSpan? patience = null, WriteTrace? trace = null, int bytes = 0,
+        bool hasPriority = false)
+    {
+        var request = new ProposeAlone(propose)
+        {
+            GivenUpAt = GivenUpAt(patience),
+            Trace = trace,
+            WaitingBytes = bytes,
+            HasPriority = hasPriority,
+        };
+        HandIn(request);
+        return request.Result;
+    }
+
+    private void HandIn(ProposeRequest request)
+    {
+        if (request.WaitingBytes > 0 && !loop.Memory.TryAddWrite(request.WaitingBytes, request.HasPriority))
+        {
+            request.Complete(new(RefuseForLackOfMemory()));
+        }
+        else if (turns.TryAdd(request) is var (reason, detail))
+        {
+            loop.Memory.Remove(request.WaitingBytes);
+            request.Complete(new(new Rejected(reason, detail) { RetryAfter = RetryAfterOf(reason) }));
+        }
+    }
+
+    private Rejected RefuseForLackOfMemory()
+    {
+        // The leader's silo may have room.
+        if (Status is { Role: not RaftRole.Leader } status)
+        {
+            return Rejected.By(RejectionReason.NotLeader, "this replica does not lead", status.Leader?.Seat());
+        }
+
+        setup.Metrics.RequestsRefused.Add(1);
+        return new(RejectionReason.Overloaded, $"the silo's memory for writes is in use (LogMemoryBytes, {setup.LogBudget.MaxBytes})")
+        {
+            RetryAfter = setup.Options.RetryAfter,
+        };
+    }
+}
