@@ -7,7 +7,7 @@ namespace MultiDc.Server.Pump;
 /// <summary>
 /// A write reads the row that it replaces. If that is on disk, the state machine would wait for one row after the other. So the store reads
 /// the rows of appended entries together, while these are replicated. That only fills its cache: the state machine still reads for itself.
-/// Nothing happens while the store finds all rows in memory. Only the pump's own turns use this class.
+/// Nothing happens while the store seldom needs the disk. Only the pump's own turns use this class.
 /// </summary>
 internal sealed class ReadAhead(IReplicaState state, TimeProvider time)
 {

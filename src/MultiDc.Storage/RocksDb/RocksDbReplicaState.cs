@@ -5,17 +5,14 @@ internal sealed class RocksDbReplicaState(
     ReplicaOpening opening, StoreDatabase database, RocksDbStateWriter writer, AppliedRowsWriter rowsWriter, StateFlusher flusher,
     RowReclaimer reclaimer, StoreFailure failure, DiskReaders readers, StoreMetrics metrics) : IReplicaState
 {
-    // Reading ahead ends when this many of its rows were in memory, one after the other.
-    private const int HitsUntilWarm = 1024;
-
-    // Only a hint, so threads may overwrite each other. The cache has no rows of a replica that was just opened.
-    private int hitsUntilWarm = opening.Applied > 0 ? HitsUntilWarm : 0;
+    // The cache has no rows of a replica that was just opened.
+    private readonly CacheMisses misses = new(isCold: opening.Applied > 0);
 
     public LogIndex Applied => new(opening.Applied);
 
     public LogIndex DurableApplied => new(opening.DurableApplied);
 
-    public bool ReadsFromDisk => hitsUntilWarm > 0;
+    public bool ReadsFromDisk => misses.AreFrequent;
 
     /// <summary>For tests of what waits in memory.</summary>
     internal AppliedRows Rows => opening.Rows;
@@ -62,7 +59,18 @@ internal sealed class RocksDbReplicaState(
     public ValueTask<ReadOnlyMemory<byte>?> GetAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return TryGet(key, isCachedOnly: true, out var value) ? new(value) : new(GetFromDiskAsync(key));
+        if (!TryGet(key, isCachedOnly: true, out var value))
+        {
+            return new(GetFromDiskAsync(key));
+        }
+
+        // Otherwise the row may be in memory only because it was read ahead.
+        if (!misses.AreFrequent)
+        {
+            misses.NoteHit();
+        }
+
+        return new(value);
     }
 
     public Task ReadAheadAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes)
@@ -79,7 +87,7 @@ internal sealed class RocksDbReplicaState(
                     continue;
                 }
 
-                hitsUntilWarm = Math.Max(0, hitsUntilWarm - 1);
+                misses.NoteHit();
                 if ((maxBytes -= value?.Length ?? 0) <= 0)
                 {
                     break;
@@ -99,6 +107,11 @@ internal sealed class RocksDbReplicaState(
     private ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> key)
     {
         TryGet(key, isCachedOnly: false, out var value);
+        if (value is not null)
+        {
+            misses.NoteRowOnDisk();
+        }
+
         return value;
     }
 
@@ -122,7 +135,7 @@ internal sealed class RocksDbReplicaState(
                 }
                 else if (!database.TryGetCached(database.State, stored, out bytes))
                 {
-                    hitsUntilWarm = HitsUntilWarm;
+                    misses.NoteMiss();
                     return false;
                 }
 

@@ -131,6 +131,41 @@ public sealed class DiskReadTests : IDisposable
     }
 
     [Fact]
+    public async Task New_keys_are_not_read_ahead_because_a_filter_errs_at_times()
+    {
+        await using var store = await RocksDbTestStore.OpenAsync(await FilledAsync(200, valueBytes: 5_000));
+        await using var storage = await store.OpenReplicaAsync();
+        await storage.State.GetAsync(KeyOf(0));
+        await storage.State.ReadAheadAsync(Enumerable.Repeat<ReadOnlyMemory<byte>>(KeyOf(0), 1100), long.MaxValue);
+        for (var i = 0; i < 40_000; i++)
+        {
+            Assert.Null(await storage.State.GetAsync((byte[])[.. KeyOf(i % 199), .. KeyOf(i)]));
+            Assert.False(storage.State.ReadsFromDisk);
+        }
+
+        // Each error of the filter has brought a row's block into the cache.
+        Assert.InRange(KeysOf(1, 199).Count(key => IsInMemory(store, key)), 5, 199);
+    }
+
+    [Theory]
+    [InlineData(10, true)]
+    [InlineData(100, false)]
+    public void New_keys_are_read_ahead_if_many_miss_the_cache(int hitsPerMiss, bool isReadAhead)
+    {
+        var misses = new CacheMisses(isCold: !isReadAhead);
+        for (var i = 1; i <= 2_000; i++)
+        {
+            misses.NoteHit();
+            if (i % hitsPerMiss == 0)
+            {
+                misses.NoteMiss();
+            }
+        }
+
+        Assert.Equal(isReadAhead, misses.AreFrequent);
+    }
+
+    [Fact]
     public async Task While_the_disk_hangs_the_queues_are_bounded_and_closing_the_store_ends_all_that_wait()
     {
         using var disk = new ManualResetEventSlim();
