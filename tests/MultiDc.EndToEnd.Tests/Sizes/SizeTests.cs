@@ -67,6 +67,8 @@ public sealed class SizeTests(ITestOutputHelper output)
         await RequireAllAsync(system, writes, rows);
         Assert.Equal(rows.Count, await system.Client.CountAsync(SizedSystem.Keyspace, KeyInterval.OfPrefix(rows.Prefix)));
         system.Tell("counted");
+        await RandomCalls.CompareAsync(system, rows);
+        system.Tell($"{system.SnapshotsBegun} snapshots; peak resident: {system.PeakResidentBytes >> 20} MiB");
         Assert.Equal((0, 0), (elections, system.SnapshotsBegun));
         Assert.InRange(system.PeakResidentBytes, 1, 2 * GiB);
     }

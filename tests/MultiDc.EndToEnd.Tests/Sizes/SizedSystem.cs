@@ -61,7 +61,8 @@ internal sealed class SizedSystem : IAsyncDisposable
         silo.Start(
             ["env", .. variables, "dotnet", HostProcess.HostAssembly, "run", "--web", $"127.0.0.1:{webPorts[silo.Name]}", "--config"]);
         await silo.HearAsync("serves on gateway", limit.Token);
-        Tell($"{silo.Name} serves");
+        using var process = Process.GetProcessById(silo.Id!.Value);
+        Tell($"{silo.Name} serves, after {process.TotalProcessorTime.TotalSeconds:0.0} s of processor time");
     }
 
     public async Task EndAsync(SiloProcess silo, string signal)
