@@ -10,6 +10,7 @@ internal sealed class CatchUpAllowance(double mostSeconds)
     private const double HarshShare = 0.1;
     private const double RestsPerSecond = 9;
 
+    private readonly double longSeconds = 6 * mostSeconds;
     private double demand;
     private double spentSeconds;
     private double hopelessSeconds;
@@ -25,12 +26,14 @@ internal sealed class CatchUpAllowance(double mostSeconds)
     /// <param name="writeRate">What writers have written lately, in bytes a second.</param>
     /// <param name="limit">The limit with which it would catch up. Null: it needs none.</param>
     /// <param name="neededSeconds">For how long it needs that limit.</param>
-    public void Take(CatchUpSample sample, double writeRate, double? limit, double neededSeconds)
+    /// <param name="hasSlipped">True if it fell behind while it was present. It would do so again as soon as writers are free.</param>
+    public void Take(CatchUpSample sample, double writeRate, double? limit, double neededSeconds, bool hasSlipped)
     {
-        demand = sample.IsSlowed ? Math.Max(demand, writeRate) : writeRate;
-        var isHarsh = limit < HarshShare * demand;
+        // A limit hides what writers want. So a lull does not lower the demand, and a limit that would last for long counts as harsh.
+        demand = limit is not null ? Math.Max(demand, writeRate) : writeRate;
+        var isHarsh = limit < HarshShare * demand || (sample.SnapshotBytes is null && neededSeconds > longSeconds);
         var isSpending = isHarsh && sample.IsSlowed && !IsRefused;
         spentSeconds = Math.Max(0, spentSeconds + (isSpending ? sample.Seconds : -sample.Seconds / RestsPerSecond));
-        hopelessSeconds = isHarsh && spentSeconds + neededSeconds > mostSeconds ? hopelessSeconds + sample.Seconds : 0;
+        hopelessSeconds = isHarsh && (hasSlipped || spentSeconds + neededSeconds > mostSeconds) ? hopelessSeconds + sample.Seconds : 0;
     }
 }

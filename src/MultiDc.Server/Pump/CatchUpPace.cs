@@ -106,12 +106,9 @@ internal sealed class CatchUpPace(double harshSeconds = 600)
         // The last tenth is a reserve, because the use of the budget is known late. Writers always get something.
         var roomBytes = Math.Max(0.9 - fullness, 0.01) * shareBytes;
         var limit = sample.SnapshotBytes is { } left ? LimitForSnapshot(left, fullness, roomBytes) : LimitForLog(fullness, roomBytes);
-
-        // One that fell behind while it was present would do so again as soon as writers are free.
         var bytes = sample.SnapshotBytes ?? (sample.LogBytes / (1 - ShareOfWriters));
-        var neededSeconds = hasSlipped ? double.PositiveInfinity : speed > 0 ? bytes / speed : 0;
         var takesLog = limit is not null && sample.SnapshotBytes is null && speed > 0;
-        allowance.Take(sample, writeRate, takesLog ? ShareOfWriters * speed : limit, neededSeconds);
+        allowance.Take(sample, writeRate, takesLog ? ShareOfWriters * speed : limit, speed > 0 ? bytes / speed : 0, hasSlipped);
         Limit = IsStalled || restSeconds > 0 || allowance.IsRefused ? null : limit;
     }
 

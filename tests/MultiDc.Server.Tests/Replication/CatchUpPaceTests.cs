@@ -156,6 +156,20 @@ public sealed class CatchUpPaceTests
         Assert.InRange(shard.Run(300), 0, 30);
     }
 
+    [Theory]
+    [InlineData(4_000_000, 100_000_000)]
+    [InlineData(200_000, 1_000_000_000)]
+    public void A_quiet_time_does_not_tie_writers_to_a_follower_that_is_far_behind(long firstRate, long logBytes)
+    {
+        var pace = new CatchUpPace();
+        for (var second = 0; second < 100; second++)
+        {
+            pace.Take(new(1, 100_000, second < 20 ? firstRate : 200_000, null, logBytes), 0.1, Budget);
+        }
+
+        Assert.Null(pace.Limit);
+    }
+
     private sealed class Shard(double offered, double speed)
     {
         private double taken;
