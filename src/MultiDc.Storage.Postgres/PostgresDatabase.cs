@@ -42,6 +42,7 @@ internal sealed class PostgresDatabase : IAsyncDisposable
     private readonly ConcurrentDictionary<NpgsqlConnection, long> viewStarts = new();
     private readonly TimeProvider time;
     private StoreIdentity? identity;
+    private long fullUntil = long.MinValue;
     private int health;
     private volatile bool commitsFail;
 
@@ -196,6 +197,7 @@ internal sealed class PostgresDatabase : IAsyncDisposable
         // Each statement is a transaction of its own. After an ERROR it was rolled back. After anything worse, the outcome is unknown.
         if (exception is PostgresException { SqlState: PostgresErrorCodes.DiskFull, InvariantSeverity: "ERROR" })
         {
+            Volatile.Write(ref fullUntil, time.GetTimestamp() + (60 * time.TimestampFrequency));
             Set(StoreHealth.ReadOnly, exception);
             return new StoreFullException($"{Description} has no space: {exception.Message}", exception);
         }
@@ -211,6 +213,9 @@ internal sealed class PostgresDatabase : IAsyncDisposable
         commitsFail = true;
         return Explain(exception);
     }
+
+    /// <summary>True for a minute after a write has found no space. The health does not tell that: small writes still succeed.</summary>
+    public bool IsShortOfSpace() => time.GetTimestamp() < Volatile.Read(ref fullUntil);
 
     /// <summary>Called after a successful write.</summary>
     public void Succeeded()

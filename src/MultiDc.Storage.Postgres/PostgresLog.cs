@@ -59,4 +59,7 @@ internal static partial class PostgresLog
 
     [LoggerMessage(2114, LogLevel.Information, "Writes to {Database} wait for its synchronous standby again")]
     public static partial void StandbyAwaited(ILogger logger, string database);
+
+    [LoggerMessage(2130, LogLevel.Warning, "Replica {Replica} dropped its backlog, because the database has no space")]
+    public static partial void BacklogDropped(ILogger logger, ReplicaName replica);
 }

@@ -63,6 +63,9 @@ public sealed class PostgresReplicaStore : IReplicaStore
     /// <inheritdoc/>
     public StoreHealth Health => failure.HasFailed ? StoreHealth.Failed : database.Health;
 
+    /// <summary>A silo cannot see the database's disk. So this is null, unless a write has found no space in the last minute.</summary>
+    public long? SpareBytes => database.IsShortOfSpace() ? -1 : null;
+
     /// <summary>For tests that count the entries after a trim.</summary>
     internal Task SweepingLogs => logSweeper.Running;
 
@@ -121,9 +124,23 @@ public sealed class PostgresReplicaStore : IReplicaStore
         var recovered = await recovery.ReadAsync(opening, cancellationToken).ConfigureAwait(false);
         var backlog = new PostgresBacklog(opening, database, committer, reader, logSweeper, logger);
         backlog.Sweep();
-        if (opening.RecoveredLog is { IsShortened: true })
+        try
         {
-            await backlog.CompactAsync(recovered.Snapshot, backlog.Start, cancellationToken).ConfigureAwait(false);
+            if (backlog.SizeBytes > 0 && database.IsShortOfSpace())
+            {
+                // A pump stops at its first write without space, which may come before it shortens its backlog.
+                await backlog.CompactAsync(recovered.Snapshot, null, cancellationToken).ConfigureAwait(false);
+                PostgresLog.BacklogDropped(logger, replica);
+            }
+            else if (opening.RecoveredLog is { IsShortened: true })
+            {
+                await backlog.CompactAsync(recovered.Snapshot, backlog.Start, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        catch
+        {
+            opening.RecoveredLog?.Dispose();
+            throw;
         }
 
         var state = new PostgresReplicaState(opening, options, database, failure, reader, flusher, sweeper, () => IsDisposed);

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Time.Testing;
+using MultiDc.Testing.Postgres;
 using Npgsql;
 using static MultiDc.Storage.Postgres.Tests.PostgresTestStore;
 
@@ -57,6 +59,29 @@ public sealed class BacklogTests
         await AskAsync(database, $"UPDATE multidc.record SET value = decode('{Convert.ToHexString(record)}', 'hex')");
         var backlog = (await one.OpenReplicaAsync()).Backlog!;
         Assert.Equal((Entry(7).Id, 0L), (backlog.Start, backlog.SizeBytes));
+    }
+
+    [Fact]
+    public async Task A_database_without_space_drops_backlogs_for_a_minute()
+    {
+        var (database, time) = (await NewDatabaseAsync(), new FakeTimeProvider());
+        await using var store = await PostgresReplicaStore.OpenAsync(Options(database), time);
+        var storage = await FillAsync(store, 6);
+        Assert.Null(store.SpareBytes);
+        await (await PostgresServer.SharedAsync()).PsqlAsync(new NpgsqlConnectionStringBuilder(database).Database!, """
+            CREATE FUNCTION multidc.no_space() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE disk_full; END $$;
+            CREATE TRIGGER no_space BEFORE INSERT ON multidc.log EXECUTE FUNCTION multidc.no_space()
+            """);
+        await Assert.ThrowsAsync<StoreFullException>(async () => await storage.WriteAsync(Append(9, 9)));
+
+        // The opening is a write that succeeds.
+        storage = await store.OpenReplicaAsync();
+        await store.SweepingLogs;
+        Assert.Equal((0L, 2), (storage.Backlog!.SizeBytes, storage.Recovered.Entries.Count));
+        Assert.Equal(2L, await AskAsync(database, CountEntries));
+        Assert.True(((IReplicaStore)store).SpareBytes < 0);
+        time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Null(store.SpareBytes);
     }
 
     [Fact]
