@@ -26,13 +26,21 @@ internal static class CatchUpSteps
         return await ReturnAsync(system, datacenter, release, await WriteAsync(system));
     }
 
+    /// <summary>Waits until a datacenter's own replica has the value. One that is safe may not have applied it yet.</summary>
+    public static async Task RequireValueAsync(ThreeDatacenters system, string datacenter, byte[] value)
+    {
+        var client = await system.ClientAsync(datacenter);
+        await Until.SeenAsync(
+            () => client.GetAsync("default", Key, ReadLevel.Local),
+            read => read is ReadServed { Entry: { } entry } && entry.Value.Span.SequenceEqual(value));
+    }
+
     /// <summary>Starts a silo, which must get the value. Returns true if it has needed a snapshot.</summary>
     public static async Task<bool> ReturnAsync(ThreeDatacenters system, string datacenter, Release release, byte[] value)
     {
         await system.StartAsync(datacenter, release);
         (await system.RunAsync(Release.Today, "dc2", "status", "--wait", "safe")).EnsureSuccess();
-        var read = await (await system.ClientAsync(datacenter)).GetAsync("default", Key, ReadLevel.Local);
-        Assert.Equal(value, Assert.IsType<ReadServed>(read).Entry?.Value.ToArray());
+        await RequireValueAsync(system, datacenter, value);
         return system.LogOf(datacenter).Split('\n').Any(static line =>
             line.Contains("Replica default/", StringComparison.Ordinal) && line.Contains("installed a snapshot", StringComparison.Ordinal));
     }

@@ -68,12 +68,21 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await system.ReplaceAsync("dc2", Today);
         Assert.False(await CatchUpSteps.MissAsync(system, "dc3", earlier), "the silo of 0.3.0 has needed a snapshot");
         await system.ReplaceAsync("dc3", Today);
+        (await system.RunAsync(Today, "dc2", "status", "--wait", "safe")).EnsureSuccess();
 
         // Both kinds of store keep a backlog for dc1. 0.3.0 does not know it, and compacts the log after it.
         await system.StopAsync("dc1");
-        await CatchUpSteps.WriteAsync(system);
-        await ReplaceOthersAsync(earlier);
         var value = await CatchUpSteps.WriteAsync(system);
+        await ReplaceOthersAsync(earlier);
+        value = await CatchUpSteps.WriteAsync(system);
+        await ReplaceOthersAsync(Today);
+        await system.HearAsync("dc2", "no longer fit their logs");
+        Assert.True(await CatchUpSteps.ReturnAsync(system, "dc1", Today, value), "0.3.0 has not compacted its log");
+
+        // 0.3.0 only opens the stores. Their backlogs may still fit their logs afterwards.
+        await system.StopAsync("dc1");
+        value = await CatchUpSteps.WriteAsync(system);
+        await ReplaceOthersAsync(earlier);
         await ReplaceOthersAsync(Today);
         await CatchUpSteps.ReturnAsync(system, "dc1", Today, value);
 
@@ -84,7 +93,12 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         Assert.False(await CatchUpSteps.ReturnAsync(system, "dc1", earlier, value), "the restarts have lost the backlog");
         await system.DeleteAsync();
 
-        Task ReplaceOthersAsync(Release release) => Task.WhenAll(system.ReplaceAsync("dc2", release), system.ReplaceAsync("dc3", release));
+        async Task ReplaceOthersAsync(Release release)
+        {
+            await Task.WhenAll(system.ReplaceAsync("dc2", release), system.ReplaceAsync("dc3", release));
+            await CatchUpSteps.RequireValueAsync(system, "dc2", value);
+            await CatchUpSteps.RequireValueAsync(system, "dc3", value);
+        }
     }
 
     [EarlierReleaseFact]
