@@ -37,6 +37,8 @@ public sealed class BackupException(BackupError error, string message, Exception
 
     /// <summary>If the keys of a backup were checked: for each damaged file, where it is damaged and which keys it has.</summary>
     public IReadOnlyList<string> Damage { get; init; } = [];
+
+    internal bool IsOverload { get; init; }
 }
 
 /// <summary>A cancellation whose message says how to go on.</summary>

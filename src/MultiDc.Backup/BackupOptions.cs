@@ -48,6 +48,12 @@ public sealed record RestoreOptions : BackupOptions
     /// <summary>True keeps a keyspace whose revisions are smaller than those of the backup. Fencing tokens then go back.</summary>
     public bool AllowLowerRevisions { get; init; }
 
+    /// <summary>
+    /// A folder in which the restore notes how far it is. After an interruption, the same call then goes on without
+    /// <see cref="Overwrite"/>. Null: nothing is noted.
+    /// </summary>
+    public string? CheckpointFolder { get; init; }
+
     /// <summary>Is called with each keyspace as soon as it is restored. So the caller knows these if a later one fails.</summary>
     public Action<RestoredKeyspace>? OnRestored { get; init; }
 }

@@ -4,7 +4,10 @@ namespace MultiDc.Backup;
 internal static class BackupProblem
 {
     public static BackupException Of(string keyspace, RejectionReason reason, string detail) =>
-        new(ErrorOf(reason), $"keyspace {Shown.Quoted(keyspace)}: {Outcomes.Describe(reason, detail)}");
+        new(ErrorOf(reason), $"keyspace {Shown.Quoted(keyspace)}: {Outcomes.Describe(reason, detail)}")
+        {
+            IsOverload = reason == RejectionReason.Overloaded,
+        };
 
     public static BackupException Of(string keyspace, WriteResult result) =>
         new(ErrorOf(result), $"keyspace {Shown.Quoted(keyspace)}: {Outcomes.Describe(result)}");

@@ -89,7 +89,7 @@ public sealed class BackupRepository
             async () =>
             {
                 var (manifest, chosen) = Choose(wanted);
-                var restored = await new RestoreRun(work, manifest, wanted).RunAsync(chosen, cancellationToken).ConfigureAwait(false);
+                var restored = await new RestoreRun(work, manifest, wanted, chosen).RunAsync(cancellationToken).ConfigureAwait(false);
                 return new RestoredBackup(manifest.ToInfo(), restored, work.Progress.Notices);
             },
             CancellationToken.None);

@@ -5,51 +5,67 @@ using MultiDc.Ring;
 namespace MultiDc.Backup;
 
 /// <summary>A keyspace before a restore writes to it.</summary>
-internal sealed record ExistingKeyspace(KeyspaceDescriptor Keyspace, bool HasKeys);
+internal sealed record ExistingKeyspace(KeyspaceDescriptor Keyspace, bool HasKeys)
+{
+    /// <summary>Null if it has keys that are not from an earlier run of this restore.</summary>
+    public RestoreCheckpoint? Checkpoint { get; init; }
+}
 
 /// <summary>Writes a keyspace of a backup to a running system.</summary>
-internal sealed class BackupRestore(BackupWork work)
+internal sealed class BackupRestore(BackupWork work, RestoreOptions options, RestoreCheckpoints checkpoints)
 {
+    private static readonly TimeSpan RingPause = TimeSpan.FromMilliseconds(100);
+
     private readonly IMultiDcClient client = work.Client;
     private readonly TimeSpan timeout = work.Timeout;
     private readonly HeldLocks locks = new(work.Client, work.Timeout);
 
-    /// <summary>True if keyspaces may have revisions that are smaller than those of the backup.</summary>
-    public bool MayLowerRevisions { get; init; }
-
     /// <summary>Finds a keyspace that exists already. Null if there is none.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="overwrite">True if it may have keys.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="BackupException">It has keys and may not, or does not answer.</exception>
-    public async Task<ExistingKeyspace?> FindAsync(string name, bool overwrite, CancellationToken cancellationToken)
+    public async Task<ExistingKeyspace?> FindAsync(string name, CancellationToken cancellationToken) =>
+        await ListAsync(name, cancellationToken).ConfigureAwait(false) is { } keyspace
+            ? await ExamineAsync(keyspace, cancellationToken).ConfigureAwait(false)
+            : null;
+
+    /// <summary>Waits for a keyspace that was just created. Only the ring knows its identity, and a datacenter may lag.</summary>
+    /// <inheritdoc cref="FindAsync" path="/exception"/>
+    public async Task<ExistingKeyspace> FindNewAsync(string name, KeyspaceDescriptor? former, CancellationToken cancellationToken)
     {
-        if (await client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false) is not { } keyspaces)
+        for (var waited = TimeSpan.Zero; waited <= timeout; waited += RingPause)
         {
-            throw new BackupException(BackupError.Unavailable, "no datacenter tells its keyspaces");
+            if (await ListAsync(name, cancellationToken).ConfigureAwait(false) is { } keyspace && keyspace.Group != former?.Group)
+            {
+                return await ExamineAsync(keyspace, cancellationToken).ConfigureAwait(false);
+            }
+
+            await Task.Delay(RingPause, cancellationToken).ConfigureAwait(false);
         }
 
-        if (keyspaces.FirstOrDefault(keyspace => keyspace.Name == name) is not { } existing)
-        {
-            return null;
-        }
-
-        return new(existing, await HasKeysAsync(existing, overwrite, cancellationToken).ConfigureAwait(false));
+        throw BackupProblem.Of(name, RejectionReason.Unavailable, "it was created, but the datacenter does not list it yet");
     }
 
-    /// <summary>Returns whether a keyspace has keys.</summary>
-    /// <inheritdoc cref="FindAsync" path="/exception"/>
-    public async Task<bool> HasKeysAsync(KeyspaceDescriptor keyspace, bool overwrite, CancellationToken cancellationToken)
+    private async Task<KeyspaceDescriptor?> ListAsync(string name, CancellationToken cancellationToken) =>
+        (await client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells its keyspaces"))
+        .FirstOrDefault(keyspace => keyspace.Name == name);
+
+    private async Task<ExistingKeyspace> ExamineAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
         var name = keyspace.Name;
         var hasKeys = keyspace.HasRegisters
             ? await Existing(keyspace, null, null, cancellationToken).AnyAsync(cancellationToken).ConfigureAwait(false)
-            : await client.ScanPageAsync(name, default, 1, null, timeout, cancellationToken).ConfigureAwait(false) switch
-            {
-                { Rejection: { } rejection } => throw BackupProblem.Of(name, rejection.Reason, rejection.Detail),
-                var page => page.Entries.Count > 0,
-            };
-        return !hasKeys || overwrite ? hasKeys
+            : await new Retries(work.Progress).RunAsync(
+                async () => await client.ScanPageAsync(name, default, 1, null, timeout, cancellationToken).ConfigureAwait(false) switch
+                {
+                    { Rejection: { } rejection } => throw BackupProblem.Of(name, rejection.Reason, rejection.Detail),
+                    var page => page.Entries.Count > 0,
+                },
+                cancellationToken).ConfigureAwait(false);
+
+        // Overwriting promises exactly the keys of the backup, so it leaves no part out.
+        var checkpoint = checkpoints.Read(keyspace);
+        checkpoint = !hasKeys || (options.Overwrite && checkpoint is not null) ? new(checkpoint is { IsCreated: true }) : checkpoint;
+        return checkpoint is not null || options.Overwrite ? new(keyspace, hasKeys) { Checkpoint = checkpoint }
             : throw new BackupException(
                 BackupError.Rejected,
                 $"keyspace {Shown.Quoted(name)} has keys, so nothing was written to it. Restore under another name with "
@@ -62,19 +78,17 @@ internal sealed class BackupRestore(BackupWork work)
     /// <see cref="LimitAsync"/> sets them when the keys are written. Its revisions begin above those of the backup.
     /// </summary>
     /// <exception cref="BackupException">It cannot be created.</exception>
-    public async Task<ExistingKeyspace> CreateAsync(KeyspaceBackup backup, string name, bool overwrite, CancellationToken cancellationToken)
+    public async Task<ExistingKeyspace> CreateAsync(KeyspaceBackup backup, string name, CancellationToken cancellationToken)
     {
         var unlimited = backup.Settings with
         {
-            Name = name, MaxValueBytes = null, MaxShardBytes = null, FirstIndex = MayLowerRevisions ? 0 : backup.LastRevision.Value,
+            Name = name, MaxValueBytes = null, MaxShardBytes = null,
+            FirstIndex = options.AllowLowerRevisions ? 0 : backup.LastRevision.Value,
         };
         var wanted = await FitAsync(unlimited, cancellationToken).ConfigureAwait(false);
         var created = await client.CreateKeyspaceAsync(wanted, cancellationToken).ConfigureAwait(false);
-
-        // Only the ring knows where its revisions begin, and the group of its registers. A datacenter that lags does not list it yet.
         return created is Applied
-            ? await FindAsync(name, overwrite, cancellationToken).ConfigureAwait(false)
-                ?? new(wanted, !wanted.HasRegisters && await HasKeysAsync(wanted, overwrite, cancellationToken).ConfigureAwait(false))
+            ? await FindNewAsync(name, null, cancellationToken).ConfigureAwait(false)
             : throw new BackupException(
                 BackupProblem.ErrorOf(created),
                 $"keyspace {Shown.Quoted(name)} cannot be created with its settings from the backup: {Outcomes.Describe(created)}. You can "
@@ -98,34 +112,72 @@ internal sealed class BackupRestore(BackupWork work)
         }
     }
 
-    /// <summary>Writes the keys. If the keyspace has keys, only those that differ, and deletes all others.</summary>
+    /// <summary>Writes the keys. If the keyspace has keys, only those that differ. Overwriting deletes all others.</summary>
     /// <remarks>Locks belong to their present holders. So the keys of held locks are neither written nor deleted.</remarks>
     /// <exception cref="BackupDamagedException">A part is damaged. All parts before it are restored.</exception>
     /// <exception cref="BackupException">A write failed.</exception>
-    public async Task<RestoredKeyspace> RunAsync(
-        KeyspaceBackup backup, KeyspaceDescriptor keyspace, bool hasKeys, CancellationToken cancellationToken)
+    public async Task<RestoredKeyspace> RunAsync(KeyspaceBackup backup, ExistingKeyspace into, CancellationToken cancellationToken)
     {
-        var counts = new Counts();
-        if (hasKeys && keyspace.MaxShardBytes is not null)
+        var keyspace = into.Keyspace;
+        if (into is { HasKeys: true, Checkpoint: { } from } && !options.Overwrite)
         {
-            // A full shard accepts only deletions.
-            await PassAsync(backup, keyspace, hasKeys, onlyDeletes: true, counts, cancellationToken).ConfigureAwait(false);
+            var isThere = await IsStillThereAsync(backup, keyspace, from, cancellationToken).ConfigureAwait(false);
+            into = isThere ? into : into with { Checkpoint = new(from.IsCreated) };
+            work.Progress.Notice(
+                $"{keyspace.Name}: going on {(isThere ? $"after {Counted.Of(from.Keys, "key")}" : "with a comparison of all keys")}");
         }
 
-        await PassAsync(backup, keyspace, hasKeys, onlyDeletes: false, counts, cancellationToken).ConfigureAwait(false);
-        return new(backup.Settings.Name, keyspace.Name, counts.Written, counts.Same, counts.Deleted, counts.Expired);
+        checkpoints.Save(keyspace, into.Checkpoint);
+        var counts = new Counts { Same = into.Checkpoint?.Keys ?? 0, Expired = into.Checkpoint?.Expired ?? 0 };
+        if (into.HasKeys && options.Overwrite && keyspace.MaxShardBytes is not null)
+        {
+            // A full shard accepts only deletions.
+            await PassAsync(backup, into with { Checkpoint = null }, onlyDeletes: true, counts, cancellationToken).ConfigureAwait(false);
+        }
+
+        await PassAsync(backup, into, onlyDeletes: false, counts, cancellationToken).ConfigureAwait(false);
+
+        // The client writes on in a new keyspace of the same name, which lacks the first keys.
+        return (await ListAsync(keyspace.Name, cancellationToken).ConfigureAwait(false))?.Group == keyspace.Group
+            ? new(backup.Settings.Name, keyspace.Name, counts.Written, counts.Same, counts.Deleted, counts.Expired)
+            : throw BackupProblem.Of(keyspace.Name, RejectionReason.UnknownKeyspace, "it was dropped meanwhile");
+    }
+
+    // Keys may have been deleted or added since. Silos count them without sending them.
+    private async Task<bool> IsStillThereAsync(
+        KeyspaceBackup backup, KeyspaceDescriptor keyspace, RestoreCheckpoint from, CancellationToken cancellationToken)
+    {
+        return from.Parts > 0 && !keyspace.HasRegisters
+            && await new Retries(work.Progress).RunAsync(CountAsync, cancellationToken).ConfigureAwait(false) == from.Keys;
+
+        async Task<long> CountAsync()
+        {
+            try
+            {
+                var keys = BackupPart.Between(null, backup.Parts[from.Parts - 1].Last);
+                return await client.CountAsync(keyspace.Name, keys, timeout, cancellationToken).ConfigureAwait(false);
+            }
+            catch (MultiDcUnavailableException exception)
+            {
+                throw BackupProblem.Of(keyspace.Name, exception.Reason, exception.Message);
+            }
+        }
     }
 
     private async Task PassAsync(
-        KeyspaceBackup backup, KeyspaceDescriptor keyspace, bool hasKeys, bool onlyDeletes, Counts counts,
-        CancellationToken cancellationToken)
+        KeyspaceBackup backup, ExistingKeyspace into, bool onlyDeletes, Counts counts, CancellationToken cancellationToken)
     {
-        await using var writes = new BulkWriter(client, keyspace.Name, keyspace, timeout, BulkWriter.DefaultConcurrency, cancellationToken)
+        var (keyspace, hasKeys) = into;
+        await using var writes = new BulkWriter(client, keyspace.Name, keyspace, timeout, null, cancellationToken)
         {
             OnDelay = work.Progress.Notice,
         };
-        byte[]? after = null;
-        for (var i = 0; i < backup.Parts.Count; i++)
+
+        // A checkpoint holds as soon as the rows before it are written.
+        var (addedRows, pending) = (0L, new Queue<(long Rows, RestoreCheckpoint Checkpoint)>());
+        var first = into.Checkpoint?.Parts ?? 0;
+        var after = first > 0 ? backup.Parts[first - 1].Last : null;
+        for (var i = first; i < backup.Parts.Count; i++)
         {
             var part = backup.Parts[i];
             var entries = work.Folder.Read(part, after);
@@ -160,6 +212,11 @@ internal sealed class BackupRestore(BackupWork work)
             }
 
             after = part.Last;
+            if (into.Checkpoint is { } begun)
+            {
+                pending.Enqueue((addedRows, begun with { Parts = i + 1, Keys = counts.Written + counts.Same, Expired = counts.Expired }));
+                SaveCheckpoint();
+            }
         }
 
         if (backup.Parts.Count == 0 && hasKeys)
@@ -170,15 +227,42 @@ internal sealed class BackupRestore(BackupWork work)
             }
         }
 
-        await CompleteAsync(writes, keyspace.Name, cancellationToken).ConfigureAwait(false);
+        await EndAsync().ConfigureAwait(false);
+
+        void SaveCheckpoint()
+        {
+            while (pending.TryPeek(out var next) && next.Rows <= writes.WrittenWithoutGap)
+            {
+                checkpoints.Save(keyspace, pending.Dequeue().Checkpoint);
+            }
+        }
+
+        async Task EndAsync()
+        {
+            try
+            {
+                await CompleteAsync(writes, keyspace.Name, cancellationToken).ConfigureAwait(false);
+            }
+            finally
+            {
+                SaveCheckpoint();
+            }
+        }
 
         void Report() => work.Progress.Report(BackupStep.Writing, keyspace.Name, counts.Written, counts.Bytes, counts.Same);
 
         async ValueTask AddAsync(WriteOperation operation, KeyValueEntry? present)
         {
+            if (present is not null && !options.Overwrite)
+            {
+                throw new BackupException(
+                    BackupError.Rejected, $"somebody else has written key {Shown.Quoted(present.Key.Span)} since the restore began");
+            }
+
+            addedRows++;
             if (!await writes.AddAsync(new(operation, Present: present?.ModifyRevision ?? default)).ConfigureAwait(false))
             {
-                await CompleteAsync(writes, keyspace.Name, cancellationToken).ConfigureAwait(false);
+                await EndAsync().ConfigureAwait(false);
             }
         }
 
@@ -194,7 +278,11 @@ internal sealed class BackupRestore(BackupWork work)
             var left = entry.Lease == 0 ? (TimeSpan?)null
                 : backup.Leases.TryGetValue(new(backup.Settings.ShardOf(entry.Key.Span).Number, entry.Lease), out var end)
                     ? end - work.Time.GetUtcNow() : TimeSpan.Zero;
-            if (left < TimeToLive.MinLength)
+
+            // If the interrupted run has written a key with a time to live, it has its end already.
+            var isSame = present is not null && present.Value.Span.SequenceEqual(entry.Value!.Value.Span)
+                && (left is null ? present.Lease.IsNone : !present.Lease.IsNone && !options.Overwrite);
+            if (left < TimeToLive.MinLength && !isSame)
             {
                 counts.Expired += onlyDeletes ? 0 : 1;
                 if (present is not null)
@@ -210,7 +298,7 @@ internal sealed class BackupRestore(BackupWork work)
                 return;
             }
 
-            if (left is null && present is { Lease.IsNone: true } && present.Value.Span.SequenceEqual(entry.Value!.Value.Span))
+            if (isSame)
             {
                 counts.Same++;
                 Report();
@@ -253,7 +341,7 @@ internal sealed class BackupRestore(BackupWork work)
     private IAsyncEnumerable<KeyValueEntry> Existing(
         KeyspaceDescriptor keyspace, byte[]? after, byte[]? upTo, CancellationToken cancellationToken) =>
         keyspace.HasRegisters ? new RegisterScan(work, keyspace).RunAsync(after, upTo, cancellationToken)
-        : PatientScan.RunAsync(client, keyspace.Name, after, upTo, timeout, cancellationToken)
+        : PatientScan.RunAsync(work, keyspace.Name, after, upTo, cancellationToken)
             .Where(static entry => entry.Lease.IsNone || !HeldLocks.IsPlace(entry.Key.Span));
 
     // Another system can have other datacenters. Then the keyspace uses all of them, as a new one does.

@@ -7,6 +7,8 @@ internal sealed record CallerWords
 
     public string Keyspaces { get; init; } = nameof(RestoreOptions.Keyspaces);
 
+    public string BackupId { get; init; } = nameof(RestoreOptions.BackupId);
+
     public string NewName { get; init; } = nameof(RestoreOptions.NewName);
 
     public string Overwrite { get; init; } = nameof(RestoreOptions.Overwrite);

@@ -216,7 +216,7 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
             parts.Add(part);
             PartList.Add(list, part);
         });
-        await foreach (var found in PatientScan.RunAsync(work.Client, keyspace.Name, after, null, work.Timeout, cancellationToken)
+        await foreach (var found in PatientScan.RunAsync(work, keyspace.Name, after, null, cancellationToken)
             .ConfigureAwait(false))
         {
             var entry = BackupEntry.Of(found);

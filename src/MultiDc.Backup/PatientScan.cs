@@ -6,24 +6,20 @@ namespace MultiDc.Backup;
 /// <summary>Reads the keys of a keyspace, however long that takes. After a failure it goes on behind the last key.</summary>
 internal static class PatientScan
 {
-    // Without a leader, a shard has a new one after about two seconds.
-    private const int MostFailures = 5;
-
     /// <summary>Returns the entries after one key and up to another, in key order. Null: from the first key, or up to the last.</summary>
-    /// <param name="client">The system.</param>
+    /// <param name="work">The system.</param>
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="after">The key before the first one.</param>
     /// <param name="upTo">The last key.</param>
-    /// <param name="timeout">How long a page may take.</param>
     /// <param name="cancellationToken">Cancels the scan.</param>
     /// <exception cref="BackupException">A shard did not answer again and again, or refused.</exception>
     public static async IAsyncEnumerable<KeyValueEntry> RunAsync(
-        IMultiDcClient client, string keyspace, byte[]? after, byte[]? upTo, TimeSpan timeout,
-        [EnumeratorCancellation] CancellationToken cancellationToken)
+        BackupWork work, string keyspace, byte[]? after, byte[]? upTo, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        for (var failures = 0; ;)
+        for (var retries = new Retries(work.Progress); ;)
         {
-            await using var found = client.ScanRangeAsync(keyspace, BackupPart.Between(after, upTo), false, timeout, cancellationToken)
+            await using var found = work.Client
+                .ScanRangeAsync(keyspace, BackupPart.Between(after, upTo), false, work.Timeout, cancellationToken)
                 .GetAsyncEnumerator(cancellationToken);
             while (true)
             {
@@ -36,15 +32,13 @@ internal static class PatientScan
                 }
                 catch (MultiDcUnavailableException exception)
                 {
-                    if (!Outcomes.IsUnavailable(exception.Reason) || ++failures > MostFailures)
-                    {
-                        throw BackupProblem.Of(keyspace, exception.Reason, exception.Message);
-                    }
-
+                    await retries.WaitOrThrowAsync(BackupProblem.Of(keyspace, exception.Reason, exception.Message), cancellationToken)
+                        .ConfigureAwait(false);
                     break;
                 }
 
-                (after, failures) = (found.Current.Key.ToArray(), 0);
+                after = found.Current.Key.ToArray();
+                retries.Reset();
                 yield return found.Current;
             }
         }

@@ -11,7 +11,6 @@ namespace MultiDc.Backup;
 internal sealed class RegisterScan(BackupWork work, KeyspaceDescriptor keyspace)
 {
     private const int ReadsAtOnce = 32;
-    private const int MostFailures = 5;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -78,7 +77,7 @@ internal sealed class RegisterScan(BackupWork work, KeyspaceDescriptor keyspace)
 
     private async Task<T> RepeatAsync<T>(Func<Task<T>> ask, Func<T, ReadRejected?> rejectionOf, CancellationToken cancellationToken)
     {
-        for (var failures = 0; ; failures++)
+        for (var retries = new Retries(work.Progress) { Pause = Pause }; ;)
         {
             var answer = await ask().ConfigureAwait(false);
             if (rejectionOf(answer) is not { } rejection)
@@ -86,12 +85,8 @@ internal sealed class RegisterScan(BackupWork work, KeyspaceDescriptor keyspace)
                 return answer;
             }
 
-            if (!Outcomes.IsUnavailable(rejection.Reason) || failures == MostFailures)
-            {
-                throw BackupProblem.Of(keyspace.Name, rejection.Reason, rejection.Detail);
-            }
-
-            await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
+            await retries.WaitOrThrowAsync(BackupProblem.Of(keyspace.Name, rejection.Reason, rejection.Detail), cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 }

@@ -22,7 +22,11 @@ internal sealed class Reporter(IProgress<BackupProgress>? progress, Action<strin
 
     public void Notice(string text)
     {
-        notices.Add(text);
-        onNotice?.Invoke(text);
+        // Reads and batches that are repeated say so from their own threads.
+        lock (notices)
+        {
+            notices.Add(text);
+            onNotice?.Invoke(text);
+        }
     }
 }

@@ -1,21 +1,39 @@
+using MultiDc.Ring;
+
 namespace MultiDc.Backup;
 
 /// <summary>Checks a backup, and restores its keyspaces one after the other, then its users.</summary>
-internal sealed class RestoreRun(BackupWork work, BackupManifest manifest, RestoreOptions options)
+internal sealed class RestoreRun
 {
-    private readonly BackupRestore restore = new(work) { MayLowerRevisions = options.AllowLowerRevisions };
-    private readonly Reporter progress = work.Progress;
+    private readonly BackupWork work;
+    private readonly BackupManifest manifest;
+    private readonly RestoreOptions options;
+    private readonly IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen;
+    private readonly RestoreCheckpoints checkpoints;
+    private readonly BackupRestore restore;
+    private readonly Reporter progress;
+    private readonly List<KeyspaceDescriptor> done = [];
+
+    public RestoreRun(
+        BackupWork work, BackupManifest manifest, RestoreOptions options, IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen)
+    {
+        (this.work, this.manifest, this.options, this.chosen, progress) = (work, manifest, options, chosen, work.Progress);
+        var contents = chosen.SelectMany(static one => one.Keyspace.Parts.Select(static part => part.Sha256).Prepend(one.NewName));
+        checkpoints = new(work, options.CheckpointFolder, $"{manifest.Id} {options.AllowLowerRevisions} {string.Join(' ', contents)}");
+        restore = new(work, options, checkpoints);
+    }
 
     /// <exception cref="BackupException">A keyspace is not restored. Those before it are.</exception>
-    public async Task<IReadOnlyList<RestoredKeyspace>> RunAsync(
-        IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<RestoredKeyspace>> RunAsync(CancellationToken cancellationToken)
     {
-        foreach (var (_, newName) in chosen)
+        var unwritten = new List<KeyspaceBackup>();
+        foreach (var (keyspace, newName) in chosen)
         {
-            await restore.FindAsync(newName, options.Overwrite, cancellationToken).ConfigureAwait(false);
+            var found = await restore.FindAsync(newName, cancellationToken).ConfigureAwait(false);
+            unwritten.Add(keyspace with { Parts = [.. keyspace.Parts.Skip(found?.Checkpoint?.Parts ?? 0)] });
         }
 
-        BackupCheck.Require(work.Folder, manifest.Id, chosen.Select(static one => one.Keyspace), progress, cancellationToken);
+        BackupCheck.Require(work.Folder, manifest.Id, unwritten, progress, cancellationToken);
 
         // Nobody knows up to which moment salvaged stores have all writes.
         progress.Notice($"Restoring backup {manifest.Id}"
@@ -25,57 +43,70 @@ internal sealed class RestoreRun(BackupWork work, BackupManifest manifest, Resto
         for (var i = 0; i < chosen.Count; i++)
         {
             // Others may have created it or written to it since the first look, because a backup takes long to read.
-            var found = await restore.FindAsync(chosen[i].NewName, options.Overwrite, cancellationToken).ConfigureAwait(false);
-            isNewSystem &= found is not { HasKeys: true };
-            restored.Add(await RestoreAsync(chosen[i].Keyspace, chosen[i].NewName, found, DescribeRest(chosen, i), cancellationToken)
+            var found = await restore.FindAsync(chosen[i].NewName, cancellationToken).ConfigureAwait(false);
+            isNewSystem &= found is not { Checkpoint: null };
+            if (found is { Checkpoint.IsDone: true })
+            {
+                progress.Notice($"{chosen[i].NewName}: it was restored before the interruption, and stays as it is");
+                done.Add(found.Keyspace);
+                continue;
+            }
+
+            restored.Add(await RestoreAsync(chosen[i].Keyspace, chosen[i].NewName, found, DescribeRest(i), cancellationToken)
                 .ConfigureAwait(false));
             options.OnRestored?.Invoke(restored[^1]);
         }
 
         await new BackupRights(work).RestoreIfNewAsync(manifest, isNewSystem, cancellationToken).ConfigureAwait(false);
+        done.ForEach(keyspace => checkpoints.Save(keyspace, null));
         return restored;
     }
 
     private async Task<RestoredKeyspace> RestoreAsync(
         KeyspaceBackup backup, string name, ExistingKeyspace? found, string rest, CancellationToken cancellationToken)
     {
-        var into = found ?? await restore.CreateAsync(backup, name, options.Overwrite, cancellationToken).ConfigureAwait(false);
-        if (!restore.MayLowerRevisions
+        var into = found ?? await restore.CreateAsync(backup, name, cancellationToken).ConfigureAwait(false);
+
+        // A reset loses all keys. If the restore goes on, its first run has seen to the revisions.
+        if (!options.AllowLowerRevisions && (options.Overwrite || !into.HasKeys)
             && await new RestoredRevisions(work).RaiseAsync(backup, into.Keyspace, cancellationToken).ConfigureAwait(false))
         {
-            // Registers are listed by their group, and this client may not know the new one yet.
-            into = into with
-            {
-                HasKeys = !into.Keyspace.HasRegisters
-                    && await restore.HasKeysAsync(into.Keyspace, options.Overwrite, cancellationToken).ConfigureAwait(false),
-            };
+            into = await restore.FindNewAsync(name, into.Keyspace, cancellationToken).ConfigureAwait(false);
         }
 
+        var (isCreated, wasUsed) = (found is null or { Checkpoint.IsCreated: true }, found is { Checkpoint: null });
+        into = into with { Checkpoint = into.Checkpoint is { } own && !wasUsed ? own with { IsCreated = isCreated } : null };
         try
         {
-            var restored = await restore.RunAsync(backup, into.Keyspace, into.HasKeys, cancellationToken).ConfigureAwait(false);
-            await (found is null
+            var restored = await restore.RunAsync(backup, into, cancellationToken).ConfigureAwait(false);
+            await (isCreated
                 ? restore.LimitAsync(backup, name, cancellationToken)
-                : new RestoredSettings(work.Client, progress).ApplyAsync(backup.Settings, found, cancellationToken)).ConfigureAwait(false);
+                : new RestoredSettings(work.Client, progress).ApplyAsync(backup.Settings, new(into.Keyspace, wasUsed), cancellationToken))
+                .ConfigureAwait(false);
+            checkpoints.Save(into.Keyspace, into.Checkpoint is null ? null : new(isCreated, IsDone: true, backup.Parts.Count));
+            done.Add(into.Keyspace);
             return restored;
         }
         catch (OperationCanceledException exception)
         {
-            throw new InterruptedException(Describe("interrupted"), exception, cancellationToken);
+            throw new InterruptedException(Describe("interrupted", isRefused: false), exception, cancellationToken);
         }
         catch (Exception exception) when (exception is BackupException or BackupDamagedException)
         {
-            throw new BackupException((exception as BackupException)?.Error ?? BackupError.Damaged, Describe(exception.Message), exception);
+            var error = (exception as BackupException)?.Error ?? BackupError.Damaged;
+            throw new BackupException(error, Describe(exception.Message, error == BackupError.Rejected), exception);
         }
 
-        string Describe(string cause) =>
-            $"keyspace {Shown.Quoted(name)} is not restored: {cause}. What was written stays. To go on, {rest}"
-            + (found is null && backup.HasLimits ? ". It does not set the limits of sizes: do that with 'multidc keyspace alter'" : "");
+        string Describe(string cause, bool isRefused) =>
+            $"keyspace {Shown.Quoted(name)} is not restored: {cause}. What was written stays. To go on, "
+            + (!isRefused && !options.Overwrite && checkpoints.Read(into.Keyspace) is not null
+                ? $"repeat the {work.Words.Call}. If there is a newer backup by then, add {work.Words.BackupId} {manifest.Id}"
+                : rest + (isCreated && backup.HasLimits ? ". Then set the limits of sizes with 'multidc keyspace alter'" : ""));
     }
 
     // Without the id, it could be a newer backup, which has only a part of the keys. With the keyspaces that are restored already, it would
     // delete what was written to them since.
-    private string DescribeRest(IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen, int from) =>
+    private string DescribeRest(int from) =>
         work.Words.RestoreRest(manifest.Id) + (chosen.Count == 1 ? "" : ", and only these keyspaces: "
             + work.Words.Listed(chosen.Skip(from).Select(static one => one.Keyspace.Settings.Name)));
 }

@@ -32,7 +32,10 @@ internal sealed class RestoredRevisions(BackupWork work)
             ? await AreRegistersAheadAsync(backup, keyspace, cancellationToken).ConfigureAwait(false)
             : AreEnough(
                 backup, keyspace,
-                await CommonMoment.ReadRevisionsAsync(work.Client, keyspace, work.Timeout, cancellationToken).ConfigureAwait(false))))
+                await new Retries(work.Progress)
+                    .RunAsync(
+                        () => CommonMoment.ReadRevisionsAsync(work.Client, keyspace, work.Timeout, cancellationToken), cancellationToken)
+                    .ConfigureAwait(false))))
         {
             return false;
         }

@@ -168,7 +168,7 @@ internal sealed partial class BulkWriter
                 shard.Quickest = took < shard.Quickest ? took : shard.Quickest;
                 if (!BulkWindow.IsLate(took, shard.Quickest))
                 {
-                    window.Grow();
+                    window.Grow(shard.Quickest);
                     return result;
                 }
 

@@ -19,10 +19,10 @@ namespace MultiDc.CommandLine.Loading;
 /// <param name="name">The keyspace.</param>
 /// <param name="keyspace">Its shards. Null if they are not known: then each row goes alone, and its refusal says why.</param>
 /// <param name="timeout">How long an attempt may take.</param>
-/// <param name="concurrency">The most batches under way.</param>
+/// <param name="concurrency">The most batches under way. Null: it follows the distance.</param>
 /// <param name="cancellationToken">Starts no more batches. Those under way count as unknown.</param>
 internal sealed partial class BulkWriter(
-    IMultiDcClient client, string name, KeyspaceDescriptor? keyspace, TimeSpan timeout, int concurrency,
+    IMultiDcClient client, string name, KeyspaceDescriptor? keyspace, TimeSpan timeout, int? concurrency,
     CancellationToken cancellationToken) : IAsyncDisposable
 {
     public const int DefaultConcurrency = 32;
@@ -39,10 +39,9 @@ internal sealed partial class BulkWriter(
     private readonly Lock gate = new();
     private readonly Shard?[] shards = new Shard?[keyspace?.ShardCount ?? 1];
     private readonly bool hasBatches = keyspace is { HasRegisters: false };
-    private readonly long heldLimitBytes = Math.Clamp(
-        2L * DefaultBatchBytes * Math.Max(keyspace?.ShardCount ?? 1, concurrency), MaxHeldBytes / 4, MaxHeldBytes);
 
-    private readonly BulkWindow window = new(concurrency);
+    // All batches under way can exceed a quota.
+    private readonly BulkWindow window = new(concurrency ?? DefaultConcurrency, concurrency is null && keyspace?.MaxShardBytes is null);
     private readonly Queue<Batch> waiting = new();
     private readonly Queue<Batch> started = new();
 
@@ -88,6 +87,9 @@ internal sealed partial class BulkWriter(
         }
     }
 
+    private long HeldLimitBytes =>
+        Math.Clamp(2L * DefaultBatchBytes * Math.Max(shards.Length, window.Size), MaxHeldBytes / 4, MaxHeldBytes);
+
     private bool IsStopped => isStopped || cancellationToken.IsCancellationRequested;
 
     /// <summary>Adds a row, and waits while too many are in memory. False if the writer has stopped.</summary>
@@ -125,13 +127,13 @@ internal sealed partial class BulkWriter(
             }
 
             StartBatches();
-            if (heldBytes < heldLimitBytes)
+            if (heldBytes < HeldLimitBytes)
             {
                 return new(true);
             }
         }
 
-        return new(WaitAsync(() => heldBytes < heldLimitBytes));
+        return new(WaitAsync(() => heldBytes < HeldLimitBytes));
     }
 
     /// <summary>Returns when all rows are written, or the writer has stopped and no batch is under way.</summary>
@@ -190,7 +192,7 @@ internal sealed partial class BulkWriter(
     }
 
     private bool MayStart(Batch batch) => (!started.TryPeek(out var oldest) || oldest.Number > batch.StartsAfter)
-        && (batch.Shard.Open != batch || running == 0 || isCompleting || (waiting.Count > 1 && heldBytes >= heldLimitBytes / 2));
+        && (batch.Shard.Open != batch || running == 0 || isCompleting || (waiting.Count > 1 && heldBytes >= HeldLimitBytes / 2));
 
     private void Start(Batch batch)
     {

@@ -47,7 +47,7 @@ internal static class LoadCommand
         onBadLine.AcceptOnlyFromAmong("stop", "skip");
         var concurrency = new Option<int>("--concurrency")
         {
-            Description = "The most batches of rows that are written at once.",
+            Description = "The most batches of rows that are written at once. The default grows with the distance to the leaders.",
             HelpName = "count",
             DefaultValueFactory = static _ => BulkWriter.DefaultConcurrency,
         };
@@ -92,7 +92,7 @@ internal static class LoadCommand
                 var topology = connecting.TopologyOf(parsed);
                 var loader = new RowLoader(work, parsed.GetRequiredValue(keyspace), surroundings, progress)
                 {
-                    Concurrency = parsed.GetValue(concurrency),
+                    Concurrency = parsed.GetResult(concurrency) is { Implicit: false } ? parsed.GetValue(concurrency) : null,
                     Digest = digest,
                     Resumes = parsed.GetValue(resume),
                     Addresses = string.Join(' ', topology.Datacenters.SelectMany(static datacenter => datacenter.Gateways)),

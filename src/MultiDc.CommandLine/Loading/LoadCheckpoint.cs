@@ -24,10 +24,10 @@ internal sealed class LoadCheckpoint(string folder, string target, RowDigest? di
     public long Rows { get; private set; }
 
     /// <summary>The user's folder for checkpoints. Null if the environment names none.</summary>
-    public static string? FolderOf(Func<string, string?> variable) =>
-        variable("XDG_STATE_HOME") is { Length: > 0 } state ? Path.Combine(state, "multidc", "loads")
-        : variable("LOCALAPPDATA") is { Length: > 0 } local ? Path.Combine(local, "multidc", "loads")
-        : variable("HOME") is { Length: > 0 } home ? Path.Combine(home, ".local", "state", "multidc", "loads")
+    public static string? FolderOf(Func<string, string?> variable, string kind) =>
+        variable("XDG_STATE_HOME") is { Length: > 0 } state ? Path.Combine(state, "multidc", kind)
+        : variable("LOCALAPPDATA") is { Length: > 0 } local ? Path.Combine(local, "multidc", kind)
+        : variable("HOME") is { Length: > 0 } home ? Path.Combine(home, ".local", "state", "multidc", kind)
         : null;
 
     /// <summary>

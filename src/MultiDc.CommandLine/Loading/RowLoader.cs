@@ -13,7 +13,8 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
 
     private static readonly TimeSpan CheckpointPeriod = TimeSpan.FromMilliseconds(500);
 
-    public required int Concurrency { get; init; }
+    /// <summary>Null if the user has not chosen it.</summary>
+    public required int? Concurrency { get; init; }
 
     /// <summary>All rows, if the file was read before.</summary>
     public required RowDigest? Digest { get; init; }
@@ -40,7 +41,7 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
         }
 
         var found = keyspaces?.FirstOrDefault(one => one.Name == keyspace);
-        var checkpoint = found is not null && LoadCheckpoint.FolderOf(surroundings.Variable) is { } folder
+        var checkpoint = found is not null && LoadCheckpoint.FolderOf(surroundings.Variable, "loads") is { } folder
             ? new LoadCheckpoint(folder, LoadCheckpoint.TargetOf(found, Addresses), Digest, progress.Notice)
             : null;
         var before = Resumes ? await FindStartAsync(checkpoint, cancellationToken).ConfigureAwait(false) : 0;
@@ -53,7 +54,9 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
         var client = (work.Client as IBindableClient)?.BindToFirstKeyspace() ?? work.Client;
         await using var writer = new BulkWriter(client, keyspace, found, work.Timeout, Concurrency, cancellationToken)
         {
-            BatchBytes = Math.Min(BulkWriter.DefaultBatchBytes, (found?.MaxShardBytes ?? long.MaxValue) / QuotaParts / Concurrency),
+            BatchBytes = Math.Min(
+                BulkWriter.DefaultBatchBytes,
+                (found?.MaxShardBytes ?? long.MaxValue) / QuotaParts / (Concurrency ?? BulkWriter.DefaultConcurrency)),
             Time = surroundings.Time,
             OnDelay = progress.Notice,
         };

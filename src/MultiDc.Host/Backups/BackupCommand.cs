@@ -2,6 +2,7 @@ using System.CommandLine;
 using MultiDc.Backup;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
+using MultiDc.CommandLine.Loading;
 
 namespace MultiDc.Host.Backups;
 
@@ -14,6 +15,7 @@ internal static class BackupCommand
     {
         Call = "command",
         Keyspaces = "--keyspace",
+        BackupId = "--backup",
         NewName = "--as",
         Overwrite = "--overwrite",
         AllowLowerRevisions = "--allow-lower-revisions",
@@ -145,7 +147,7 @@ internal static class BackupCommand
         var command = new Command(
             "restore",
             "Write keyspaces of a backup to a running system. Keyspaces that do not exist are created with their settings. The backup is "
-            + "checked first.")
+            + "checked first. After an interruption, the same command goes on.")
         { folder, id, keyspaces, name, overwrite, allowLower, onlyRights, rate };
         return command.Connected(surroundings, connecting, parsed =>
         {
@@ -157,6 +159,7 @@ internal static class BackupCommand
                 NewName = parsed.GetValue(name),
                 Overwrite = parsed.GetValue(overwrite),
                 AllowLowerRevisions = parsed.GetValue(allowLower),
+                CheckpointFolder = LoadCheckpoint.FolderOf(surroundings.Variable, "restores"),
                 MaxBytesPerSecond = parsed.GetValue(rate),
             };
             var chosenId = backups.Choose(wanted).Manifest.Id;

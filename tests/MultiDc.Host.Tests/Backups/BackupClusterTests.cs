@@ -5,6 +5,8 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using MultiDc.Backup;
 using MultiDc.Client;
+using MultiDc.Host.Tests.Commands;
+using MultiDc.Host.Tests.Loading;
 using MultiDc.Ring;
 using MultiDc.Server.Hosting;
 using MultiDc.Testing.Cluster;
@@ -83,6 +85,28 @@ public sealed class BackupClusterTests
         Assert.Equal(restored.Count, own.Backup.Keys);
         Assert.Equal(lost.Services.GetRequiredService<IOptions<MultiDcOptions>>().Value.ClusterId, own.Backup.ClusterId);
         Assert.Empty(own.Notices);
+        await LoadThroughLossAsync(cluster);
+    }
+
+    // The datacenter of a leader is lost while batches are under way. Each key has two rows, and the second one must win.
+    private static async Task LoadThroughLossAsync(MultiDcTestCluster cluster)
+    {
+        var (client, batches) = (InterceptedClient.Around(cluster.Client), 0);
+        var leader = await cluster.FindLeaderAsync("default", "row/0");
+        client.OnBatch = async (_, send) =>
+        {
+            var sending = send();
+            await (Interlocked.Increment(ref batches) == 8 ? cluster.KillAsync(leader) : Task.CompletedTask);
+            return await sending;
+        };
+        var rows = "key,value\n" + string.Concat(Enumerable.Range(0, 4000).Select(static i => $"row/{i % 2000},{i / 2000}\n"));
+        var (exitCode, _, error) = await new CommandRun(new()) { OtherClient = client.Proxy, Input = rows }
+            .RunAsync("load", "-", "--key", "key", "--value", "value");
+
+        Assert.True(exitCode == 0, error);
+        Assert.Single(cluster.Silos, static silo => !silo.IsUp);
+        var loaded = cluster.Client.ScanAsync("default", "row/"u8.ToArray(), TimeSpan.FromMinutes(1));
+        Assert.Equal(2000, await loaded.CountAsync(static entry => Text(entry.Value) == "1"));
     }
 
     private static Dictionary<string, string?> ExpectedAt(KeyspaceBackup backup, IEnumerable<Write> writes) => writes

@@ -13,6 +13,9 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
     /// <summary>The folder of the backups.</summary>
     public string Path => System.IO.Path.Combine(folder.Path, "backups of shop");
 
+    /// <summary>The environment that the commands see.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
+
     public BackupFolder Folder => new(Path);
 
     /// <summary>The newest backup.</summary>
@@ -64,6 +67,7 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
             ErrorIsTerminal = false,
             WorkingFolder = folder.Path,
             Time = time ?? TimeProvider.System,
+            Variable = Variables.GetValueOrDefault,
             Connect = (_, _, _) => Task.FromResult(new ClientConnection(client, static () => ValueTask.CompletedTask)),
         };
         var exitCode = await MultiDcCommand.InvokeAsync(

@@ -5,6 +5,7 @@ using MultiDc.Client.Hosting;
 using MultiDc.Client.Locks;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Certificates;
+using MultiDc.Host.Tests.Commands;
 using MultiDc.Host.Tests.Running;
 using MultiDc.Testing.Cluster;
 
@@ -27,6 +28,7 @@ public sealed class NewSystemTests : IDisposable
         certificates.CreateAuthority();
         siloIdentity = certificates.IssueForSilos("dc1", TimeSpan.FromDays(1)).Path;
         certificates.IssueForClient("admin", TimeSpan.FromDays(1));
+        certificates.IssueForClient("eu", TimeSpan.FromDays(1));
         certificates.IssueForClient("shop", TimeSpan.FromDays(1));
     }
 
@@ -39,9 +41,10 @@ public sealed class NewSystemTests : IDisposable
         await using (await StartAsync("standby"))
         {
             await DoAsync("admin", "access", "grant", "shop", "write", "default");
+            await DoAsync("admin", "access", "grant", "eu", "write", "default", "--prefix", "eu/");
         }
 
-        await using var services = NewClient();
+        await using var services = NewClient("shop");
         var (client, locks) = (services.GetRequiredService<IMultiDcClient>(), services.GetRequiredService<MultiDcLocks>());
         Revision last;
         Grains.Guard stale;
@@ -85,7 +88,26 @@ public sealed class NewSystemTests : IDisposable
 
             // The ring of this system is older than the one that the application knows.
             await AssertGoesOnAsync(client, locks, last, stale);
+            await LoadAndCountWithOnePrefixAsync();
         }
+    }
+
+    private async Task LoadAndCountWithOnePrefixAsync()
+    {
+        await using var services = NewClient("eu");
+        var client = services.GetRequiredService<IMultiDcClient>();
+        var rows = "key\n" + string.Concat(Enumerable.Range(0, 2500).Select(static i => $"eu/{i}\n"));
+        Assert.Equal(0, (await LoadAsync(rows)).ExitCode);
+        Assert.Equal(2500, await client.CountAsync("default", KeyInterval.OfPrefix("eu/")));
+
+        var refusal = await Assert.ThrowsAsync<MultiDcUnavailableException>(() => client.CountAsync("default", KeyInterval.OfPrefix("e")));
+        Assert.Equal(RejectionReason.AccessDenied, refusal.Reason);
+        var (exitCode, _, error) = await LoadAsync("key\neu/{a}1\neu/{a}2\nus/{a}3\n");
+        Assert.Equal(3, exitCode);
+        Assert.Contains("standard input:4: key 'us/{a}3' was not loaded", error);
+
+        Task<(int ExitCode, string Out, string Error)> LoadAsync(string input) =>
+            new CommandRun(new()) { OtherClient = client, Input = input }.RunAsync("load", "-", "--key", "key", "--timeout", "60");
     }
 
     private static async Task AssertGoesOnAsync(IMultiDcClient client, MultiDcLocks locks, Revision last, Grains.Guard stale)
@@ -122,12 +144,12 @@ public sealed class NewSystemTests : IDisposable
         ports, PathOf(data), $"MultiDc:Tls:CaFile={PathOf("certs", "ca.pem")}", $"MultiDc:Tls:CertificateFile={siloIdentity}",
         "MultiDc:Access:Mode=Enforce", "MultiDc:Access:Administrators:0=admin", $"MultiDc:SiloKey={new string('k', 32)}"));
 
-    private ServiceProvider NewClient() => new ServiceCollection().AddLogging()
+    private ServiceProvider NewClient(string user) => new ServiceCollection().AddLogging()
         .AddMultiDcClient(new ConfigurationBuilder().Build(), options =>
         {
             (options.Datacenter, options.DefaultTimeout) = ("dc1", Minute);
             options.Datacenters.Add(new() { Name = "dc1", Gateways = { $"127.0.0.1:{ports.Gateway}" } });
-            (options.Tls.CaFile, options.Tls.CertificateFile) = (PathOf("certs", "ca.pem"), PathOf("certs", "shop.pem"));
+            (options.Tls.CaFile, options.Tls.CertificateFile) = (PathOf("certs", "ca.pem"), PathOf("certs", $"{user}.pem"));
         })
         .BuildServiceProvider();
 

@@ -99,6 +99,32 @@ public sealed class BulkWriterTests : IDisposable
         void Grow(int answers) => Enumerable.Range(0, answers).ToList().ForEach(_ => window.Grow());
     }
 
+    [Theory]
+    [InlineData(10, null, 32)]
+    [InlineData(300, null, 128)]
+    [InlineData(300, 32, 32)]
+    public async Task More_batches_are_under_way_to_far_leaders(int milliseconds, int? concurrency, int expected)
+    {
+        var (calls, end) = (0, new TaskCompletionSource<WriteResult>());
+        var applied = Task.FromResult<WriteResult>(new AppliedBatch(new(1), true, []));
+        client.OnBatch = (_, _) => Interlocked.Increment(ref calls) <= 200 ? applied : end.Task;
+        await using var writer = new BulkWriter(client.Proxy, "default", new("default", 1, default), Limit, concurrency, default)
+        {
+            BatchBytes = 1, Time = new SteppingTime(milliseconds),
+        };
+        foreach (var put in Puts(500))
+        {
+            await writer.AddAsync(new(put));
+        }
+
+        await Record.ExceptionAsync(() => Testing.Cluster.Poll.UntilAsync(
+            "a full window", () => Task.FromResult(Volatile.Read(ref calls)), count => count >= 200 + expected, static count => $"{count}",
+            Limit / 3));
+        var underWay = calls - 200;
+        end.SetResult(await applied);
+        Assert.Equal(expected, underWay);
+    }
+
     [Fact]
     public async Task A_refused_batch_names_its_row()
     {
@@ -185,6 +211,17 @@ public sealed class BulkWriterTests : IDisposable
         added.SetResult();
         await writer.CompleteAsync();
         return writer;
+    }
+
+    // Each thread has a clock of its own. So an answer that comes at once has taken exactly one step.
+    private sealed class SteppingTime(int stepMilliseconds) : TimeProvider
+    {
+        private readonly ConcurrentDictionary<int, long> clocks = new();
+
+        public override long TimestampFrequency => 1000;
+
+        public override long GetTimestamp() =>
+            clocks.AddOrUpdate(Environment.CurrentManagedThreadId, 0, (_, now) => now + stepMilliseconds);
     }
 
     private sealed class ShortPauses : TimeProvider

@@ -13,6 +13,9 @@ public class InterceptedClient : DispatchProxy
 
     public Func<BatchOperation, Func<Task<WriteResult>>, Task<WriteResult>> OnBatch { get; set; } = static (_, send) => send();
 
+    /// <summary>Answers another call instead of the client, by the name of its method. Null passes it on.</summary>
+    public Func<string, object?> OnCall { get; set; } = static _ => null;
+
     public static InterceptedClient Around(IMultiDcClient client)
     {
         var self = (InterceptedClient)Create<IMultiDcClient, InterceptedClient>();
@@ -22,5 +25,5 @@ public class InterceptedClient : DispatchProxy
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => args is [string keyspace, BatchOperation batch, ..]
         ? OnBatch(batch, () => inner!.WriteAsync(keyspace, batch))
-        : targetMethod!.Invoke(inner, args);
+        : OnCall(targetMethod!.Name) ?? targetMethod.Invoke(inner, args);
 }

@@ -1,0 +1,185 @@
+using Microsoft.Extensions.Time.Testing;
+using MultiDc.Backup;
+using MultiDc.Client;
+using MultiDc.Host.Tests.Loading;
+using MultiDc.Ring;
+
+namespace MultiDc.Host.Tests.Backups;
+
+/// <summary>The backup has a small keyspace, and then one of several parts. The system has neither.</summary>
+public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
+{
+    private readonly FakeTimeProvider time = new(new(2026, 12, 22, 14, 0, 0, TimeSpan.Zero));
+    private readonly TemporaryFolder state = new();
+    private readonly BusySystem system;
+    private readonly InterceptedClient client;
+    private readonly BackupRun run;
+    private SortedDictionary<string, string> saved = [];
+
+    public ResumedRestoreTests()
+    {
+        system = new(time);
+        client = InterceptedClient.Around(system);
+        run = new(client.Proxy, time) { Variables = { ["XDG_STATE_HOME"] = state.Path } };
+    }
+
+    private string[] Checkpoints => Directory.GetFiles(state.Path, "*", SearchOption.AllDirectories);
+
+    public async Task InitializeAsync()
+    {
+        await system.CreateKeyspaceAsync("carts", 1);
+        await system.CreateKeyspaceAsync(new KeyspaceDescriptor("orders", 2, default) { MaxValueBytes = 100_000 });
+        system.Put("carts", "cart", "saved");
+        system.Put("orders", "brief", "1", system.Grant("orders", "brief", TimeSpan.FromHours(1)));
+        for (var i = 10; i < 50; i++)
+        {
+            system.Put("orders", $"k{i}", new('x', 70_000));
+        }
+
+        saved = system.StateOf("orders");
+        await run.DoAsync("create");
+        await system.DropKeyspaceAsync("carts");
+        await system.DropKeyspaceAsync("orders");
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    public void Dispose()
+    {
+        run.Dispose();
+        state.Dispose();
+    }
+
+    [Fact]
+    public async Task The_same_command_goes_on_behind_its_checkpoint_and_only_once()
+    {
+        await InterruptAsync();
+        system.Put("carts", "cart", "used since");
+        system.BeforeKey = static key => Assert.NotEqual("k10", key);
+
+        Assert.Contains("orders: going on after ", await run.DoAsync("restore"));
+        Assert.Equal(saved, system.StateOf("orders"));
+        Assert.Equal("used since", system.StateOf("carts")["cart"]);
+        Assert.Equal(100_000, (await system.ListKeyspacesAsync())!.Single(static one => one.Name == "orders").MaxValueBytes);
+        Assert.Empty(Checkpoints);
+        Assert.Equal(3, (await run.RunAsync("restore")).ExitCode);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("changed", "--overwrite")]
+    public async Task All_keys_are_compared_after_a_deletion_and_for_overwriting(string? value, params string[] options)
+    {
+        await InterruptAsync();
+        system.Put("orders", "k10", value);
+        await run.DoAsync("restore", options);
+        Assert.Equal(saved, system.StateOf("orders"));
+    }
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("k48")]
+    [InlineData("z")]
+    public async Task A_key_of_somebody_else_stays_and_ends_the_restore(string key)
+    {
+        await InterruptAsync();
+        system.Put("orders", key, "theirs");
+        var (exitCode, _, error) = await run.RunAsync("restore");
+
+        Assert.Equal((3, "theirs"), (exitCode, system.StateOf("orders")[key]));
+        Assert.Matches($"somebody else has written key '{key}'.* --overwrite .* only these keyspaces: --keyspace orders", error);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_checkpoint_holds_neither_for_a_newer_backup_nor_for_a_new_keyspace(bool isBackupNew)
+    {
+        await InterruptAsync();
+        time.Advance(TimeSpan.FromSeconds(1));
+        await (isBackupNew ? run.DoAsync("create") : CreateAgainAsync());
+        system.Put("orders", "k10", saved["k10"]);
+        Assert.Contains("has keys, so nothing was written", (await run.RunAsync("restore")).Error);
+    }
+
+    [Fact]
+    public async Task The_ring_is_read_until_it_has_the_new_keyspace()
+    {
+        var lagging = 0;
+        system.AfterCreation = _ => lagging = 1;
+        client.OnCall = name => name == nameof(IMultiDcClient.ListKeyspacesAsync) && lagging-- > 0
+            ? Task.FromResult<IReadOnlyList<KeyspaceDescriptor>?>([])
+            : null;
+        await InterruptAsync();
+        Assert.Contains("orders: going on after ", await run.DoAsync("restore"));
+    }
+
+    [Fact]
+    public async Task A_keyspace_that_is_replaced_meanwhile_is_not_restored()
+    {
+        client.OnBatch = async (_, send) =>
+        {
+            await CreateAgainAsync();
+            return await send();
+        };
+        var (exitCode, _, error) = await run.RunAsync("restore", "--keyspace", "carts", "--as", "orders");
+        Assert.Equal(3, exitCode);
+        Assert.Contains("it was dropped meanwhile", error);
+    }
+
+    [Fact]
+    public async Task Reads_wait_through_overload()
+    {
+        await InterruptAsync();
+        var pages = 0;
+        client.OnCall = name => name == nameof(IMultiDcClient.ScanPageAsync) && pages++ == 0
+            ? Task.FromResult(new ScanPage([], null, new(RejectionReason.Overloaded, "busy")))
+            : null;
+        Enumerable.Repeat(RejectionReason.Overloaded, 6).ToList().ForEach(system.Failures.Enqueue);
+        Assert.Contains("A read is being repeated", await run.DoAsync("restore"));
+        Assert.Equal(saved, system.StateOf("orders"));
+    }
+
+    [Fact]
+    public async Task A_restore_needs_no_folder_for_checkpoints()
+    {
+        run.Variables["XDG_STATE_HOME"] = state.File("file", "no folder");
+        Assert.Contains("No checkpoint can be kept", await run.DoAsync("restore"));
+    }
+
+    [Fact]
+    public void The_checkpoint_keeps_its_format_and_a_damaged_one_is_none()
+    {
+        var work = new BackupWork(system, run.Folder, default, new(null, time), new(null, Assert.Fail, time), time, new());
+        var checkpoints = new RestoreCheckpoints(work, state.Path, "restore");
+        var keyspace = new KeyspaceDescriptor("orders", 8, default) { FirstIndex = 7 };
+        checkpoints.Save(keyspace, new(true, false, 12, 3456, 78));
+        Assert.Equal(new(true, false, 12, 3456, 78), checkpoints.Read(keyspace));
+        var path = Assert.Single(Checkpoints);
+        Assert.Equal(
+            File.ReadAllText(Repository.PathOf("tests", "MultiDc.Host.Tests", "Loading", "Golden", "restore-checkpoint.txt")),
+            $"{Path.GetFileName(path)}\n{File.ReadAllText(path)}");
+
+        var (bytes, random) = (File.ReadAllBytes(path), new Random(1));
+        for (var at = 0; at < bytes.Length; at++)
+        {
+            File.WriteAllBytes(path, bytes[..at]);
+            Assert.Null(checkpoints.Read(keyspace));
+            File.WriteAllBytes(path, [.. bytes[..at], (byte)(bytes[at] ^ random.Next(1, 8)), .. bytes[(at + 1)..]]);
+            Assert.Null(checkpoints.Read(keyspace));
+        }
+    }
+
+    private async Task CreateAgainAsync()
+    {
+        await system.DropKeyspaceAsync("orders");
+        await system.CreateKeyspaceAsync("orders", 2);
+    }
+
+    private async Task InterruptAsync()
+    {
+        client.OnBatch = static (batch, send) => batch.Then[0].Key.Span.SequenceEqual("k48"u8) ? throw new IOException("cut") : send();
+        Assert.Contains("To go on, repeat the command. ", (await run.RunAsync("restore")).Error);
+        client.OnBatch = static (_, send) => send();
+    }
+}
