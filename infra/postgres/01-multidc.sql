@@ -76,7 +76,10 @@ BEGIN
         EXCEPTION WHEN lock_not_available THEN
             SELECT string_agg(format('%s (%s)', s.pid, s.application_name), ', ' ORDER BY s.xact_start) INTO users
                 FROM pg_stat_activity s
-                WHERE s.pid <> pg_backend_pid() AND s.pid IN (SELECT l.pid FROM pg_locks l WHERE l.relation = wrong.attrelid AND l.granted);
+                WHERE s.pid <> pg_backend_pid() AND s.pid IN (
+                    -- The id of a table is unique only within its database.
+                    SELECT l.pid FROM pg_locks l JOIN pg_database d ON d.oid = l.database
+                    WHERE d.datname = current_database() AND l.relation = wrong.attrelid AND l.granted);
             RAISE EXCEPTION 'waiting for table %, which these server processes use: %', wrong.relation, coalesce(users, 'none any more');
         END;
     END LOOP;

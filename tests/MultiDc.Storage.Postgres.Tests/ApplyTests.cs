@@ -32,14 +32,23 @@ public sealed class ApplyTests : IAsyncLifetime
     [Fact]
     public async Task What_must_be_changed_waits_for_an_open_scan_without_holding_up_the_silos_and_says_so()
     {
-        await using var store = await PostgresTestStore.OpenAsync(server.ConnectionString(name));
-        var storage = await store.OpenReplicaAsync();
-        await server.PsqlAsync(name, "ALTER TABLE multidc.log ALTER entry SET STORAGE MAIN");
+        // In another copy of the template, the table has the same id.
+        await using var elsewhere = new NpgsqlConnection(server.ConnectionString(await server.CreateDatabaseAsync()));
+        await elsewhere.OpenAsync();
+        await using var scan = new NpgsqlCommand("BEGIN; SELECT count(*) FROM multidc.log", elsewhere);
+        await scan.ExecuteNonQueryAsync();
+
+        // Neither autovacuum nor a store uses the table before the first message.
+        await server.PsqlAsync(name, "ALTER TABLE multidc.log ALTER entry SET STORAGE MAIN, SET (autovacuum_enabled = false)");
         await ExecuteAsync("BEGIN; SELECT count(*) FROM multidc.log");
 
         var said = new TaskCompletionSource<string>();
         var applying = server.ApplyAsync(name, line => said.TrySetResult(line));
-        Assert.Matches(@"waiting for table multidc\.log, which these server processes use: \d+ \(a report\); trying again", await said.Task.WaitAsync(MultiDcTestCluster.Patience));
+        Assert.Equal(
+            $"apply.sh: waiting for table multidc.log, which these server processes use: {reader.ProcessID} (a report); trying again",
+            await said.Task.WaitAsync(MultiDcTestCluster.Patience));
+        await using var store = await PostgresTestStore.OpenAsync(server.ConnectionString(name));
+        var storage = await store.OpenReplicaAsync();
         await storage.WriteAsync(PostgresTestStore.Append(1, 1)).AsTask().WaitAsync(MultiDcTestCluster.Patience);
         Assert.False(applying.IsCompleted);
 

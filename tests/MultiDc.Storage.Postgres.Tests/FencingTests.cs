@@ -8,6 +8,9 @@ namespace MultiDc.Storage.Postgres.Tests;
 public sealed class FencingTests : IAsyncLifetime
 {
     private const string AdvisoryWaiters = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
+    private const string Locks = "SELECT count(*) FROM pg_locks WHERE relation = 'multidc.log'::regclass "
+        + "AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
+
     private PostgresServer server = null!;
     private string name = null!;
     private string connectionString = null!;
@@ -128,9 +131,9 @@ public sealed class FencingTests : IAsyncLifetime
         var old = await one.OpenReplicaAsync();
         await old.WriteAsync(PostgresTestStore.Append(1, 1));
         await using var locked = Locked("LOCK TABLE multidc.log IN SHARE MODE");
-        await LockingSession.UntilAsync(server, name, "SELECT count(*) FROM pg_locks WHERE mode = 'ShareLock' AND granted AND relation = 'multidc.log'::regclass");
+        await LockingSession.UntilAsync(server, name, $"{Locks} AND mode = 'ShareLock' AND granted");
         var write = old.WriteAsync(PostgresTestStore.Append(2, 2)).AsTask();
-        await LockingSession.UntilAsync(server, name, "SELECT count(*) FROM pg_locks WHERE mode = 'RowExclusiveLock' AND NOT granted AND relation = 'multidc.log'::regclass");
+        await LockingSession.UntilAsync(server, name, $"{Locks} AND mode = 'RowExclusiveLock' AND NOT granted");
         var opening = other.OpenReplicaAsync();
         await LockingSession.UntilAsync(server, name, AdvisoryWaiters);
         Assert.False(opening.IsCompleted);
@@ -146,15 +149,13 @@ public sealed class FencingTests : IAsyncLifetime
     [Fact]
     public async Task An_opening_keeps_a_snapshot_that_is_installed_while_it_waits()
     {
-        const string Locks = "SELECT count(*) FROM pg_locks WHERE relation = 'multidc.log'::regclass "
-            + "AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
         var old = await one.OpenReplicaAsync();
         var staged = await old.State.StageAsync(PostgresTestStore.SnapshotAt(9));
         await staged.AddAsync([new StateRow("a"u8.ToArray(), "installed"u8.ToArray())]);
         await using var locked = Locked("LOCK TABLE multidc.log IN SHARE MODE");
         await LockingSession.UntilAsync(server, name, $"{Locks} AND mode = 'ShareLock' AND granted");
         var install = old.WriteAsync(new ReplicaWrite { Install = staged }).AsTask();
-        await LockingSession.UntilAsync(server, name, $"{Locks} AND NOT granted");
+        await LockingSession.UntilAsync(server, name, $"{Locks} AND mode = 'RowExclusiveLock' AND NOT granted");
         var opening = other.OpenReplicaAsync();
         await LockingSession.UntilAsync(server, name, AdvisoryWaiters);
         locked.Release();
