@@ -17,13 +17,39 @@ function attribute(key) {
     return match($0, " " key "=\"[^\"]*") ? substr($0, RSTART + length(key) + 3, RLENGTH - length(key) - 3) : ""
 }
 
+function shorten(text) { return length(text) <= 200 ? text : substr(text, 1, 120) " ... " substr(text, length(text) - 74) }
+
+# The problems of a drill are lines of its report, or a list somewhere in its long line of JSON.
+function noteProblems(text) {
+    if (sub(/^problem  +/, "", text)) problem[++problems] = text
+    else if (sub(/.*"problems":\["/, "\"", text)) {
+        gsub(/\\"|\\u0022|\\u0027/, "'", text)
+        while (match(text, /^"[^"]*"/)) {
+            problem[++problems] = substr(text, 2, RLENGTH - 2)
+            text = substr(text, RLENGTH + 2)
+        }
+    }
+}
+
+# At most six lines: the first and the last of the message, and up to two problems.
+function excerpt(    shown, head, tail, at, text) {
+    shown = problems < 2 ? problems : 2
+    head = 3 - shown
+    tail = lines - 2
+    for (at = 1; at <= lines; at++) {
+        if (at <= head || at >= tail) text = text "    " (at == tail && tail > head + 1 ? "... " : "") shorten(message[at]) "\n"
+    }
+    for (at = 1; at <= shown; at++) text = text "    problem " at " of " problems ": " substr(problem[at], 1, 300) "\n"
+    return text
+}
+
 /<UnitTestResult / {
     outcome = attribute("outcome")
     names[++tests] = plain(attribute("testName"))
     outcomes[tests] = outcome
     split(attribute("duration"), time, ":")
     seconds[tests] = time[1] * 3600 + time[2] * 60 + time[3]
-    lines = 0
+    lines = problems = 0
     if (outcome == "Failed") failures = failures substr(names[tests], 1, 300) "\n"
 }
 
@@ -35,7 +61,8 @@ isMessage {
     isMessage = !sub(/<\/Message>.*/, "")
     if (outcome == "NotExecuted") whySkipped[tests] = whySkipped[tests] plain($0)
     if (outcome == "NotExecuted" && !told[$0]++) reasons = reasons "skipped: " plain($0) "\n"
-    if (outcome == "Failed" && ++lines <= 6 && $0 != "") failures = failures "    " substr(plain($0), 1, 200) "\n"
+    if (outcome == "Failed" && plain($0) != "") noteProblems(message[++lines] = plain($0))
+    if (outcome == "Failed" && !isMessage) failures = failures excerpt()
 }
 
 # Tests that a crash or a hang has cut off have no result. The runner tells of them.

@@ -39,7 +39,7 @@ internal sealed class LocalDatacenters(ITestOutputHelper? output) : IAsyncDispos
         var drill = await RunAsync(
             [.. OwnSession, "dotnet", HostProcess.HostAssembly, "drill", .. arguments, "--json", "--script", Script]);
 
-        // The report of a run has only the first lines of a failure.
+        // The report of a run has only the first and last lines of a failure.
         var cause = drill.All[Math.Max(0, drill.All.IndexOf("multidc:", StringComparison.Ordinal))..];
         Assert.True(drill.ExitCode is 0 or 6, $"the drill ended with {drill.ExitCode}: {cause}");
         var report = JsonSerializer.Deserialize<JsonElement>(drill.Output);
