@@ -19,7 +19,9 @@ public sealed class SizeTests(ITestOutputHelper output)
         await system.LoadAsync(rows, "--timeout", "60");
 
         await using var writes = new SteadyWrites(system.Client, "steady/");
-        await CatchUpAsync(system, writes, missedBytes: 24_000_000);
+
+        // A starved machine repeats appends without a bound. PumpBacklogTests counts the bytes without a clock.
+        Assert.True(await CatchUpAsync(system, writes, missedBytes: 24_000_000) > 0);
 
         // On a starved machine an election can begin a second snapshot.
         Assert.NotEqual(0, await RefillAsync(system));
@@ -37,7 +39,7 @@ public sealed class SizeTests(ITestOutputHelper output)
         await system.UntilSafeAsync();
 
         await using var writes = new SteadyWrites(system.Client, "steady/");
-        await CatchUpAsync(system, writes, missedBytes: 80_000_000);
+        Assert.InRange(await CatchUpAsync(system, writes, missedBytes: 80_000_000), double.Epsilon, 2);
         Assert.Equal(1, await RefillAsync(system));
         await RequireAllAsync(system, writes, rows);
     }
@@ -73,7 +75,8 @@ public sealed class SizeTests(ITestOutputHelper output)
         Assert.InRange(system.PeakResidentBytes, 1, 2 * GiB);
     }
 
-    private static async Task CatchUpAsync(SizedSystem system, SteadyWrites writes, long missedBytes)
+    /// <summary>Returns how many bytes were sent for each one that was missed.</summary>
+    private static async Task<double> CatchUpAsync(SizedSystem system, SteadyWrites writes, long missedBytes)
     {
         var silo = system.Silos[^1];
         var (writtenAtEnd, sentAtEnd) = (writes.WrittenBytes, await system.BytesSentToAsync(silo));
@@ -88,7 +91,7 @@ public sealed class SizeTests(ITestOutputHelper output)
         var missed = writtenAtReturn - writtenAtEnd;
         system.Tell($"{silo.Name} has missed {missed / 1e6:0} MB, and got {sent / 1e6:0} MB for that");
         Assert.Equal(0, system.SnapshotsBegun);
-        Assert.InRange(sent, 1, 2 * missed);
+        return (double)sent / missed;
     }
 
     /// <summary>Wipes a silo's disk, and returns the number of snapshots until it is safe again.</summary>

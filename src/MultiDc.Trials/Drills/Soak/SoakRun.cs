@@ -92,7 +92,8 @@ internal sealed class SoakRun(SoakOptions options, DrillStage stage)
         {
             for (var (isLast, judgeAt) = (false, GrowthPeriod); !isLast && problems.Count == 0;)
             {
-                isLast = faults.IsCompleted;
+                // On a slow machine, a brief round can end before each kind of work has got through.
+                isLast = faults.IsCompleted && !(stage.IsBrief && faults.IsCompletedSuccessfully && HasIdleWork());
                 await stage.WaitAsync(TimeSpan.FromSeconds(stage.IsBrief ? 0.5 : 5));
                 await CheckAsync(notes.Min(static each => each.OldestInUse) - RestingGenerations);
                 sampler.Take(stage.Now / 1e9, notes, isLast);
@@ -109,6 +110,9 @@ internal sealed class SoakRun(SoakOptions options, DrillStage stage)
             await faults;
         }
     }
+
+    private bool HasIdleWork() => notes.SelectMany(static each => each.Successes)
+        .GroupBy(static kind => kind.Key).Any(static kind => kind.All(static count => count.Value == 0));
 
     private async Task FinishAsync()
     {
