@@ -65,6 +65,7 @@ internal sealed class ShardWatch
     /// </exception>
     public async Task<WatchReply> NextAsync(CancellationToken cancellationToken)
     {
+        var (returnedUpTo, isLastRound) = (After.GetValueOrDefault(), false);
         while (true)
         {
             Follow(context.Ring.FindPlaces(shard));
@@ -78,9 +79,24 @@ internal sealed class ShardWatch
                 return reply;
             }
 
-            ThrowIfHopeless(reply);
+            // A replica that sends the watch away says how far nothing has changed. The others need not remember more than the rest.
+            if (reply.UpTo.Value > After?.Value)
+            {
+                After = reply.UpTo;
+                forgotten.Clear();
+            }
+
+            isLastRound &= forgotten.Count > 0;
+            ThrowIfHopeless(reply, returnedUpTo);
             if (!choice.MoveNext(forgotten.Keys))
             {
+                if (isLastRound)
+                {
+                    throw Compacted(returnedUpTo);
+                }
+
+                // Do not wait forever for replicas that do not answer. But ask each once more: this process may have stood still.
+                isLastRound = forgotten.Count > 0 && context.Time.GetElapsedTime(forgottenAt) >= context.Grace;
                 if (context.Ring.DoubtPlaces(shard) is [])
                 {
                     throw new MultiDcUnavailableException(RejectionReason.UnknownKeyspace, $"shard {shard} does not exist any more");
@@ -162,7 +178,9 @@ internal sealed class ShardWatch
         return most <= TimeSpan.Zero ? TimeSpan.Zero : most < context.Settings.PollTime ? most : context.Settings.PollTime;
     }
 
-    private void ThrowIfHopeless(WatchReply reply)
+    private WatchCompactedException Compacted(Revision returnedUpTo) => new(shard, returnedUpTo, forgotten.Values.Min());
+
+    private void ThrowIfHopeless(WatchReply reply, Revision returnedUpTo)
     {
         if (reply.Rejection is
             {
@@ -179,10 +197,10 @@ internal sealed class ShardWatch
             forgotten[choice.Current] = compactedTo;
         }
 
-        // Another replica may have older changes. But do not wait forever for replicas that do not answer.
-        if (forgotten.Count > 0 && (forgotten.Count == replicas.Count || context.Time.GetElapsedTime(forgottenAt) >= context.Grace))
+        // Another replica may have older changes.
+        if (forgotten.Count == replicas.Count)
         {
-            throw new WatchCompactedException(shard, After.GetValueOrDefault(), forgotten.Values.Min());
+            throw Compacted(returnedUpTo);
         }
 
         if (context.Timeout is { } timeout && context.Time.GetElapsedTime(servedAt) >= timeout)

@@ -44,6 +44,9 @@ internal sealed record ReplicaPumpOptions
     /// <summary>About how many bytes of rows travel in one snapshot chunk. Default: 256 KiB.</summary>
     public int SnapshotChunkBytes { get; init; } = 256 * 1024;
 
+    /// <summary>How many bytes of recent changes travel with a snapshot, for watches. Default: none.</summary>
+    public int SnapshotHistoryBytes { get; init; }
+
     /// <summary>
     /// The greatest part of a snapshot that may be sent and not answered yet, in chunks. Default: 16, which is 4 MiB: 160 MB/s at a round
     /// trip of 25 ms.

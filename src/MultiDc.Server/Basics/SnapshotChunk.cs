@@ -15,6 +15,10 @@ internal sealed record SnapshotChunk(
     /// <summary>True if the sender can wait while the receiver gets a snapshot from an earlier leader.</summary>
     [Id(4)]
     public bool MayWait { get; init; }
+
+    /// <summary>Only in the last chunk. Null if the sender remembers none, and up to release 0.3.0.</summary>
+    [Id(5)]
+    public RecentChanges? Changes { get; init; }
 }
 
 /// <summary>A row of the state.</summary>

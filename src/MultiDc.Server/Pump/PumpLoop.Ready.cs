@@ -45,7 +45,7 @@ internal sealed partial class PumpLoop
         {
             await stateMachine.LoadAsync();
             proposals.ForgetUpTo(installed.LastIncluded.Index);
-            setup.History.BeginAt(storage.State.Applied);
+            setup.History.BeginAt(storage.State.Applied, Arrivals.ChangesOf(installed));
             Size.Reset(Arrivals.Size);
             PumpLog.SnapshotInstalled(setup.Logger, setup.Sender.Address, installed.LastIncluded);
         }

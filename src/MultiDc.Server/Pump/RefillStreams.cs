@@ -12,7 +12,7 @@ internal sealed class RefillStreams(
 {
     private readonly ReplicaAddress self = setup.Sender.Address;
     private readonly SnapshotSender streams = new(
-        setup.Transport, setup.Sender, setup.Options, setup.RefillRate, setup.Time, setup.Metrics);
+        setup.Transport, setup.Sender, setup.Options, setup.RefillRate, setup.Time, setup.Metrics, setup.History);
 
     /// <summary>Is told how far the snapshots are.</summary>
     public required CatchUpSampler CatchUps { get; init; }

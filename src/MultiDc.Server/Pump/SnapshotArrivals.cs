@@ -22,12 +22,16 @@ internal sealed class SnapshotArrivals(ReplicaPumpSetup setup, RaftNode node, Re
     private long takenAt;
     private volatile ArrivedPart? arrived;
     private IStagedSnapshot? staged;
+    private (EntryId Of, RecentChanges? Changes) recent;
 
     /// <summary>How much has arrived of the snapshot that is on its way. Null: none is. Any thread may ask.</summary>
     public ArrivedPart? Arrived => arrived;
 
     /// <inheritdoc cref="SnapshotReceiver.Size"/>
     public ShardSize Size => receiver.Size;
+
+    /// <summary>The changes that came with the snapshot that is being installed. Null: none.</summary>
+    public RecentChanges? ChangesOf(SnapshotMetadata snapshot) => recent.Of == snapshot.LastIncluded ? recent.Changes : null;
 
     /// <summary>
     /// Only a witness gets a snapshot without a state. The configuration in the snapshot may lack a new witness, because the entry that
@@ -132,7 +136,9 @@ internal sealed class SnapshotArrivals(ReplicaPumpSetup setup, RaftNode node, Re
         {
             // Immediately: the next request may be the first chunk of another snapshot, which erases what is staged.
             staged = complete;
+            recent = (request.Snapshot.LastIncluded, chunk.Changes);
             await install(request);
+            recent = default;
             staged = null;
         }
 

@@ -1,4 +1,5 @@
 using MultiDc.Server.Basics;
+using MultiDc.Server.StateMachine;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Pump;
@@ -9,7 +10,8 @@ namespace MultiDc.Server.Pump;
 /// release 0.1.0 refuses it. Refused and lost chunks are sent again, so a broken connection does not end the snapshot.
 /// </summary>
 internal sealed class SnapshotSender(
-    IRaftTransport transport, ReplicaSender sender, ReplicaPumpOptions options, RefillRate rate, TimeProvider time, ReplicaMetrics metrics)
+    IRaftTransport transport, ReplicaSender sender, ReplicaPumpOptions options, RefillRate rate, TimeProvider time, ReplicaMetrics metrics,
+    ChangeHistory history)
 {
     /// <summary>Sends the whole view.</summary>
     /// <param name="request">The snapshot.</param>
@@ -39,9 +41,12 @@ internal sealed class SnapshotSender(
                 var next = open.FirstOrDefault(static chunk => chunk.Answer is null);
                 if (next is null && hasMore && (hasMore = await chunks.MoveNextAsync()))
                 {
+                    var changes = chunks.Current.IsLast && options.SnapshotHistoryBytes > 0
+                        ? history.ReadRecent(request.Snapshot.LastIncluded.Index, options.SnapshotHistoryBytes)
+                        : null;
                     open.Enqueue(next = new(
-                        new(frame, made, chunks.Current.IsLast, chunks.Current.Rows) { MayWait = mayWait && made == 0 },
-                        chunks.Current.Bytes));
+                        new(frame, made, chunks.Current.IsLast, chunks.Current.Rows) { MayWait = mayWait && made == 0, Changes = changes },
+                        chunks.Current.Bytes + (changes?.CountBytes() ?? 0)));
                     made++;
                 }
 

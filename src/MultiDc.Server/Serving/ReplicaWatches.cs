@@ -82,14 +82,15 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
         {
             if (await DescribeWhyTooStaleAsync(request, begunAt).ConfigureAwait(false) is { } tooStale)
             {
-                return new([], after, null, tooStale);
+                return new([], page.UpTo, null, tooStale);
             }
 
             page = ReadOn(request, page.UpTo);
         }
 
-        // A replica that stops forgets all changes, so the page may be incomplete.
-        return pump.DescribeWhyNoWatch() is { } stopped ? Refusal(request, RejectionReason.NotReady, stopped)
+        // The next replica may remember less. So the watcher gets what was found, or learns how far nothing has changed.
+        return page.Revisions.Count == 0 && pump.DescribeWhyNoWatch() is { } stopped
+            ? Refusal(request, RejectionReason.NotReady, stopped) with { UpTo = page.UpTo }
             : new(page.Revisions, page.UpTo, page.CompactedTo, null);
     }
 
@@ -100,15 +101,12 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
             var page = ReadOn(request, after);
             if (!EndsWait(page))
             {
-                await waiter.Changed.WaitAsync(request.Patience < LongestPatience ? request.Patience : LongestPatience, time).ConfigureAwait(false);
-                page = ReadOn(request, page.UpTo);
+                await waiter.Changed.WaitAsync(request.Patience < LongestPatience ? request.Patience : LongestPatience, time)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                page = ReadOn(request, history.UnchangedUpTo(waiter, page.UpTo));
             }
 
             return page;
-        }
-        catch (TimeoutException)
-        {
-            return ReadOn(request, after);
         }
         finally
         {

@@ -24,5 +24,9 @@ internal readonly record struct Change(
 
     private int Length => Key.Length + (Value?.Length ?? 0);
 
+    public static Change Of(Revision revision, WatchEvent told) => told.Entry is { } entry
+        ? new(revision, told.Key, entry.Value, entry.CreateRevision, entry.Version, told.PreviousRevision, entry.Lease)
+        : new(revision, told.Key, null, default, 0, told.PreviousRevision);
+
     public WatchEvent ToEvent() => new(Key, Value is { } value ? new(Key, value, CreateRevision, Revision, Version, Lease) : null, PreviousRevision);
 }

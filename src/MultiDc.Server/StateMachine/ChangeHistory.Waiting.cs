@@ -74,6 +74,19 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
         return waiter;
     }
 
+    /// <summary>
+    /// Returns the revision up to which the waiter's keys are known to be unchanged. The history may have forgotten these revisions.
+    /// </summary>
+    /// <param name="waiter">A watcher that has not left.</param>
+    /// <param name="read">The end of the history, which it has read without a match after it began to wait.</param>
+    public Revision UnchangedUpTo(HistoryWaiter waiter, Revision read)
+    {
+        lock (waitersGate)
+        {
+            return new(Math.Max(read.Value, (waiter.UnchangedUpTo ?? wokenUpTo).Value));
+        }
+    }
+
     /// <summary>Ends a wait.</summary>
     public void Leave(HistoryWaiter waiter)
     {
@@ -103,6 +116,12 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
     void IThreadPoolWorkItem.Execute()
     {
         Volatile.Write(ref isWaking, 0);
+        WakeMatching();
+    }
+
+    /// <summary>Compares the new changes with the waiting watchers, and wakes those whose keys have changed.</summary>
+    public void WakeMatching()
+    {
         var woken = new List<HistoryWaiter>();
         while (TakeThoseWhoWaitForNext(woken))
         {
@@ -116,9 +135,14 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
     {
         lock (waitersGate)
         {
-            if (!CopyNext(out var changes))
+            var before = wokenUpTo;
+            var changes = CopyNext(out var hasGap);
+            if (hasGap)
             {
-                return false;
+                foreach (var waiter in AllWaiters())
+                {
+                    waiter.UnchangedUpTo ??= before;
+                }
             }
 
             foreach (var change in changes)
@@ -131,7 +155,7 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
                 Take(byPrefix, change, woken);
             }
 
-            return true;
+            return changes.Length > 0;
         }
     }
 
@@ -143,6 +167,7 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
             {
                 // A watcher that was woken need not be found again.
                 waiters.Remove(waiter);
+                waiter.UnchangedUpTo ??= new(change.Revision.Value - 1);
                 woken.Add(waiter);
             }
         }
@@ -150,7 +175,7 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
 
     // The changes of which watchers were not notified yet. If some of them are already forgotten, watchers find that out when they read
     // again.
-    private bool CopyNext(out Change[] changes)
+    private Change[] CopyNext(out bool hasGap)
     {
         lock (gate)
         {
@@ -161,14 +186,15 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
                 to++;
             }
 
-            changes = new Change[to - from];
+            var changes = new Change[to - from];
             for (var i = 0; i < changes.Length; i++)
             {
                 changes[i] = At(from + i);
             }
 
-            wokenUpTo = changes.Length > 0 ? changes[^1].Revision : wokenUpTo;
-            return changes.Length > 0;
+            hasGap = wokenUpTo.Value < compactedTo.Value;
+            wokenUpTo = to < count ? changes[^1].Revision : upTo;
+            return changes;
         }
     }
 
@@ -180,12 +206,14 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
         }
     }
 
+    private HistoryWaiter[] AllWaiters() => [.. byPrefix, .. byKey.Values.SelectMany(static waiters => waiters)];
+
     private void WakeAll()
     {
         HistoryWaiter[] all;
         lock (waitersGate)
         {
-            all = [.. byPrefix, .. byKey.Values.SelectMany(static waiters => waiters)];
+            all = AllWaiters();
         }
 
         Array.ForEach(all, static waiter => waiter.Wake());
@@ -200,6 +228,9 @@ internal sealed class HistoryWaiter(WatchFilter filter, Revision after)
     public WatchFilter Filter => filter;
 
     public Revision After => after;
+
+    /// <summary>The revision before the first change that matched, or that was forgotten unseen. Null: there was none.</summary>
+    public Revision? UnchangedUpTo { get; set; }
 
     /// <summary>Completes when a watched key has changed, or when the history has ended or been reset.</summary>
     public Task Changed => changed.Task;

@@ -78,17 +78,49 @@ internal sealed partial class ChangeHistory
     }
 
     /// <summary>
-    /// Resets the history, because the state was read from the store or replaced by a snapshot. The changes that led to it are not known.
+    /// Resets the history, because the state was read from the store or replaced by a snapshot. Of the changes that led to it, only
+    /// those that came with the snapshot are known.
     /// </summary>
-    public void BeginAt(LogIndex applied)
+    public void BeginAt(LogIndex applied, RecentChanges? recent = null)
     {
         lock (gate)
         {
             Remove(count);
-            upTo = compactedTo = new(applied.Value);
+            upTo = compactedTo = recent?.After ?? new(applied.Value);
+            if (recent is not null)
+            {
+                AppendAll([.. from each in recent.Revisions from told in each.Events select Change.Of(each.Revision, told)], applied);
+            }
         }
 
+        budget?.Trim();
         WakeAll();
+    }
+
+    /// <summary>
+    /// Returns the last whole revisions up to a snapshot's index. Its receiver may soon be the only replica, while watchers are still a
+    /// little behind. Null if the history does not cover the index.
+    /// </summary>
+    public RecentChanges? ReadRecent(LogIndex last, int maxBytes)
+    {
+        lock (gate)
+        {
+            if (last.Value <= compactedTo.Value || last.Value > upTo.Value)
+            {
+                return null;
+            }
+
+            var end = IndexAfter(new(last.Value));
+            var from = end;
+            for (var left = maxBytes; from > 0 && At(from - 1).ToldBytes <= left; from--)
+            {
+                left -= At(from - 1).ToldBytes;
+            }
+
+            var after = from > 0 ? At(from - 1).Revision : compactedTo;
+            from = IndexAfter(after);
+            return new(after, Group([.. Enumerable.Range(from, end - from).Select(index => At(index))]));
+        }
     }
 
     /// <summary>Adds the changes of all entries up to the index.</summary>
@@ -96,18 +128,7 @@ internal sealed partial class ChangeHistory
     {
         lock (gate)
         {
-            // The newest revision is never forgotten. So it must not hold the memory of everything that was added with it.
-            var newest = changes.Count;
-            while (newest > 0 && changes[newest - 1].Revision == changes[^1].Revision)
-            {
-                newest--;
-            }
-
-            var added = AppendTogether(changes, 0, newest) + AppendTogether(changes, newest, changes.Count);
-            upTo = new(applied.Value);
-            AddedAt = changes.Count > 0 ? budget?.NextAddition() ?? 0 : AddedAt;
-            Resize(added);
-            EvictUntil(options.MaxBytes);
+            AppendAll(changes, applied);
         }
 
         budget?.Trim();
@@ -197,6 +218,12 @@ internal sealed partial class ChangeHistory
     /// <summary>Clears the history, because the replica has stopped.</summary>
     public void Close()
     {
+        if (Waiting > 0)
+        {
+            // Afterwards nobody could tell how far their keys have stayed unchanged.
+            WakeMatching();
+        }
+
         SendAway();
         lock (gate)
         {
@@ -244,6 +271,22 @@ internal sealed partial class ChangeHistory
         }
 
         return low;
+    }
+
+    private void AppendAll(IReadOnlyList<Change> changes, LogIndex applied)
+    {
+        // The newest revision is never forgotten. So it must not hold the memory of everything that was added with it.
+        var newest = changes.Count;
+        while (newest > 0 && changes[newest - 1].Revision == changes[^1].Revision)
+        {
+            newest--;
+        }
+
+        var added = AppendTogether(changes, 0, newest) + AppendTogether(changes, newest, changes.Count);
+        upTo = new(applied.Value);
+        AddedAt = changes.Count > 0 ? budget?.NextAddition() ?? 0 : AddedAt;
+        Resize(added);
+        EvictUntil(options.MaxBytes);
     }
 
     private void Append(Change change)

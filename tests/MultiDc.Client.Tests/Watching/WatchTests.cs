@@ -180,6 +180,34 @@ public sealed class WatchTests : IDisposable
     }
 
     [Fact]
+    public async Task A_watch_that_is_sent_away_goes_on_where_that_replica_had_come_to()
+    {
+        Answer(static (at, request) => at == B ? Refused(RejectionReason.NotReady) with { UpTo = new(9) }
+            : at == A && request.After!.Value.Value == 9 ? Told(10, 10)
+            : new([], request.After!.Value, new(at == A ? 8UL : 50UL), null));
+        await using var batches = Watch(WatchStart.After(new Revision(5)));
+        Assert.Equal(10UL, (await time.DriveAsync(() => Next(batches))).Result.Revision.Value);
+    }
+
+    [Fact]
+    public async Task The_replica_that_remembers_is_asked_again_after_the_client_stood_still()
+    {
+        var calls = 0;
+        Answer((at, request) =>
+        {
+            if (at == C && calls++ == 0)
+            {
+                time.Advance(TimeSpan.FromSeconds(11));
+                throw new TimeoutException("late");
+            }
+
+            return at == C ? Told(6, 6) : new([], request.After!.Value, new(50), null);
+        });
+        await using var batches = Watch(WatchStart.After(new Revision(5)));
+        Assert.Equal(6UL, (await time.DriveAsync(() => Next(batches))).Result.Revision.Value);
+    }
+
+    [Fact]
     public async Task Out_of_reach_a_watch_waits_for_ever_or_as_long_as_it_was_told()
     {
         DrivenTime.Begin();

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
@@ -46,6 +47,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     {
         await using var cluster = await BriefCluster.StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 1 });
         var writes = new AcknowledgedWrites();
+        var watched = Assert.IsType<Applied>(await cluster.Client.PutAsync("default", "watched", "v", Patience)).Revision;
         await writes.WriteAsync(cluster.Client, 20);
         for (var round = 0; round < 2; round++)
         {
@@ -58,6 +60,10 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
                 return MoveAsync(cluster, seat, to);
             }));
             await writes.WriteAsync(cluster.Client, 20);
+
+            // No replica is left that has applied this write.
+            var watch = cluster.Client.WatchKeyAsync("default", "watched", WatchStart.After(new Revision(watched.Value - 1)), Patience);
+            Assert.Equal(watched, (await watch.FirstAsync()).Revision);
         }
 
         await writes.RequireAllAsync(cluster.Clients[Dc2]);

@@ -106,6 +106,56 @@ public sealed class PumpWatchTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_refilled_replica_tells_the_changes_that_came_with_its_snapshot()
+    {
+        using var group = new PumpGroup(options: SmallLog with { SnapshotHistoryBytes = 100_000 });
+        var leader = group.ElectLeader();
+        var session = group.OpenSession(leader);
+        var lagging = group.Followers[0];
+        group.Network.CutOff.Add(lagging.Address.Datacenter);
+        group.Tick(30, group.Replicas.Where(r => r != lagging));
+        for (var i = 1UL; i <= 80; i++)
+        {
+            group.Put(leader, session, i, $"k{i % 7}", new string('x', 100));
+        }
+
+        group.Network.CutOff.Clear();
+        group.Tick(15);
+        Assert.Contains(group.Network.Sent, static p => p.Chunk is not null);
+        Assert.Equal(Told(group, leader, new(0)), Told(group, lagging, new(0)));
+    }
+
+    [Theory]
+    [InlineData("change")]
+    [InlineData("patience")]
+    [InlineData("stop")]
+    public void A_waiting_watcher_keeps_up_while_other_keys_fill_the_history(string end)
+    {
+        using var group = new PumpGroup(history: new() { MaxBytes = 2_000 });
+        var leader = group.ElectLeader();
+        var session = group.OpenSession(leader);
+        var history = leader.Pump!.History;
+        var waiting = BeginWait(group, leader);
+        for (var i = 1UL; i <= 20; i++)
+        {
+            group.Put(leader, session, i, end == "change" && i == 20 ? "k" : "other", new string('x', 500));
+            history.WakeMatching();
+        }
+
+        if (end == "stop")
+        {
+            // This revision changes no key.
+            group.OpenSession(leader);
+            PumpGroup.Stop(leader);
+        }
+
+        leader.Time.Advance(end == "patience" ? Patience : TimeSpan.Zero);
+        var reply = group.Settled(waiting);
+        Assert.Equal((history.UpTo, null), (reply.UpTo, reply.CompactedTo));
+        Assert.Equal((end == "change" ? 1 : 0, end == "stop"), (reply.Revisions.Count, reply.Rejection is not null));
+    }
+
+    [Fact]
     public void A_watcher_at_a_follower_gets_what_is_applied_there_and_else_is_told_how_far_it_is()
     {
         using var group = new PumpGroup();
@@ -258,6 +308,15 @@ public sealed class PumpWatchTests(ITestOutputHelper output)
             at.Time);
         return Task.Run(() => new ReplicaWatches(at.Address, pump, freshness, at.Time, group.Metrics)
             .WatchAsync(new(filter, after is { } revision ? new(revision) : null, 10_000, maxStaleness ?? TimeSpan.FromSeconds(10), patience, TimeSpan.FromSeconds(1))));
+    }
+
+    // The watcher of "k" waits when this returns. Its replica is always fresh.
+    private static Task<WatchReply> BeginWait(PumpGroup group, Replica at)
+    {
+        var freshness = new StateFreshness(static _ => Task.FromResult<LogIndex?>(new(1)), static _ => Task.FromResult(true), at.Time);
+        group.Settled(Task.Run(freshness.CatchUpAsync));
+        return new ReplicaWatches(at.Address, at.Pump!, freshness, at.Time, group.Metrics)
+            .WatchAsync(new(WatchFilter.Key(Writes.Bytes("k")), at.Pump!.History.UpTo, 10_000, 10 * Patience, Patience, Patience));
     }
 
     // The watcher may begin to wait a little later than it was told to.
