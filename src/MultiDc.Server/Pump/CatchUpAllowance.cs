@@ -1,8 +1,8 @@
 namespace MultiDc.Server.Pump;
 
 /// <summary>
-/// Bounds the harm that one follower does. A limit is harsh if writers get less than a tenth of what they wrote without it. That is nearly
-/// an outage, so it is allowed only for a recovery that ends soon, and only for a tenth of the time. Pure.
+/// Bounds the harm that a sick follower does. A limit is harsh if writers get less than a tenth of what they wrote without it. That is
+/// nearly an outage, so it is allowed only for a recovery that ends soon, and only for a tenth of the time. Pure.
 /// </summary>
 /// <param name="mostSeconds">How long a harsh limit may last.</param>
 internal sealed class CatchUpAllowance(double mostSeconds)

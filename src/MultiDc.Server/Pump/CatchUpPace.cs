@@ -33,6 +33,9 @@ internal sealed class CatchUpPace(double harshSeconds = 600)
     private const long FarBehindBytes = 16 << 20;
     private const long CaughtUpBytes = 64 << 10;
 
+    // A follower of this speed is sound. After an absence it gets its limit, however much the writers want.
+    private const double SoundBytesPerSecond = 1_000_000;
+
     // The limit stays for so long after the end, because a learner must still ask for its vote.
     private const double SettleSeconds = 3;
     private const double SmoothingSeconds = 3;
@@ -109,7 +112,8 @@ internal sealed class CatchUpPace(double harshSeconds = 600)
         var bytes = sample.SnapshotBytes ?? (sample.LogBytes / (1 - ShareOfWriters));
         var takesLog = limit is not null && sample.SnapshotBytes is null && speed > 0;
         allowance.Take(sample, writeRate, takesLog ? ShareOfWriters * speed : limit, speed > 0 ? bytes / speed : 0, hasSlipped);
-        Limit = IsStalled || restSeconds > 0 || allowance.IsRefused ? null : limit;
+        var isRecovering = !hasSlipped && speed >= SoundBytesPerSecond;
+        Limit = IsStalled || restSeconds > 0 || (allowance.IsRefused && !isRecovering) ? null : limit;
     }
 
     private void Measure(CatchUpSample sample)

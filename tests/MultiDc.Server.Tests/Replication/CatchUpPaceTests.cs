@@ -141,9 +141,20 @@ public sealed class CatchUpPaceTests
     }
 
     [Fact]
+    public void The_refill_of_a_sound_follower_ends_under_any_load()
+    {
+        var shard = new Shard(200 * Megabyte, 2 * Megabyte) { Snapshot = 20_000 * Megabyte };
+        while (!shard.IsDone)
+        {
+            shard.Run(1);
+            Assert.InRange(shard.Log, 0, Budget);
+        }
+    }
+
+    [Fact]
     public void A_slow_follower_may_nearly_stop_the_writers_to_recover_but_not_again_and_again()
     {
-        var shard = new Shard(20 * Megabyte, 2 * Megabyte) { Snapshot = 20 * Megabyte };
+        var shard = new Shard(8 * Megabyte, 0.8 * Megabyte) { Snapshot = 8 * Megabyte };
         for (var second = 0; !shard.IsDone; second++)
         {
             Assert.InRange(second, 0, 600);
@@ -152,7 +163,7 @@ public sealed class CatchUpPaceTests
 
         Assert.InRange(shard.Run(300), 0, 30);
         Assert.False(shard.Pace.IsSettled);
-        (shard.Snapshot, shard.Log) = (20 * Megabyte, 0);
+        (shard.Snapshot, shard.Log) = (8 * Megabyte, 0);
         Assert.InRange(shard.Run(300), 0, 30);
     }
 
