@@ -34,6 +34,14 @@ public sealed class SoakGrowthTests
         (1.2 * minute) + (30 * Math.Min(10, minute)) + (60 * (minute / (0.5 + x) % 1)) + (minute % 6 < 1 ? 200 : 0));
 
     [Fact]
+    public void A_leak_is_found_though_one_floor_does_not_rise()
+    {
+        // Measured in a silo that leaked an object for each call.
+        double[] floors = [333.5, 332.6, 346.8, 372, 384];
+        Assert.True(Assert.Single(GrowthRule.Judge(Series(90, minute => floors[Math.Clamp((int)(minute / 15) - 1, 0, 4)]))).Grows);
+    }
+
+    [Fact]
     public void A_fast_leak_that_begins_late_is_found() =>
         AssertVerdicts(true, static (minute, x) => 10 * Math.Max(0, minute - 30 - (20 * x)));
 

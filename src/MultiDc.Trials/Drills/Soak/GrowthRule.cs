@@ -70,7 +70,9 @@ internal static class GrowthRule
     {
         double[] rises = [.. floors.Zip(floors.Skip(1), static (before, after) => after - before)];
         var levelsOff = rises[^2..].Sum() < 0.6 * rises[..2].Sum();
-        var isSteady = rises.Sum() > tolerance && rises.Min() > tolerance / 8;
+
+        // Full collections can be nearly a part apart, so one part alone may not rise.
+        var isSteady = rises.Sum() > tolerance && rises.Count(rise => rise <= tolerance / 8) <= 1;
 
         // A fault may begin a leak late in the run.
         var isSteepAtEnd = rises[^2..].Min() > 2 * tolerance;

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Globalization;
 using MultiDc.Linearizability;
 
 namespace MultiDc.Trials.Drills.Soak;
@@ -67,7 +68,7 @@ internal sealed class Sampler(LocalSystem system, string file, TimeSpan length)
             using var process = id == 0 ? null : Process.GetProcessById(id);
             return process is not { WorkingSet64: > 0, HandleCount: > 0 } ? [] :
             [
-                new(seconds, name, id, Measure.MemoryMiB, process.WorkingSet64 / Sample.MiB),
+                new(seconds, name, id, Measure.MemoryMiB, (process.WorkingSet64 - FileBytesOf(id)) / Sample.MiB),
                 new(seconds, name, id, Measure.Handles, process.HandleCount),
                 new(seconds, name, id, Measure.Threads, process.Threads.Count),
             ];
@@ -79,6 +80,11 @@ internal sealed class Sampler(LocalSystem system, string file, TimeSpan length)
             return [];
         }
     }
+
+    // The kernel may drop the pages of mapped files at any time. That would hide a leak of their size.
+    private static long FileBytesOf(int id) => File.ReadLines($"/proc/{id}/status")
+        .Where(static line => line.StartsWith("RssFile:", StringComparison.Ordinal))
+        .Sum(static line => 1024 * long.Parse(line.Split(' ', '\t')[^2], CultureInfo.InvariantCulture));
 
     private Sample[] OfDisk(double seconds, string name, string folder)
     {
