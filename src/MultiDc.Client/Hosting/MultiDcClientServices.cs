@@ -173,7 +173,9 @@ internal static class MultiDcClientServices
         services.AddSingleton<IMultiDcClient>(static provider =>
         {
             var settings = provider.GetRequiredService<ClientSettings>();
-            settings.LogIgnoredOnce(provider.GetRequiredService<ILogger<MultiDcClient>>());
+            var logger = provider.GetRequiredService<ILogger<MultiDcClient>>();
+            settings.LogIgnoredOnce(logger);
+            CallPools.Bound(typeof(Grains.IReplicaGrain).Assembly.GetTypes(), logger);
             var client = new MultiDcClient(
                 provider.GetRequiredService<ClientLinks>().Links,
                 provider.GetRequiredService<RingCache>(),

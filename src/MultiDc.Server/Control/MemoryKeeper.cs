@@ -1,8 +1,10 @@
 using System.Runtime;
 using Microsoft.Extensions.Options;
+using MultiDc.Client.Hosting;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Storage;
+using Orleans.Serialization.Configuration;
 
 namespace MultiDc.Server.Control;
 
@@ -15,8 +17,9 @@ internal sealed partial class MemoryKeeper : IBackgroundJob
     private readonly ILogger logger;
     private bool mayWidenHeap;
 
-    public MemoryKeeper(IOptions<MultiDcOptions> options, ILogger<MemoryKeeper> logger)
+    public MemoryKeeper(IOptions<MultiDcOptions> options, IOptions<TypeManifestOptions> types, ILogger<MemoryKeeper> logger)
     {
+        CallPools.Bound(types.Value.Interfaces, logger);
         (process, plan, this.logger) = (options.Value.Process, options.Value.Memory, logger);
         policy = new(plan.LimitBytes);
         mayWidenHeap = plan is { IsDivided: true, Settings.LimitBytes: 0 } && plan.HeapBytes < process.HeapBytes;
