@@ -35,6 +35,9 @@ internal sealed record ReplicaPumpOptions
     /// </summary>
     public int KeepEntries { get; init; } = 1024;
 
+    /// <summary>Whether a full log is compacted without a flush if an earlier one covers all that can go. Default: false.</summary>
+    public bool SkipsNeedlessFlushes { get; init; }
+
     /// <summary>The most bytes of one read from the backlog. Default: 1 MiB.</summary>
     public int BacklogPageBytes { get; init; } = 1024 * 1024;
 

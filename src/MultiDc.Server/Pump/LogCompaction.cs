@@ -74,6 +74,13 @@ internal sealed class LogCompaction(
             return;
         }
 
+        // With large entries, those that stay are most of the log. Each needless flush makes a small file that the store must merge.
+        if (options.SkipsNeedlessFlushes && CompactableTo() <= storage.State.DurableApplied.Value)
+        {
+            CompactOnNextTurn(null);
+            return;
+        }
+
         FlushThenCompact();
     }
 

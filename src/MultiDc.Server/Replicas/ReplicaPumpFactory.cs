@@ -62,6 +62,7 @@ internal sealed class ReplicaPumpFactory(
             Options = new()
             {
                 CompactSilentAfterBytes = 256 * 1024,
+                SkipsNeedlessFlushes = true,
                 SnapshotHistoryBytes = 256 * 1024,
                 MaxRowsPerApply = 1024,
                 ReadsRowsTogether = opened.Storage is { CanGoOnWhileWriting: true, CanBeReadAnywhere: false },

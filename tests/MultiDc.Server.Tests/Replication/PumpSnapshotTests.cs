@@ -48,6 +48,26 @@ public sealed class PumpSnapshotTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_log_of_large_entries_needs_no_flush_of_its_own_while_others_flush(bool skips)
+    {
+        using var group = new PumpGroup(options: new() { CompactAfterBytes = 40_000, KeepEntries = 40, SkipsNeedlessFlushes = skips });
+        var leader = group.ElectLeader();
+        var (session, state, ownFlushes) = (group.OpenSession(leader), leader.Storage.State, 0);
+        for (var i = 1UL; i <= 300; i++)
+        {
+            Assert.True(i % 30 != 0 || state.FlushAsync().AsTask().IsCompleted);
+            var durable = state.DurableApplied;
+            Assert.IsType<Applied>(group.Put(leader, session, i, $"k{i}", new string('x', 1_000)));
+            ownFlushes += state.DurableApplied == durable ? 0 : 1;
+            Assert.InRange(leader.Pump!.Node.RetainedBytes, 0, 80_000);
+        }
+
+        Assert.Equal(skips, ownFlushes == 0);
+    }
+
+    [Theory]
     [InlineData(50, 400)]
     [InlineData(1000, 300)]
     public void A_log_that_may_not_shrink_further_does_not_keep_the_pump_busy(int keepEntries, int valueBytes)
