@@ -59,6 +59,7 @@ internal sealed class CatchUpPace(double harshSeconds = 600)
     private double settledSeconds;
     private double limitedSeconds;
     private double restSeconds;
+    private double soundSeconds;
     private bool mustGain;
     private bool hasSlipped;
     private int snapshots;
@@ -112,7 +113,10 @@ internal sealed class CatchUpPace(double harshSeconds = 600)
         var bytes = sample.SnapshotBytes ?? (sample.LogBytes / (1 - ShareOfWriters));
         var takesLog = limit is not null && sample.SnapshotBytes is null && speed > 0;
         allowance.Take(sample, writeRate, takesLog ? ShareOfWriters * speed : limit, speed > 0 ? bytes / speed : 0, hasSlipped);
-        var isRecovering = !hasSlipped && speed >= SoundBytesPerSecond;
+
+        // A few free seconds can overflow the budget. So a dip in its speed does not end a recovery.
+        soundSeconds = speed >= SoundBytesPerSecond ? PatienceSeconds : soundSeconds - sample.Seconds;
+        var isRecovering = !hasSlipped && soundSeconds > 0;
         Limit = IsStalled || restSeconds > 0 || (allowance.IsRefused && !isRecovering) ? null : limit;
     }
 
@@ -140,10 +144,10 @@ internal sealed class CatchUpPace(double harshSeconds = 600)
             return;
         }
 
-        // Neither an absence nor a lack of work tells how fast it is.
+        // Neither an absence nor a lack of work tells how fast it is. One that was far too slow before a pause still is.
         if (IsStalled)
         {
-            (speed, losingSeconds, mustGain, hasSlipped) = (0, 0, false, false);
+            (speed, losingSeconds, mustGain, hasSlipped) = (0, 0, false, hasSlipped && speed > 0 && allowance.IsRefused);
         }
         else if (!mustGain || sample.LogBytes > CaughtUpBytes)
         {

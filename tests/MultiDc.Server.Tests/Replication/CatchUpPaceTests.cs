@@ -152,6 +152,27 @@ public sealed class CatchUpPaceTests
     }
 
     [Fact]
+    public void Short_pauses_of_a_sound_follower_do_not_overflow_the_budget()
+    {
+        var shard = new Shard(200 * Megabyte, 2 * Megabyte) { Snapshot = 20_000 * Megabyte };
+        for (var second = 0; !shard.IsDone; second++)
+        {
+            shard.Run(1, luck: (second % 60) switch { >= 56 and < 59 => 0, 59 => 0.1, _ => 1 });
+            Assert.InRange(shard.Log, 0, Budget);
+        }
+    }
+
+    [Fact]
+    public void A_pause_does_not_tie_writers_to_a_follower_that_was_far_too_slow_before()
+    {
+        var shard = new Shard(50 * Megabyte, 1.2 * Megabyte);
+        shard.Run(100);
+        Assert.Equal(0, shard.Run(10));
+        shard.Run(15, luck: 0);
+        Assert.InRange(shard.Run(100), 0, 2 * CatchUpPace.PatienceSeconds);
+    }
+
+    [Fact]
     public void A_slow_follower_may_nearly_stop_the_writers_to_recover_but_not_again_and_again()
     {
         var shard = new Shard(8 * Megabyte, 0.8 * Megabyte) { Snapshot = 8 * Megabyte };
