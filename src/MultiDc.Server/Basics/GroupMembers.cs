@@ -140,10 +140,9 @@ internal sealed class GroupMembers
         }
 
         followed = configuration;
-        var known = datacenters.Values.Concat(Configured()).Distinct().ToArray();
         foreach (var (id, tag) in configuration.Datacenters)
         {
-            if (known.FirstOrDefault(datacenter => TagOf(datacenter) == tag) is { Value: not null } datacenter)
+            if (DatacenterOf(id) is null && FindDatacenter(tag) is { Value: not null } datacenter)
             {
                 Learn(id, datacenter);
             }
@@ -151,4 +150,7 @@ internal sealed class GroupMembers
 
         Interlocked.Exchange(ref changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
     }
+
+    private DatacenterId FindDatacenter(DatacenterTag tag) =>
+        datacenters.Values.Concat(Configured()).FirstOrDefault(datacenter => TagOf(datacenter) == tag);
 }
