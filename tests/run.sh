@@ -39,6 +39,9 @@ export TEST_RESULTS=$PWD/tests/TestResults
 rm -rf "$TEST_RESULTS"
 mkdir "$TEST_RESULTS"
 
+# Some machines turn the compiler's server off. Then each project starts a compiler, and loads its analyzers and generators anew.
+export UseSharedCompilation=true
+
 # No compiler runs beside a test: first build, and make what tests would build themselves.
 if [ $mode = all ]; then
     tests/scripts/install.sh &
@@ -52,6 +55,7 @@ else
 fi
 [ $mode = quick ] || in_lanes prepare "$names" || die 1 "no test was run, because a preparation failed"
 [ $mode = quick ] || precompile "$names"
+dotnet build-server shutdown --vbcscompiler >/dev/null || echo "the compiler's server did not stop"
 
 only() { grep -E "^($1)\." <<<"$jobs" || true; }
 without() { grep -vE "^($1)\." <<<"$jobs" || true; }
