@@ -164,8 +164,12 @@ public sealed class BacklogTests(ITestOutputHelper output) : IDisposable
     public async Task A_large_backlog_that_moves_on_is_not_rewritten()
     {
         DbOptions native = null!;
-        await using var store = await RocksDbReplicaStore.OpenAsync(
-            Options(folders.New()) with { Configure = database => native = database.EnableStatistics() });
+
+        // A silo's buffers. With tiny ones, RocksDB's own merges write more than a rewrite of the whole backlog would.
+        await using var store = await RocksDbReplicaStore.OpenAsync(Options(folders.New()) with
+        {
+            CacheBytes = 128 * MiB, WriteBufferBytes = 64 * MiB, Configure = database => native = database.EnableStatistics(),
+        });
         var (small, large) = (await store.OpenReplicaAsync(new("other")), await store.OpenReplicaAsync());
         var before = 0L;
         for (var last = 4UL; last <= 900; last += 4)
@@ -178,7 +182,7 @@ public sealed class BacklogTests(ITestOutputHelper output) : IDisposable
 
         var (rewritten, tables) = (Count(native, "compact.write.bytes") - before, store.Database.TableBytesOf(store.Database.Log));
         output.WriteLine($"{before / MiB} MiB rewritten for 600, then {rewritten / MiB} for 300; tables {tables / MiB} MiB");
-        Assert.InRange(rewritten / MiB, 0, 1200);
+        Assert.InRange(rewritten / MiB, 0, 1000);
         Assert.InRange(tables / MiB, 590, 750);
         await large.CompactToAsync(At(900));
         await store.Reclaiming;
