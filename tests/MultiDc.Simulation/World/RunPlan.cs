@@ -73,6 +73,9 @@ internal sealed record RunPlan
     /// <summary>Replicas keep backlogs in most runs of the seeds after this one.</summary>
     public const ulong LastSeedWithoutBacklog = 60_000;
 
+    /// <summary>Most seeds of the tests after this one compact, apply and send snapshots as silos do.</summary>
+    public const ulong LastSeedWithoutSiloOptions = 1_798_000_000_000;
+
     /// <summary>
     /// Seeds after this one are for sweeps that look for defects: replicas move in some of these runs, and in the others one change of
     /// members may concern all voters. The tests' fresh seeds, which come from the time, stay below. So a defect that only sweeps find does
@@ -166,6 +169,8 @@ internal sealed record RunPlan
         plan = seed > LastRecordedSeed ? plan.WithoutJam() : plan;
         plan = seed > LastSeedOfMoves && random.Branch(31).OneIn(2) ? plan.WithProbes(random.Branch(32)) : plan;
         plan = seed > LastSeedWithoutBacklog && !random.Branch(50).OneIn(5) ? plan.WithBacklog(random.Branch(51)) : plan;
+        var hasSiloOptions = seed is > LastSeedWithoutSiloOptions and <= LastSeedOfTests && !random.Branch(60).OneIn(4);
+        plan = hasSiloOptions ? plan.WithSiloOptions(random.Branch(61)) : plan;
         var hasMoves = seed is > LastSeedWithoutMoves and <= LastSeedOfMoves || (seed > LastSeedOfTests && random.Branch(10).OneIn(3));
         return hasMoves ? plan.WithMoves(MovesPlan.Draw(random.Branch(9))) : plan;
     }
@@ -197,6 +202,17 @@ internal sealed record RunPlan
             // Mostly a short tail, so that short absences reach the backlog.
             CompactAfterBytes = random.PickOf(1_500, 1_500, Pump.CompactAfterBytes),
             KeepEntries = random.PickOf(0, 5, Pump.KeepEntries),
+        },
+    };
+
+    // Those of ReplicaPumpFactory, also in sizes that a run reaches.
+    private RunPlan WithSiloOptions(RunRandom random) => this with
+    {
+        Pump = Pump with
+        {
+            SkipsNeedlessFlushes = true,
+            SnapshotHistoryBytes = random.PickOf(300, 262_144),
+            MaxRowsPerApply = random.PickOf(2, 1_024),
         },
     };
 
