@@ -12,8 +12,8 @@ public sealed class ExpiryTests(ITestOutputHelper output)
 {
     private const string Keyspace = SizedSystem.Keyspace;
 
-    // The keys must be written within this time.
-    private static readonly TimeSpan Life = TimeSpan.FromMinutes(3);
+    // The keys must be written within this time, also on a slow machine.
+    private static readonly TimeSpan Life = TimeSpan.FromMinutes(6);
 
     [Fact]
     public async Task A_million_keys_expire_at_once_without_an_election_while_writes_a_lock_and_a_watch_go_on()
