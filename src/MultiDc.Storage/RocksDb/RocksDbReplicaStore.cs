@@ -300,6 +300,7 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
             if (!failure.HasFailed)
             {
                 await flusher.FlushAsync().ConfigureAwait(false);
+                EmptyWriteAheadLog();
             }
         }
         catch (Exception exception) when (exception is StoreFailedException or StoreFullException)
@@ -312,6 +313,23 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
         folderLock.Dispose();
         metrics.Dispose();
         StoreLog.Closed(logger, options.Folder);
+    }
+
+    // The next start would replay it twice: to examine the folder, and to open it. For a small one, two more flushes cost more.
+    private void EmptyWriteAheadLog()
+    {
+        const long smallBytes = 8 * 1024 * 1024;
+        try
+        {
+            if (database.LoggedBytes > smallBytes && !space.Look() && !failure.HasFailed)
+            {
+                database.FlushLogs();
+            }
+        }
+        catch (RocksDbException exception)
+        {
+            StoreLog.LogNotEmptied(logger, options.Folder, exception.Message);
+        }
     }
 
     private void LookAtDisk()

@@ -38,6 +38,9 @@ internal sealed partial class StoreDatabase
 
     public Family State { get; }
 
+    /// <summary>How much has gone to the write-ahead log since the database was opened.</summary>
+    public long LoggedBytes { get; private set; }
+
     /// <summary>Is told what has become durable. Set once, before the store is used. The database closes it.</summary>
     public StoreMarkWriter? Mark { get; set; }
 
@@ -352,6 +355,8 @@ internal sealed partial class StoreDatabase
         var sequence = batch.Count() > 0 ? database.GetLatestSequenceNumber() + 1 : Volatile.Read(ref loggedSequence);
         database.Write(batch, options);
         Volatile.Write(ref loggedSequence, sequence);
+        Native.Instance.rocksdb_writebatch_data(batch.Handle, out var bytes);
+        LoggedBytes += (long)bytes;
         return sequence;
     }
 

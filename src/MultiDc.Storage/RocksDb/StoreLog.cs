@@ -55,6 +55,9 @@ internal static partial class StoreLog
     [LoggerMessage(2041, LogLevel.Information, "{Count} backlogs in {Folder} no longer fit their logs, and were dropped")]
     public static partial void BacklogsDropped(ILogger logger, int count, string folder);
 
+    [LoggerMessage(2042, LogLevel.Warning, "Store in {Folder} could not empty its write-ahead log; the next start replays it: {Reason}")]
+    public static partial void LogNotEmptied(ILogger logger, string folder, string reason);
+
     [LoggerMessage(2011, LogLevel.Warning, "Rows of {Generations} abandoned snapshots of replica {Replica} were dropped")]
     public static partial void Swept(ILogger logger, ReplicaName replica, uint generations);
 
