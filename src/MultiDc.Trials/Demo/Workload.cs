@@ -18,7 +18,7 @@ internal sealed class Workload(
 {
     public const string CounterKey = "demo/counter";
     private const int HotKeys = 24;
-    private const int Loaders = 48;
+    private const int Loaders = 384;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly List<CounterWorker> counters =
