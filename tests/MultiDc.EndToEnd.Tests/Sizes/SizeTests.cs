@@ -18,7 +18,7 @@ public sealed class SizeTests(ITestOutputHelper output)
         await system.FoundAsync("MultiDc:DefaultTimeout=00:01:00");
         await system.LoadAsync(rows, "--timeout", "60");
 
-        await using var writes = new SteadyWrites(system.Client, "steady/");
+        await using var writes = new SteadyWrites(system.Client, "steady/", bytesPerSecond: 1_500_000);
 
         // A starved machine repeats appends without a bound. PumpBacklogTests counts the bytes without a clock.
         Assert.True(await CatchUpAsync(system, writes, missedBytes: 24_000_000) > 0);
@@ -89,7 +89,7 @@ public sealed class SizeTests(ITestOutputHelper output)
         // It would have got the writes since its return anyway.
         var sent = await system.BytesSentToAsync(silo) - sentAtEnd - (writes.WrittenBytes - writtenAtReturn);
         var missed = writtenAtReturn - writtenAtEnd;
-        system.Tell($"{silo.Name} has missed {missed / 1e6:0} MB, and got {sent / 1e6:0} MB for that");
+        system.Tell($"{silo.Name} has missed {missed / 1e6:0} MB, and got {sent / 1e6:0} MB for that; {writes}");
         Assert.Equal(0, system.SnapshotsBegun);
         return (double)sent / missed;
     }

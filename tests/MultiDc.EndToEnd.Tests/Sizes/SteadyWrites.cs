@@ -3,24 +3,24 @@ using MultiDc.Client;
 
 namespace MultiDc.EndToEnd.Tests.Sizes;
 
-/// <summary>Writes new rows at 4 MB a second, as far as the system accepts them.</summary>
+/// <summary>Writes new rows at a steady rate, as far as the system accepts them.</summary>
 internal sealed class SteadyWrites : IAsyncDisposable
 {
-    private const int BytesPerSecond = 4_000_000;
     private const int Writers = 64;
 
     private readonly long startedAt = Stopwatch.GetTimestamp();
     private readonly IMultiDcClient client;
     private readonly Rows rows;
+    private readonly int bytesPerSecond;
     private readonly Task writing;
     private volatile bool isEnding;
     private int begun;
     private int applied;
     private int repeated;
 
-    public SteadyWrites(IMultiDcClient client, string prefix)
+    public SteadyWrites(IMultiDcClient client, string prefix, int bytesPerSecond = 4_000_000)
     {
-        (this.client, rows) = (client, new(prefix, 0, 8_000));
+        (this.client, rows, this.bytesPerSecond) = (client, new(prefix, 0, 8_000), bytesPerSecond);
         writing = Task.WhenAll(Enumerable.Range(0, Writers).Select(_ => WriteAsync()));
     }
 
@@ -56,7 +56,7 @@ internal sealed class SteadyWrites : IAsyncDisposable
         while (!isEnding)
         {
             var number = Interlocked.Increment(ref begun) - 1;
-            var early = TimeSpan.FromSeconds((double)number * rows.ValueBytes / BytesPerSecond) - Stopwatch.GetElapsedTime(startedAt);
+            var early = TimeSpan.FromSeconds((double)number * rows.ValueBytes / bytesPerSecond) - Stopwatch.GetElapsedTime(startedAt);
             await Task.Delay(early > TimeSpan.Zero ? early : TimeSpan.Zero);
             var (key, value) = (rows.KeyOf(number), rows.ValueOf(number));
             for (var attempt = 1; await client.PutAsync(SizedSystem.Keyspace, key, value) is not Applied and var result; attempt++)
