@@ -77,10 +77,7 @@ else
     set +m
     trap 'kill -- "-$background"' EXIT
     in_lanes run_jobs "$(only "$computing")" || code=1
-    # .NET optimizes nothing while new methods keep appearing, and in tests they always do. So count calls at once, to 0x4000.
-    # Fewer calls do not pay for the second compilation.
-    export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=4000
-    in_lanes run_jobs "$(only "$crowded" | xargs | grep .; without "$computing|$patient|$crowded")" || code=1
+    in_lanes run_tuned_jobs "$(only "$crowded" | xargs | grep .; without "$computing|$patient|$crowded")" || code=1
     wait $background || code=1
     trap - EXIT
     [ $mode = quick ] || print_etcd_figures "$names" || code=1

@@ -91,6 +91,20 @@ run_jobs() {
     return $code
 }
 
+# run_tuned_jobs JOB...
+# .NET counts a method's calls before it optimizes it. That takes a quarter of the time of a precompiled silo under a light load.
+# Its variables are hexadecimal.
+run_tuned_jobs() {
+    case $1 in
+        # Their processes end before the optimized code has paid for that. So they never count.
+        EndToEnd.* | Upgrade.* | ConsulClients.* | Host.slow) export DOTNET_TC_CallCountingDelayMs=1000000 ;;
+        # By default .NET does not count while new methods keep appearing, and in tests they always do.
+        Server.slow) export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=800 ;;
+        *) export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=4000 ;;
+    esac
+    run_jobs "$@"
+}
+
 # run_when_idle JOB: with the least priority, so one test may take as long as all other jobs.
 # shellcheck disable=SC2016 # the inner shell expands it
 run_when_idle() { nice -n 19 bash -c 'source tests/scripts/steps.sh; run_job "$0" 60min' "$1"; }
