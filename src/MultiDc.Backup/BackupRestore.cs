@@ -18,7 +18,6 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
     private readonly IMultiDcClient client = work.Client;
     private readonly TimeSpan timeout = work.Timeout;
-    private readonly HeldLocks locks = new(work.Client, work.Timeout);
 
     /// <summary>Finds a keyspace that exists already. Null if there is none.</summary>
     /// <exception cref="BackupException">It has keys and may not, or does not answer.</exception>
@@ -137,7 +136,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
         await PassAsync(backup, into, onlyDeletes: false, counts, cancellationToken).ConfigureAwait(false);
 
-        // The client writes on in a new keyspace of the same name, which lacks the first keys.
+        // Only a write notices a drop, and the last parts may have needed none.
         return (await ListAsync(keyspace.Name, cancellationToken).ConfigureAwait(false))?.Group == keyspace.Group
             ? new(backup.Settings.Name, keyspace.Name, counts.Written, counts.Same, counts.Deleted, counts.Expired)
             : throw BackupProblem.Of(keyspace.Name, RejectionReason.UnknownKeyspace, "it was dropped meanwhile");
@@ -168,7 +167,9 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         KeyspaceBackup backup, ExistingKeyspace into, bool onlyDeletes, Counts counts, CancellationToken cancellationToken)
     {
         var (keyspace, hasKeys) = into;
-        await using var writes = new BulkWriter(client, keyspace.Name, keyspace, timeout, null, cancellationToken)
+        var bound = client.WritingOnlyTo(keyspace);
+        var locks = new HeldLocks(bound, timeout);
+        await using var writes = new BulkWriter(bound, keyspace.Name, keyspace, timeout, null, cancellationToken)
         {
             OnDelay = work.Progress.Notice,
         };

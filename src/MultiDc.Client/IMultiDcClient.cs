@@ -52,6 +52,13 @@ public interface IMultiDcClient
     /// </summary>
     IMultiDcClient WithPriority() => this;
 
+    /// <summary>
+    /// Returns a client that writes only to this keyspace, and never to a later one with the same name. Other writes are rejected with
+    /// <see cref="RejectionReason.UnknownKeyspace"/>. Reads still follow the name. A class that wraps a client must pass this call on.
+    /// </summary>
+    /// <param name="keyspace">A keyspace from <see cref="ListKeyspacesAsync"/>.</param>
+    IMultiDcClient WritingOnlyTo(KeyspaceDescriptor keyspace) => this;
+
     /// <summary>Sets a key.</summary>
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="key">The key.</param>

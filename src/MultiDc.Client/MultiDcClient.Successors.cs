@@ -9,7 +9,7 @@ internal sealed partial class MultiDcClient : IBindableClient
     // Null: writes go to the keyspace that has the name now.
     private StrongBox<KeyspaceDescriptor?>? bound;
 
-    /// <summary>The keyspace of the first write of a client from <see cref="BindToFirstKeyspace"/>. Otherwise null.</summary>
+    /// <summary>The only keyspace to which this client writes. Null if it is not bound, or not yet.</summary>
     public KeyspaceDescriptor? BoundKeyspace => bound?.Value;
 
     /// <summary>
@@ -22,10 +22,18 @@ internal sealed partial class MultiDcClient : IBindableClient
             session = session,
             detours = detours,
             hasPriority = hasPriority,
-            bound = new(),
+            bound = new(BoundKeyspace),
         };
 
     IMultiDcClient IBindableClient.BindToFirstKeyspace() => BindToFirstKeyspace();
+
+    public IMultiDcClient WritingOnlyTo(KeyspaceDescriptor keyspace)
+    {
+        ArgumentNullException.ThrowIfNull(keyspace);
+        var copy = (MultiDcClient)MemberwiseClone();
+        copy.bound = new(keyspace);
+        return copy;
+    }
 
     private bool MayWriteTo(KeyspaceDescriptor keyspace) => bound is null || (bound.Value ??= keyspace).Group == keyspace.Group;
 

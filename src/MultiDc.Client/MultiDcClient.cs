@@ -57,6 +57,7 @@ internal sealed partial class MultiDcClient(
             silent = silent,
             detours = detours,
             hasPriority = hasPriority,
+            bound = bound,
         };
 
     public IMultiDcClient WithPriority()
@@ -190,7 +191,10 @@ internal sealed partial class MultiDcClient(
         if (!MayWriteTo(descriptor))
         {
             return Task.FromResult<WriteResult>(new Rejected(
-                RejectionReason.UnknownKeyspace, $"keyspace '{descriptor.Name}' was dropped; the one of that name now is another"));
+                RejectionReason.UnknownKeyspace,
+                descriptor.Name == BoundKeyspace!.Name
+                    ? $"keyspace '{descriptor.Name}' was dropped; the one of that name now is another"
+                    : $"this client writes only to keyspace '{BoundKeyspace.Name}'"));
         }
 
         if (descriptor.DescribeProblem(operation) is { } overLimit)

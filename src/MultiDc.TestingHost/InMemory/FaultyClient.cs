@@ -35,6 +35,9 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcC
 
     public IMultiDcClient WithPriority() => new FaultyClient((MultiDcClient)real.WithPriority(), faults);
 
+    public IMultiDcClient WritingOnlyTo(KeyspaceDescriptor keyspace) =>
+        new FaultyClient((MultiDcClient)real.WritingOnlyTo(keyspace), faults);
+
     public Task<ReadResult> GetAsync(string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) =>
         faults.RejectRead(keyspace, key) is { } rejected
             ? Task.FromResult<ReadResult>(rejected)

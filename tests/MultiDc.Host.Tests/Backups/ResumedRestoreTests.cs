@@ -114,17 +114,21 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
         Assert.Contains("orders: going on after ", await run.DoAsync("restore"));
     }
 
-    [Fact]
-    public async Task A_keyspace_that_is_replaced_meanwhile_is_not_restored()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_keyspace_that_is_replaced_meanwhile_is_not_restored_and_the_new_one_gets_no_key(bool isAllWritten)
     {
         client.OnBatch = async (_, send) =>
         {
+            var written = isAllWritten ? await send() : null;
             await CreateAgainAsync();
-            return await send();
+            return written ?? await send();
         };
         var (exitCode, _, error) = await run.RunAsync("restore", "--keyspace", "carts", "--as", "orders");
         Assert.Equal(3, exitCode);
-        Assert.Contains("it was dropped meanwhile", error);
+        Assert.Contains("was dropped", error);
+        Assert.Empty(system.StateOf("orders"));
     }
 
     [Fact]

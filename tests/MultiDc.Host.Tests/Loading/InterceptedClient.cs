@@ -25,5 +25,17 @@ public class InterceptedClient : DispatchProxy
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => args is [string keyspace, BatchOperation batch, ..]
         ? OnBatch(batch, () => inner!.WriteAsync(keyspace, batch))
-        : OnCall(targetMethod!.Name) ?? targetMethod.Invoke(inner, args);
+        : OnCall(targetMethod!.Name) ?? InterceptIfClient(targetMethod.Invoke(inner, args));
+
+    private object? InterceptIfClient(object? result)
+    {
+        if (result is not IMultiDcClient derived)
+        {
+            return result;
+        }
+
+        var other = Around(derived);
+        (other.OnBatch, other.OnCall) = ((batch, send) => OnBatch(batch, send), name => OnCall(name));
+        return other;
+    }
 }
