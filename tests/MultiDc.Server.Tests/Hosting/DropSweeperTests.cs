@@ -18,6 +18,29 @@ public sealed class DropSweeperTests
     private static readonly DatacenterId Ber = new("ber");
     private static readonly RingSnapshot Full = RingSnapshot.Empty.WithKeyspace(new("a", 2, [Ber])).WithKeyspace(new("b", 1, [Ber])).WithKeyspace(new("c", 1, [Ber]));
 
+    [Fact]
+    public async Task A_keyspace_that_can_be_restored_keeps_its_log_but_no_backlog()
+    {
+        var store = new MemoryReplicaStore(new(new("test", Guid.NewGuid())));
+        var (records, replica) = (new ReplicaRecords(store), new ReplicaAddress(new("b", 0), Ber));
+        var members = new GroupMembers([Ber]).Configuration;
+        LogEntry[] log = [new(new(new(1), new(1)), EntryKind.NoOp, default), new(new(new(1), new(2)), EntryKind.NoOp, default)];
+        await using var running = (await store.OpenAsync(new(replica.ToString()), new(members)))!;
+        await running.WriteAsync(new() { Entries = log });
+        await running.State.ApplyAsync(new(), log[0].Index);
+        await running.State.FlushAsync();
+        await running.Backlog!.CompactToAsync(new(log[0].Id, members), keepAfter: default);
+        Assert.NotEqual(0, running.Backlog.SizeBytes);
+
+        var view = new RingView(Options.Create(new MultiDcOptions()));
+        view.Learn(Full.WithDropped("b", null, DateTimeOffset.UnixEpoch));
+        var drops = new DroppedReplicas(store, records, new(store, records), view, NullLogger<DroppedReplicas>.Instance);
+        Assert.True(await drops.EndAsync(replica));
+
+        await using var restored = (await store.OpenAsync(new(replica.ToString()), null))!;
+        Assert.Equal((0, log[1].Id), (restored.Backlog!.SizeBytes, Assert.Single(restored.Recovered.Entries).Id));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -65,6 +65,13 @@ internal sealed partial class DroppedReplicas(
     {
         await records.SetRestingAsync(replica, ring.Version);
         await using var fence = await store.OpenAsync(new(replica.ToString()), null);
+
+        // No budget counts the backlog of a replica that does not run, and nothing would free it when the disk fills.
+        if (fence is { Backlog: { SizeBytes: > 0 } backlog, Recovered.Snapshot: var start })
+        {
+            await backlog.CompactToAsync(start, keepAfter: start.LastIncluded.Index);
+        }
+
         return true;
     }
 
