@@ -13,13 +13,15 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
     /// <summary>Many writes count for up to this long, because they leave work for the disk. So does a delay.</summary>
     public static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
 
+    /// <summary>Priority does not count for a larger write while writers are slowed.</summary>
+    public const int VitalWriteBytes = 64 * 1024;
+
     private const int BusyBytesPerSecond = 1024 * 1024;
     private const int BusyBurstBytes = 2 * BusyBytesPerSecond;
     private const int BulkEntryBytes = 16 * 1024;
     private const int BulkWeight = 8;
     private const double BusySecondsPerByte = 4.0 / BusyBytesPerSecond;
     private const int SmallWriteBytes = 1024;
-    private const int VitalWriteBytes = 64 * 1024;
     private const double MostBytesPerSecond = 64 * 1024 * 1024;
     private const double LeastBytesPerSecond = 256 * 1024;
 

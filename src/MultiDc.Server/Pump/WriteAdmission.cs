@@ -34,7 +34,7 @@ internal sealed class WriteAdmission(ReplicaPumpSetup setup, PublishedStatus sta
         }
 
         var bytes = KeyValueCommandCodec.LengthOf(new WriteCommand(request.Session, request.Sequence, request.Operation));
-        var isUrgent = hasPriority || request.Operation is FinishOperation or AskOperation;
+        var isUrgent = (hasPriority && bytes <= SiloLoad.VitalWriteBytes) || request.Operation is FinishOperation or AskOperation;
         if (catchUp.IsOn && catchUp.Admit(request.Session, request.Sequence, EntryHeaderBytes + bytes, isUrgent) is { } early)
         {
             return early;

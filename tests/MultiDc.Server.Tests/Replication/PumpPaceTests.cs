@@ -116,6 +116,21 @@ public sealed class PumpPaceTests
     }
 
     [Fact]
+    public void Priority_lets_only_small_writes_pass_the_limit()
+    {
+        DrivenTime.Begin();
+        using var group = new PumpGroup(options: SmallLog, maxRefillLogBytes: 100_000, refillBytesPerSecond: 1_500);
+        var (leader, _, session) = LetOneLagBehind(group);
+        Pass(group, leader, seconds: 5);
+
+        var (sequence, large) = (181UL, new PutOperation(Put.Key, new byte[100_000]));
+        Assert.Contains(Enumerable.Range(0, 100).Select(_ => Admit(large)), static refusal => refusal is { MustWait: true });
+        Assert.Null(Admit(Put));
+
+        Rejected? Admit(PutOperation put) => leader.Pump!.Admission.Admit(new(session, new(sequence++), put, Limit), hasPriority: true);
+    }
+
+    [Fact]
     public void A_status_is_written_as_ever_and_read()
     {
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
