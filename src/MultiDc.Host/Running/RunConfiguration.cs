@@ -25,6 +25,7 @@ internal sealed record RunConfiguration(IConfiguration Values, IReadOnlyList<str
         new("Logging:LogLevel:MultiDc.Routing.Certificates", "Information"),
         new("Logging:LogLevel:MultiDc.Routing.Tls", "Information"),
         new("Logging:LogLevel:MultiDc.Server.Replicas.Founding.FirstStartNotice", "Information"),
+        new("Logging:LogLevel:MultiDc.Server.Replicas.Replacements.GroupJoiner", "Information"),
         new("Logging:LogLevel:Orleans.Runtime.Messaging.Connection", "Error"),
         new("Logging:LogLevel:Orleans.Runtime.Messaging.ConnectionManager", "Warning"),
         new("Logging:LogLevel:Orleans.Runtime.Silo", "Error"),

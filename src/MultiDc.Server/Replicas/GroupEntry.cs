@@ -11,7 +11,7 @@ namespace MultiDc.Server.Replicas;
 /// </summary>
 internal sealed class GroupEntry(
     ReplicaActivation activation, PeerRecords memory, GroupAdmission admission, GroupContacts contacts, HomeClaims claims,
-    ReplicaRecords records, ILogger<GroupEntry> logger) : IAsyncDisposable
+    ReplicaRecords records, ILogger<GroupEntry> logger, ILogger<GroupJoiner> joinerLogger) : IAsyncDisposable
 {
     private static readonly TimeSpan PlacementCheck = TimeSpan.FromSeconds(1);
 
@@ -38,7 +38,7 @@ internal sealed class GroupEntry(
         places = contacts.FindPlaces(address, opened, () => memory.Known);
         joiner = contacts.NewJoiner(
             address, opened, places, isWitness => admission.AdmitAsync(activation.Running?.Pump, address.Place, records.StoreId, isWitness),
-            TakeSeat, logger);
+            TakeSeat, joinerLogger);
         joiner.Start();
         var joined = await WaitAsync(opened, ReplicaPhase.Joining, joiner.Member, joiner.Refused, () => joiner.Detail);
         if (joined is not Opened)

@@ -15,11 +15,15 @@ public sealed partial class GrowTests(ITestOutputHelper output)
         Directory.CreateDirectory(newcomer.PathOf("grow"));
         var text = await File.ReadAllTextAsync(page);
         await File.WriteAllTextAsync(newcomer.PathOf("grow/grow.json"), Markdown.Blocks(text, "json")[0]);
+        string[] logs = [];
         foreach (Match heading in Heading().Matches(text))
         {
+            logs = [.. Directory.GetFiles(newcomer.PathOf("grow"), "*.log").Select(File.ReadAllText)];
             await newcomer.FollowAsync(PageWalk.StepsOf(page, heading.Value));
         }
 
+        // With the default levels, or the last word on a refilled replica would be the warning that it may not take part.
+        Assert.Contains(logs, static log => log.Contains(" votes again", StringComparison.Ordinal));
         Assert.False(Directory.Exists(newcomer.PathOf("grow")));
     }
 
