@@ -36,6 +36,7 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     private readonly List<MadeFault> faults = [];
     private readonly List<string> restarted = [];
     private readonly List<Refill> refills = [];
+    private string? openFault;
 
     /// <summary>The timestamp of the drill's start. All processes of a machine share this clock.</summary>
     public long StartedAt { get; } = time.GetTimestamp();
@@ -109,6 +110,11 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
 
     public void Dispose()
     {
+        if (openFault is not null)
+        {
+            Tell($"this fault stays: {openFault}. 'local.sh status' shows it, and 'local.sh heal', 'resume' or 'start-dc' ends it");
+        }
+
         processes.ForEach(static process => process.Dispose());
         Directory.Delete(folder, recursive: true);
     }
@@ -261,12 +267,14 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     public async Task FaultAsync(
         string what, string datacenter, IReadOnlyList<int> shards, Func<Task> make, TimeSpan length, Func<Task> undo)
     {
-        Tell(AcceptorGeneration is null ? $"{what}; watching shards {string.Join(' ', shards)}" : what);
+        Tell(AcceptorGeneration is null && shards.Count > 0 ? $"{what}; watching shards {string.Join(' ', shards)}" : what);
         var beganAt = Now;
+        openFault = what;
         await make();
         await WaitAsync(length);
         var healingFrom = Now;
         await undo();
+        openFault = null;
 
         // All registers count as one shard.
         faults.Add(new(what, datacenter, AcceptorGeneration is null ? shards : [0], beganAt, Now) { HealingFrom = healingFrom });

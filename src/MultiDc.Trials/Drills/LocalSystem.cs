@@ -142,7 +142,9 @@ internal sealed class LocalSystem(string script)
         }
         catch (System.ComponentModel.Win32Exception exception)
         {
-            throw new DrillFailedException($"{script} cannot be run: {exception.Message}");
+            throw new DrillFailedException(File.Exists(script)
+                ? $"{script} cannot be run: {exception.Message}"
+                : $"there is no {script}. Run the drill in the folder of the clone, or name local.sh with --script");
         }
     }
 
