@@ -2,7 +2,7 @@
 // is checked where there is one: in pause.mjs.
 import assert from 'node:assert/strict';
 import { button, checkAccess, withPage } from './browser.mjs';
-import { ask, eventually, reset } from './playground.mjs';
+import { ask, eventually, readOverview, reset } from './playground.mjs';
 
 const markup = what => `<img src=x onerror="document.body.dataset.ran=1" class=planted><b class=planted>${what}`;
 const [key, value, service] = [markup('key'), markup('value'), markup('service')];
@@ -69,4 +69,13 @@ await withPage('screens', '#/', async page => {
   await open('Silos');
   await shows(table('Silos'), 'dc3');
   await check('silos');
+
+  // No replica of the playground stays behind for long enough, so the page gets a recorded report with one that does.
+  const recorded = await readOverview();
+  const catchUps = [{ replica: 'orders/0@west', needsSnapshot: true, bytesLeft: 250 << 20, secondsLeft: 40, writeBytesPerSecond: 2 << 20 }];
+  await page.route('**/events', route => route.fulfill({ body: `data: ${JSON.stringify({ ...recorded, catchUps })}\n\n` }));
+  await open('Overview');
+  await page.reload();
+  await shows(page, '250 MiB left, about 40 s');
+  await shows(page, 'From a snapshot. Writes to its shard are slowed to 2 MiB/s.');
 });

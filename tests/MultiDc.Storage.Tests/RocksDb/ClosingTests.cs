@@ -18,6 +18,7 @@ public sealed class ClosingTests
             await using (var storage = await store.OpenReplicaAsync())
             {
                 await storage.WriteAsync(new() { Entries = log });
+                await storage.State.ApplyAsync(RocksDbTestStore.Put("k", "v"), log[^1].Index);
             }
 
             freeBytes = isFull ? 0 : freeBytes;
