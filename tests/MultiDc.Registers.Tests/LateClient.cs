@@ -21,7 +21,13 @@ public class LateClient : DispatchProxy
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
-        var isWrite = targetMethod!.Name == nameof(IMultiDcClient.WriteAsync);
+        if (targetMethod!.Name == nameof(IMultiDcClient.WritingOnlyTo))
+        {
+            inner = (IMultiDcClient)Send()!;
+            return this;
+        }
+
+        var isWrite = targetMethod.Name == nameof(IMultiDcClient.WriteAsync);
         if (isWrite && held is null)
         {
             held = Send;
