@@ -156,7 +156,9 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
                 r.Term.ToString(), r.LeaderPlace?.ToString() ?? "", r.CommitIndex.ToString(), r.AppliedIndex.ToString(),
                 r.LastIndex.ToString(), r.Silo, r.Detail,
             })]);
-        foreach (var line in CatchUpText.Lines(replicas))
+
+        // A leader's report is a moment older than the indexes that give the verdict.
+        foreach (var line in CatchUpText.Lines(verdict is { IsSafe: true } ? [] : replicas))
         {
             output.WriteLine(line);
         }

@@ -124,6 +124,15 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
+    public async Task A_safe_system_shows_no_catch_up_that_its_leader_still_reports()
+    {
+        Answer(With("orders/0@east", static one => one with { CatchUps = [new("orders/0@west", false, 3_200_000, 1, null)] }));
+        var (_, output, _) = await command.RunAsync("status", "--wait", "safe");
+        Assert.Contains("verdict: safe", output);
+        Assert.DoesNotContain("catches up", output);
+    }
+
+    [Fact]
     public void A_keyspace_that_cannot_survive_a_datacenter_is_named_but_does_not_close_the_gate()
     {
         var facts = SampleFacts.Of(new("local", 1, [SampleFacts.East]) { Replicas = [3] });
