@@ -70,6 +70,9 @@ public sealed class StandbyTests(ServerWithStandby pair) : IClassFixture<ServerW
         var other = store.OpenReplicaAsync(new ReplicaName("other"));
         await CancelWaitAsync(other);
         await Assert.ThrowsAsync<StoreUnavailableException>(() => other);
+
+        // Without it, the store's last flush waits for the statement's time limit.
+        await server.RestartStandbyAsync();
     }
 
     [Fact]
