@@ -62,8 +62,6 @@ without() { grep -vE "^($1)\." <<<"$jobs" || true; }
 
 # These take all processors, so tests that wait for elections must not run beside them.
 computing='KnownBugs|Linearizability'
-# These compute too, but have no time limits. They get the processor time that the others leave.
-patient='Simulation|Raft'
 # These start many processes. Side by side on two processors, their clients do not even connect in time. So they share a lane.
 crowded='EndToEnd|Upgrade'
 code=0

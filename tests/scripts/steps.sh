@@ -10,6 +10,9 @@ all_projects() {
         tests/MultiDc.*.Tests/*.csproj | sed 's|^tests/MultiDc\.||; s|\.Tests/.*||' | awk '!seen[$0]++'
 }
 
+# These only compute, and have no time limits. They get the processor time that the others leave.
+patient='Simulation|Raft'
+
 is_ci() { [ "${CI:-}" = true ]; }
 
 is_all_slow() { grep -qsE 'AssemblyTrait\("Tier", "(cluster|system)"\)' "tests/MultiDc.$1.Tests/TestAssembly.cs"; }
@@ -17,7 +20,8 @@ is_all_slow() { grep -qsE 'AssemblyTrait\("Tier", "(cluster|system)"\)' "tests/M
 # names_tier NAME TIERS
 names_tier() { grep -rqE --include='*.cs' --exclude-dir={bin,obj,node_modules} "Trait\(\"Tier\", \"($2)\"\)" "tests/MultiDc.$1.Tests"; }
 
-# jobs_of MODE NAMES. A job, such as Server.slow, is one process of tests. Quick tests compute, so they get no process with slow ones.
+# jobs_of MODE NAMES. A job, such as Server.slow, is one process of tests.
+# Quick tests compute, so they get no process with tests that wait.
 jobs_of() {
     local name
     for name in $2; do
@@ -25,7 +29,7 @@ jobs_of() {
             quick) is_all_slow "$name" || echo "$name.quick" ;;
             long) ! names_tier "$name" long || echo "$name.long" ;;
             *)
-                if is_all_slow "$name" || ! names_tier "$name" 'cluster|system'; then echo "$name.all"
+                if [[ $name =~ ^($patient)$ ]] || is_all_slow "$name" || ! names_tier "$name" 'cluster|system'; then echo "$name.all"
                 else printf '%s\n' "$name.slow" "$name.quick"; fi
                 ;;
         esac
@@ -106,8 +110,12 @@ run_tuned_jobs() {
 }
 
 # run_when_idle JOB: with the least priority, so one test may take as long as all other jobs.
-# shellcheck disable=SC2016 # the inner shell expands it
-run_when_idle() { nice -n 19 bash -c 'source tests/scripts/steps.sh; run_job "$0" 60min' "$1"; }
+run_when_idle() {
+    # All tiers together run the same code for so long that profiling it pays.
+    [[ $1 != *.all ]] || export DOTNET_TieredPGO=1 DOTNET_TC_CallCountingDelayMs=0
+    # shellcheck disable=SC2016 # the inner shell expands it
+    nice -n 19 bash -c 'source tests/scripts/steps.sh; run_job "$0" 60min' "$1"
+}
 
 # run_job JOB [HANG]
 # A test that hangs is named and fails. The processor time lacks processes that leave their parent, such as those of local.sh.
