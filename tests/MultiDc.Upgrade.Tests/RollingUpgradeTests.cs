@@ -109,6 +109,29 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     public Task Silos_of_0_1_0_are_replaced_one_by_one_under_load_and_one_goes_back() => RetriedAsync(() => ReplaceAllAsync("0.1.0"));
 
     [EarlierReleaseFact]
+    [Trait("Tier", "long")]
+    public async Task A_killed_silo_that_goes_back_to_0_1_0_closes_the_release_gates_again()
+    {
+        var earlier = await Release.EarlierAsync("0.1.0");
+        await using var system = new ThreeDatacenters();
+        await system.FoundAsync(earlier);
+        (await system.RunAsync(Today, "dc2", "status", "--wait", "safe")).EnsureSuccess();
+        await system.RestartAllAsync(Today);
+        var client = await system.ClientAsync("dc2");
+        await UntilUpgradedAsync(3);
+        await system.KillAsync("dc1");
+        await system.StartAsync("dc1", earlier);
+        await UntilUpgradedAsync(2);
+        await TransactionSteps.RequireRefusalAsync(system);
+        await system.ReplaceAsync("dc1", Today);
+        await UntilUpgradedAsync(3);
+        await system.DeleteAsync();
+
+        Task UntilUpgradedAsync(int silos) =>
+            Until.SeenAsync(() => client.GetRingAsync(), ring => ring?.Members.Count(static silo => silo.Protocol > 0) == silos);
+    }
+
+    [EarlierReleaseFact]
     public Task Stores_of_0_1_0_open_and_earlier_clients_go_on_in_a_system_that_is_founded_anew() => RetriedAsync(async () =>
     {
         Release[] releases = [await Release.EarlierAsync("0.1.0"), await Release.EarlierAsync("0.2.0")];

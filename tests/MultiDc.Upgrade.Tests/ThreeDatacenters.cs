@@ -60,6 +60,8 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
         Assert.True(await silo.WaitForExitAsync() == 0, $"{silo.DescribeExit()}:\n{silo.ReadLog()}");
     }
 
+    public Task KillAsync(string datacenter) => silos[datacenter].KillAsync();
+
     public Task StartAsync(string datacenter, Release release) => StartAsync(silos[datacenter], release);
 
     /// <summary>What the datacenter's present silo has said.</summary>

@@ -316,6 +316,10 @@ internal sealed class ReplicaGrain(
         if (reply.Verdict == PresentationVerdict.Accepted)
         {
             systemGate?.Hear(other.Replica.Place.Seat(), presentation.Protocol);
+            if (address.Shard == ShardId.Ring && presentation.Protocol == 0)
+            {
+                ActivatorUtilities.CreateInstance<DowngradeNotice>(ServiceProvider).WriteAsync(from).Ignore();
+            }
         }
 
         return reply;
