@@ -147,7 +147,7 @@ run_multidc() {
                 *) arguments+=("${configuration[@]}") ;;
             esac
             ;;
-        keyspace | silo | replica | datacenter | access | backup)
+        grains | keyspace | silo | replica | datacenter | access | backup)
             # The option belongs to what comes behind it: create, list, forget, ...
             case $command-${1:-} in
                 backup-list | backup-verify) ;; # they only read a folder

@@ -45,7 +45,7 @@ write_shop_configuration() {
 $(gateways_of_all)
     ]
   },
-  "Shop": { "Keyspace": "default" },
+  "Shop": { "Keyspace": "default", "Relay": "$(address_of "$dc")" },
   "Logging": { "LogLevel": { "Default": "Warning", "Microsoft.Hosting.Lifetime": "Information", "MultiDc": "Information", "Orleans": "Error" } }
 }
 EOT

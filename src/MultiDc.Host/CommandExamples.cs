@@ -17,6 +17,7 @@ internal static class CommandExamples
         multidc drill stuck-watcher --seconds 20s
         multidc drill retry-storm --increments 10000
         multidc drill bank --rounds 3
+        multidc drill grains --rounds 3
         multidc drill soak --minutes 2h --output soak
         multidc drill journey
         multidc run --web
@@ -45,6 +46,12 @@ internal static class CommandExamples
         multidc status
         multidc status --wait safe --timeout 10m
         multidc services orders
+        multidc grains list shop
+        multidc grains locate shop cart/ann
+        multidc grains drain shop shop-eu
+        multidc grains open shop shop-eu
+        multidc grains off shop
+        multidc grains on shop shop-eu shop-us
         multidc doctor --config silo.json --backups /backup/shop --backup-age 2d
         multidc keyspace create orders --shards 16 --leaders east,west
         multidc keyspace list

@@ -9,6 +9,7 @@ using MultiDc.CommandLine.Loading;
 using MultiDc.Host.Backups;
 using MultiDc.Host.Consul;
 using MultiDc.Host.Doctor;
+using MultiDc.Host.GlobalGrains;
 using MultiDc.Host.Locking;
 using MultiDc.Host.Playground;
 using MultiDc.Host.Running;
@@ -41,8 +42,8 @@ internal static class MultiDcCommand
 
         Exit codes:
           0    success
-          1    get: the key does not exist; keyspace show, services, access token revoke: what you have
-               named does not exist
+          1    get: the key does not exist; keyspace show, services, grains, access token revoke: what
+               you have named does not exist
           2    the command line is wrong
           3    rejected: it did not happen and never will. For example, cas found another value, a
                condition of batch does not hold, the keyspace does not exist, or watch asks for
@@ -115,6 +116,7 @@ internal static class MultiDcCommand
         BenchCommand.Create(surroundings),
         StatusCommand.Create(surroundings),
         ServicesCommand.Create(surroundings),
+        new GrainsCommand(surroundings).Create(),
         DoctorCommand.Create(surroundings),
         KeyspaceCommand.Create(surroundings),
         AssembleCommand.AddTo(BackupCommand.Create(surroundings), surroundings),

@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Access;
 using MultiDc.Grains;
 using MultiDc.Server.Access;
+using MultiDc.TestingHost.Cluster;
 
 namespace MultiDc.TestingHost;
 
@@ -15,6 +17,21 @@ public sealed record TestUser(string Name, string CertificateFile, string CaFile
 /// <summary>Lets an application's own host connect.</summary>
 public sealed partial class MultiDcTestCluster
 {
+    private readonly ConcurrentQueue<ApplicationSilo> applicationSilos = new();
+
+    /// <summary>Starts an Orleans cluster with global grains in each datacenter, and waits until they know each other.</summary>
+    /// <param name="name">The setting <c>MultiDc:Application</c>.</param>
+    /// <param name="configureSilo">Called at each start of a silo, which has global grains and MultiDc's default storage already.</param>
+    public async Task<TestApplication> StartApplicationAsync(string name, Action<ISiloBuilder>? configureSilo = null)
+    {
+        var application = new TestApplication(this, name, configureSilo, () => Observer);
+        application.Silos.ToList().ForEach(applicationSilos.Enqueue);
+        await Task.WhenAll(application.Silos.Select(static silo => silo.StartAsync()));
+        await Task.WhenAll(application.Silos.Select(static silo => silo.WaitForLeaseAsync()));
+        await Task.WhenAll(application.Silos.Select(static silo => silo.RefreshAsync()));
+        return application;
+    }
+
     /// <summary>
     /// The configuration section <c>MultiDc</c> for a host of your own, such as a web app. Its client has its own connections to the
     /// gateways of all datacenters. It notices kills and lost majorities, but is never cut off itself.
@@ -77,4 +94,6 @@ public sealed partial class MultiDcTestCluster
             static unaware => $"not {string.Join<TestSilo>(", ", unaware)}");
         return certificates.Issue(name);
     }
+
+    private IEnumerable<ApplicationSilo> ApplicationSilosOf(string name) => applicationSilos.Where(silo => silo.Datacenter == name);
 }

@@ -11,7 +11,7 @@ public sealed partial class MultiDcTestCluster
     /// </summary>
     public async Task KillAsync(string datacenter)
     {
-        await KillAsync(SilosOf(datacenter));
+        await Task.WhenAll([.. ApplicationSilosOf(datacenter).Select(static silo => silo.KillAsync()), KillAsync(SilosOf(datacenter))]);
         await WaitAsync(
             $"the silos of {datacenter} are declared dead",
             () => Task.FromResult(Silos.Where(silo => silo.IsUp && BelievesIn(silo)).ToArray()),
@@ -27,12 +27,14 @@ public sealed partial class MultiDcTestCluster
     /// Starts the silos of a datacenter that are down, with their disks. Their replicas catch up afterwards. Call
     /// <see cref="WaitUntilAllRunAsync"/> before you kill another datacenter.
     /// </summary>
-    public Task RestartAsync(string datacenter) =>
-        Task.WhenAll(SilosOf(datacenter).Where(static silo => !silo.IsUp).Select(static silo => silo.StartAsync()));
+    public Task RestartAsync(string datacenter) => Task.WhenAll(
+        SilosOf(datacenter).Where(static silo => !silo.IsUp).Select(static silo => silo.StartAsync())
+            .Concat(ApplicationSilosOf(datacenter).Select(static silo => silo.StartAsync())));
 
     /// <summary>
     /// Loses all of MultiDc's messages between two datacenters, until <see cref="Heal"/>. That includes the calls of
-    /// <see cref="ClientIn"/> and of the silos' own clients. Orleans' membership and the calls to your grains still get through.
+    /// <see cref="ClientIn"/> and of the silos' own clients. Orleans' membership and the calls to your grains still get through, except
+    /// those between the clusters of a <see cref="TestApplication"/>.
     /// </summary>
     public void Cut(string one, string other) => Network.Cut(IdOf(one), IdOf(other));
 

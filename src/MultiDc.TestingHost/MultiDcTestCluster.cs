@@ -128,6 +128,7 @@ public sealed partial class MultiDcTestCluster : IAsyncDisposable
 
         try
         {
+            await Task.WhenAll(applicationSilos.Select(static silo => silo.KillAsync()));
             await clients.DisposeAsync();
             await Task.WhenAll(Silos.Select(static silo => silo.CancelStartAsync()));
 
@@ -236,7 +237,7 @@ public sealed partial class MultiDcTestCluster : IAsyncDisposable
     }
 
     // Systems that run on the same machine, such as the demo, have fixed ports like 12001 and 13080. Their silos are not always up.
-    private (int Silo, int Gateway) AllocatePorts(int silos)
+    internal (int Silo, int Gateway) AllocatePorts(int silos)
     {
         while (true)
         {

@@ -72,7 +72,11 @@ internal sealed class RunningShop : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Configuration["Shop:Patience"] = $"{Patience}";
-        builder.UseOrleans(static silo => silo.UseLocalhostClustering(TestPorts.Next(), gatewayPort: 0));
+        builder.UseOrleans(static silo => silo.UseLocalhostClustering(TestPorts.Next(), gatewayPort: 0)
+            .UseMultiDcGlobalGrains(static options => (options.ServiceKey, options.LeaseTime) = ("claims", Patience)));
+
+        // Leases and claims must not take the faults that a test has meant for carts.
+        builder.Services.AddKeyedSingleton("claims", data.CreateClient());
         data.AddTo(builder.Services).AddSingleton<IDatacenterLinks>(links).AddShop();
 
         // The silo keeps the real clock.

@@ -70,6 +70,11 @@ public sealed partial class DistributedLock : IHeldLock
     /// </summary>
     public CancellationToken Lost { get; }
 
+    /// <summary>
+    /// False when <see cref="Lost"/> is due. It reads the clock, so after a pause of this process it is right before any timer runs.
+    /// </summary>
+    public bool IsHeld => !Volatile.Read(ref hasEnded) && SafeTimeOf(Lease.ValidUntil, Lease.Ttl, time) > TimeSpan.Zero;
+
     internal KeptLease Lease { get; }
 
     /// <summary>

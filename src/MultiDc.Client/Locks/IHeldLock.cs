@@ -19,6 +19,9 @@ public interface IHeldLock : IAsyncDisposable
     /// <inheritdoc cref="DistributedLock.Lost"/>
     CancellationToken Lost { get; }
 
+    /// <inheritdoc cref="DistributedLock.IsHeld"/>
+    bool IsHeld => !Lost.IsCancellationRequested;
+
     /// <inheritdoc cref="DistributedLock.PutAsync"/>
     Task<WriteResult> PutAsync(string key, string value, TimeSpan? timeout = null, CancellationToken cancellationToken = default);
 

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.CommandLine;
 using MultiDc.Host.Consul;
+using MultiDc.Host.GlobalGrains;
 using MultiDc.Routing.Settings;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Hosting;
@@ -74,6 +75,7 @@ internal sealed partial class WebFace : IAsyncDisposable
         builder.Services.AddSingleton(silo.GetRequiredService<ILoggerFactory>());
         builder.Services.AddSingleton<IServiceCatalog>(new ConsoleServices(
             silo.GetRequiredService<IConfiguration>()[$"{ConsulApiOptions.Section}:Keyspace"] ?? ConsulApiOptions.DefaultKeyspace));
+        builder.Services.AddSingleton<IApplicationCatalog, ConsoleApplications>();
         builder.Services.AddSingleton<IDoctor>(new ConsoleDoctor(multiDc, silo));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {

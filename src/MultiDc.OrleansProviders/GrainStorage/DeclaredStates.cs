@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Providers;
 using Orleans.Storage;
@@ -26,9 +28,21 @@ internal sealed class DeclaredStates(IServiceProvider services)
 
     /// <summary>Null if this silo has no class for the grain.</summary>
     public DeclaredState[]? Of(GrainId grain) =>
-        !classes.TryGetGrainClass(grain.Type, out var type) ? null
-        : type.FullName == "Orleans.Streams.PubSubRendezvousGrain" ? [OfStream(type, grain)]
-        : known.GetOrAdd(type, key => [.. OfConstructors(key).Concat(OfBaseClasses(key)).Distinct()]);
+        classes.TryGetGrainClass(grain.Type, out var type) ? Of(type, grain) : null;
+
+    public DeclaredState[] Of(Type type, GrainId grain) =>
+        type.FullName == "Orleans.Streams.PubSubRendezvousGrain" ? [OfStream(type, grain)] : Of(type);
+
+    /// <summary>All classes of this silo. Orleans' own map throws for a generic type without its arguments.</summary>
+    public IReadOnlyDictionary<GrainType, Type> AllClasses => field ??= services.GetRequiredService<IOptions<GrainTypeOptions>>()
+        .Value.Classes.ToDictionary(services.GetRequiredService<GrainTypeResolver>().GetGrainType);
+
+    public DeclaredState[] Of(Type grain) => known.GetOrAdd(grain, key => [.. OfConstructors(key).Concat(OfBaseClasses(key)).Distinct()]);
+
+    /// <summary>True if the class has a journal that no grain storage gets.</summary>
+    public bool HasOwnStorage(Type grain) => (OrleansTypes.IsJournaled(grain) && !Of(grain).Any(static state => state.IsJournal))
+        || grain.GetConstructors().SelectMany(static one => one.GetParameters()).Select(static parameter => parameter.ParameterType)
+            .Append(grain.BaseType).Any(static type => type?.Namespace == "Orleans.Journaling");
 
     // A storage with the name of the stream provider comes first.
     private DeclaredState OfStream(Type type, GrainId grain)

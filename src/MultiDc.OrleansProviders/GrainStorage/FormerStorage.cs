@@ -34,6 +34,11 @@ internal sealed class FormerStorage(IServiceProvider services, IGrainStorage sou
         return content;
     }
 
+    /// <summary>The same for a state whose type is known only at run time.</summary>
+    public Task<BinaryData?> ReadAsync(DeclaredState state, GrainId grainId, CancellationToken cancellationToken) =>
+        (Task<BinaryData?>)typeof(FormerStorage).GetMethod(nameof(ReadAsync), [typeof(string), typeof(GrainId), typeof(CancellationToken)])!
+            .MakeGenericMethod(state.Stored).Invoke(this, [state.Name, grainId, cancellationToken])!;
+
     // Some providers never set RecordExists. An ETag alone proves nothing, because Orleans' own providers keep one for a cleared state.
     private async Task<bool> IsStoredAsync<T>(string stateName, GrainId grainId, GrainState<T> first, CancellationToken cancellationToken)
     {

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using MultiDc.Client;
 using MultiDc.Grains;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
@@ -21,6 +22,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     private readonly ProviderMetrics metrics;
     private readonly StateStore store;
     private readonly StateHolds holds;
+    private readonly StateFence fence;
     private readonly UploadSweeper sweeper;
 
     public MultiDcGrainStorage(IServiceProvider services, MultiDcStorageOptions options)
@@ -33,6 +35,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         var uploads = new StateUploads(connection, logger);
         store = new(connection, uploads);
         holds = new(services, connection, store, options.Time, logger);
+        fence = new(services, options, connection);
         sweeper = new(uploads, new(connection, logger), options.Time, logger);
     }
 
@@ -84,7 +87,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         var journal = JournalOf<T>(grainId);
         try
         {
-            var change = new StateChange(key, etag, Serialize(stateName, grainId, grainState.State));
+            var change = new StateChange(key, etag, Serialize(stateName, grainId, grainState.State)) { If = FenceOf(grainId) };
             var written = journal is not null ? await SettleAsync(change, journal, cancellationToken)
                 : load is null ? await ChangeAsync(change, grainState.ETag, cancellationToken)
                 : await load.WriteAsync(() => ChangeAsync(change with { Then = [holds.Renew(key)] }, grainState.ETag, cancellationToken));
@@ -118,6 +121,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         var change = new StateChange(connection.Keys.State(grainId, stateName), StateETag.Parse(grainState.ETag), default)
         {
             Clears = true,
+            If = FenceOf(grainId),
             Then = IsCopying ? [Mark(connection.Keys.CopyMark(grainId, stateName))] : [],
         };
         Fill(grainState, await ChangeAsync(change, grainState.ETag, cancellationToken), default);
@@ -159,7 +163,9 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         var read = await ReadOrCopyAsync<T>(key, stateName, grain.GrainId, cancellationToken);
         try
         {
-            var (etag, content) = await holds.TakeAsync(key, read, () => Serialize(stateName, grain.GrainId, New<T>()), cancellationToken);
+            var (etag, content) = await holds.TakeAsync(
+                key, read, () => Serialize(stateName, grain.GrainId, New<T>()), fence.Of(grain.GrainId, grain),
+                grain.GetComponent<Ownership>()?.Claim is not null, cancellationToken);
             Fill(grainState, etag, content);
             return etag;
         }
@@ -207,6 +213,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             unknown = exception;
         }
 
+        var wasRefused = false;
         while (!journal.HasEnded)
         {
             try
@@ -217,10 +224,18 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
                     return stored is not null && stored.Content.Span.SequenceEqual(change.Content.Span) ? stored.ETag : throw unknown;
                 }
 
+                // The state is unchanged, so the fence of a global grain has refused it.
+                if (wasRefused)
+                {
+                    break;
+                }
+
                 if (await store.ChangeAsync(change, cancellationToken) is { } written)
                 {
                     return written;
                 }
+
+                wasRefused = true;
             }
             catch (MultiDcRejectedException refusal) when (!refusal.IsTransient)
             {
@@ -262,6 +277,8 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         grainState.ETag = etag.Text;
         grainState.RecordExists = exists;
     }
+
+    private Compare[] FenceOf(GrainId grainId) => fence.Of(grainId, ActivationOf(grainId));
 
     private JournalFailure? JournalOf<T>(GrainId grainId) =>
         OrleansTypes.IsJournal(typeof(T)) ? ActivationOf(grainId)?.GetComponent<JournalFailure>() : null;

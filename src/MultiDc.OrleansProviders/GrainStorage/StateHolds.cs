@@ -27,24 +27,27 @@ internal sealed partial class StateHolds(
     /// <param name="key">The state's key.</param>
     /// <param name="read">The state as it was just read.</param>
     /// <param name="empty">Makes the content for an absent state. Its first commit may be on the way, too.</param>
+    /// <param name="fence">Further conditions of the write.</param>
+    /// <param name="isOwner">True for the owner of a global grain. It need not wait for the hold of a former one.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task<(StateETag ETag, ReadOnlyMemory<byte> Content)> TakeAsync(
-        string key, StoredState? read, Func<ReadOnlyMemory<byte>> empty, CancellationToken cancellationToken)
+        string key, StoredState? read, Func<ReadOnlyMemory<byte>> empty, Compare[] fence, bool isOwner, CancellationToken cancellationToken)
     {
         for (var attempt = 0; attempt < StateStore.MaxReadAttempts; attempt++)
         {
             // A new holder also changes the state's key, so the condition on that key covers this read.
-            await RefuseIfHeldAsync(key, cancellationToken);
+            await (isOwner ? Task.CompletedTask : RefuseIfHeldAsync(key, cancellationToken));
             if (read is null)
             {
                 var content = empty();
-                if (await store.ChangeAsync(new(key, default, content) { Then = [Renew(key)] }, cancellationToken) is { } etag)
+                if (await store.ChangeAsync(new(key, default, content) { If = fence, Then = [Renew(key)] }, cancellationToken) is { } etag)
                 {
                     return (etag, content);
                 }
             }
             else if (await connection.Keyspace.BatchAsync(
-                [read.ETag.IsOf(key)], [Do.PutBytes(key, read.Value), Renew(key)], cancellationToken) is { Succeeded: true } result)
+                [read.ETag.IsOf(key), .. fence], [Do.PutBytes(key, read.Value), Renew(key)], cancellationToken)
+                is { Succeeded: true } result)
             {
                 return (read.ETag with { Revision = result.Revision.Value }, read.Content);
             }

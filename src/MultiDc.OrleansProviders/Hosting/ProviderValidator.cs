@@ -50,7 +50,7 @@ internal sealed class ProviderValidator(IServiceProvider services, MultiDcProvid
         null when connection.IsConfigured || !IsOnLoopback() =>
             "Application is not set. All keys begin with this name, and clusters with the same name share their data. "
             + "Set the option Application or the setting MultiDc:Application, to the same name in all datacenters.",
-        { } given when given.Length > Names.MaxLength || !given.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_') =>
+        { } given when !ApplicationKeys.IsName(given) =>
             $"Application is '{given}'. Use 1 to {Names.MaxLength} letters, digits, dots, dashes and underscores.",
         _ => null,
     };

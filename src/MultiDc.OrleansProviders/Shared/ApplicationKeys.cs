@@ -28,8 +28,18 @@ internal sealed class ApplicationKeys(string application)
 
     public string AllStates => $"{application}/state/";
 
+    public string AllOwners => $"{application}/owners/";
+
+    /// <summary>The settings of global grains, and what silos report. They share a shard with the silos' locks.</summary>
+    public string AllGlobal => $"{application}/global/{{{application}}}/";
+
+    public string GlobalSettings => $"{AllGlobal}settings";
+
     /// <summary>Exists for a day after a silo began to search for unused parts.</summary>
     public string LastSearch => $"{application}/searched";
+
+    public static bool IsName(string application) => application.Length is > 0 and <= Names.MaxLength
+        && application.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 
     /// <summary>What belongs to a state follows its key, so that a keyspace of ranges has it in the same shard too.</summary>
     public static string PartsOf(string stateKey, Guid id) => $"{stateKey}/{id:N}";
@@ -74,6 +84,14 @@ internal sealed class ApplicationKeys(string application)
     public string Heartbeat(string clusterId, SiloAddress silo) => $"{Cluster(clusterId)}alive/{Part(silo.ToParsableString())}";
 
     public string Activation(string clusterId, GrainId grain) => $"{application}/directory/{Part(clusterId)}/{Part(grain)}";
+
+    /// <summary>The claim on a global grain. It is in the shard of the grain's states.</summary>
+    public string Owner(GrainId grain) => $"{AllOwners}{{{Part(grain)}}}";
+
+    /// <summary>The name of a lock, not a key.</summary>
+    public string SiloLock(string lease) => $"{AllGlobal}silos/{lease}";
+
+    public string SiloStatus(string lease) => $"{AllGlobal}status/{lease}";
 
     private static string Part(GrainId grain) => Shorten($"{Escape(grain.Type.AsSpan())}/{Escape(grain.Key.AsSpan())}", MaxGrainBytes);
 

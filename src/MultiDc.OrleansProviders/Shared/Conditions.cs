@@ -17,6 +17,7 @@ internal static class Conditions
         : ulong.TryParse(etag, NumberStyles.None, CultureInfo.InvariantCulture, out var revision) && revision > 0 ? revision
         : ulong.MaxValue);
 
-    private static Compare Is(string key, ulong revision) =>
+    /// <summary>The key has this revision. Zero: it is absent.</summary>
+    public static Compare Is(string key, ulong revision) =>
         Compare.ModifyRevision(Encoding.UTF8.GetBytes(key), CompareRelation.Equal, new(revision));
 }

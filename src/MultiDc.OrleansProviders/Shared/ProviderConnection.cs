@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
+using MultiDc.Client.Locks;
 using MultiDc.OrleansProviders.Queueing;
 
 namespace MultiDc.OrleansProviders.Shared;
@@ -27,8 +28,13 @@ internal sealed class ProviderConnection(IServiceProvider services, MultiDcProvi
     /// while it creates the silo, and the client of a silo with MultiDc needs that silo.
     /// </summary>
     public MultiDcKeyspace Keyspace => field ??= services.GetRequiredService<ProviderQueues>()
-        .Open(services.GetMultiDcClient(options.ServiceKey, FindConnectionString()), options.Keyspace, Reads, HasPriority)
+        .Open(Client, options.Keyspace, Reads, HasPriority)
         .WithReadLevel(ReadLevel.Linearizable);
+
+    /// <summary>The client itself, whose calls pass no queue.</summary>
+    public IMultiDcClient Client => services.GetMultiDcClient(options.ServiceKey, FindConnectionString());
+
+    public IMultiDcLocks Locks => services.GetMultiDcLocks(options.ServiceKey, FindConnectionString());
 
     /// <summary>True if options or configuration say where MultiDc is.</summary>
     public bool IsConfigured =>
@@ -37,8 +43,7 @@ internal sealed class ProviderConnection(IServiceProvider services, MultiDcProvi
 
     /// <summary>Scans page by page, so the keys need not fit into memory.</summary>
     public IAsyncEnumerable<KeyValueEntry> ScanWithoutValuesAsync(string prefix, CancellationToken cancellationToken) =>
-        services.GetMultiDcClient(options.ServiceKey, FindConnectionString())
-            .ScanWithoutValuesAsync(options.Keyspace, KeyInterval.OfPrefix(prefix), cancellationToken);
+        Client.ScanWithoutValuesAsync(options.Keyspace, KeyInterval.OfPrefix(prefix), cancellationToken);
 
     private string? FindConnectionString() =>
         NullIfEmpty(options.ConnectionString) is { } text ? text

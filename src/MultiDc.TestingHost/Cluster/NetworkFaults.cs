@@ -18,6 +18,8 @@ internal sealed class NetworkFaults
         delays.Clear();
     }
 
+    public bool IsCut(DatacenterId from, DatacenterId to) => cuts.GetValueOrDefault((from, to));
+
     public int CountCuts(DatacenterId from) => cuts.Count(cut => cut.Value && cut.Key.From == from);
 
     /// <summary>Takes as long as a message does. False if it is lost.</summary>
@@ -28,6 +30,6 @@ internal sealed class NetworkFaults
             await Task.Delay(delay);
         }
 
-        return !cuts.GetValueOrDefault((from, to));
+        return !IsCut(from, to);
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using MultiDc.CommandLine;
 using MultiDc.Trials.Drills.Bank;
+using MultiDc.Trials.Drills.GlobalGrains;
 using MultiDc.Trials.Drills.Journey;
 using MultiDc.Trials.Drills.Overload;
 using MultiDc.Trials.Drills.Retrying;
@@ -28,6 +29,7 @@ internal static class DrillCommand
         command.Add(new StuckDrill().Create(surroundings, script));
         command.Add(new StormDrill().Create(surroundings, script));
         command.Add(new BankDrill().Create(surroundings, script));
+        command.Add(new GrainsDrill().Create(surroundings, script));
         command.Add(new SoakDrill().Create(surroundings, script));
         command.Add(JourneyDrill.Create(surroundings));
         return command;

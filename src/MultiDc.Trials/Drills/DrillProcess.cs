@@ -34,6 +34,10 @@ internal sealed class DrillProcess : IDisposable
     public static DrillProcess Start(LocalSystem system, string datacenter, params string[] command) =>
         new(system.StartIn(datacenter, [.. ThisProgram.Command, .. command]), $"{command[0]} in {datacenter}");
 
+    /// <summary>Starts another program in the network of a datacenter.</summary>
+    public static DrillProcess StartOther(LocalSystem system, string datacenter, params string[] program) =>
+        new(system.StartIn(datacenter, program), $"{Path.GetFileName(program[0])} in {datacenter}");
+
     /// <summary>Starts a program on this machine, without a network of its own.</summary>
     public static DrillProcess StartHere(string name, params string[] program) => new(
         Process.Start(new ProcessStartInfo(program[0], program[1..])

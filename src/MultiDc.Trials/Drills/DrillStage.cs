@@ -127,14 +127,12 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     /// <param name="length">The time.</param>
     /// <param name="successes">By how much each count must grow.</param>
     /// <param name="loads">Each answers the order "successes" with one count or several.</param>
-    public async Task LetWorkAsync(TimeSpan length, int successes, params IReadOnlyList<DrillProcess> loads)
-    {
-        if (!IsBrief)
-        {
-            await WaitAsync(length);
-            return;
-        }
+    public Task LetWorkAsync(TimeSpan length, int successes, params IReadOnlyList<DrillProcess> loads) =>
+        IsBrief ? UntilGrownAsync("successes", successes, loads) : WaitAsync(length);
 
+    /// <summary>Waits until each count with which the loads answer an order has grown by so much.</summary>
+    public async Task UntilGrownAsync(string order, int successes, IReadOnlyList<DrillProcess> loads)
+    {
         var (startedAt, before) = (time.GetTimestamp(), await CountAsync());
         while ((await CountAsync()).Zip(before).Any(count => count.First < count.Second + successes))
         {
@@ -149,7 +147,7 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
         }
 
         async Task<int[]> CountAsync() =>
-            [.. (await OrderAllAsync(loads, static _ => "successes")).SelectMany(static counts => counts.Split(' ')).Select(int.Parse)];
+            [.. (await OrderAllAsync(loads, _ => order)).SelectMany(static counts => counts.Split(' ')).Select(int.Parse)];
     }
 
     /// <summary>Returns the status of all replicas, as a datacenter sees it.</summary>

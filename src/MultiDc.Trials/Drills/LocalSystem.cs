@@ -71,6 +71,9 @@ internal sealed class LocalSystem(string script)
     /// <summary>The configuration of a datacenter. Clients can use it too, because it lists all datacenters.</summary>
     public string ConfigurationOf(string datacenter) => Path.Combine(Folder, Silos[datacenter][0], "appsettings.json");
 
+    /// <summary>A path in the clone that has the script.</summary>
+    public string InClone(string path) => Path.GetFullPath(Path.Combine(script, "..", "..", "..", path));
+
     /// <summary>The id of a silo's latest process, which may have ended. 0 if there is none.</summary>
     public int ProcessIdOf(string silo)
     {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
+using MultiDc.OrleansProviders;
 
 namespace MultiDc.Shop;
 
@@ -15,25 +16,16 @@ internal interface ICartGrain : IGrainWithStringKey
     Task<Change<Cart>> CloseAsync();
 }
 
-/// <summary>
-/// Each shop is an Orleans cluster of its own, so a cart can be active in several shops. That is safe: MultiDc refuses the write of an
-/// activation that has not seen the last one. Orleans then drops that activation.
-/// </summary>
-[GrainType("cart")]
+/// <summary>Each shop is an Orleans cluster of its own. A cart is active in only one of them, so it can answer from memory.</summary>
+[GrainType("cart"), GlobalGrain]
 internal sealed class CartGrain(
     [PersistentState("cart")] IPersistentState<StoredCart> stored, IMultiDcClient client, IOptions<ShopOptions> shop) : Grain, ICartGrain
 {
+    public async Task<Change<Cart>> AddAsync(string article) => await ApplyAsync((await GetAsync()).With(article));
+
+    public async Task<Change<Cart>> CloseAsync() => await ApplyAsync((await GetAsync()).Closed());
+
     public async Task<Cart> GetAsync()
-    {
-        await stored.ReadStateAsync();
-        return await CurrentAsync();
-    }
-
-    public async Task<Change<Cart>> AddAsync(string article) => await ApplyAsync((await CurrentAsync()).With(article));
-
-    public async Task<Change<Cart>> CloseAsync() => await ApplyAsync((await CurrentAsync()).Closed());
-
-    private async Task<Cart> CurrentAsync()
     {
         if (stored.RecordExists)
         {

@@ -4,20 +4,24 @@ using MultiDc.Client.Hosting;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Hosting;
 using MultiDc.Shop;
+using Orleans.Configuration;
 
 // A web app with the stock and carts of a shop. It runs in every datacenter. Each one uses its own datacenter first, and another one if
 // that fails.
 var builder = WebApplication.CreateBuilder(args);
 if (builder.Configuration.GetSection("MultiDc").Exists() || builder.Configuration.GetConnectionString("multidc") is not null)
 {
-    // Each shop is an Orleans cluster of one silo. Nobody connects to that silo, so any port will do.
-    builder.UseOrleans(static silo => silo.UseLocalhostClustering(siloPort: FindFreePort(), gatewayPort: 0));
+    // Each shop is an Orleans cluster of one silo. Other shops connect only to its relay, so any port will do for the silo.
+    var relay = builder.Configuration["Shop:Relay"];
+    builder.UseOrleans(silo => silo.UseLocalhostClustering(siloPort: FindFreePort(), gatewayPort: 0)
+        .Configure<ClusterOptions>(ids => ids.ClusterId = builder.Configuration["MultiDc:Datacenter"] ?? Environment.MachineName)
+        .UseMultiDcGlobalGrains(options => options.RelayEndpoint = relay is null ? null : IPEndPoint.Parse(relay)));
     builder.AddMultiDcClient();
 }
 else
 {
     // For development, the shop's own silo hosts MultiDc.
-    builder.UseOrleans(static silo => silo.UseLocalhostClustering().UseMultiDc());
+    builder.UseOrleans(static silo => silo.UseLocalhostClustering().UseMultiDc().UseMultiDcGlobalGrains());
     builder.Services.AddHostedService<OwnKeyspace>();
 }
 

@@ -110,7 +110,7 @@ internal sealed partial class ShopStore(
 
     private Deadline NewDeadline(CancellationToken stop) => new(time, options.Value.Patience, stop);
 
-    // It reads first. So a request that finds no majority has not begun to write, and can say that nothing happened.
+    // It reads first. So a request that finds no owner has not begun to write, and can say that nothing happened.
     private async Task<Change<Cart>> ChangeCartAsync(
         string cart, Func<Cart, Change<Cart>> decide, Func<ICartGrain, Task<Change<Cart>>> apply, Deadline deadline)
     {
@@ -129,7 +129,7 @@ internal sealed partial class ShopStore(
             }
             catch (InconsistentStateException inconsistent)
             {
-                // Another shop was faster, or the write had no answer. So read again.
+                // The cart has moved, or the write had no answer. So read again.
                 deadline.MayHaveHappened |= inconsistent.InnerException is MultiDcOutcomeUnknownException;
             }
             catch (MultiDcRejectedException rejected) when (rejected.Reason == RejectionReason.InvalidArgument && !deadline.MayHaveHappened)

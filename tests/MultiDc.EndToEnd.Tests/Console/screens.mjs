@@ -58,6 +58,8 @@ await withPage('screens', '#/', async page => {
   await page.evaluate(() => { location.hash = '#/data/default/locks'; });
   await shows(table('Locks'), 'sample-worker');
   await check('locks');
+  await page.evaluate(() => { location.hash = '#/data/default/grains'; });
+  await shows(page.getByRole('main'), 'UseMultiDcGlobalGrains');
 
   await open('Services');
   await shows(table('Services'), 'sample-shop');

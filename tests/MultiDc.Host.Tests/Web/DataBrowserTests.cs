@@ -32,6 +32,21 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
     }
 
     [Fact]
+    public async Task The_clusters_of_an_application_are_shown_to_who_may_read_it()
+    {
+        await Commands.GrainsCommandTests.AddApplicationAsync(shared.Client.Keyspace("default"));
+        using var reader = await shared.AddReaderAsync("grocer", "default", "mart/");
+        foreach (var (visitor, prefix) in new[] { (Admin, ""), (reader, "mart/") })
+        {
+            var page = await visitor.AskAsync("api/data/grains", new { keyspace = "default", prefix });
+            Assert.Matches("mart.*on.*open.*grains\":3.*us.*drained", Assert.Single(page["applications"]!.AsArray())!.ToJsonString());
+        }
+
+        using var other = await shared.AddReaderAsync("baker", "default", "bakery/");
+        await other.AskAsync("api/data/grains", new { keyspace = "default", prefix = "mart/" }, HttpStatusCode.Forbidden);
+    }
+
+    [Fact]
     public async Task Any_bytes_can_be_listed_opened_and_downloaded_and_nothing_is_written()
     {
         byte[] key = [.. "raw/"u8, 0xFF, 0x00];

@@ -1,26 +1,18 @@
+using MultiDc.Migration;
 using Orleans.Configuration;
 using Orleans.Persistence;
-using StackExchange.Redis;
 
 namespace MultiDc.OrleansProviders.Tests.Moving;
 
 /// <summary>The code of the move in docs/orleans.md, word for word.</summary>
 internal static class MovePage
 {
-    public static async Task<(IAsyncEnumerable<GrainStateId> States, GrainStateCopyReport Report)> CheckAsync(
-        IServiceProvider services, IConnectionMultiplexer redis)
+    public static async Task<MigrationReport> CheckAsync(IServiceProvider services)
     {
         #region The dry run
-        const string Prefix = "default/state/";   // Redis' keys are SERVICEID/state/GRAIN/NAME
-        var states =
-            from server in redis.GetServers().Where(server => !server.IsReplica).ToAsyncEnumerable()
-            from key in server.KeysAsync(pattern: Prefix + "*")
-            let path = key.ToString()[Prefix.Length..]
-            let slash = path.LastIndexOf('/')
-            select new GrainStateId(GrainId.Parse(path[..slash]), path[(slash + 1)..]);
-        var check = await services.CopyGrainsToMultiDcAsync(states, dryRun: true);
+        var check = await services.MigrateToMultiDcAsync(new() { DryRun = true });
         #endregion
-        return (states, check);
+        return check;
     }
 
     public static void KeepNames(ISiloBuilder silo)
@@ -45,10 +37,10 @@ internal static class MovePage
         #endregion
     }
 
-    public static async Task<GrainStateCopyReport> CopyAsync(IServiceProvider services, IAsyncEnumerable<GrainStateId> states)
+    public static async Task<MigrationReport> CopyAsync(IServiceProvider services)
     {
         #region The copy of all states
-        var report = await services.CopyGrainsToMultiDcAsync(states);
+        var report = await services.MigrateToMultiDcAsync(new() { Progress = Console.WriteLine });
         #endregion
         return report;
     }

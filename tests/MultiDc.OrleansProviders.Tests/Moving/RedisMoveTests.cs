@@ -33,8 +33,8 @@ public sealed class RedisMoveTests
             new TestProcess("redis-server", "--bind", "127.0.0.1", "--port", $"{port}", "--save", "", "--dir", folder.Path).Start())
         {
             await server.WaitForLineAsync("Ready to accept connections");
-            await using var redis = await ConnectionMultiplexer.ConnectAsync(Redis);
-            await MoveAsync(await RunOnRedisAsync(redis));
+            await RunOnRedisAsync();
+            await MoveAsync();
         }
 
         await using var moved = await StartAsync(static silo => MovePage.KeepNames(silo
@@ -50,7 +50,7 @@ public sealed class RedisMoveTests
         Assert.Equal("1:", await client.Keyspace("default").GetStringAsync("default/copied/{probe/ada}/reminders/remind"));
     }
 
-    private async Task<IAsyncEnumerable<GrainStateId>> RunOnRedisAsync(ConnectionMultiplexer redis)
+    private async Task RunOnRedisAsync()
     {
         await using var app = await StartAsync(silo => silo
             .AddRedisGrainStorageAsDefault(Storage).AddRedisGrainStorage("PubSubStore", Storage).UseRedisReminderService(Table));
@@ -61,14 +61,13 @@ public sealed class RedisMoveTests
             await app.Grain(customer).RemindAsync(TimeSpan.FromMilliseconds(300));
         }
 
-        var (states, check) = await MovePage.CheckAsync(app.Services, redis);
-        Assert.Equal(new(13, 0, 0), check.Counts);
+        var check = await MovePage.CheckAsync(app.Services);
+        Assert.Equal(new(13, 0, 0), check.States);
         Assert.Empty(check.Failures);
         await app.StopAsync();
-        return states;
     }
 
-    private async Task MoveAsync(IAsyncEnumerable<GrainStateId> states)
+    private async Task MoveAsync()
     {
         void Move(ISiloBuilder silo) => MovePage.AddProviders(silo.UseMultiDc(), Storage, Table);
         Assert.Contains("RedisGrainStorage", (await Assert.ThrowsAsync<OptionsValidationException>(() => StartAsync(Move))).Message);
@@ -82,7 +81,15 @@ public sealed class RedisMoveTests
                 Assert.Equal(1000, await wrong.Grains.GetGrain<ISavingsGrain>(customer).GetAsync());
             }
 
+            Assert.Contains("ServiceId, which is 'wrong'", Assert.Single((await MovePage.CopyAsync(wrong.Services)).Failures));
             await wrong.StopAsync();
+        }
+
+        await using (var forgetful = await StartAsync(silo => MovePage.KeepNames(silo.UseMultiDc().AddRedisGrainStorage("former", Storage)
+            .AddMultiDcGrainStorageAsDefault(static o => o.CopyFrom = "former").AddMultiDcGrainStorage("PubSubStore").WaitForMultiDc())))
+        {
+            Assert.Contains("'PubSubStore': It has no CopyFrom", Assert.Single((await MovePage.CheckAsync(forgetful.Services)).Failures));
+            await forgetful.StopAsync();
         }
 
         await using var app = await StartAsync(silo =>
@@ -91,7 +98,9 @@ public sealed class RedisMoveTests
             Move(silo);
         });
         await UseAsync(app, Customers[0], times: 2);
-        Assert.Equal("8 copied, 5 skipped, 0 not in source, 0 failed", (await MovePage.CopyAsync(app.Services, states)).ToString());
+        Assert.Equal(
+            "8 states copied, 5 copied before, 0 cleared, 2 reminders, 10 equal, 5 changed since, 0 failed",
+            $"{await MovePage.CopyAsync(app.Services)}");
         Assert.False(app.Log.Has(6343));
 
         // A reminder that was ended does not come back at the next start.

@@ -43,10 +43,15 @@ internal sealed class DataEndpoints(IServiceProvider silo, WebDoor door, IServic
         console.MapPost("/api/data/download", Serve(data.DownloadAsync));
         console.MapPost("/api/data/changes", Serve(data.StreamAsync));
         console.MapPost("/api/data/locks", Serve(data.Read(json.LocksRequest, LockListing.ListAsync, json.LockPage)));
+        console.MapPost("/api/data/grains", Serve(data.Read(json.LocksRequest, ListApplicationsAsync, json.ApplicationPage)));
         console.MapPost("/api/services", Serve(data.Read(json.ServicesRequest, data.ListServicesAsync, json.ServicePage)));
         console.MapPost("/api/services/instances", Serve(data.Read(json.ServicesRequest, data.ListInstancesAsync, json.InstancePage)));
 
         RequestDelegate Serve(Reading read) => guard(context => data.ServeAsync(context, read));
+
+        Task<ApplicationPage> ListApplicationsAsync(DataReader reader, LocksRequest request, CancellationToken stop) =>
+            console.ServiceProvider.GetService<IApplicationCatalog>()?.ListAsync(reader, request, stop)
+            ?? Task.FromResult(new ApplicationPage([], null, false));
     }
 
     private Task DescribeVisitorAsync(HttpContext context)

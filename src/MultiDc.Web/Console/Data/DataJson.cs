@@ -18,6 +18,7 @@ namespace MultiDc.Web.Console.Data;
 [JsonSerializable(typeof(ValueAnswer))]
 [JsonSerializable(typeof(ChangeMessage))]
 [JsonSerializable(typeof(LockPage))]
+[JsonSerializable(typeof(ApplicationPage))]
 [JsonSerializable(typeof(ServicePage))]
 [JsonSerializable(typeof(InstancePage))]
 [JsonSerializable(typeof(DoctorAnswer))]

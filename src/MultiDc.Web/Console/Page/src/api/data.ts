@@ -169,6 +169,22 @@ export interface HeldLock {
   key: Bytes;
 }
 
+/** POST api/data/grains, with a LocksRequest: the applications with global grains. */
+export interface ApplicationPage {
+  applications: { name: string; mode: string; clusters: GrainCluster[] }[];
+  next: string | null;
+  /** False in the console of an application's own silo. */
+  canShow: boolean;
+}
+
+export interface GrainCluster {
+  name: string;
+  state: 'open' | 'draining' | 'drained';
+  silos: number;
+  /** Up to 10 s old. */
+  grains: number;
+}
+
 /** POST api/services -> ServicePage: what was registered through Consul's API, by name. */
 export interface ServicesRequest { after?: string; local?: boolean }
 

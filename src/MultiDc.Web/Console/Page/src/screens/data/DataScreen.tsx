@@ -6,17 +6,18 @@ import { useLocalCopy } from '../../parts/LocalCopy';
 import { addressOf, route } from '../../state/route';
 import { useAnswer } from '../../state/useAnswer';
 import { Browser } from './Browser';
+import { Grains } from './Grains';
 import { Locks } from './Locks';
 
-const views = [['keys', 'Keys'], ['locks', 'Locks']] as const;
+const views = [['keys', 'Keys'], ['locks', 'Locks'], ['grains', 'Grains']] as const;
 
 function go(keyspace: string, view: string) {
-  location.hash = view === 'locks' ? addressOf('data', keyspace, view) : addressOf('data', keyspace);
+  location.hash = view !== 'keys' ? addressOf('data', keyspace, view) : addressOf('data', keyspace);
 }
 
 function Keyspace({ keyspace, all }: { keyspace: DataKeyspace; all: DataKeyspace[] }) {
   const { name, prefixes } = keyspace;
-  const view = route.value[2] === 'locks' ? 'locks' : 'keys';
+  const view = views.find(([id]) => id === route.value[2])?.[0] ?? 'keys';
   const [chosenRoot, setRoot] = useState('');
   const root = prefixes.includes(chosenRoot) ? chosenRoot : prefixes[0] ?? '';
   const copy = useLocalCopy();
@@ -40,9 +41,9 @@ function Keyspace({ keyspace, all }: { keyspace: DataKeyspace; all: DataKeyspace
         <span class="quiet end">This screen only reads.</span>
       </div>
       {copy.note}
-      {view === 'locks'
-        ? <Locks key={place} keyspace={keyspace} prefix={root} copy={copy} />
-        : <Browser key={place} keyspace={keyspace} root={root} copy={copy} />}
+      {view === 'locks' && <Locks key={place} keyspace={keyspace} prefix={root} copy={copy} />}
+      {view === 'grains' && <Grains key={place} keyspace={keyspace} prefix={root} copy={copy} />}
+      {view === 'keys' && <Browser key={place} keyspace={keyspace} root={root} copy={copy} />}
     </>
   );
 }

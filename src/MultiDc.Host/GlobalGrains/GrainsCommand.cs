@@ -1,0 +1,152 @@
+using System.CommandLine;
+using System.Text;
+using MultiDc.Client;
+using MultiDc.CommandLine;
+using MultiDc.CommandLine.Commands;
+using MultiDc.CommandLine.Output;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.Shared;
+
+namespace MultiDc.Host.GlobalGrains;
+
+/// <summary><c>multidc grains</c></summary>
+internal sealed class GrainsCommand(Surroundings surroundings)
+{
+    private delegate Task<ExitCode> Work(ParseResult parsed, ApplicationOrders orders, bool isJson, CancellationToken stop);
+
+    public Command Create()
+    {
+        var grain = new Argument<string>("GRAIN") { Description = "The grain's id as Orleans prints it, such as cart/ann." };
+        grain.Validators.Add(static given =>
+        {
+            if (!GrainId.TryParse(given.GetValueOrDefault<string>(), out _))
+            {
+                given.AddError("a grain's id has the form TYPE/KEY, such as cart/ann");
+            }
+        });
+        var cluster = new Argument<string>("CLUSTER") { Description = "Orleans' ClusterId." };
+        var clusters = new Argument<string[]>("CLUSTERS")
+        {
+            Description = "The ClusterIds of all its clusters. One that you leave out may go on with activations of its own.",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var types = new Argument<string[]>("TYPES") { Description = "Only these grain types, such as cart. Default: all." };
+        return new("grains", "Show and operate an application's global grains.")
+        {
+            Of("list", "Print the application's clusters. Ends with 1 if it has none.", null, ListAsync),
+            Of("locate", "Print the cluster and the silo that own a grain. Ends with 1 if it is not active.", grain, LocateAsync),
+            Order("drain", "Move all global grains out of a cluster, and wait for that.", cluster, static orders => orders.DrainAsync),
+            Order("open", "Let a drained cluster own grains again.", cluster, static orders => orders.OpenAsync),
+            Order("off", "Give each cluster its own activations, as a rollout needs.", types, static orders => orders.TurnOffAsync),
+            Order("on", "Turn global grains on after a rollout. Calls wait for a moment.", clusters, static orders => orders.TurnOnAsync),
+        };
+
+        async Task<ExitCode> LocateAsync(ParseResult parsed, ApplicationOrders orders, bool isJson, CancellationToken stop)
+        {
+            var id = parsed.GetRequiredValue(grain);
+            if (await orders.LocateAsync(GrainId.Parse(id), stop) is not { } owner)
+            {
+                throw new CommandException(ExitCode.KeyNotFound, $"no cluster owns {Shown.Quoted(id)}: it is not active, or not global");
+            }
+
+            WriteOwner(surroundings.Out, owner, isJson);
+            return ExitCode.Done;
+        }
+    }
+
+    private static void WriteOwner(TextWriter output, SiloRecord owner, bool isJson)
+    {
+        if (isJson)
+        {
+            JsonLine.Write(output, new { owner.Cluster, Silo = owner.Address, owner.Relay });
+        }
+        else
+        {
+            output.WriteLine($"cluster {Safe(owner.Cluster)}, silo {Safe(owner.Address)}, relay {Safe(owner.Relay)}");
+        }
+    }
+
+    private static string Safe(string text) => Shown.Of(Encoding.UTF8.GetBytes(text));
+
+    private async Task<ExitCode> ListAsync(ParseResult parsed, ApplicationOrders orders, bool isJson, CancellationToken stop)
+    {
+        var view = await orders.ReadAsync(stop);
+        var (settings, clusters) = (view.Settings, view.Summarize());
+        if (view is { Revision: 0, Silos.Count: 0 })
+        {
+            throw new CommandException(
+                ExitCode.KeyNotFound, "no silo of this application runs with UseMultiDcGlobalGrains(). Check its name, and --keyspace");
+        }
+
+        if (isJson)
+        {
+            JsonLine.Write(surroundings.Out, new { settings.Off, Switching = settings.Next is not null, Clusters = clusters });
+            return ExitCode.Done;
+        }
+
+        surroundings.Out.WriteLine($"global grains are {Safe(settings.DescribeMode())}");
+        if (clusters.Length > 0)
+        {
+            TextTable.Write(
+                surroundings.Out, surroundings.OutWidth, ["CLUSTER", "STATE", "SILOS", "GRAINS"],
+                [.. clusters.Select(static one => new[] { Safe(one.Cluster), one.State, $"{one.Silos}", $"{one.Grains}" })]);
+        }
+
+        return ExitCode.Done;
+    }
+
+    private Command Order<T>(
+        string name, string description, Argument<T> argument, Func<ApplicationOrders, Func<T, CancellationToken, Task>> order) =>
+        Of(name, description, argument, async (parsed, orders, isJson, stop) =>
+        {
+            try
+            {
+                await order(orders)(parsed.GetValue(argument)!, stop);
+                return await ListAsync(parsed, orders, isJson, stop);
+            }
+            catch (MultiDcException exception) when (exception is not MultiDcRejectedException { IsTransient: false })
+            {
+                // A read may fail after the order was stored.
+                throw new CommandException(ExitCode.UnknownOutcome, $"the order may go on. Repeat the command: {exception.Message}");
+            }
+        });
+
+    private Command Of(string name, string description, Argument? argument, Work work)
+    {
+        var application = new Argument<string>("APPLICATION") { Description = "Its name, as in the setting MultiDc:Application." };
+        var (keyspace, connecting) = (ClientCommand.KeyspaceOption(), new ConnectOptions(surroundings));
+        var command = new Command(name, description) { application, keyspace };
+        if (argument is not null)
+        {
+            command.Add(argument);
+        }
+
+        return command.Connected(surroundings, connecting, parsed =>
+        {
+            var (named, of) = (parsed.GetRequiredValue(application), parsed.GetRequiredValue(keyspace));
+            if (!ApplicationKeys.IsName(named) || !Names.IsKeyspace(of))
+            {
+                throw new CommandException(ExitCode.WrongUsage, Names.IsKeyspace(of)
+                    ? $"{Shown.Quoted(named)} is no application. A name has 1 to {Names.MaxLength} letters, digits, dots, - and _"
+                    : $"{Shown.Quoted(of)} is no keyspace. A name has {Names.Rule}");
+            }
+
+            return async (connected, stop) =>
+            {
+                try
+                {
+                    var orders = new ApplicationOrders(connected.Client.Keyspace(of).WithTimeout(connected.Timeout), named);
+                    return await work(parsed, orders, connecting.IsJson(parsed), stop);
+                }
+                catch (MultiDcRejectedException refusal)
+                {
+                    throw new CommandException(Outcomes.ExitCodeOf(refusal.Reason), Safe(refusal.Message), refusal);
+                }
+                catch (OrleansException unreadable)
+                {
+                    throw new CommandException(ExitCode.Rejected, Safe(unreadable.Message), unreadable);
+                }
+            };
+        });
+    }
+}

@@ -1,0 +1,115 @@
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.Reminders;
+using Orleans.Concurrency;
+using Orleans.Metadata;
+using Orleans.Storage;
+
+namespace MultiDc.OrleansProviders.GlobalGrains;
+
+/// <summary>Finds what cannot work with global grains, and names the class and the remedy.</summary>
+internal sealed class GlobalGrainRules(IServiceProvider services)
+{
+    public const string StreamRemedy = "Streams do not cross clusters. Let a [ClusterGrain] consume the stream and call the global grain.";
+
+    // A silo's record must fit into the name of a lock's holder.
+    private const int MaxClusterBytes = 200;
+
+    private readonly MultiDcGlobalGrainOptions options = services.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value;
+    private readonly IClusterManifestProvider manifests = services.GetRequiredService<IClusterManifestProvider>();
+    private readonly string cluster = services.GetRequiredService<ILocalSiloDetails>().ClusterId;
+    private readonly DeclaredStates states = new(services);
+
+    /// <summary>Why this silo must not start.</summary>
+    public IEnumerable<string> FindProblems()
+    {
+        if (options.LeaseTime < TimeSpan.FromSeconds(1) || options.LeaseTime > TimeSpan.FromDays(1))
+        {
+            yield return $"LeaseTime is {options.LeaseTime}. Use 1 s to 1 day.";
+        }
+
+        if (JsonEncodedText.Encode(cluster).EncodedUtf8Bytes.Length > MaxClusterBytes)
+        {
+            yield return $"Orleans' ClusterId is too long. Use at most {MaxClusterBytes} letters and digits of ASCII.";
+        }
+
+        var all = manifests.LocalGrainManifest.Grains;
+        foreach (var (type, properties) in all.Values.Any(GlobalTypes.IsGlobal) ? all : [])
+        {
+            if (FindProblem(ClassOf(type), properties) is { } problem)
+            {
+                yield return $"The grain class {ClassOf(type)} {problem}";
+            }
+        }
+    }
+
+    /// <summary>Why the switch in a view must not happen, as far as this silo can see. Null if it may.</summary>
+    public string? FindObjection(ApplicationView view)
+    {
+        var (settings, local) = (view.Settings, manifests.LocalGrainManifest.Grains);
+        var transactional = local.Keys.Where(type => HasTransactions(ClassOf(type))).ToLookup(settings.WillBeOff);
+        if (transactional.Count > 1)
+        {
+            return $"'{transactional[true].First()}' and '{transactional[false].First()}' may share transactions. Switch them together";
+        }
+
+        if (settings.Next is not [])
+        {
+            return null;
+        }
+
+        var members = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values;
+        var leased = view.Clusters[cluster].Select(static silo => silo.Address).ToHashSet();
+        if (members.FirstOrDefault(one => one.Status != SiloStatus.Dead && !leased.Contains(one.SiloAddress.ToParsableString())) is { } old)
+        {
+            return $"silo {old.SiloAddress} of cluster '{cluster}' has no lease. Give all silos UseMultiDcGlobalGrains() first";
+        }
+
+        var types = services.GetRequiredService<GlobalTypes>();
+        return local.Where(one => !GlobalTypes.IsGlobal(one.Value) && (types.Contains(one.Key) || settings.Off.Contains($"{one.Key}")))
+            .Select(one => $"'{one.Key}' is not global in a silo of cluster '{cluster}'. Finish the rollout first")
+            .FirstOrDefault();
+    }
+
+    private static IEnumerable<Type> ParametersOf(Type grain) =>
+        grain.GetConstructors().SelectMany(static one => one.GetParameters()).Select(static parameter => parameter.ParameterType);
+
+    private static bool HasTransactions(Type grain) => ParametersOf(grain).Any(OrleansTypes.IsOfTransactions);
+
+    private Type ClassOf(GrainType type) => states.AllClasses[type];
+
+    private string? FindProblem(Type grain, GrainProperties properties)
+    {
+        if (!GlobalTypes.IsGlobal(properties))
+        {
+            return HasTransactions(grain)
+                ? "has transactional state, but is not global. A transaction could commit at another cluster's activation. Make it global."
+                : null;
+        }
+
+        const string OrAccept = "or set AllowUnfencedState if all clusters share that place.";
+        return grain.IsDefined(typeof(StatelessWorkerAttribute), inherit: true)
+                ? "is a stateless worker, which has many activations. Remove [GlobalGrain] or [StatelessWorker]."
+            : properties.Properties.Keys
+                .Any(static key => key.StartsWith(WellKnownGrainTypeProperties.BindingPrefix, StringComparison.Ordinal))
+                ? $"is global, and has an implicit subscription. {StreamRemedy}"
+            : options.AllowUnfencedState ? null
+            : states.Of(grain).FirstOrDefault(state => !IsFenced(state.Storage)) is { } open
+                ? $"is global, but storage '{open.Storage}' cannot fence its state '{open.Name}'. "
+                    + $"Use a MultiDc storage with the Application and Keyspace of global grains, {OrAccept}"
+            : states.HasOwnStorage(grain) ? $"is global, but keeps its journal outside a grain storage. Use a MultiDc storage, {OrAccept}"
+            : grain.IsAssignableTo(typeof(IRemindable)) && services.GetService<IReminderTable>() is { } table && !IsShared(table)
+                ? $"is global, but its reminders are not in MultiDc beside its state. Use UseMultiDcReminderService(), {OrAccept}"
+            : null;
+    }
+
+    private bool IsShared(IReminderTable table) => table is MultiDcReminderTable && services.GetRequiredService<OwnershipOptions>()
+        .SharesKeysWith(services.OptionsOf<MultiDcReminderTableOptions>(Options.DefaultName), services);
+
+    private bool IsFenced(string storage) => services.GetKeyedService<IGrainStorage>(storage) is MultiDcGrainStorage
+        && services.GetRequiredService<OwnershipOptions>().SharesKeysWith(services.OptionsOf<MultiDcStorageOptions>(storage), services);
+}

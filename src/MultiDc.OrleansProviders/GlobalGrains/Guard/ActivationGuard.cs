@@ -1,0 +1,160 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Logging;
+using MultiDc.Client;
+using MultiDc.OrleansProviders.GrainStorage;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
+
+/// <summary>Claims a grain before its state is read, checks the lease around each call, and releases the claim at the end.</summary>
+internal sealed partial class ActivationGuard(
+    LocalSilo silo, GlobalActivations activations, Claims claims, OwnerHints hints, GlobalGrainMetrics metrics,
+    ILogger<ActivationGuard> logger) : IConfigureGrainContext
+{
+    /// <summary>In the request context: a grain that another cluster has placed here, although this one knows another home.</summary>
+    public const string InvitationKey = "multidc.invited";
+
+    private const string Ended = "its lease or its claim has ended";
+
+    // Callers without the relay do not try again. So an activation waits for a silo's first lease, and for the end of a switch.
+    private static readonly TimeSpan OpeningPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MigrationPatience = TimeSpan.FromSeconds(5);
+
+    public void Configure(IGrainContext context)
+    {
+        var ownership = new Ownership(context);
+        context.SetComponent(ownership);
+        context.ObservableLifecycle.AddMigrationParticipant(ownership);
+        context.ObservableLifecycle.Subscribe(
+            nameof(ActivationGuard), GrainLifecycleStage.First, stop => AdmitAsync(ownership, stop), stop => ReleaseAsync(ownership, stop));
+        RemoveAfterEndAsync(ownership).Ignore();
+    }
+
+    public async Task InvokeAsync(IIncomingGrainCallContext call, Ownership ownership)
+    {
+        if (!ownership.IsValid)
+        {
+            ownership.Deactivate(Ended);
+            throw new NotOwnerException(ownership.Grain, Ended);
+        }
+
+        try
+        {
+            await call.Invoke();
+        }
+        catch (Exception) when (!ownership.IsValid)
+        {
+            throw Withhold(ownership);
+        }
+        catch (GlobalGrainException nested) when (nested is not GlobalGrainOutcomeUnknownException && nested.Grain == ownership.Grain)
+        {
+            // The caller would take it for a refusal of this call, and repeat that.
+            throw new GlobalGrainOutcomeUnknownException(ownership.Grain, nested.Message);
+        }
+
+        if (!ownership.IsValid)
+        {
+            throw Withhold(ownership);
+        }
+    }
+
+    private static bool IsMigrating(Ownership ownership) => OrleansTypes.Get(ownership.Context, "DehydrationContext") is not null;
+
+    // The answer, or the exception, may come from outdated memory.
+    private GlobalGrainOutcomeUnknownException Withhold(Ownership ownership)
+    {
+        metrics.UnknownCalls.Add(1);
+        ownership.Deactivate(Ended);
+        return new(ownership.Grain, $"{Ended} during the call");
+    }
+
+    private async Task AdmitAsync(Ownership ownership, CancellationToken cancellationToken)
+    {
+        var beganAt = Stopwatch.GetTimestamp();
+        while ((silo.Lease is null || silo.IsClosed(silo.View, ownership.Grain.Type)) && !silo.IsStopping
+            && Stopwatch.GetElapsedTime(beganAt) < OpeningPatience)
+        {
+            await Task.Delay(LookPause, cancellationToken);
+        }
+
+        string? refusal;
+        try
+        {
+            refusal = await ClaimAsync(ownership, cancellationToken) ?? (ownership.IsValid ? null : Ended);
+        }
+        catch (MultiDcException exception) when (exception is not MultiDcRejectedException { IsTransient: false })
+        {
+            refusal = exception.Message;
+        }
+
+        if (refusal is not null)
+        {
+            // Otherwise Orleans lets the callers of a failed activation wait for 5 s.
+            var exception = new NotOwnerException(ownership.Grain, refusal);
+            activations.Remove(ownership);
+            ownership.Context.Deactivate(new(DeactivationReasonCode.ActivationFailed, exception, refusal), CancellationToken.None);
+            throw exception;
+        }
+    }
+
+    private async Task<string?> ClaimAsync(Ownership ownership, CancellationToken cancellationToken)
+    {
+        // It is listed before the checks. So whoever changes their outcome afterwards finds it.
+        cancellationToken.ThrowIfCancellationRequested();
+        activations.Add(ownership);
+        var (lease, view, grain) = (ownership.Lease = silo.Lease, silo.View, ownership.Grain);
+        if (lease is null || silo.IsClosed(view, grain.Type))
+        {
+            return lease is null ? silo.DescribeLackOfLease() : "global grains are being switched";
+        }
+
+        if (view.Settings.IsOff(grain.Type))
+        {
+            ownership.IsOff = true;
+            await claims.DropFormerAsync(ownership, cancellationToken);
+            return null;
+        }
+
+        ownership.Claim = new(lease.Record.Id, ownership.Id);
+        return silo.IsStopping ? "the silo stops"
+            : !view.IsOpen(silo.Cluster) ? $"cluster '{silo.Cluster}' is drained"
+            : silo.Place(view, grain) is var home && home != silo.Cluster && !grain.Equals(RequestContext.Get(InvitationKey))
+                ? $"its home is cluster '{home}'"
+            : await claims.TakeAsync(ownership, cancellationToken);
+    }
+
+    // A grain that migrates leaves its claim to its successor, which does not read its state again.
+    private async Task ReleaseAsync(Ownership ownership, CancellationToken cancellationToken)
+    {
+        ownership.End();
+        hints.Forget(ownership.Grain);
+        try
+        {
+            if (ownership is { Revision: > 0, Lease.IsHeld: true } && !IsMigrating(ownership))
+            {
+                await claims.ReleaseAsync(ownership, cancellationToken);
+                ownership.Revision = 0;
+            }
+        }
+        catch (Exception exception) when (exception is MultiDcException or OperationCanceledException)
+        {
+            ownership.Revision = 0;
+            LogNotReleased(logger, ownership.Grain, exception.Message);
+        }
+    }
+
+    // Orleans skips the lifecycle if a deactivation hangs, or is out of time.
+    private async Task RemoveAfterEndAsync(Ownership ownership)
+    {
+        await ownership.Context.Deactivated.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!ownership.End() && ownership is { Revision: > 0, Lease.IsHeld: true })
+        {
+            await Task.Delay(MigrationPatience).ConfigureAwait(false);
+        }
+
+        activations.Remove(ownership);
+    }
+
+    [LoggerMessage(6351, LogLevel.Debug, "The claim on {Grain} was not released, and goes with the next call: {Reason}")]
+    private static partial void LogNotReleased(ILogger logger, GrainId grain, string reason);
+}

@@ -1,0 +1,97 @@
+using MultiDc.Client;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.Queueing;
+using MultiDc.OrleansProviders.Shared;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
+
+/// <summary>
+/// Reads and writes claims. Each write is conditional, so one that lands late can at most leave a claim without an activation. The silo
+/// that it names drops such a claim when it is called.
+/// </summary>
+internal sealed class Claims(
+    IServiceProvider services, OwnershipOptions options, ApplicationWatch watch, LocalSilo silo, GlobalActivations activations)
+{
+    private const int MaxAttempts = 8;
+    private const int SweptAtOnce = 16;
+
+    private readonly ProviderConnection connection = new(services, options) { Reads = CallKind.Lookup };
+
+    /// <summary>The silo that owns a grain. Null if none does.</summary>
+    public async Task<SiloRecord?> LocateAsync(GrainId grain, CancellationToken cancellationToken) =>
+        await connection.Keyspace.GetEntryAsync(connection.Keys.Owner(grain), cancellationToken).ConfigureAwait(false) is { } entry
+            ? await watch.FindSiloAsync(StoredValue.JsonOf<Claim>(entry).Silo, cancellationToken).ConfigureAwait(false)
+            : null;
+
+    /// <summary>Stores the activation's claim. Returns why it cannot, or null.</summary>
+    public async Task<string?> TakeAsync(Ownership ownership, CancellationToken cancellationToken)
+    {
+        const string Outdated = "its claim was lost during its migration";
+        var (key, expected) = (connection.Keys.Owner(ownership.Grain), ownership.InheritedRevision ?? 0);
+        if (ownership.InheritedRevision == 0)
+        {
+            return Outdated;
+        }
+
+        for (var attempt = 0; attempt < MaxAttempts && ownership.IsValid; attempt++)
+        {
+            var result = await connection.Keyspace.BatchAsync(
+                [Conditions.Is(key, expected)], [Do.PutBytes(key, StoredValue.OfJson(ownership.Claim))], [Do.Get(key)], cancellationToken);
+            if (result.Succeeded)
+            {
+                ownership.Revision = result.Revision.Value;
+                return null;
+            }
+
+            if (ownership.InheritedRevision is not null)
+            {
+                return Outdated;
+            }
+
+            var entry = result.Results[0].Entry;
+            if (entry is not null && StoredValue.JsonOf<Claim>(entry) is var other && !IsOrphan(ownership.Grain, other)
+                && await watch.FindSiloAsync(other.Silo, cancellationToken) is { } owner)
+            {
+                return $"silo {owner.Address} of cluster '{owner.Cluster}' owns it";
+            }
+
+            expected = entry?.ModifyRevision.Value ?? 0;
+        }
+
+        return "its claim has not succeeded";
+    }
+
+    /// <summary>Deletes a claim from before its type was turned off. The type cannot be on again while this ownership is valid.</summary>
+    public Task DropFormerAsync(Ownership ownership, CancellationToken cancellationToken) =>
+        DropAsync(connection.Keys.Owner(ownership.Grain), _ => ownership.IsValid, cancellationToken);
+
+    public Task ReleaseAsync(Ownership ownership, CancellationToken cancellationToken) =>
+        connection.Keyspace.TryDeleteAsync(connection.Keys.Owner(ownership.Grain), new(ownership.Revision), CancellationToken.None)
+            .WaitAsync(cancellationToken);
+
+    public Task DropOrphanAsync(GrainId grain, CancellationToken cancellationToken) =>
+        DropAsync(connection.Keys.Owner(grain), claim => IsOrphan(grain, claim), cancellationToken);
+
+    /// <summary>Deletes the claims of silos that are gone.</summary>
+    public Task SweepAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
+        connection.Client.ScanRangeAsync(options.Keyspace, KeyInterval.OfPrefix(connection.Keys.AllOwners), false, null, cancellationToken),
+        new ParallelOptions { MaxDegreeOfParallelism = SweptAtOnce, CancellationToken = cancellationToken },
+        async (entry, stop) =>
+        {
+            if (await watch.FindSiloAsync(StoredValue.JsonOf<Claim>(entry).Silo, stop) is null)
+            {
+                await connection.Keyspace.TryDeleteAsync(StoredValue.KeyOf(entry), entry.ModifyRevision, stop);
+            }
+        });
+
+    private bool IsOrphan(GrainId grain, Claim claim) =>
+        claim.Silo == silo.Lease?.Record.Id && activations.Find(grain)?.Id != claim.Activation;
+
+    private async Task DropAsync(string key, Func<Claim, bool> isVoid, CancellationToken cancellationToken)
+    {
+        if (await connection.Keyspace.GetEntryAsync(key, cancellationToken) is { } entry && isVoid(StoredValue.JsonOf<Claim>(entry)))
+        {
+            await connection.Keyspace.TryDeleteAsync(key, entry.ModifyRevision, cancellationToken);
+        }
+    }
+}

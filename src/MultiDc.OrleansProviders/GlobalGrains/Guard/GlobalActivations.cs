@@ -1,0 +1,55 @@
+using System.Collections.Concurrent;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
+
+/// <summary>The global activations of this silo. Each is here from before its claim until after its end.</summary>
+internal sealed class GlobalActivations(GlobalGrainMetrics metrics)
+{
+    private const int DeactivationsAtOnce = 512;
+    private static readonly TimeSpan DeactivationPatience = TimeSpan.FromSeconds(10);
+
+    private readonly ConcurrentDictionary<GrainId, Ownership> all = new();
+
+    public ICollection<Ownership> All => all.Values;
+
+    public int Count => all.Count;
+
+    public Ownership? Find(GrainId grain) => all.GetValueOrDefault(grain);
+
+    public void Add(Ownership ownership)
+    {
+        while (!all.TryAdd(ownership.Grain, ownership))
+        {
+            // Orleans has given up an activation that hangs.
+            if (Find(ownership.Grain) is { } former)
+            {
+                Remove(former);
+            }
+        }
+
+        metrics.Activations.Add(1);
+    }
+
+    public void Remove(Ownership ownership)
+    {
+        ownership.End();
+        if (all.TryRemove(new(ownership.Grain, ownership)))
+        {
+            metrics.Activations.Add(-1);
+        }
+    }
+
+    /// <summary>Deactivates some at a time, and returns them. One with a long call may still run afterwards.</summary>
+    public async Task<Ownership[]> DeactivateAsync(
+        Func<Ownership, bool> chosen, string why, DeactivationReasonCode code, CancellationToken cancellationToken)
+    {
+        Ownership[] leaving = [.. All.Where(chosen)];
+        ParallelOptions paced = new() { MaxDegreeOfParallelism = DeactivationsAtOnce, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(leaving, paced, async (one, stop) =>
+        {
+            one.Deactivate(why, code);
+            await one.Context.Deactivated.WaitAsync(DeactivationPatience, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        });
+        return leaving;
+    }
+}

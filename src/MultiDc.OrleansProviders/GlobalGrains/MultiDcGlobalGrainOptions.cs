@@ -1,0 +1,41 @@
+using System.Net;
+
+namespace MultiDc.OrleansProviders;
+
+/// <summary>
+/// The options of global grains. Application, keyspace and connection are those of the default grain storage, unless they are set here.
+/// </summary>
+public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
+{
+    /// <summary>
+    /// Makes all classes global, except stateless workers, those of Orleans and MultiDc, and those with
+    /// <see cref="ClusterGrainAttribute"/>. Default: only those with <see cref="GlobalGrainAttribute"/>.
+    /// </summary>
+    public bool AllApplicationGrains { get; set; }
+
+    /// <summary>Classes that count as if they had <see cref="ClusterGrainAttribute"/>, such as those of a library.</summary>
+    public ISet<Type> ClusterGrains { get; } = new HashSet<Type>();
+
+    /// <summary>
+    /// Returns the ClusterId of the cluster where a grain belongs. Null: that of its first caller. It must be quick, and should give the
+    /// same answers in all silos.
+    /// </summary>
+    public Func<GrainId, string?>? Home { get; set; }
+
+    /// <summary>How long a lost silo keeps its grains: 1 s to 1 day. Default: 5 s.</summary>
+    public TimeSpan LeaseTime { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Where the silo listens for calls from other clusters. Default: a free port at the silo's own address.</summary>
+    public IPEndPoint? RelayEndpoint { get; set; }
+
+    /// <summary>Where other silos connect, if an address translation is in between. Default: <see cref="RelayEndpoint"/>.</summary>
+    public IPEndPoint? AdvertisedRelayEndpoint { get; set; }
+
+    /// <summary>
+    /// Accepts global grains with state or reminders elsewhere. All clusters must share that place. Only its ETags stop a former owner.
+    /// </summary>
+    public bool AllowUnfencedState { get; set; }
+
+    /// <summary>Lets tests cut the links to a cluster.</summary>
+    internal Func<string, bool> Reaches { get; set; } = static _ => true;
+}

@@ -1,0 +1,89 @@
+using System.Text;
+using MultiDc.OrleansProviders.Shared;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Records;
+
+/// <summary>One cluster of an application, for operators.</summary>
+internal sealed record ClusterSummary(string Cluster, string State, int Silos, long Grains);
+
+/// <summary>An application's settings, and the silos that had a lease afterwards. Pure.</summary>
+internal sealed class ApplicationView(
+    GlobalSettings settings, ulong revision, IReadOnlyCollection<SiloRecord> silos, IReadOnlyDictionary<string, SiloReport> statuses)
+{
+    public static ApplicationView Empty { get; } = new(GlobalSettings.Default, 0, [], new Dictionary<string, SiloReport>());
+
+    public GlobalSettings Settings => settings;
+
+    /// <summary>The revision of the settings. Zero if none are stored.</summary>
+    public ulong Revision => revision;
+
+    public IReadOnlyDictionary<string, SiloRecord> Silos { get; } = silos.ToDictionary(static silo => silo.Id);
+
+    public ILookup<string, SiloRecord> Clusters { get; } = silos.ToLookup(static silo => silo.Cluster);
+
+    public IReadOnlySet<string> Certificates { get; } = silos.Select(static silo => silo.Certificate).ToHashSet();
+
+    public IReadOnlyDictionary<string, SiloReport> Statuses => statuses;
+
+    public static ApplicationView Of(ApplicationKeys keys, IReadOnlyList<KeyValueEntry> records, IEnumerable<KeyValueEntry> locks)
+    {
+        var stored = records.FirstOrDefault(entry => StoredValue.KeyOf(entry) == keys.GlobalSettings);
+        var prefix = keys.SiloStatus("");
+        return new(
+            stored is null ? GlobalSettings.Default : StoredValue.JsonOf<GlobalSettings>(stored), stored?.ModifyRevision.Value ?? 0,
+            [.. locks.Select(SiloOf)],
+            records.Where(entry => StoredValue.KeyOf(entry).StartsWith(prefix, StringComparison.Ordinal))
+                .ToDictionary(entry => StoredValue.KeyOf(entry)[prefix.Length..], StoredValue.JsonOf<SiloReport>));
+    }
+
+    public static string HolderOf(SiloRecord silo) => Encoding.UTF8.GetString(StoredValue.OfJson(silo));
+
+    public bool IsOpen(string cluster) => Clusters.Contains(cluster) && !settings.Drained.Contains(cluster);
+
+    /// <summary>The cluster for a grain without an owner. Null if there is none.</summary>
+    /// <param name="grain">The grain.</param>
+    /// <param name="home">Its home, if it has one.</param>
+    /// <param name="caller">The caller's cluster.</param>
+    /// <param name="leaving">A cluster whose last silo stops.</param>
+    public string? Place(GrainId grain, string? home, string caller, string? leaving) =>
+        home is not null && home != leaving && IsOpen(home) ? home
+        : caller != leaving && IsOpen(caller) ? caller
+        : Spread(grain, leaving);
+
+    /// <summary>The settings that end the switch. Null while a silo has yet to answer, or if there is no switch.</summary>
+    public GlobalSettings? ConcludeSwitch()
+    {
+        var answers = Silos.Values.Select(AnswerOf).ToArray();
+        return settings.Next is not { } next ? null
+            : answers.FirstOrDefault(static one => one?.Objection is not null) is { } no
+                ? settings with { Next = null, Objection = no.Objection }
+            : answers.Contains(null) ? null
+            : settings with { Off = next, Next = null };
+    }
+
+    public ClusterSummary[] Summarize() =>
+    [
+        .. Clusters.Select(static cluster => cluster.Key).Union(settings.Drained).Order(StringComparer.Ordinal).Select(name =>
+            new ClusterSummary(
+                name, IsOpen(name) ? "open" : IsDrained(name) ? "drained" : "draining", Clusters[name].Count(),
+                Clusters[name].Sum(silo => (long)(statuses.GetValueOrDefault(silo.Id)?.Grains ?? 0)))),
+    ];
+
+    public bool IsDrained(string cluster) => !IsOpen(cluster) && Clusters[cluster].All(silo => AnswerOf(silo) is { Grains: 0 });
+
+    /// <summary>Null until the silo has carried out these settings.</summary>
+    public SiloReport? AnswerOf(SiloRecord silo) => statuses.GetValueOrDefault(silo.Id) is { } told && told.Seen == revision ? told : null;
+
+    // A lock's value is a random word, a space, and its holder.
+    private static SiloRecord SiloOf(KeyValueEntry entry) =>
+        StoredValue.JsonOf<SiloRecord>(entry with { Value = entry.Value[(entry.Value.Span.IndexOf((byte)' ') + 1)..] });
+
+    // All callers of a drained cluster choose alike, so they do not race for the claim.
+    private string? Spread(GrainId grain, string? leaving)
+    {
+        string[] open =
+            [.. Clusters.Select(static cluster => cluster.Key).Where(name => name != leaving && IsOpen(name))
+                .Order(StringComparer.Ordinal)];
+        return open.Length == 0 ? null : open[grain.GetUniformHashCode() % open.Length];
+    }
+}

@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using MultiDc.Client;
+using MultiDc.OrleansProviders.Shared;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Records;
+
+/// <summary>Keeps a silo's view of its application. Watches only say when to read: each view comes from linearizable reads.</summary>
+internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogger<ApplicationWatch> logger) : IDisposable
+{
+    private const int MaxGoneSilos = 10_000;
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
+
+    // A watch may be served by a replica that is cut off.
+    private static readonly TimeSpan RefreshPeriod = TimeSpan.FromSeconds(5);
+
+    private readonly SemaphoreSlim turn = new(1);
+    private readonly ConcurrentDictionary<string, bool> gone = new();
+    private volatile ApplicationView view = ApplicationView.Empty;
+    private volatile TaskCompletionSource refreshed = NewSignal();
+    private volatile TaskCompletionSource changed = NewSignal();
+    private long readsBegun;
+    private long lastRead;
+
+    public ApplicationView View => view;
+
+    /// <summary>Ends with the next view.</summary>
+    public Task Refreshed => refreshed.Task;
+
+    /// <summary>Returns a view whose reads began after this call.</summary>
+    public async Task<ApplicationView> RefreshAsync(CancellationToken cancellationToken)
+    {
+        var before = Volatile.Read(ref readsBegun);
+        await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            if (lastRead <= before)
+            {
+                var number = Interlocked.Increment(ref readsBegun);
+                view = await records.ReadAsync(cancellationToken).ConfigureAwait(false);
+                lastRead = number;
+                Interlocked.Exchange(ref refreshed, NewSignal()).SetResult();
+            }
+
+            return view;
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
+    /// <summary>Finds the silo that a claim names. Null only if its lease is certainly gone: an older view may just not know it.</summary>
+    public async ValueTask<SiloRecord?> FindSiloAsync(string id, CancellationToken cancellationToken)
+    {
+        if (view.Silos.TryGetValue(id, out var silo) || gone.ContainsKey(id)
+            || (await RefreshAsync(cancellationToken).ConfigureAwait(false)).Silos.TryGetValue(id, out silo))
+        {
+            return silo;
+        }
+
+        if (gone.TryAdd(id, true) && gone.Count > MaxGoneSilos)
+        {
+            gone.Clear();
+        }
+
+        return null;
+    }
+
+    public Task RunAsync(CancellationToken stop) => Task.WhenAll(
+        RepeatAsync(() => ListenAsync(records.Keys.AllGlobal, stop), stop),
+        RepeatAsync(() => ListenAsync(ApplicationRecords.AllSilos(records.Keys), stop), stop),
+        RepeatAsync(
+            async () =>
+            {
+                var next = changed = NewSignal();
+                await RefreshAsync(stop);
+                await next.Task.WaitAsync(RefreshPeriod, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            },
+            stop));
+
+    public void Dispose() => turn.Dispose();
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private async Task ListenAsync(string prefix, CancellationToken stop)
+    {
+        var (statuses, isFirst) = (records.Keys.SiloStatus(""), true);
+        await foreach (var batch in records.Keyspace.WatchPrefixAsync(prefix, stop))
+        {
+            if (isFirst || batch.Events.Any(Matters))
+            {
+                changed.TrySetResult();
+            }
+
+            isFirst = false;
+        }
+
+        bool Matters(WatchEvent change) => view.Settings.Next is not null || change.Entry is null
+            || !StoredValue.KeyOf(change.Entry).StartsWith(statuses, StringComparison.Ordinal);
+    }
+
+    private async Task RepeatAsync(Func<Task> step, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                await step();
+            }
+            catch (Exception exception) when (!stop.IsCancellationRequested)
+            {
+                // If MultiDc is away for long, the loss of the lease says so.
+                var isUsual = exception is MultiDcException or WatchCompactedException;
+                LogNotRead(logger, isUsual ? LogLevel.Debug : LogLevel.Warning, exception.Message);
+                await Task.Delay(isUsual ? RetryPause : RefreshPeriod, stop);
+            }
+        }
+    }
+
+    [LoggerMessage(EventId = 6350, Message = "The records of global grains were not read: {Reason}")]
+    private static partial void LogNotRead(ILogger logger, LogLevel level, string reason);
+}

@@ -1,0 +1,46 @@
+namespace MultiDc.OrleansProviders.GlobalGrains.Records;
+
+/// <summary>A silo with a lease. It is stored as the holder of a lock.</summary>
+/// <param name="Id">The lease's id, which is never used again.</param>
+/// <param name="Cluster">Orleans' ClusterId.</param>
+/// <param name="Address">Orleans' address of the silo.</param>
+/// <param name="Relay">Where its relay listens.</param>
+/// <param name="Certificate">The SHA-256 of its relay's certificate.</param>
+internal sealed record SiloRecord(string Id, string Cluster, string Address, string Relay, string Certificate);
+
+/// <summary>What a silo reports.</summary>
+/// <param name="Seen">The revision of the settings that it has carried out.</param>
+/// <param name="Grains">How many global grains it has.</param>
+/// <param name="Objection">Why the switch in these settings must not happen.</param>
+internal sealed record SiloReport(ulong Seen, int Grains, string? Objection);
+
+/// <summary>Names the activation that owns a grain. It is void once that silo's lease is gone.</summary>
+internal sealed record Claim(string Silo, Guid Activation);
+
+/// <summary>What operators have ordered. Without this record, all is on.</summary>
+/// <param name="Off">The grain types that still have an activation in each cluster, or <see cref="AllTypes"/>.</param>
+/// <param name="Next">During a switch: what <paramref name="Off"/> becomes when all silos have confirmed.</param>
+/// <param name="Drained">The clusters that own no grains.</param>
+/// <param name="Objection">Why the last switch was given up.</param>
+internal sealed record GlobalSettings(string[] Off, string[]? Next, string[] Drained, string? Objection)
+{
+    public const string AllTypes = "*";
+
+    public static GlobalSettings Default { get; } = new([], null, [], null);
+
+    public bool IsOff(GrainType type) => Covers(Off, type);
+
+    public bool WillBeOff(GrainType type) => Covers(Next ?? Off, type);
+
+    public bool IsSwitching(GrainType type) => Next is not null && IsOff(type) != WillBeOff(type);
+
+    public string DescribeMode() => Next is not null ? "switching" : Off switch
+    {
+        [] => "on",
+        [AllTypes] => "off",
+        _ => $"on, except {string.Join(", ", Off)}",
+    };
+
+    private static bool Covers(string[] types, GrainType type) =>
+        types.Length > 0 && (types is [AllTypes] || types.Contains(GlobalTypes.NameOf(type)));
+}

@@ -1,0 +1,74 @@
+using System.Reflection;
+using Orleans.Concurrency;
+using Orleans.Serialization.Invocation;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
+
+/// <summary>The address at which clients hand their calls to a silo. <see cref="IncomingFilter"/> takes them.</summary>
+[Alias("MultiDc.IRelayGrain"), GrainInterfaceType("multidc.relay")]
+internal interface IRelayGrain : IGrainWithIntegerKey;
+
+/// <inheritdoc/>
+[GrainType("multidc.relay"), StatelessWorker(1), Reentrant]
+internal sealed class RelayGrain : Grain, IRelayGrain;
+
+/// <summary>A client's call, for a silo to route. Orleans' generated requests cannot take their time limit from another call.</summary>
+[GenerateSerializer, Alias("MultiDc.ClientRequest")]
+internal sealed class ClientRequest : RequestBase, IOutgoingGrainCallFilter
+{
+    // The silo's refusal must arrive before the client gives up.
+    private static readonly TimeSpan ReturnTime = TimeSpan.FromSeconds(1);
+
+    [NonSerialized]
+    private CancellationTokenSource? cancellation;
+
+    [Id(0)]
+    public RelayedCall Call { get; init; } = null!;
+
+    [Id(1)]
+    public TimeSpan Timeout { get; init; }
+
+    [field: NonSerialized]
+    public Response? Response { get; private set; }
+
+    public override bool IsCancellable => Call.Request.IsCancellable;
+
+    async Task IOutgoingGrainCallFilter.Invoke(IOutgoingGrainCallContext context)
+    {
+        await context.Invoke().ConfigureAwait(false);
+        Response = context.Response;
+    }
+
+    public override void SetTarget(ITargetHolder holder)
+    {
+        cancellation = holder.GetTarget() is RelayGrain ? new() : throw new NotSupportedException("Only the relay takes this request.");
+        Call.Begin(Timeout, cancellation.Token);
+    }
+
+    public override ValueTask<Response> Invoke() => throw new GlobalGrainUnavailableException(
+        Call.Target, "this client's gateway lacks UseMultiDcGlobalGrains(). Give it to all silos before the clients");
+
+    public override bool TryCancel()
+    {
+        cancellation?.Cancel();
+        return cancellation is not null;
+    }
+
+    public override TimeSpan? GetDefaultResponseTimeout() => Timeout + ReturnTime;
+
+    public override CancellationToken GetCancellationToken() => Call.Cancellation;
+
+    public override object GetTarget() => this;
+
+    public override string GetMethodName() => Call.Request.GetMethodName();
+
+    public override string GetInterfaceName() => Call.Request.GetInterfaceName();
+
+    public override string GetActivityName() => Call.Request.GetActivityName();
+
+    public override Type GetInterfaceType() => typeof(IRelayGrain);
+
+    public override MethodInfo GetMethod() => Call.Request.GetMethod();
+
+    public override void Dispose() => Interlocked.Exchange(ref cancellation, null)?.Dispose();
+}

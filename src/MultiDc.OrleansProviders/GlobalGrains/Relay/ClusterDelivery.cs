@@ -1,0 +1,69 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.CodeGeneration;
+using Orleans.Serialization.Invocation;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
+
+/// <summary>Hands calls to Orleans in this cluster. It skips the outgoing filters, because those have run at the caller.</summary>
+internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeType)
+{
+    // A client chooses its gateway by the target's id.
+    private const int RelayGrains = 32;
+
+    // Orleans lets a one-way call wait at its grain without a limit.
+    private static readonly TimeSpan OneWayPatience = TimeSpan.FromHours(2);
+
+    private IGrainFactory Grains => field ??= services.GetRequiredService<IGrainFactory>();
+
+    private IGrainReferenceRuntime Runtime => field ??= CreateRuntime([]);
+
+    public IGrainReferenceRuntime CreateRuntime(IEnumerable<IOutgoingGrainCallFilter> filters) =>
+        (IGrainReferenceRuntime)ActivatorUtilities.CreateInstance(services, runtimeType, filters);
+
+    /// <param name="call">The call.</param>
+    /// <param name="isPlain">True if the receiver may not know an <see cref="Envelope"/>.</param>
+    public async Task<Attempt> DeliverAsync(RelayedCall call, bool isPlain = false)
+    {
+        // A token does not travel, and a refused attempt has replaced it.
+        for (var i = 0; call.Request.IsCancellable && i < call.Request.GetArgumentCount(); i++)
+        {
+            if (call.Request.GetArgument(i) is CancellationToken)
+            {
+                call.Request.SetArgument(i, call.Cancellation);
+            }
+        }
+
+        try
+        {
+            // The sender of a one-way call must learn of a refusal too.
+            var options = call.Options & ~InvokeMethodOptions.OneWay;
+            var target = (GrainReference)Grains.GetGrain(call.Target, call.Interface);
+            if (isPlain && call.Request is not IOutgoingGrainCallFilter)
+            {
+                var result = await Runtime.InvokeMethodAsync<object>(target, call.Request, options).ConfigureAwait(false);
+                return new(result is null ? Response.Completed : Response.FromResult(result));
+            }
+
+            var envelope = new Envelope { Inner = call.Request, Timeout = options == call.Options ? call.Remaining : OneWayPatience };
+            await Runtime.InvokeMethodAsync(target, envelope, options).ConfigureAwait(false);
+            return new(envelope.Response);
+        }
+        catch (NotOwnerException refusal) when (refusal.Grain == call.Target)
+        {
+            return Attempt.Refused(refusal.Reason);
+        }
+        catch (Exception exception)
+        {
+            return new(Response.FromException(exception));
+        }
+    }
+
+    /// <summary>In a client: lets a silo route the call.</summary>
+    public async Task<Response> SendToSiloAsync(RelayedCall call)
+    {
+        var relay = (GrainReference)Grains.GetGrain<IRelayGrain>(call.Target.GetUniformHashCode() % RelayGrains);
+        var request = new ClientRequest { Call = call, Timeout = call.Remaining };
+        await Runtime.InvokeMethodAsync(relay, request, InvokeMethodOptions.None).ConfigureAwait(false);
+        return request.Response!;
+    }
+}

@@ -1,0 +1,63 @@
+using System.Reflection;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using Orleans.Serialization.Invocation;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
+
+/// <summary>
+/// Carries a request to a global grain in this cluster, with the time that its caller has left. A transactional request is a filter itself,
+/// which has run at the caller and needs the whole response. This hides that filter, and keeps the response.
+/// </summary>
+[GenerateSerializer, Alias("MultiDc.Envelope")]
+internal sealed class Envelope : RequestBase, IOutgoingGrainCallFilter
+{
+    [Id(0)]
+    public IInvokable Inner { get; init; } = null!;
+
+    [field: NonSerialized]
+    public TimeSpan? Timeout { get; init; }
+
+    [field: NonSerialized]
+    public Response? Response { get; private set; }
+
+    public override bool IsCancellable => Inner.IsCancellable;
+
+    async Task IOutgoingGrainCallFilter.Invoke(IOutgoingGrainCallContext context)
+    {
+        await context.Invoke().ConfigureAwait(false);
+        Response = context.Response;
+    }
+
+    // Filters of other grains may judge a request by its class, and any client can send this one.
+    public override void SetTarget(ITargetHolder holder) => Inner.SetTarget(
+        (holder as IGrainContext)?.GetComponent<Ownership>() is not null ? holder : throw new NotSupportedException(
+            $"The target of {GetInterfaceName()} is not global in its silo. Use 'multidc grains off' while such a change is rolled out."));
+
+    public override TimeSpan? GetDefaultResponseTimeout() => Timeout;
+
+    public override ValueTask<Response> Invoke() => Inner.Invoke();
+
+    public override object GetTarget() => Inner.GetTarget()!;
+
+    public override int GetArgumentCount() => Inner.GetArgumentCount();
+
+    public override object GetArgument(int index) => Inner.GetArgument(index)!;
+
+    public override void SetArgument(int index, object value) => Inner.SetArgument(index, value);
+
+    public override string GetMethodName() => Inner.GetMethodName();
+
+    public override string GetInterfaceName() => Inner.GetInterfaceName();
+
+    public override string GetActivityName() => Inner.GetActivityName();
+
+    public override Type GetInterfaceType() => Inner.GetInterfaceType();
+
+    public override MethodInfo GetMethod() => Inner.GetMethod();
+
+    public override CancellationToken GetCancellationToken() => Inner.GetCancellationToken();
+
+    public override bool TryCancel() => Inner.TryCancel();
+
+    public override void Dispose() => Inner.Dispose();
+}

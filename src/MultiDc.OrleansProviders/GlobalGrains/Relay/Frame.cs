@@ -1,0 +1,59 @@
+using System.Buffers.Binary;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
+
+/// <summary>The numbers are a format on the wire.</summary>
+internal enum FrameKind : byte
+{
+    Heartbeat = 0,
+
+    /// <summary>A call for any silo of the receiver's cluster.</summary>
+    Call = 1,
+
+    /// <summary>A call that must not activate its grain.</summary>
+    CallByHint = 2,
+
+    /// <summary>The same, but the sender has read a claim of the receiver.</summary>
+    CallByClaim = 3,
+
+    Cancel = 4,
+
+    Response = 5,
+
+    /// <summary>The call has not begun. The body says why.</summary>
+    Refusal = 6,
+}
+
+/// <summary>A message of the relay: kind, number of the call, its time left, and length of the body, all little-endian.</summary>
+internal readonly record struct Frame(FrameKind Kind, long Number, int TimeoutMilliseconds, byte[] Body)
+{
+    /// <summary>The listener's first byte, after it has accepted the certificate.</summary>
+    public const byte Version = 1;
+
+    public const int HeaderBytes = 17;
+
+    /// <summary>Orleans' own default.</summary>
+    public const int MaxBodyBytes = 100 << 20;
+
+    /// <summary>Returns a frame whose body has yet to be read.</summary>
+    /// <exception cref="InvalidDataException">It is no header.</exception>
+    public static Frame ReadHeader(ReadOnlySpan<byte> header)
+    {
+        var (timeout, length) = (BinaryPrimitives.ReadInt32LittleEndian(header[9..]), BinaryPrimitives.ReadInt32LittleEndian(header[13..]));
+        return header[0] <= (byte)FrameKind.Refusal && timeout >= 0 && length is >= 0 and <= MaxBodyBytes
+            ? new((FrameKind)header[0], BinaryPrimitives.ReadInt64LittleEndian(header[1..]), timeout, new byte[length])
+            : throw new InvalidDataException("the other silo has sent a malformed frame");
+    }
+
+    /// <exception cref="InvalidOperationException">It is too large.</exception>
+    public static byte[] Checked(byte[] body) => body.Length <= MaxBodyBytes ? body : throw new InvalidOperationException(
+        $"A request or response has {body.Length} bytes. At most {MaxBodyBytes} can go to another cluster.");
+
+    public void WriteHeader(Span<byte> header)
+    {
+        header[0] = (byte)Kind;
+        BinaryPrimitives.WriteInt64LittleEndian(header[1..], Number);
+        BinaryPrimitives.WriteInt32LittleEndian(header[9..], TimeoutMilliseconds);
+        BinaryPrimitives.WriteInt32LittleEndian(header[13..], Body.Length);
+    }
+}

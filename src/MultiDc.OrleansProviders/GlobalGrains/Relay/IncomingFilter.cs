@@ -1,0 +1,59 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using Orleans.Metadata;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
+
+/// <summary>
+/// The first incoming filter. It puts the guard around global grains, and takes the calls of clients before the application's filters see
+/// them. It asks for other services late, because they need the filters.
+/// </summary>
+internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrainCallFilter, IConfigureGrainContextProvider
+{
+    private ActivationGuard Guard => field ??= services.GetRequiredService<ActivationGuard>();
+
+    private GlobalTypes Types => field ??= services.GetRequiredService<GlobalTypes>();
+
+    private CallRouter Router => field ??= services.GetRequiredService<CallRouter>();
+
+    // A silo that hosts MultiDc keeps clients from Orleans' own interfaces. At the owner, the call comes from a silo.
+    private IIncomingGrainCallFilter[] AccessFilters => field ??=
+        [.. services.GetServices<IIncomingGrainCallFilter>()
+            .Where(static one => one.GetType().Assembly.GetName().Name == "MultiDc.Server")];
+
+    public Task Invoke(IIncomingGrainCallContext context) =>
+        context.Request is ClientRequest request ? RouteAsync(context, request.Call, 0)
+        : Types.Contains(context.TargetId.Type) && context.TargetContext.GetComponent<Ownership>() is { } ownership
+            ? Guard.InvokeAsync(context, ownership)
+        : context.Invoke();
+
+    public bool TryGetConfigurator(
+        GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator)
+    {
+        // The given properties may be those of another silo, which has yet to be upgraded.
+        var local = services.GetRequiredService<IClusterManifestProvider>().LocalGrainManifest.Grains;
+        configurator = local.TryGetValue(GrainType.Create(GlobalTypes.NameOf(grainType)), out var own) && GlobalTypes.IsGlobal(own)
+            ? Guard
+            : null;
+        return configurator is not null;
+    }
+
+    private async Task RouteAsync(IIncomingGrainCallContext context, RelayedCall call, int passedFilters)
+    {
+        if (!Types.Contains(call.Target.Type))
+        {
+            throw CallReceiver.NotRelayed(call.Target);
+        }
+
+        if (passedFilters < AccessFilters.Length)
+        {
+            await AccessFilters[passedFilters].Invoke(new CallContext(context, call, () => RouteAsync(context, call, passedFilters + 1)));
+        }
+        else
+        {
+            // Outside this grain, the call has a client's id as its source.
+            context.Response = await Task.Run(() => Router.RouteAsync(call));
+        }
+    }
+}

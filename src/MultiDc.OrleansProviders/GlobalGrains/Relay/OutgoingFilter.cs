@@ -1,0 +1,142 @@
+using System.Runtime.ExceptionServices;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using MultiDc.OrleansProviders.GrainStorage;
+using Orleans.CodeGeneration;
+using Orleans.Configuration;
+using Orleans.Serialization.Invocation;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
+
+/// <summary>The last outgoing filter of silos and clients. It asks for other services late, because they need the filters.</summary>
+internal sealed partial class OutgoingFilter(IServiceProvider services, MessagingOptions messaging) : IOutgoingGrainCallFilter
+{
+    private readonly bool isSilo = messaging is SiloMessagingOptions;
+
+    private GlobalTypes Types => field ??= services.GetRequiredService<GlobalTypes>();
+
+    private CallRouter Router => field ??= services.GetRequiredService<CallRouter>();
+
+    private ClusterDelivery Delivery => field ??= services.GetRequiredService<ClusterDelivery>();
+
+    public Task Invoke(IOutgoingGrainCallContext context)
+    {
+        var (target, request) = (context.TargetId, context.Request);
+        if (target.IsSystemTarget() || target.IsClient())
+        {
+            return isSilo && RelayedCall.IsToObserver(target, request) && !Router.IsLocalObserver(target)
+                ? RelayAsync(context, Describe(context, request.GetCancellationToken()))
+                : context.Invoke();
+        }
+
+        // A cancellation names a message of this cluster.
+        if (!Types.Contains(target.Type) || context.InterfaceName == "Orleans.Runtime.IGrainCallCancellationExtension")
+        {
+            RefuseGlobalConsumer(context);
+            return context.Invoke();
+        }
+
+        var canRepeat = request is not IOutgoingGrainCallFilter && !IsOneWay(request);
+        return isSilo && (Router.IsOff(target) || (canRepeat && Router.IsLocal(target)))
+            ? CallDirectlyAsync(context)
+            : RelayAsync(context, Describe(context, request.GetCancellationToken()));
+    }
+
+    private static InvokeMethodOptions OptionsOf(IInvokable request) => (request as IRequest)?.Options ?? InvokeMethodOptions.None;
+
+    private static bool IsOneWay(IInvokable request) => (OptionsOf(request) & InvokeMethodOptions.OneWay) != 0;
+
+    private void RefuseGlobalConsumer(IOutgoingGrainCallContext context)
+    {
+        if (context is { InterfaceName: "Orleans.Streams.IPubSubRendezvousGrain", MethodName: "RegisterConsumer" or "GetAllSubscriptions" }
+            && context.Request.GetArgument(context.MethodName == "RegisterConsumer" ? 2 : 1) is GrainId { IsDefault: false } consumer
+            && Types.Contains(consumer.Type))
+        {
+            throw new NotSupportedException($"The global grain {consumer} cannot consume a stream. {GlobalGrainRules.StreamRemedy}");
+        }
+    }
+
+    private async Task CallDirectlyAsync(IOutgoingGrainCallContext context)
+    {
+        var cancellation = context.Request.GetCancellationToken();
+        try
+        {
+            await context.Invoke();
+        }
+        catch (NotOwnerException refusal) when (refusal.Grain == context.TargetId)
+        {
+            // A transaction has counted this call, and would wait for it in vain.
+            Router.Forget(context.TargetId);
+            await (context.Request is IOutgoingGrainCallFilter
+                ? throw new GlobalGrainUnavailableException(refusal.Grain, refusal.Reason)
+                : RelayAsync(context, Describe(context, cancellation)));
+        }
+    }
+
+    private RelayedCall Describe(IOutgoingGrainCallContext context, CancellationToken cancellation) => new RelayedCall
+    {
+        Target = context.TargetId,
+        Interface = context.InterfaceType,
+        Options = OptionsOf(context.Request),
+        Request = context.Request,
+        Context = [.. RequestContext.Entries],
+        IsNested = (context.SourceId is { } source && Types.Contains(source.Type))
+            || OrleansTypes.IsOfTransactions(context.Request.GetInterfaceType()),
+    }.Begin(context.Request.GetDefaultResponseTimeout() ?? messaging.ResponseTimeout, cancellation);
+
+    private async Task RelayAsync(IOutgoingGrainCallContext context, RelayedCall call)
+    {
+        if (call.Request is not IOutgoingGrainCallFilter own)
+        {
+            await AnswerAsync(context, call);
+        }
+        else if (isSilo && await Router.IsOffAfterStartAsync(call))
+        {
+            await CallDirectlyAsync(context);
+        }
+        else
+        {
+            // Orleans would run the request's own filter after this one. It must run once, around all attempts.
+            await own.Invoke(new CallContext(context, call, () => AnswerAsync(context, call)));
+        }
+    }
+
+    private async Task AnswerAsync(IOutgoingGrainCallContext context, RelayedCall call)
+    {
+        if (IsOneWay(call.Request))
+        {
+            SendOneWayAsync(call, context.MethodName).Ignore();
+            context.Response = Response.Completed;
+        }
+        else
+        {
+            context.Response = await SendAsync(call);
+        }
+    }
+
+    private async Task<Response> SendAsync(RelayedCall call)
+    {
+        var response = await (isSilo ? Router.RouteAsync(call) : Delivery.SendToSiloAsync(call));
+        if (response.Exception is { } exception)
+        {
+            ExceptionDispatchInfo.Throw(exception);
+        }
+
+        return response;
+    }
+
+    private async Task SendOneWayAsync(RelayedCall call, string method)
+    {
+        try
+        {
+            await SendAsync(call);
+        }
+        catch (Exception exception)
+        {
+            LogOneWayFailed(services.GetRequiredService<ILogger<OutgoingFilter>>(), method, call.Target, exception.Message);
+        }
+    }
+
+    [LoggerMessage(6357, LogLevel.Warning, "The one-way call {Method} to {Grain} has failed: {Reason}")]
+    private static partial void LogOneWayFailed(ILogger logger, string method, GrainId grain, string reason);
+}

@@ -1,0 +1,199 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
+using Orleans.Configuration;
+using Orleans.Serialization;
+using Orleans.Serialization.Invocation;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
+
+/// <summary>Serves the links of other silos. It reads no frame before it has found the certificate in a silo's record.</summary>
+internal sealed partial class RelayListener(
+    RelayIdentity identity, ApplicationWatch watch, CallReceiver receiver, Serializer serializer, ILocalSiloDetails silo,
+    IOptions<EndpointOptions> endpoints, IOptions<MultiDcGlobalGrainOptions> options, ILogger<RelayListener> logger) : IDisposable
+{
+    private const int MaxHandshakes = 256;
+    private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan WarningPeriod = TimeSpan.FromMinutes(1);
+
+    private readonly CancellationTokenSource ended = new();
+    private readonly ConcurrentDictionary<Task, bool> connections = new();
+    private TcpListener? listener;
+    private volatile bool isStopped;
+    private int handshakes;
+    private long? warnedAt;
+
+    public void Start()
+    {
+        var endpoint = options.Value.RelayEndpoint ?? new((endpoints.Value.SiloListeningEndpoint ?? silo.SiloAddress.Endpoint).Address, 0);
+        try
+        {
+            listener = new(endpoint);
+            listener.Start();
+        }
+        catch (SocketException exception)
+        {
+            throw new OrleansConfigurationException($"The relay cannot listen at {endpoint}: {exception.Message}. Check RelayEndpoint.");
+        }
+
+        Task.Run(() => AcceptAsync(listener)).Ignore();
+    }
+
+    public SiloRecord Describe(string lease)
+    {
+        var bound = (IPEndPoint)listener!.LocalEndpoint;
+        var isNamed = options.Value.RelayEndpoint?.Address is { } given && !given.Equals(IPAddress.Any) && !given.Equals(IPAddress.IPv6Any);
+        var advertised = options.Value.AdvertisedRelayEndpoint ?? (isNamed ? bound : new(silo.SiloAddress.Endpoint.Address, bound.Port));
+        return new(lease, silo.ClusterId, silo.SiloAddress.ToParsableString(), $"{advertised}", identity.Hash);
+    }
+
+    /// <summary>Takes no new links, and waits until the other silos have closed theirs.</summary>
+    public Task StopAsync()
+    {
+        isStopped = true;
+        listener?.Dispose();
+        return Task.WhenAll(connections.Keys);
+    }
+
+    public void Dispose()
+    {
+        StopAsync().Ignore();
+        ended.Cancel();
+    }
+
+    private async Task AcceptAsync(TcpListener port)
+    {
+        while (!isStopped)
+        {
+            try
+            {
+                ServeAsync(await port.AcceptSocketAsync()).Ignore();
+            }
+            catch (SocketException exception) when (!isStopped)
+            {
+                Warn(null, exception);
+                await Task.Delay(AcceptPause);
+            }
+        }
+    }
+
+    private async Task ServeAsync(Socket socket)
+    {
+        await using var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
+        if (await IdentifyAsync(socket, stream) is not { } peer)
+        {
+            return;
+        }
+
+        var (connection, running) = (new FrameConnection(stream), new ConcurrentDictionary<long, CancellationTokenSource>());
+        var served = connection.RunAsync(Receive, ended.Token);
+        connections[served] = true;
+
+        // The caller's silo logs why a link has ended.
+        await served.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        connections.TryRemove(served, out _);
+
+        void Receive(Frame frame)
+        {
+            if (frame.Kind == FrameKind.Cancel)
+            {
+                running.GetValueOrDefault(frame.Number)?.CancelAsync().Ignore();
+            }
+            else if (frame.Kind != FrameKind.Heartbeat)
+            {
+                AnswerAsync(frame).Ignore();
+            }
+        }
+
+        async Task AnswerAsync(Frame frame)
+        {
+            var attempt = !watch.View.Certificates.Contains(peer) ? Attempt.Refused("the caller's silo has no lease")
+                : connection.IsFull ? Attempt.Refused("the link is overloaded")
+                : await RunAsync(frame, (running[frame.Number] = new()).Token);
+            running.TryRemove(frame.Number, out _);
+            connection.TrySend(attempt.Response is { } response
+                ? new(FrameKind.Response, frame.Number, 0, Serialize(response))
+                : new(FrameKind.Refusal, frame.Number, 0, Encoding.UTF8.GetBytes(attempt.Refusal)));
+        }
+    }
+
+    private async Task<string?> IdentifyAsync(Socket socket, SslStream stream)
+    {
+        var from = socket.RemoteEndPoint;
+        using var patience = new CancellationTokenSource(RelayLink.ConnectPatience);
+        try
+        {
+            if (Interlocked.Increment(ref handshakes) > MaxHandshakes)
+            {
+                throw new IOException($"{MaxHandshakes} handshakes are running");
+            }
+
+            socket.NoDelay = true;
+            await stream.AuthenticateAsServerAsync(identity.AsServer(), patience.Token);
+            var peer = RelayIdentity.HashOf(stream.RemoteCertificate);
+            if (!watch.View.Certificates.Contains(peer) && !(await watch.RefreshAsync(patience.Token)).Certificates.Contains(peer))
+            {
+                throw new AuthenticationException("no silo of this application has that certificate");
+            }
+
+            await stream.WriteAsync(new[] { Frame.Version }, patience.Token);
+            return peer;
+        }
+        catch (Exception exception)
+        {
+            Warn(from, exception);
+            return null;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref handshakes);
+        }
+    }
+
+    private async Task<Attempt> RunAsync(Frame frame, CancellationToken cancellation)
+    {
+        try
+        {
+            var call = serializer.Deserialize<RelayedCall>(frame.Body)!;
+            RequestContext.Clear();
+            Activity.Current = null;
+            Array.ForEach(call.Context, static entry => RequestContext.Set(entry.Key, entry.Value));
+            return await receiver.ReceiveAsync(frame.Kind, call.Begin(TimeSpan.FromMilliseconds(frame.TimeoutMilliseconds), cancellation));
+        }
+        catch (Exception exception)
+        {
+            return new(Response.FromException(exception));
+        }
+    }
+
+    private byte[] Serialize(Response response)
+    {
+        try
+        {
+            return Frame.Checked(serializer.SerializeToArray(response));
+        }
+        catch (Exception exception)
+        {
+            var message = $"The call has run, but its response cannot be sent: {exception.Message} {response.Exception?.Message}";
+            return serializer.SerializeToArray(Response.FromException(new InvalidOperationException(message.TrimEnd())));
+        }
+    }
+
+    // Strangers must not fill the log.
+    private void Warn(EndPoint? from, Exception exception)
+    {
+        var isDue = warnedAt is not { } last || Stopwatch.GetElapsedTime(last) > WarningPeriod;
+        warnedAt = isDue ? Stopwatch.GetTimestamp() : warnedAt;
+        LogRefused(logger, isDue ? LogLevel.Warning : LogLevel.Debug, from, exception.Message);
+    }
+
+    [LoggerMessage(EventId = 6358, Message = "The relay has not accepted a connection from {Address}: {Reason}")]
+    private static partial void LogRefused(ILogger logger, LogLevel level, EndPoint? address, string reason);
+}

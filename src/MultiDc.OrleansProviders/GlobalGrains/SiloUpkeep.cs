@@ -1,0 +1,128 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using MultiDc.Client.Locks;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.GlobalGrains.Relay;
+using MultiDc.OrleansProviders.Shared;
+
+namespace MultiDc.OrleansProviders.GlobalGrains;
+
+/// <summary>Holds one lease after the other while the silo runs. The silo's start does not wait for MultiDc.</summary>
+internal sealed partial class SiloUpkeep(
+    IServiceProvider services, LocalSilo silo, ApplicationWatch watch, GlobalActivations activations, RelayListener listener,
+    GlobalGrainMetrics metrics, ILogger<SiloUpkeep> logger) : IDisposable
+{
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan AcquirePatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(2);
+
+    private readonly CancellationTokenSource stopping = new();
+    private Task running = Task.CompletedTask;
+
+    public Task StartAsync()
+    {
+        listener.Start();
+        running = Task.Run(() => Task.WhenAll(watch.RunAsync(stopping.Token), RunAsync(stopping.Token)));
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Runs while the silo is still active. So the guard refuses the calls that wait, and they find the next owner.</summary>
+    public async Task HandOverAsync(CancellationToken cancellationToken)
+    {
+        silo.IsStopping = true;
+        Task ended = activations.DeactivateAsync(
+            static one => one.Claim is not null, "This process is terminating.", DeactivationReasonCode.ShuttingDown, cancellationToken);
+        await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Other silos close their links when the lease is gone. Until then, their calls get refusals instead of silence.</summary>
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await stopping.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(running, listener.StopAsync()).WaitAsync(StopPatience, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    public void Dispose() => stopping.Cancel();
+
+    private async Task RunAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                await HoldAsync(stop);
+            }
+            catch (Exception exception) when (!stop.IsCancellationRequested)
+            {
+                if (silo.LeaseFailure is null)
+                {
+                    LogNoLease(logger, exception.Message);
+                }
+
+                silo.LeaseFailure = exception;
+                await Task.Delay(RetryPause, stop);
+            }
+        }
+    }
+
+    private async Task HoldAsync(CancellationToken stop)
+    {
+        var place = services.GetRequiredService<OwnershipOptions>();
+        var connection = new ProviderConnection(services, place);
+        var record = listener.Describe($"{Guid.NewGuid():N}");
+        LockOptions options = new()
+        {
+            Keyspace = place.Keyspace,
+            TimeToLive = services.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value.LeaseTime,
+            Holder = ApplicationView.HolderOf(record),
+        };
+        await using var held =
+            await connection.Locks.With(options).TryAcquireAsync(connection.Keys.SiloLock(record.Id), AcquirePatience, stop)
+            ?? throw new TimeoutException("MultiDc has not granted a lease in time");
+
+        // A switch that has not seen this lease began before this read. It may end without this silo, which so must admit nothing.
+        silo.Close(await watch.RefreshAsync(stop));
+        var lease = new SiloLease(record, held);
+        (silo.Lease, silo.LeaseFailure) = (lease, null);
+        LogLease(logger, record.Cluster, record.Relay);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stop);
+        try
+        {
+            await ActivatorUtilities.CreateInstance<LeaseDuties>(services, lease).RunAsync(ended.Token);
+        }
+        finally
+        {
+            await ended.CancelAsync();
+            Drop(isLoss: !stop.IsCancellationRequested);
+        }
+    }
+
+    private void Drop(bool isLoss)
+    {
+        silo.Lease = null;
+        var all = activations.All;
+        foreach (var one in all)
+        {
+            activations.Remove(one);
+            one.Deactivate("The silo's lease in MultiDc has ended.");
+        }
+
+        if (isLoss)
+        {
+            metrics.LostLeases.Add(1);
+            LogLost(logger, all.Count);
+        }
+    }
+
+    [LoggerMessage(6352, LogLevel.Information, "This silo of cluster {Cluster} has a lease for global grains. Its relay is at {Relay}")]
+    private static partial void LogLease(ILogger logger, string cluster, string relay);
+
+    [LoggerMessage(6353, LogLevel.Warning, "This silo has lost its lease in MultiDc, and drops its {Count} global grains")]
+    private static partial void LogLost(ILogger logger, int count);
+
+    [LoggerMessage(6354, LogLevel.Warning, "This silo gets no lease, so it can neither run nor call global grains: {Reason}")]
+    private static partial void LogNoLease(ILogger logger, string reason);
+}

@@ -1,0 +1,113 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders;
+using MultiDc.OrleansProviders.GlobalGrains;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.GlobalGrains.Relay;
+using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.Shared;
+using Orleans.Configuration;
+using Orleans.Metadata;
+
+namespace Orleans.Hosting;
+
+/// <summary>Gives grains at most one activation over all clusters of an application.</summary>
+public static class MultiDcGlobalGrainExtensions
+{
+    // A prepared grain whose transaction manager was lost is blocked until it asks. Orleans' default is a minute.
+    private static readonly TimeSpan TransactionPingPeriod = TimeSpan.FromSeconds(2);
+
+    /// <summary>Lets this silo run and call the classes with <see cref="GlobalGrainAttribute"/>.</summary>
+    public static ISiloBuilder UseMultiDcGlobalGrains(this ISiloBuilder builder) => builder.UseMultiDcGlobalGrains(static _ => { });
+
+    /// <inheritdoc cref="UseMultiDcGlobalGrains(ISiloBuilder)"/>
+    public static ISiloBuilder UseMultiDcGlobalGrains(this ISiloBuilder builder, Action<MultiDcGlobalGrainOptions> configureOptions)
+    {
+        var services = builder.Services.Configure(configureOptions);
+        if (!TryAddRelay<SiloMessagingOptions>(services))
+        {
+            return builder;
+        }
+
+        services.AddProvider<OwnershipOptions>(
+            "global grains", Options.DefaultName,
+            static options => options.Configure<IServiceProvider>(static (place, provider) => place.Fill(provider)));
+        services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter, IncomingFilter>());
+        services.AddSingleton<IConfigureGrainContextProvider, IncomingFilter>()
+            .AddSingleton<IGrainPropertiesProvider, GlobalTypes.Publisher>()
+            .AddSingleton<ILifecycleParticipant<ISiloLifecycle>, Lifecycle>()
+            .AddSingleton(static provider => provider.OptionsOf<OwnershipOptions>(Options.DefaultName))
+            .AddSingleton(static provider =>
+            {
+                var connection = new ProviderConnection(provider, provider.GetRequiredService<OwnershipOptions>()) { HasPriority = true };
+                return new ApplicationRecords(connection.Keyspace, connection.Keys);
+            })
+            .AddSingleton<ApplicationWatch>().AddSingleton<GlobalGrainMetrics>().AddSingleton<SiloUpkeep>()
+            .AddSingleton<LocalSilo>().AddSingleton<GlobalActivations>().AddSingleton<OwnerHints>().AddSingleton<Claims>()
+            .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>()
+            .AddSingleton<RelayIdentity>().AddSingleton<RelayLinks>().AddSingleton<RelayListener>();
+
+        // It comes first, so that the application's own setting wins.
+        if (Type.GetType("Orleans.Configuration.TransactionalStateOptions, Orleans.Transactions") is { } type)
+        {
+            services.Insert(0, ServiceDescriptor.Singleton(
+                typeof(IConfigureOptions<>).MakeGenericType(type), typeof(FrequentPings<>).MakeGenericType(type)));
+        }
+
+        return builder;
+    }
+
+    /// <summary>Lets this client call global grains in any cluster, through the silos of its own. It needs no access to MultiDc.</summary>
+    public static IClientBuilder UseMultiDcGlobalGrains(this IClientBuilder builder)
+    {
+        TryAddRelay<ClientMessagingOptions>(builder.Services);
+        return builder;
+    }
+
+    // The relay must come after all other filters, also those that are added later. So Orleans' runtime gets its list from here.
+    private static bool TryAddRelay<TMessaging>(IServiceCollection services)
+        where TMessaging : MessagingOptions
+    {
+        if (services.Any(static service => service.ServiceType == typeof(ClusterDelivery)))
+        {
+            return false;
+        }
+
+        var runtime = services.Last(static service => service.ServiceType == typeof(IGrainReferenceRuntime)).ImplementationType
+            ?? throw new InvalidOperationException("Call UseMultiDcGlobalGrains() before whatever replaces IGrainReferenceRuntime.");
+        services.RemoveAll<IGrainReferenceRuntime>().AddSingleton<GlobalTypes>()
+            .AddSingleton(provider => new ClusterDelivery(provider, runtime))
+            .AddSingleton(static provider => provider.GetRequiredService<ClusterDelivery>().CreateRuntime(
+            [
+                .. provider.GetServices<IOutgoingGrainCallFilter>(),
+                new OutgoingFilter(provider, provider.GetRequiredService<IOptions<TMessaging>>().Value),
+            ]));
+        return true;
+    }
+
+    private sealed class FrequentPings<TOptions> : IConfigureOptions<TOptions>
+        where TOptions : class
+    {
+        public void Configure(TOptions options) =>
+            typeof(TOptions).GetProperty("RemoteTransactionPingFrequency")!.SetValue(options, TransactionPingPeriod);
+    }
+
+    // Orleans creates it while it creates the silo, and the client of a silo with MultiDc needs that silo.
+    private sealed class Lifecycle(IServiceProvider services) : ILifecycleParticipant<ISiloLifecycle>
+    {
+        private SiloUpkeep? upkeep;
+
+        public void Participate(ISiloLifecycle lifecycle)
+        {
+            lifecycle.Subscribe(
+                nameof(SiloUpkeep), ServiceLifecycleStage.ApplicationServices, static _ => Task.CompletedTask,
+                stop => upkeep?.StopAsync(stop) ?? Task.CompletedTask);
+            lifecycle.Subscribe(
+                nameof(SiloUpkeep), ServiceLifecycleStage.Active,
+                start => Task.Run(() => (upkeep = services.GetRequiredService<SiloUpkeep>()).StartAsync(), start),
+                stop => upkeep?.HandOverAsync(stop) ?? Task.CompletedTask);
+        }
+    }
+}

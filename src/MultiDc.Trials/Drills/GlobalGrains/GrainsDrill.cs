@@ -1,0 +1,37 @@
+using System.CommandLine;
+using static MultiDc.CommandLine.NumberOption;
+
+namespace MultiDc.Trials.Drills.GlobalGrains;
+
+/// <summary>The options of <c>multidc drill grains</c>.</summary>
+internal sealed record GrainsOptions(int Rounds, bool IsGlobal, string? Program);
+
+/// <summary>An application with a cluster in each datacenter. Its counters answer from memory, and its bank uses transactions.</summary>
+internal sealed class GrainsDrill() : Drill<GrainsOptions>(
+    "grains", "Kill, pause, cut off and drain the clusters of an application with global grains, and check every answer.")
+{
+    private readonly Option<int> rounds = Number("--rounds", "How often to cause each of the four faults.", 1, 0, 1_000);
+    private readonly Option<bool> off =
+        new("--without-global-grains") { Description = "Show that the drill fails then. It needs no fault." };
+    private readonly Option<FileInfo?> program = new("--program")
+    {
+        Description = "The application. Default: multidc-bank, as built from src/samples/MultiDc.Bank.", HelpName = "file",
+    };
+
+    protected override IEnumerable<Option> Options => [rounds, off, program, Brief];
+
+    protected override GrainsOptions Read(ParseResult parsed) =>
+        new(parsed.GetValue(rounds), !parsed.GetValue(off), parsed.GetValue(program)?.FullName);
+
+    protected override async Task<DrillReport> PlayAsync(GrainsOptions options, DrillStage stage)
+    {
+        var file = options.Program ?? stage.System.InClone("src/samples/MultiDc.Bank/bin/Release/net10.0/multidc-bank");
+        if (!File.Exists(file))
+        {
+            throw new DrillFailedException($"there is no {file}. Build it with: dotnet build src/samples/MultiDc.Bank -c Release");
+        }
+
+        using var run = new GrainsRun(options, file, stage);
+        return await run.PlayAsync();
+    }
+}

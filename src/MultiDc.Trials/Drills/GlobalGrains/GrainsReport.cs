@@ -1,0 +1,51 @@
+using System.Diagnostics;
+
+namespace MultiDc.Trials.Drills.GlobalGrains;
+
+/// <summary>A fault of a cluster, between two timestamps.</summary>
+internal sealed record ClusterFault(string What, string Cluster, long From, long To);
+
+/// <summary>The result of <c>multidc drill grains</c>.</summary>
+internal sealed class GrainsReport(GrainHistory history, IReadOnlyList<ClusterFault> faults) : DrillReport
+{
+    private static readonly string[] Kinds = ["get", "increment", "transfer", "audit", "append", "list"];
+
+    private readonly string[] problems = [.. history.FindProblems()];
+
+    protected override string? Weakness =>
+        Kinds.FirstOrDefault(kind => !history.Answered(kind).Any()) is { } kind ? $"no {kind} has succeeded" : null;
+
+    private int Failures => history.Calls.Count(static call => call.End is null);
+
+    public override IReadOnlyList<string> Problems() => problems;
+
+    protected override IEnumerable<string> Describe() =>
+    [
+        .. faults.Select(fault => $"fault        {fault.What}: its counter took no write for {Seconds(PauseOf(fault))}"),
+        $"answered     {string.Join(", ", Kinds.Select(kind => $"{history.Answered(kind).Count():n0} {kind}s"))}",
+        $"failed       {Failures:n0} calls were refused or aborted, or have no known outcome",
+    ];
+
+    protected override object ToJson() => new
+    {
+        Drill = "grains",
+        Kept = IsKept,
+        Problems = problems,
+        Faults = faults.Select(fault => new { fault.What, PauseSeconds = Rounded(PauseOf(fault)) }),
+        Answered = Kinds.Select(kind => new { Kind = kind, Calls = history.Answered(kind).Count() }),
+        Failures,
+    };
+
+    // The longest time without a write of the counter whose home has the fault. A cluster that is cut off still answers reads for a while.
+    private TimeSpan PauseOf(ClusterFault fault)
+    {
+        long[] times =
+        [
+            fault.From,
+            .. history.Answered("increment").Where(call => call.Key == fault.Cluster && call.End > fault.From && call.End < fault.To)
+                .Select(static call => call.End!.Value).Order(),
+            fault.To,
+        ];
+        return times.Zip(times.Skip(1), Stopwatch.GetElapsedTime).Max();
+    }
+}

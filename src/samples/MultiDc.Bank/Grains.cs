@@ -1,0 +1,84 @@
+using Orleans.Concurrency;
+using Orleans.EventSourcing;
+using Orleans.Transactions.Abstractions;
+
+namespace MultiDc.Bank;
+
+internal interface ICounterGrain : IGrainWithStringKey
+{
+    Task<int> GetAsync();
+
+    /// <summary>Adds one if the counter has this value. Returns the value that it had.</summary>
+    Task<int> IncrementAsync(int expected);
+}
+
+internal interface IAccountGrain : IGrainWithStringKey
+{
+    [Transaction(TransactionOption.Join)]
+    Task AddAsync(int amount);
+
+    [Transaction(TransactionOption.Join)]
+    Task<int> GetAsync();
+}
+
+internal interface IJournalGrain : IGrainWithStringKey
+{
+    Task AppendAsync(string entry);
+
+    Task<string[]> ListAsync();
+}
+
+/// <summary>It answers from memory. That is right only if it has no second activation.</summary>
+internal sealed class CounterGrain([PersistentState("count")] IPersistentState<int> stored) : Grain, ICounterGrain
+{
+    public Task<int> GetAsync() => Task.FromResult(stored.State);
+
+    public async Task<int> IncrementAsync(int expected)
+    {
+        if (stored.State != expected)
+        {
+            return stored.State;
+        }
+
+        stored.State++;
+        try
+        {
+            await stored.WriteStateAsync();
+            return expected;
+        }
+        catch
+        {
+            // The next call must not see what was not stored.
+            DeactivateOnIdle();
+            throw;
+        }
+    }
+}
+
+[GenerateSerializer]
+internal sealed class Balance
+{
+    [Id(0)]
+    public int Amount { get; set; }
+}
+
+[Reentrant]
+internal sealed class AccountGrain([TransactionalState("balance")] ITransactionalState<Balance> balance) : Grain, IAccountGrain
+{
+    public Task AddAsync(int amount) => balance.PerformUpdate(state => state.Amount += amount);
+
+    public Task<int> GetAsync() => balance.PerformRead(static state => state.Amount);
+}
+
+internal sealed class JournalGrain : JournaledGrain<List<string>, string>, IJournalGrain
+{
+    public Task AppendAsync(string entry)
+    {
+        RaiseEvent(entry);
+        return ConfirmEvents();
+    }
+
+    public Task<string[]> ListAsync() => Task.FromResult(State.ToArray());
+
+    protected override void TransitionState(List<string> state, string @event) => state.Add(@event);
+}

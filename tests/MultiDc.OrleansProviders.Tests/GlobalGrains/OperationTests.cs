@@ -1,0 +1,85 @@
+namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
+
+[Trait("Tier", "cluster"), Collection(nameof(World))]
+public sealed class OperationTests(World world) : WorldTests(world)
+{
+    [Fact]
+    public async Task A_grain_leaves_a_drained_home_and_returns_and_no_call_fails()
+    {
+        var key = $"eu/{Key}";
+        await UnderLoadAsync(key, ["eu", "eu2", "client", "us"], async () =>
+        {
+            for (var round = 0; round < 3; round++)
+            {
+                await World.UntilAsync(async () => await OwnerAsync(key) == "eu");
+                await World.Orders.DrainAsync("eu", default);
+                Assert.DoesNotContain("eu", (await Tally("client", key).DescribeAsync()).Silo);
+                await World.Orders.OpenAsync("eu", default);
+            }
+        });
+    }
+
+    [Fact]
+    public async Task A_cluster_that_stops_hands_its_grains_over_with_their_last_writes()
+    {
+        var key = $"moon/{Key}";
+        await UnderLoadAsync(key, ["us", "client"], async () =>
+        {
+            await World.StartAsync("moon");
+            await Tally("moon").AddWhenDeactivatedAsync();
+            await World.UntilAsync(async () => await OwnerAsync(key) == "moon");
+            await World.StopAsync("moon");
+        });
+        Assert.Equal(1, await Tally("us").GetAsync());
+    }
+
+    [Fact]
+    public async Task Clusters_that_take_each_other_for_the_home_still_serve() =>
+        Assert.Equal("asia", (await Tally("us", $"abroad/{Key}").DescribeAsync()).Silo);
+
+    [Fact]
+    public async Task A_switch_ends_the_other_modes_activations_and_waits_for_all_silos()
+    {
+        await UnderLoadAsync($"asia/{Key}", ["client", "eu2"], async () =>
+        {
+            await World.Orders.TurnOffAsync(["tally"], default);
+            Assert.Equal((0, 1, 0), (await Tally("eu").GetAsync(), await Tally("asia").AddAsync(), await Tally("eu").GetAsync()));
+            await World.StartAsync("us2", hasLine: false);
+            await World.UntilAsync(
+                () => Service<IClusterMembershipService>("us").CurrentSnapshot.Members.ContainsKey(World["us2"].Address));
+            var objection = await Assert.ThrowsAsync<MultiDcRejectedException>(() => World.Orders.TurnOnAsync(["us"], default));
+            Assert.Contains($"silo {World["us2"].Address} of cluster 'us' has no lease", objection.Message);
+            await World.StopAsync("us2");
+            await Service<IClusterMembershipService>("us").Refresh();
+            await World.Orders.TurnOnAsync(["eu", "us", "asia"], default);
+        });
+        Assert.Equal((1, 2, 2), (await Tally("eu").GetAsync(), await Tally("asia").AddAsync(), await Tally("eu").GetAsync()));
+    }
+
+    [Fact]
+    public async Task Activations_without_a_claim_end_when_the_settings_are_deleted()
+    {
+        await World.Orders.TurnOffAsync([], default);
+        Assert.Equal((0, 1), (await Tally("eu").GetAsync(), await Tally("asia").AddAsync()));
+        await World.Keyspace.DeleteAsync("app/global/{app}/settings");
+        await World.UntilAsync(async () => await Tally("eu").GetAsync() == 1);
+        await World.Orders.OpenAsync("eu", default);
+    }
+
+    // Each call must succeed, and count once.
+    private async Task UnderLoadAsync(string key, string[] callers, Func<Task> operate)
+    {
+        await Tally(callers[0], key).GetAsync();
+        var (calls, operation) = (0, operate());
+        await Task.WhenAll([operation, .. callers.Select(async caller =>
+        {
+            while (!operation.IsCompleted)
+            {
+                await Tally(caller, key).AddAsync();
+                Interlocked.Increment(ref calls);
+                await Task.Delay(10);
+            }
+        })]);
+        Assert.Equal(calls, await Tally(callers[0], key).GetAsync());
+    }
+}

@@ -1,0 +1,164 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Hosting;
+using MultiDc.Access;
+using MultiDc.Client.Hosting;
+using MultiDc.OrleansProviders.Tests.Silos;
+using Xunit.Abstractions;
+
+namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
+
+/// <summary>Global grains over Raft, with leases that run out.</summary>
+[Trait("Tier", "cluster")]
+public sealed class RealStoreTests(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task The_clusters_of_a_test_are_drained_cut_killed_and_restarted()
+    {
+        await using var cluster = await MultiDcTestCluster.StartAsync(new() { ShardCount = 2 });
+        var shop = await cluster.StartApplicationAsync("shop", static silo => AddGrains(silo, static _ => "dc3"));
+        await AddAsync("dc1", 1, static owner => owner == "dc3");
+        await shop.DrainAsync("dc3");
+        await AddAsync("dc3", 2, static owner => owner is "dc1" or "dc2");
+        await shop.OpenAsync("dc3");
+        await AddAsync("dc2", 3, static owner => owner == "dc3");
+
+        cluster.Isolate("dc3");
+        await AddAsync("dc1", 4, static owner => owner == "dc1");
+        await Assert.ThrowsAsync<GlobalGrainUnavailableException>(Tally("dc3").AddInHasteAsync);
+        cluster.Heal();
+        await AddAsync("dc3", 5, static owner => owner == "dc3");
+
+        await cluster.KillAsync("dc3");
+        await AddAsync("dc2", 6, static owner => owner == "dc2");
+        await cluster.RestartAsync("dc3");
+        await AddAsync("dc3", 7, static owner => owner == "dc3");
+
+        ITallyGrain Tally(string datacenter) => shop.GrainsIn(datacenter).GetGrain<ITallyGrain>("ada");
+
+        // A busy machine can end a lease at any time. So an addition that has failed is settled by a read.
+        Task AddAsync(string caller, int expected, Func<string?, bool> isRightOwner) => Given.UntilAsync(
+            async () =>
+            {
+                try
+                {
+                    var count = await Tally(caller).GetAsync();
+                    Assert.InRange(count, expected - 1, expected);
+                    return (count == expected || await Tally(caller).AddAsync() == expected)
+                        && isRightOwner(await shop.LocateAsync(Tally(caller)));
+                }
+                catch (Exception exception) when (exception is OrleansException or TimeoutException)
+                {
+                    output.WriteLine(exception.Message);
+                    return false;
+                }
+            },
+            () => string.Join('\n', cluster.Log.Lines.TakeLast(60)));
+    }
+
+    [Fact]
+    public async Task Silos_that_host_MultiDc_share_grains_only_with_users_who_may_write_the_application()
+    {
+        await using var cluster = await MultiDcTestCluster.StartAsync(new()
+        {
+            Datacenters = ["dc1"], ShardCount = 2, UseTls = true,
+            ConfigureSilo = AddPatientGrains,
+            ConfigureClientServices = static services => new Builder(services).UseMultiDcGlobalGrains(),
+        });
+        var tally = cluster.Grains.GetGrain<ITallyGrain>("ada");
+        Assert.Equal(1, await tally.AddAsync());
+        await Assert.ThrowsAsync<UnauthorizedAccessException>(
+            () => tally.AsReference<IRemindable>().ReceiveReminder("tick", default));
+
+        await using var writer = await ConnectAsync(await cluster.AddUserAsync("writer", "default", "shop/"));
+        await using var reader = await ConnectAsync(await cluster.AddUserAsync("reader", "default", "shop/", AccessRight.Read));
+        var refusal = await Assert.ThrowsAsync<GlobalGrainUnavailableException>(reader.Grains.GetGrain<ITallyGrain>("ada").AddAsync);
+        Assert.Matches("has no lease.*reader", refusal.Message);
+        Assert.Equal(2, await writer.Grains.GetGrain<ITallyGrain>("ada").AddAsync());
+
+        static void AddPatientGrains(ISiloBuilder silo) => AddGrains(
+            silo.AddMultiDcGrainStorageAsDefault(static options => options.Application = "shop")
+                .UseMultiDcGlobalGrains(static options => options.LeaseTime = TimeSpan.FromMinutes(5)), null);
+
+        Task<AppHost> ConnectAsync(TestUser user) => AppHost.StartAsync(
+            static builder => builder.UseOrleans(static silo => AddPatientGrains(silo.UseLocalhostClustering())),
+            cluster.SettingsFor("dc1", user));
+    }
+
+    [Fact, Trait("Tier", "long")]
+    public async Task All_100_000_grains_of_a_lost_datacenter_go_on_elsewhere()
+    {
+        await using var cluster = await MultiDcTestCluster.StartAsync();
+        var shop = await cluster.StartApplicationAsync("shop", static silo => AddGrains(silo, null));
+        var clock = Stopwatch.StartNew();
+        await CallAllAsync("dc3", 2_000, static async tally => await tally.GetAsync() == 1 ? 1 : await tally.AddAsync());
+        clock.Restart();
+        var killed = cluster.KillAsync("dc3");
+        await CallAllAsync("dc1", 20_000, static tally => tally.GetAsync());
+        await killed;
+        output.WriteLine($"{cluster.Log.Lines.Count(static line => line.Contains("has lost its lease"))} leases were lost");
+
+        async Task CallAllAsync(string datacenter, int callers, Func<ITallyGrain, Task<int>> call)
+        {
+            var (failures, first) = (0, (TimeSpan?)null);
+            await Parallel.ForAsync(0, 100_000, new ParallelOptions { MaxDegreeOfParallelism = callers }, async (number, _) =>
+            {
+                var (tally, count) = (shop.GrainsIn(datacenter).GetGrain<ITallyGrain>($"{number}"), 0);
+                while (await Record.ExceptionAsync(async () => count = await call(tally)) is { } failure)
+                {
+                    Assert.True(Interlocked.Increment(ref failures) < 100_000, $"{failure}");
+                }
+
+                first ??= clock.Elapsed;
+                Assert.Equal(1, count);
+            });
+            output.WriteLine($"{datacenter}: first answer after {first}, last after {clock.Elapsed}; {failures} calls were repeated");
+        }
+    }
+
+    [Fact, Trait("Tier", "long")]
+    public async Task Warm_calls_are_measured_by_turns_against_plain_Orleans()
+    {
+        using var store = new InMemoryMultiDc();
+        await using AppHost plain = await StartAsync(false), local = await StartAsync(true), remote = await StartAsync(true);
+        for (var round = 0; round < 7; round++)
+        {
+            double[] rates = [await RateAsync(plain), await RateAsync(local), await RateAsync(remote)];
+            output.WriteLine($"plain {rates[0]:n0} calls/s, local {rates[1] / rates[0]:0.00}, remote {rates[2] / rates[0]:0.00}");
+        }
+
+        Task<AppHost> StartAsync(bool isGlobal) => AppHost.StartAsync(builder => builder.UseOrleans(silo =>
+        {
+            store.AddTo(silo.UseLocalhostClustering().Services);
+            World.KeepClasses(silo, typeof(BoxGrain<>));
+            _ = isGlobal ? silo.UseMultiDcGlobalGrains(static options => options.AllApplicationGrains = true) : silo;
+        }));
+
+        static async Task<double> RateAsync(AppHost silo)
+        {
+            var clock = Stopwatch.StartNew();
+            var calls = await Task.WhenAll(Enumerable.Range(0, 64).Select(number => Task.Run(async () =>
+            {
+                var (box, count) = (silo.Grains.GetGrain<IBoxGrain<int>>($"{number}"), 0);
+                await box.SwapAsync(0);
+                for (; clock.ElapsedMilliseconds < 2000; count++)
+                {
+                    Assert.True(await box.SwapAsync(count + 1) == count);
+                }
+
+                return count;
+            })));
+            return calls.Sum() / clock.Elapsed.TotalSeconds;
+        }
+    }
+
+    private static void AddGrains(ISiloBuilder silo, Func<GrainId, string?>? home)
+    {
+        World.KeepClasses(silo, typeof(TallyGrain));
+        silo.UseMultiDcGlobalGrains(options => (options.AllApplicationGrains, options.Home) = (true, home)).Services.AddSingleton<Notes>();
+    }
+
+    private sealed record Builder(IServiceCollection Services) : IClientBuilder
+    {
+        public Microsoft.Extensions.Configuration.IConfiguration Configuration => throw new NotSupportedException();
+    }
+}

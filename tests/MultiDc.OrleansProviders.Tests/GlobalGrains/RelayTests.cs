@@ -1,0 +1,232 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GlobalGrains.Relay;
+using MultiDc.OrleansProviders.Tests.SharedState;
+using Orleans.Serialization.Invocation;
+using Orleans.Transactions;
+
+namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
+
+[Trait("Tier", "cluster"), Collection(nameof(World))]
+public sealed class RelayTests(World world) : WorldTests(world)
+{
+    public static TheoryData<string> Callers => ["asia", "client"];
+
+    [Theory, MemberData(nameof(Callers))]
+    public async Task Values_exceptions_references_and_sequences_cross_clusters(string caller)
+    {
+        await Tally("us").AddAsync();
+        var (tally, grains) = (Tally(caller), Service<IGrainFactory>(caller));
+        Assert.Equal(2, await tally.AddAsync());
+        Assert.Null(await tally.EchoAsync<string?>(null));
+        Assert.Equal(3_000_000, (await tally.EchoAsync(new byte[3_000_000])).Length);
+        Assert.Equal(3, await (await tally.EchoAsync(tally)).AddAsync());
+        Assert.Equal("no", (await Assert.ThrowsAsync<FormatException>(() => tally.ThrowAsync(new FormatException("no")))).Message);
+        Assert.Equal(Enumerable.Range(1, 500), await tally.CountToAsync(500).ToListAsync());
+        Assert.Equal(4, await tally.CallBackThroughAsync(Tally(caller, $"eu/{Key}")));
+        Assert.Equal(1, World.Notes[Key, "activated"]);
+
+        await World["us"].Grains.GetGrain<IBoxGrain<int>>(Key).SwapAsync(7);
+        Assert.Equal(7, await grains.GetGrain<IBoxGrain<int>>(Key).SwapAsync(8));
+        Assert.Equal("us", await World["us"].Grains.GetGrain<INearGrain>(Key).ClusterAsync());
+        Assert.NotEqual("us", await grains.GetGrain<INearGrain>(Key).ClusterAsync());
+    }
+
+    [Theory, MemberData(nameof(Callers))]
+    public async Task Context_and_trace_travel_and_each_filter_of_the_application_runs_once(string caller)
+    {
+        await Tally("us").AddAsync();
+        using var trace = new Activity("test").Start();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static _ => true,
+            Sample = (ref made) => made.TraceId == trace.TraceId ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
+            ActivityStopped = span => World.Notes.Add(Key, span.OperationName),
+        };
+        ActivitySource.AddActivityListener(listener);
+        RequestContext.Set("user", "ada");
+        Assert.Equal(("ada", $"{trace.TraceId}"), await Tally(caller).ContextAsync());
+        Assert.Equal(caller == "client" ? 0 : 1, World.Notes[Key, "relay"]);
+        await Tally(caller).EchoAsync(Key);
+        Assert.Equal((1, 1), (World.Notes[Key, "leaves"], World.Notes[Key, "arrives"]));
+    }
+
+    [Theory, MemberData(nameof(Callers))]
+    public async Task Both_kinds_of_token_cancel_and_calls_interleave(string caller)
+    {
+        await Tally("us").AddAsync();
+        using var plain = new CancellationTokenSource();
+        using var ofOrleans = new GrainCancellationTokenSource();
+        await CancelAsync(1, Tally(caller).WaitAsync(plain.Token), plain.CancelAsync);
+        await CancelAsync(2, Tally(caller).WaitForGrainTokenAsync(ofOrleans.Token), ofOrleans.Cancel);
+        var waiting = Tally(caller).WaitAsync(default);
+        await UntilNotedAsync("waits", 3);
+        await Task.WhenAll(waiting, Tally(caller).GoOnAsync());
+
+        async Task CancelAsync(int number, Task call, Func<Task> cancel)
+        {
+            await UntilNotedAsync("waits", number);
+            await cancel();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+            await UntilNotedAsync("has waited", number);
+        }
+    }
+
+    [Theory, MemberData(nameof(Callers))]
+    public async Task An_observer_is_called_from_another_cluster(string caller)
+    {
+        await Tally("us").AddAsync();
+        var observer = new Observer(() => World.Notes.Add(Key, "told"));
+        var reference = Service<IGrainFactory>(caller).CreateObjectReference<ITallyObserver>(observer);
+        Assert.Equal("here", await Tally(caller).TellAsync(reference));
+        Assert.Equal("here", await Tally(caller).TellAsync(reference));
+        await UntilNotedAsync("told", 2);
+        GC.KeepAlive(observer);
+    }
+
+    [Fact]
+    public async Task One_way_calls_and_reminders_follow_a_grain_that_has_moved()
+    {
+        // The silo eu2 then believes that the grain is in its own cluster.
+        await Tally("eu").GetAsync();
+        await Tally("eu2").GetAsync();
+        await SleepAsync("eu");
+        await Tally("us").GetAsync();
+        await Tally("eu2").AddOneWayAsync();
+        await Tally("client").AddOneWayAsync();
+        await World.UntilAsync(async () => await Tally("us").GetAsync() == 2);
+
+        var key = $"us/{Key}";
+        await World.Orders.DrainAsync("us", default);
+        await Tally("asia", key).RemindAsync();
+        await World.Orders.OpenAsync("us", default);
+        await World.UntilAsync(() => World.Notes[key, "ticks in us"] > 0);
+        await Tally("asia", key).AddAsync();
+    }
+
+    [Fact]
+    public async Task A_one_way_call_waits_at_its_grain_beyond_the_response_timeout()
+    {
+        var busy = Tally("us").WaitAsync(default);
+        await UntilNotedAsync("waits");
+        await Tally("us").AddOneWayInHasteAsync();
+        await Task.Delay(2500);
+        await Task.WhenAll(busy, Tally("us").GoOnAsync());
+        Assert.Equal(1, await Tally("us").GetAsync());
+    }
+
+    [Theory, InlineData("us"), InlineData("eu"), InlineData("client")]
+    public async Task Transactions_between_owners_commit_or_abort_whole(string caller)
+    {
+        await TransferAsync(caller, "us", "asia", 100);
+        await Assert.ThrowsAnyAsync<OrleansTransactionAbortedException>(() => TransferAsync(caller, "us", "asia", 5000));
+        Assert.Equal((900, 1100), (await Purse("asia", "us").GetAsync(), await Purse(caller, "asia").GetAsync()));
+    }
+
+    [Fact]
+    public async Task A_transaction_goes_on_after_a_refusal_in_its_own_cluster()
+    {
+        var purse = Purse("eu", "none");
+        await purse.WakeAsync();
+        await Purse("eu2", "none").WakeAsync();
+        await purse.SleepAsync();
+        await World.UntilAsync(async () => await World.Orders.LocateAsync(purse.GetGrainId(), default) is null);
+        await Purse("us", "none").WakeAsync();
+        await TransferAsync("eu2", "none", "asia", 100);
+        Assert.Equal(900, await purse.GetAsync());
+    }
+
+    [Fact]
+    public async Task A_journal_keeps_the_events_of_two_clusters()
+    {
+        IDiaryGrain Diary(int number) => World[number % 2 == 0 ? "us" : "asia"].Grains.GetGrain<IDiaryGrain>(Key);
+        await Task.WhenAll(Enumerable.Range(0, 40).Select(number => Diary(number).AddAsync()));
+        Assert.Equal(40, await Diary(0).CountAsync());
+    }
+
+    [Fact]
+    public async Task A_warm_call_makes_no_request_to_MultiDc_and_at_most_one_to_another_cluster()
+    {
+        string[] callers = ["eu", "eu2", "client", "us"];
+        await Tally("eu").AddAsync();
+        await Task.WhenAll(callers.Select(caller => Tally(caller).GetAsync()));
+        Assert.Contains(ClaimKey, World.Requests);
+        World.Requests.Clear();
+        using var readings = new MeterReadings(Service<IMeterFactory>("us"));
+        await Task.WhenAll(Enumerable.Range(0, 200).Select(number => Tally(callers[number % 4]).GetAsync()));
+        Assert.DoesNotContain(World.Requests, key => key.Contains(Key));
+        Assert.Equal(50, readings.SumOf("multidc.orleans.global.calls.relayed"));
+    }
+
+    [Fact]
+    public async Task A_broken_link_leaves_a_sent_call_unknown_and_refuses_the_next()
+    {
+        await Tally("us").GetAsync();
+        var sent = Tally("asia").WaitAsync(default);
+        await UntilNotedAsync("waits");
+        World.Unreachable = "us";
+        await Tally("us").GoOnAsync();
+        await Assert.ThrowsAsync<GlobalGrainOutcomeUnknownException>(() => sent);
+        var refusal = await Assert.ThrowsAsync<GlobalGrainUnavailableException>(Tally("asia").AddInHasteAsync);
+        Assert.Equal(GrainId.Create("tally", Key), refusal.Grain);
+        var waiting = Tally("client").AddAsync();
+        World.Unreachable = null;
+        Assert.Equal((1, 1), (await waiting, World.Notes[Key, "waits"]));
+    }
+
+    [Fact]
+    public async Task A_link_needs_both_certificates_of_the_records()
+    {
+        var peer = Service<LocalSilo>("us").Lease!.Record;
+        using var stranger = new RelayIdentity();
+        Assert.True(await ConnectsAsync(new(peer, Service<RelayIdentity>("eu"), static _ => true)));
+        Assert.False(await ConnectsAsync(new(peer, stranger, static _ => true)));
+        Assert.False(await ConnectsAsync(new(peer with { Certificate = stranger.Hash }, Service<RelayIdentity>("eu"), static _ => true)));
+
+        static async Task<bool> ConnectsAsync(RelayLink link)
+        {
+            using var stop = new CancellationTokenSource();
+            var running = link.RunAsync(stop.Token);
+            await link.Opened;
+            await Task.WhenAll(stop.CancelAsync(), running);
+            return link.HasConnected;
+        }
+    }
+
+    [Fact]
+    public async Task The_relay_reaches_no_other_grain_and_a_client_without_it_is_told()
+    {
+        IInvokable? request = null;
+        using var plain = await World.ConnectAsync(client => client.AddOutgoingGrainCallFilter(call =>
+        {
+            request = call.MethodName == nameof(INearGrain.ClusterAsync) ? call.Request : request;
+            return call.Invoke();
+        }));
+        var grains = plain.Services.GetRequiredService<IGrainFactory>();
+        var near = grains.GetGrain<INearGrain>(Key);
+        await near.ClusterAsync();
+        var call = new RelayedCall { Target = near.GetGrainId(), Interface = ((GrainReference)near).InterfaceType, Request = request! }
+            .Begin(TimeSpan.FromMinutes(1), default);
+        await Assert.ThrowsAsync<UnauthorizedAccessException>(() => Service<ClusterDelivery>("client").SendToSiloAsync(call));
+        await Assert.ThrowsAsync<UnauthorizedAccessException>(() => Service<CallReceiver>("us").ReceiveAsync(FrameKind.Call, call));
+        Assert.IsType<NotSupportedException>((await Service<ClusterDelivery>("client").DeliverAsync(call)).Response?.Exception);
+
+        await Tally("us").AddAsync();
+        var refusal = await Assert.ThrowsAnyAsync<GlobalGrainException>(grains.GetGrain<ITallyGrain>(Key).GetAsync);
+        Assert.Matches($"tally/{Key}.*cluster 'us' owns it.*UseMultiDcGlobalGrains", refusal.Message);
+        await plain.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_global_grain_cannot_subscribe_to_a_stream() => Assert.Matches(
+        $@"tally/{Key} cannot consume.*\[ClusterGrain\]",
+        (await Assert.ThrowsAsync<NotSupportedException>(Tally("asia").SubscribeAsync)).Message);
+
+    private sealed class Observer(Action told) : ITallyObserver
+    {
+        public Task<string> AskAsync() => Task.FromResult("here");
+
+        public void Tell() => told();
+    }
+}

@@ -1,0 +1,122 @@
+using System.Text;
+using CsCheck;
+using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.GlobalGrains;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.GlobalGrains.Relay;
+using MultiDc.OrleansProviders.Shared;
+using MultiDc.OrleansProviders.Tests.SharedState;
+using Orleans.CodeGeneration;
+using Orleans.Concurrency;
+using Orleans.Configuration;
+using Orleans.Serialization;
+
+namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
+
+[GlobalGrain, StatelessWorker]
+public sealed class GlobalWorkerGrain : Grain, IGrainWithGuidKey;
+
+[ImplicitStreamSubscription("unused")]
+public sealed class SubscriberGrain : Grain, IGrainWithGuidKey;
+
+/// <summary>What needs no running silo: refusals at the start, defaults, bounds and formats.</summary>
+[Trait("Tier", "quick")]
+public sealed class RuleTests : ProviderTests
+{
+    private static readonly SiloRecord Record = new("7", "eu", "10.0.0.1:11111@5", "10.0.0.1:11112", "AB12");
+
+    [Fact]
+    public void What_cannot_work_is_refused_with_class_and_remedy()
+    {
+        var problems = ProblemsOf(allowUnfenced: false);
+        Assert.Matches(@"GlobalWorkerGrain is a stateless worker.*Remove \[GlobalGrain\]", problems);
+        Assert.Matches(@"SubscriberGrain is global, and has an implicit subscription.*\[ClusterGrain\]", problems);
+        Assert.Contains("PurseGrain has transactional state, but is not global", problems);
+        Assert.Contains("MergingDiaryGrain is global, but storage 'merging' cannot fence", problems);
+        Assert.Contains("TallyGrain is global, but its reminders are not in MultiDc", problems);
+        Assert.Contains("LeaseTime is 00:00:00", problems);
+        Assert.DoesNotMatch("MergingDiaryGrain|TallyGrain", ProblemsOf(allowUnfenced: true));
+    }
+
+    [Fact]
+    public void The_default_storage_gives_the_place_and_prepared_grains_ask_soon()
+    {
+        var services = Silo(static silo => silo.UseMultiDcGlobalGrains()
+            .AddMultiDcGrainStorageAsDefault(static options => (options.Application, options.Keyspace) = ("shop", "state")));
+        var place = services.GetRequiredService<OwnershipOptions>();
+        var ping = services.GetRequiredService<IOptions<TransactionalStateOptions>>().Value.RemoteTransactionPingFrequency;
+        Assert.Equal(("shop", "state", TimeSpan.FromSeconds(2)), (place.Application, place.Keyspace, ping));
+    }
+
+    [Fact]
+    public void Hints_that_nobody_uses_make_room()
+    {
+        var (hints, unused) = (new OwnerHints(), GrainId.Create("cart", "unused"));
+        hints.Add(Given.Ada, new(Record, false));
+        hints.Add(unused, new(Record, false));
+        for (var i = 0; i < 2 * OwnerHints.MaxOfGeneration; i++)
+        {
+            hints.Add(GrainId.Create("cart", "other"), hints.Find(Given.Ada)!.Value);
+        }
+
+        Assert.Null(hints.Find(unused));
+    }
+
+    [Fact]
+    public void A_header_is_read_as_written_or_refused() => Gen.Frequency((3, Gen.Byte[0, 0]), (1, Gen.Byte[0, 7]), (1, Gen.Byte))
+        .Array[Frame.HeaderBytes].Where(static header => header[16] is 0 or > 7 && header[15] < 8).Sample(
+            static header =>
+            {
+                var again = new byte[Frame.HeaderBytes];
+                var failure = Xunit.Record.Exception(() => Frame.ReadHeader(header).WriteHeader(again));
+                return header[0] > 6 || header[12] > 127 || header[16] > 0 ? failure is InvalidDataException : again.SequenceEqual(header);
+            },
+            iter: 500);
+
+    /// <summary>MULTIDC_REWRITE=1 writes the file. If it changes, a format has changed.</summary>
+    [Fact]
+    public void Records_and_frames_are_those_of_the_golden_file()
+    {
+        var (keys, header) = (new ApplicationKeys("shop"), new byte[Frame.HeaderBytes]);
+        var serializer = Silo(static _ => { }).GetRequiredService<Serializer>();
+        var call = new RelayedCall
+        {
+            Target = Given.Ada, Interface = new("cart"), Options = InvokeMethodOptions.ReadOnly, Request = new Envelope(),
+            Context = [new("user", "ada")],
+        };
+        new Frame(FrameKind.CallByClaim, 5, 30_000, [1, 2]).WriteHeader(header);
+        string[] lines =
+        [
+            $"{ApplicationRecords.AllSilos(keys)}7 {ApplicationView.HolderOf(Record)}",
+            Line(keys.SiloStatus("7"), new SiloReport(12, 3, "no")),
+            Line(keys.GlobalSettings, new GlobalSettings(["cart"], [], ["us"], null)),
+            Line(keys.Owner(Given.Ada), new Claim("7", Guid.Empty)),
+            $"relay {Frame.Version} {string.Join(' ', Enum.GetValues<FrameKind>())} {Convert.ToHexString(header)}",
+            Convert.ToHexString(serializer.SerializeToArray(new ClientRequest { Call = call, Timeout = TimeSpan.FromSeconds(30) })),
+        ];
+        var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/global-grains-1.txt");
+        if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")
+        {
+            File.WriteAllLines(file, lines);
+        }
+
+        Assert.Equal(File.ReadAllLines(file), lines);
+
+        static string Line<T>(string key, T value) => $"{key} {Encoding.UTF8.GetString(StoredValue.OfJson(value))}";
+    }
+
+    private string ProblemsOf(bool allowUnfenced)
+    {
+        var services = Silo(
+            silo => silo.AddMultiDcGrainStorageAsDefault().AddMultiDcGrainStorage("merging", static options => options.Keyspace = "other")
+                .UseInMemoryReminderService().AddLogStorageBasedLogConsistencyProvider().UseMultiDcGlobalGrains(options =>
+                {
+                    (options.AllApplicationGrains, options.AllowUnfencedState, options.LeaseTime) = (true, allowUnfenced, TimeSpan.Zero);
+                    options.ClusterGrains.Add(typeof(PurseGrain));
+                }),
+            "MultiDc:Application=shop");
+        return Assert.Throws<OrleansConfigurationException>(
+            () => services.GetServices<IConfigurationValidator>().ToList().ForEach(static one => one.ValidateConfiguration())).Message;
+    }
+}
