@@ -34,6 +34,33 @@ public sealed class OperationTests(World world) : WorldTests(world)
     }
 
     [Fact]
+    public async Task A_grain_whose_commit_waits_for_another_message_still_leaves_a_drained_cluster()
+    {
+        // The purse in us manages the transfer, and waits for the other's prepare.
+        await Purse("asia", "asia").WakeAsync();
+        var (prepare, transfer) = (Delay("asia", $"app/state/{{purse/asia%2F{Key}}}"), TransferAsync("eu", "asia", "us", 100));
+        var arrive = await prepare;
+        await UntilNotedAsync("commits");
+        await World.Orders.DrainAsync("us", default).WaitAsync(TimeSpan.FromMinutes(1));
+        await arrive();
+        var failure = await Assert.ThrowsAnyAsync<Orleans.Transactions.OrleansTransactionException>(() => transfer);
+        Assert.IsType<GlobalGrainOutcomeUnknownException>(failure.InnerException);
+        await World.Orders.OpenAsync("us", default);
+        await World.UntilAsync(async () => await Record.ExceptionAsync(Purse("eu", "asia").GetAsync) is null);
+        Assert.Equal((1000, 1000), (await Purse("eu", "asia").GetAsync(), await Purse("eu", "us").GetAsync()));
+    }
+
+    [Fact]
+    public async Task A_call_that_never_returns_does_not_block_its_grain_after_the_lease()
+    {
+        var call = Tally("us").WaitAsync(default);
+        await UntilNotedAsync("waits");
+        World.Pause("us");
+        await Assert.ThrowsAsync<GlobalGrainOutcomeUnknownException>(() => call);
+        Assert.Equal(1, await Tally("us").AddAsync());
+    }
+
+    [Fact]
     public async Task Clusters_that_take_each_other_for_the_home_still_serve() =>
         Assert.Equal("asia", (await Tally("us", $"abroad/{Key}").DescribeAsync()).Silo);
 

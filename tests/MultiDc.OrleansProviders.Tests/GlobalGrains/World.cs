@@ -131,6 +131,11 @@ public sealed class World : IAsyncLifetime
             Notes.Add($"{call.Request.GetArgument(0)}", what);
         }
 
+        if (what == "arrives" && call.MethodName == "PrepareAndCommit")
+        {
+            Notes.Add($"{call.TargetId.Key}".Split('/')[^1], "commits");
+        }
+
         return call.Invoke();
     }
 

@@ -38,9 +38,16 @@ internal sealed partial class ActivationGuard(
             throw new NotOwnerException(ownership.Grain, Ended);
         }
 
+        var running = call.Invoke();
+        var patience = running.IsCompleted ? default : ownership.PatienceOf(OrleansTypes.IsOfTransactions(call.Request.GetInterfaceType()));
         try
         {
-            await call.Invoke();
+            await running.WaitAsync(patience);
+        }
+        catch (OperationCanceledException abandoned) when (patience.IsCancellationRequested && abandoned.CancellationToken == patience)
+        {
+            running.Ignore();
+            throw Withhold(ownership);
         }
         catch (Exception) when (!ownership.IsValid)
         {

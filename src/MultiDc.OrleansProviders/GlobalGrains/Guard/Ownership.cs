@@ -1,12 +1,21 @@
+using System.Diagnostics.CodeAnalysis;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 
 /// <summary>The right of one activation to answer and to write. While its type is off, it has a lease and no claim.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "End cancels both sources, which frees their timers.")]
 internal sealed class Ownership(IGrainContext context) : IGrainMigrationParticipant
 {
     private const string MigrationKey = "multidc.claim";
 
+    // Orleans delivers nothing to a grain that it deactivates, but waits for its running calls. So a call that waits for another message
+    // would keep the grain from all clusters for hours. The calls of the commit protocol do that.
+    private static readonly TimeSpan ProtocolPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CallPatience = TimeSpan.FromSeconds(30);
+
+    private readonly CancellationTokenSource protocolCalls = new();
+    private readonly CancellationTokenSource otherCalls = new();
     private volatile bool isLeaving;
     private volatile bool hasEnded;
 
@@ -37,12 +46,26 @@ internal sealed class Ownership(IGrainContext context) : IGrainMigrationParticip
     /// <summary>Running calls and <c>OnDeactivateAsync</c> may still answer and write.</summary>
     public void Deactivate(string why, DeactivationReasonCode code = DeactivationReasonCode.RuntimeRequested)
     {
-        isLeaving = true;
+        if (!Interlocked.Exchange(ref isLeaving, true))
+        {
+            protocolCalls.CancelAfter(ProtocolPatience);
+            otherCalls.CancelAfter(CallPatience);
+        }
+
         context.Deactivate(new(code, why));
     }
 
     /// <summary>No answer or write follows. False if it had ended before.</summary>
-    public bool End() => !Interlocked.Exchange(ref hasEnded, true);
+    public bool End()
+    {
+        var hadEnded = Interlocked.Exchange(ref hasEnded, true);
+        protocolCalls.CancelAsync().Ignore();
+        otherCalls.CancelAsync().Ignore();
+        return !hadEnded;
+    }
+
+    /// <summary>Cancelled when Orleans must no longer wait for a running call.</summary>
+    public CancellationToken PatienceOf(bool isOfCommitProtocol) => (isOfCommitProtocol ? protocolCalls : otherCalls).Token;
 
     public void OnDehydrate(IDehydrationContext dehydrationContext) => dehydrationContext.TryAddValue(MigrationKey, Revision);
 
