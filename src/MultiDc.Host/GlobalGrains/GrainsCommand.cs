@@ -12,6 +12,8 @@ namespace MultiDc.Host.GlobalGrains;
 /// <summary><c>multidc grains</c></summary>
 internal sealed class GrainsCommand(Surroundings surroundings)
 {
+    private const string NoSilo = "no silo of this application runs with UseMultiDcGlobalGrains(). Check its name, and --keyspace";
+
     private delegate Task<ExitCode> Work(ParseResult parsed, ApplicationOrders orders, bool isJson, CancellationToken stop);
 
     public Command Create()
@@ -46,7 +48,9 @@ internal sealed class GrainsCommand(Surroundings surroundings)
             var id = parsed.GetRequiredValue(grain);
             if (await orders.LocateAsync(GrainId.Parse(id), stop) is not { } owner)
             {
-                throw new CommandException(ExitCode.KeyNotFound, $"no cluster owns {Shown.Quoted(id)}: it is not active, or not global");
+                throw new CommandException(ExitCode.KeyNotFound, (await orders.ReadAsync(stop)).Silos.Count == 0
+                    ? NoSilo
+                    : $"no cluster owns {Shown.Quoted(id)}: it is not active, or not global");
             }
 
             WriteOwner(surroundings.Out, owner, isJson);
@@ -74,8 +78,7 @@ internal sealed class GrainsCommand(Surroundings surroundings)
         var (settings, clusters) = (view.Settings, view.Summarize());
         if (view is { Revision: 0, Silos.Count: 0 })
         {
-            throw new CommandException(
-                ExitCode.KeyNotFound, "no silo of this application runs with UseMultiDcGlobalGrains(). Check its name, and --keyspace");
+            throw new CommandException(ExitCode.KeyNotFound, NoSilo);
         }
 
         if (isJson)

@@ -24,6 +24,7 @@ public sealed class GrainsCommandTests
     [InlineData("locate mart cart/ann --json", 0, """{"cluster":"eu.*","silo":"a","relay":"r"}""")]
     [InlineData("locate mart cart/bob", 1, "no cluster owns 'cart/bob'")]
     [InlineData("locate mart ann", 2, "TYPE/KEY")]
+    [InlineData("locate marts cart/ann", 1, "no silo of this application")]
     [InlineData("list marts", 1, "no silo of this application")]
     [InlineData("list sh/op", 2, "is no application")]
     [InlineData("list mart -k other", 3, "other")]

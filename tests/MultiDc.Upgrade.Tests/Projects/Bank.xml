@@ -17,5 +17,6 @@
     <PackageReference Include="Microsoft.Orleans.Reminders" Version="10.4.2" />
     <PackageReference Include="Microsoft.Orleans.Server" Version="10.4.2" />
     <PackageReference Include="Microsoft.Orleans.Transactions" Version="10.4.2" />
+    <PackageReference Include="System.IO.Hashing" Version="11.0.0" />
   </ItemGroup>
 </Project>
