@@ -21,6 +21,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         "tests/MultiDc.Host.Tests/Examples/RegistersPageTests.cs",
         "tests/MultiDc.Registers.Tests/LateWriteTests.cs",
         "tests/MultiDc.Storage.Postgres.Tests/ReadmeExampleTests.cs",
+        "tests/MultiDc.OrleansProviders.Tests/GlobalGrains/GlobalGrainsPage.cs",
         "tests/MultiDc.OrleansProviders.Tests/Moving/MovePage.cs",
         "tests/MultiDc.OrleansProviders.Tests/Silos/Page.cs",
         "tests/MultiDc.TestingHost.Tests/PageExamples.cs",

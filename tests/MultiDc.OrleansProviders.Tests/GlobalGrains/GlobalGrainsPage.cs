@@ -1,0 +1,36 @@
+using Microsoft.Extensions.Hosting;
+using MultiDc.OrleansProviders.Tests.Silos;
+
+namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
+
+/// <summary>The code of docs/global-grains.md, word for word. It is only compiled.</summary>
+internal static class GlobalGrainsPage
+{
+    public static void AddGlobalSilo(HostApplicationBuilder builder)
+    {
+        #region A silo with global grains
+        builder.UseOrleans(silo => silo
+            .UseMultiDcClustering()   // or any other
+            .AddMultiDcGrainStorageAsDefault()
+            .UseMultiDcGlobalGrains(options => options.AllApplicationGrains = true));
+        #endregion
+    }
+
+    public static void AddGlobalClient(HostApplicationBuilder builder)
+    {
+        #region Its client
+        builder.UseOrleansClient(client => client.UseMultiDcClustering().UseMultiDcGlobalGrains());
+        #endregion
+    }
+
+    public static async Task TestGlobalGrainsAsync()
+    {
+        #region Their test
+        await using var cluster = await MultiDcTestCluster.StartAsync();
+        var shop = await cluster.StartApplicationAsync("shop");   // a cluster in each datacenter
+        await shop.GrainsIn("dc1").GetGrain<ICartGrain>("ann").AddAsync("tea");
+        await cluster.KillAsync("dc1");
+        Assert.Equal(2, await shop.GrainsIn("dc2").GetGrain<ICartGrain>("ann").AddAsync("milk"));
+        #endregion
+    }
+}
