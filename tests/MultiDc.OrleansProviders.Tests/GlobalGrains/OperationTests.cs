@@ -60,6 +60,18 @@ public sealed class OperationTests(World world) : WorldTests(world)
         Assert.Equal(1, await Tally("us").AddAsync());
     }
 
+    [Fact, Trait("Tier", "long")]
+    public async Task A_grain_writes_nothing_after_a_drain_has_given_up_its_call()
+    {
+        await Tally("us").AddWhenDeactivatedAsync();
+        var call = Record.ExceptionAsync(() => Tally("us").WaitAsync(default));
+        await UntilNotedAsync("waits");
+        await World.Orders.DrainAsync("us", default);
+        await World.Orders.OpenAsync("us", default);
+        Assert.NotNull(await call);
+        Assert.Equal(0, await Tally("asia").GetAsync());
+    }
+
     [Fact]
     public async Task Clusters_that_take_each_other_for_the_home_still_serve() =>
         Assert.Equal("asia", (await Tally("us", $"abroad/{Key}").DescribeAsync()).Silo);

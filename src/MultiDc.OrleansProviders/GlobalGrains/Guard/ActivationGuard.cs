@@ -46,6 +46,12 @@ internal sealed partial class ActivationGuard(
         }
         catch (OperationCanceledException abandoned) when (patience.IsCancellationRequested && abandoned.CancellationToken == patience)
         {
+            // The method may have changed half of its state, which OnDeactivateAsync must not store.
+            if (patience == ownership.PatienceOf(isOfCommitProtocol: false))
+            {
+                ownership.End();
+            }
+
             running.Ignore();
             throw Withhold(ownership);
         }
