@@ -122,9 +122,11 @@ public sealed class GuardTests(World world) : WorldTests(world)
             World.Pause("us");
             await World.SettleAsync();
             await Diary("asia").CountAsync();
+            World.Notes.Add(Key, "taken over");
             return new Unknown("no answer");
         })));
         await Assert.ThrowsAsync<GlobalGrainOutcomeUnknownException>(() => Diary("us").AddAsync());
+        await UntilNotedAsync("taken over");
         Assert.Equal(0, await Diary("us").CountAsync());
     }
 
