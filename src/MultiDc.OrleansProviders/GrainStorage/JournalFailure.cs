@@ -59,6 +59,7 @@ internal sealed partial class JournalFailure(IGrainContext grain, ILogger logger
 
         // The token ends Orleans' wait for this task. On its own scheduler, a grain that is starting would deactivate without the token.
         await Task.Run(() => grain.Deactivate(reason, new(canceled: true)));
+        OrleansTypes.CancelDeactivationWaits(grain);
         failure.TrySetException(exception);
         failure.Task.Ignore();
         await new TaskCompletionSource().Task;

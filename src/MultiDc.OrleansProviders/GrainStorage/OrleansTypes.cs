@@ -38,6 +38,9 @@ internal static class OrleansTypes
         Get(state, "CommittedSequenceId") is 0L && !PreparesOf(state).Any()
         && Get(Get(state, "Metadata"), "CommitRecords") is ICollection { Count: 0 };
 
+    /// <summary>Ends the waits of a deactivation that has begun, as its timeout would. A second <c>Deactivate</c> does not.</summary>
+    public static void CancelDeactivationWaits(IGrainContext grain) => Call(grain, "CancelPendingOperations");
+
     /// <summary>The value of a property or field. Null if there is none.</summary>
     public static object? Get(object? owner, string name) =>
         owner?.GetType().GetProperty(name, Members)?.GetValue(owner) ?? owner?.GetType().GetField(name)?.GetValue(owner);

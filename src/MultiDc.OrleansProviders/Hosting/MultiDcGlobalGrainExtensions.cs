@@ -79,12 +79,18 @@ public static class MultiDcGlobalGrainExtensions
             ?? throw new InvalidOperationException("Call UseMultiDcGlobalGrains() before whatever replaces IGrainReferenceRuntime.");
         services.RemoveAll<IGrainReferenceRuntime>().AddSingleton<GlobalTypes>()
             .AddSingleton(provider => new ClusterDelivery(provider, runtime))
-            .AddSingleton(static provider => provider.GetRequiredService<ClusterDelivery>().CreateRuntime(
-            [
-                .. provider.GetServices<IOutgoingGrainCallFilter>(),
-                new OutgoingFilter(provider, provider.GetRequiredService<IOptions<TMessaging>>().Value),
-            ]));
+            .AddSingleton(static provider => CreateRuntime(provider, provider.GetRequiredService<IOptions<TMessaging>>().Value));
         return true;
+    }
+
+    private static IGrainReferenceRuntime CreateRuntime(IServiceProvider services, MessagingOptions messaging)
+    {
+        var (delivery, relay) = (services.GetRequiredService<ClusterDelivery>(), new OutgoingFilter(services, messaging));
+        IOutgoingGrainCallFilter[] filters = [.. services.GetServices<IOutgoingGrainCallFilter>(), relay];
+        var filtered = delivery.CreateRuntime(filters);
+        return filters is [_] && messaging is SiloMessagingOptions
+            ? new ShortcutRuntime(relay, filtered, delivery.CreateRuntime([]))
+            : filtered;
     }
 
     private sealed class FrequentPings<TOptions> : IConfigureOptions<TOptions>

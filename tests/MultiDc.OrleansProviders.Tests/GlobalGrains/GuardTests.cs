@@ -33,12 +33,36 @@ public sealed class GuardTests(World world) : WorldTests(world)
         Assert.Equal(1, await read);
     }
 
-    [Fact]
-    public async Task A_former_owner_gives_no_answer_from_memory()
+    [Theory, InlineData("us"), InlineData("asia")]
+    public async Task A_former_owner_gives_no_answer_from_memory(string owner)
     {
-        var before = await Tally("us").DescribeAsync();
+        var before = await Tally(owner).DescribeAsync();
+        World.Pause(owner);
+        Assert.NotEqual(before.Memory, (await Tally(owner).DescribeAsync()).Memory);
+    }
+
+    [Theory, InlineData("us"), InlineData("asia")]
+    public async Task A_call_that_its_own_silo_has_refused_can_still_be_cancelled(string owner)
+    {
+        using var cancellation = new CancellationTokenSource();
+        await Tally(owner).GetAsync();
+        World.Pause(owner);
+        var call = Tally(owner).WaitAsync(cancellation.Token);
+        await UntilNotedAsync("waits");
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+        await UntilNotedAsync("has waited");
+    }
+
+    [Fact]
+    public async Task A_takeover_reads_the_void_claim_once_and_writes_once()
+    {
+        await Tally("us").AddAsync();
         World.Pause("us");
-        Assert.NotEqual(before.Memory, (await Tally("us").DescribeAsync()).Memory);
+        await World.SettleAsync();
+        World.Requests.Clear();
+        Assert.Equal(1, await Tally("asia").GetAsync());
+        Assert.Equal([ClaimKey, ClaimKey, StateKey], World.Requests.Where(key => key.Contains(Key)));
     }
 
     [Fact]
@@ -117,17 +141,18 @@ public sealed class GuardTests(World world) : WorldTests(world)
     public async Task A_journal_whose_unanswered_write_is_fenced_ends()
     {
         IDiaryGrain Diary(string silo) => World[silo].Grains.GetGrain<IDiaryGrain>(Key);
+        await Diary("us").CountAsync();
+        var former = Service<GlobalActivations>("us").Find(GrainId.Create("logdiary", Key))!.Context;
         World.OnNextWrite("us", $"app/state/{{logdiary/{Key}}}", WriteFault.Custom(_ => Task.Run<WriteResult>(async () =>
         {
             World.Pause("us");
             await World.SettleAsync();
             await Diary("asia").CountAsync();
-            World.Notes.Add(Key, "taken over");
             return new Unknown("no answer");
         })));
         await Assert.ThrowsAsync<GlobalGrainOutcomeUnknownException>(() => Diary("us").AddAsync());
-        await UntilNotedAsync("taken over");
         Assert.Equal(0, await Diary("us").CountAsync());
+        await World.UntilAsync(() => former.Deactivated.IsCompleted);
     }
 
     [Theory, InlineData(true), InlineData(false)]

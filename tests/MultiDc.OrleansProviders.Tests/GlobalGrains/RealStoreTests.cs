@@ -3,6 +3,8 @@ using Microsoft.Extensions.Hosting;
 using MultiDc.Access;
 using MultiDc.Client.Hosting;
 using MultiDc.OrleansProviders.Tests.Silos;
+using Orleans.Configuration;
+using Orleans.Metadata;
 using Xunit.Abstractions;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
@@ -85,6 +87,64 @@ public sealed class RealStoreTests(ITestOutputHelper output)
     }
 
     [Fact, Trait("Tier", "long")]
+    public async Task With_round_trips_of_300_ms_a_lease_of_15_s_outlasts_the_loss_of_another_datacenter()
+    {
+        await using var cluster = await MultiDcTestCluster.StartAsync(new() { ShardCount = 2 });
+        var shop = await cluster.StartApplicationAsync("shop", static silo =>
+            AddGrains(silo.UseMultiDcGlobalGrains(static options => options.LeaseTime = TimeSpan.FromSeconds(15)), null));
+        foreach (var (one, other) in new[] { ("dc1", "dc2"), ("dc1", "dc3"), ("dc2", "dc3") })
+        {
+            cluster.Delay(one, other, TimeSpan.FromMilliseconds(150));
+        }
+
+        var before = await Tally("dc3").DescribeAsync();
+        for (var count = 1; count <= 40; count++)
+        {
+            Assert.Equal(count, await Tally($"dc{1 + (count % 3)}").AddAsync());
+        }
+
+        Assert.Equal(before, await Tally("dc1").DescribeAsync());
+        await cluster.KillAsync("dc3");
+        await Given.UntilAsync(async () => await shop.LocateAsync(Tally("dc1")) is null, static () => "the lost lease has not ended");
+        Assert.Equal(41, await Tally("dc1").AddAsync());
+        Assert.DoesNotContain(cluster.Log.Lines, static line => line.Contains("has lost its lease") && !line.Contains("shop-dc3"));
+
+        ITallyGrain Tally(string datacenter) => shop.GrainsIn(datacenter).GetGrain<ITallyGrain>("ada");
+    }
+
+    [Fact, Trait("Tier", "long")]
+    public async Task A_stretched_cluster_goes_on_without_a_silo_that_has_lost_the_majority()
+    {
+        await using var cluster = await MultiDcTestCluster.StartAsync(new() { ShardCount = 2 });
+        await using AppHost first = await JoinAsync("dc1"), second = await JoinAsync("dc2"), third = await JoinAsync("dc3");
+        await Given.UntilAsync(() => Task.FromResult(KnowsAll(first) && KnowsAll(third)), first.Log.Warnings);
+        var places = await Task.WhenAll(TalliesOf(third).Select(static tally => tally.DescribeAsync()));
+        Assert.Equal(3, places.DistinctBy(static place => place.Silo).Count());
+
+        cluster.Isolate("dc3");
+        await Given.UntilAsync(() => Task.FromResult(third.Log.Warnings().Contains("has lost its lease")), third.Log.Warnings);
+        var clock = Stopwatch.StartNew();
+        Assert.Equal([1], (await Task.WhenAll(TalliesOf(first).Select(static tally => tally.AddAsync()))).Distinct());
+        output.WriteLine($"all grains have answered {clock.Elapsed} after the lease");
+        var reads = Task.WhenAll(TalliesOf(third).Select(static tally => tally.GetAsync()));
+        cluster.Heal();
+        Assert.Equal([1], (await reads).Distinct());
+
+        static bool KnowsAll(AppHost silo) => silo.Services.GetRequiredService<IClusterManifestProvider>().Current.Silos.Count == 3;
+
+        static IEnumerable<ITallyGrain> TalliesOf(AppHost silo) =>
+            Enumerable.Range(0, 300).Select(number => silo.Grains.GetGrain<ITallyGrain>($"{number}"));
+
+        Task<AppHost> JoinAsync(string datacenter) => AppHost.StartAsync(builder => builder.UseOrleans(silo =>
+        {
+            silo.Services.AddSingleton(cluster.ClientIn(datacenter)).AddSingleton<IGrainPropertiesProvider, PlacedByHash>();
+            silo.Configure<SiloOptions>(options => options.SiloName = datacenter)
+                .Configure<ClusterOptions>(static options => options.ClusterId = "all");
+            AddGrains(silo.UseMultiDcClustering().AddMultiDcGrainStorageAsDefault(), null);
+        }));
+    }
+
+    [Fact, Trait("Tier", "long")]
     public async Task All_100_000_grains_of_a_lost_datacenter_go_on_elsewhere()
     {
         await using var cluster = await MultiDcTestCluster.StartAsync();
@@ -99,19 +159,21 @@ public sealed class RealStoreTests(ITestOutputHelper output)
 
         async Task CallAllAsync(string datacenter, int callers, Func<ITallyGrain, Task<int>> call)
         {
-            var (failures, first) = (0, (TimeSpan?)null);
+            var (failures, example, first) = (0, (Exception?)null, (TimeSpan?)null);
             await Parallel.ForAsync(0, 100_000, new ParallelOptions { MaxDegreeOfParallelism = callers }, async (number, _) =>
             {
                 var (tally, count) = (shop.GrainsIn(datacenter).GetGrain<ITallyGrain>($"{number}"), 0);
                 while (await Record.ExceptionAsync(async () => count = await call(tally)) is { } failure)
                 {
                     Assert.True(Interlocked.Increment(ref failures) < 100_000, $"{failure}");
+                    example = failure;
                 }
 
                 first ??= clock.Elapsed;
                 Assert.Equal(1, count);
             });
             output.WriteLine($"{datacenter}: first answer after {first}, last after {clock.Elapsed}; {failures} calls were repeated");
+            output.WriteLine($"{example?.Message}");
         }
     }
 
@@ -155,6 +217,17 @@ public sealed class RealStoreTests(ITestOutputHelper output)
     {
         World.KeepClasses(silo, typeof(TallyGrain));
         silo.UseMultiDcGlobalGrains(options => (options.AllApplicationGrains, options.Home) = (true, home)).Services.AddSingleton<Notes>();
+    }
+
+    private sealed class PlacedByHash : IGrainPropertiesProvider
+    {
+        public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties)
+        {
+            if (grainClass == typeof(TallyGrain))
+            {
+                properties[WellKnownGrainTypeProperties.PlacementStrategy] = nameof(HashBasedPlacement);
+            }
+        }
     }
 
     private sealed record Builder(IServiceCollection Services) : IClientBuilder

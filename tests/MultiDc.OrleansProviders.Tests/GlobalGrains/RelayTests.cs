@@ -33,7 +33,7 @@ public sealed class RelayTests(World world) : WorldTests(world)
         Assert.NotEqual("us", await grains.GetGrain<INearGrain>(Key).ClusterAsync());
     }
 
-    [Theory, MemberData(nameof(Callers))]
+    [Theory, InlineData("eu"), InlineData("client")]
     public async Task Context_and_trace_travel_and_each_filter_of_the_application_runs_once(string caller)
     {
         await Tally("us").AddAsync();

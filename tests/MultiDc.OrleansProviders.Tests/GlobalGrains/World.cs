@@ -14,7 +14,7 @@ namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 
 /// <summary>
 /// The clusters eu, with the silos eu and eu2, and us and asia, over MultiDc in memory. "client" is a client of eu. A key such as "us/7"
-/// names its home. Leases end only when a test says so.
+/// names its home. Leases end only when a test says so. Only asia has streams, and no outgoing filter.
 /// </summary>
 public sealed class World : IAsyncLifetime
 {
@@ -109,17 +109,17 @@ public sealed class World : IAsyncLifetime
             KeepClasses(silo, typeof(TallyGrain), typeof(BoxGrain<>), typeof(NearGrain), typeof(PurseGrain), typeof(LogDiaryGrain));
             silo.Configure<ClusterOptions>(options => options.ClusterId = name.TrimEnd('2')).Configure<SiloOptions>(o => o.SiloName = name)
                 .UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService().UseTransactions()
-                .AddLogStorageBasedLogConsistencyProvider().AddActivityPropagation()
-                    .AddIncomingGrainCallFilter(call => Note(call, "arrives"))
+                .AddLogStorageBasedLogConsistencyProvider().AddIncomingGrainCallFilter(call => Note(call, "arrives"))
+                .Configure<GrainCollectionOptions>(static options => options.DeactivationTimeout = LeaseTime)
                 .Configure<TransactionalStateOptions>(static options => options.LockTimeout = TimeSpan.FromMinutes(1));
-            _ = name != "asia" ? silo
+            _ = name != "asia" ? silo.AddActivityPropagation()
                 : silo.AddMultiDcGrainStorage("PubSubStore").AddMemoryStreams("events", static one => one.ConfigurePartitioning(1));
             _ = !hasLine ? silo : silo.UseMultiDcGlobalGrains(options =>
             {
                 (options.AllApplicationGrains, options.LeaseTime, options.Reaches) = (true, LeaseTime, other => other != Unreachable);
                 options.Home = grain => $"{grain.Key}".Split('/')[0] is not "abroad" and var home ? home : name == "us" ? "asia" : "us";
             });
-            silo.AddOutgoingGrainCallFilter(call => Note(call, "leaves"));
+            _ = name == "asia" ? silo : silo.AddOutgoingGrainCallFilter(call => Note(call, "leaves"));
         }));
         silos[name] = (host, time);
     }

@@ -46,6 +46,8 @@ internal sealed partial class ActivationGuard(
         }
         catch (OperationCanceledException abandoned) when (patience.IsCancellationRequested && abandoned.CancellationToken == patience)
         {
+            var why = ownership.IsValid ? "it had to move" : Ended;
+
             // The method may have changed half of its state, which OnDeactivateAsync must not store.
             if (patience == ownership.PatienceOf(isOfCommitProtocol: false))
             {
@@ -53,7 +55,7 @@ internal sealed partial class ActivationGuard(
             }
 
             running.Ignore();
-            throw Withhold(ownership);
+            throw Withhold(ownership, why);
         }
         catch (Exception) when (!ownership.IsValid)
         {
@@ -74,11 +76,11 @@ internal sealed partial class ActivationGuard(
     private static bool IsMigrating(Ownership ownership) => OrleansTypes.Get(ownership.Context, "DehydrationContext") is not null;
 
     // The answer, or the exception, may come from outdated memory.
-    private GlobalGrainOutcomeUnknownException Withhold(Ownership ownership)
+    private GlobalGrainOutcomeUnknownException Withhold(Ownership ownership, string why = Ended)
     {
         metrics.UnknownCalls.Add(1);
-        ownership.Deactivate(Ended);
-        return new(ownership.Grain, $"{Ended} during the call");
+        ownership.Deactivate(why);
+        return new(ownership.Grain, $"{why} during the call");
     }
 
     private async Task AdmitAsync(Ownership ownership, CancellationToken cancellationToken)

@@ -14,20 +14,35 @@ internal sealed class Claims(
 {
     private const int MaxAttempts = 8;
     private const int SweptAtOnce = 16;
+    private const int VoidClaimSlots = 65_536;
 
     private readonly ProviderConnection connection = new(services, options) { Reads = CallKind.Lookup };
 
+    // A claim whose lease has ended stays void. Who knows its revision replaces it with one write instead of two.
+    private readonly VoidClaim?[] voidClaims = new VoidClaim?[VoidClaimSlots];
+
     /// <summary>The silo that owns a grain. Null if none does.</summary>
-    public async Task<SiloRecord?> LocateAsync(GrainId grain, CancellationToken cancellationToken) =>
-        await connection.Keyspace.GetEntryAsync(connection.Keys.Owner(grain), cancellationToken).ConfigureAwait(false) is { } entry
-            ? await watch.FindSiloAsync(StoredValue.JsonOf<Claim>(entry).Silo, cancellationToken).ConfigureAwait(false)
-            : null;
+    public async Task<SiloRecord?> LocateAsync(GrainId grain, CancellationToken cancellationToken)
+    {
+        if (await connection.Keyspace.GetEntryAsync(connection.Keys.Owner(grain), cancellationToken).ConfigureAwait(false) is not { } entry)
+        {
+            return null;
+        }
+
+        var owner = await watch.FindSiloAsync(StoredValue.JsonOf<Claim>(entry).Silo, cancellationToken).ConfigureAwait(false);
+        if (owner is null)
+        {
+            SlotOf(grain) = new(grain, entry.ModifyRevision.Value);
+        }
+
+        return owner;
+    }
 
     /// <summary>Stores the activation's claim. Returns why it cannot, or null.</summary>
     public async Task<string?> TakeAsync(Ownership ownership, CancellationToken cancellationToken)
     {
         const string Outdated = "its claim was lost during its migration";
-        var (key, expected) = (connection.Keys.Owner(ownership.Grain), ownership.InheritedRevision ?? 0);
+        var (key, expected) = (connection.Keys.Owner(ownership.Grain), ownership.InheritedRevision ?? TakeVoidRevision(ownership.Grain));
         if (ownership.InheritedRevision == 0)
         {
             return Outdated;
@@ -84,6 +99,11 @@ internal sealed class Claims(
             }
         });
 
+    private ref VoidClaim? SlotOf(GrainId grain) => ref voidClaims[grain.GetUniformHashCode() % VoidClaimSlots];
+
+    private ulong TakeVoidRevision(GrainId grain) =>
+        Interlocked.Exchange(ref SlotOf(grain), null) is { } known && known.Grain == grain ? known.Revision : 0;
+
     private bool IsOrphan(GrainId grain, Claim claim) =>
         claim.Silo == silo.Lease?.Record.Id && activations.Find(grain)?.Id != claim.Activation;
 
@@ -94,4 +114,6 @@ internal sealed class Claims(
             await connection.Keyspace.TryDeleteAsync(key, entry.ModifyRevision, cancellationToken);
         }
     }
+
+    private sealed record VoidClaim(GrainId Grain, ulong Revision);
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Options;
 using MultiDc.Client.Locks;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
+using Orleans.Runtime.Placement;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 
@@ -59,6 +60,16 @@ internal sealed class LocalSilo(
     /// <summary>The cluster for a grain without an owner. Null if there is none.</summary>
     public string? Place(ApplicationView view, GrainId grain) =>
         view.Place(grain, home?.Invoke(grain), Cluster, isStopping && view.Clusters[Cluster].Count() <= 1 ? Cluster : null);
+
+    /// <summary>Orleans also places grains on members without a lease. While there is one, the current call asks for this silo.</summary>
+    public void AvoidMembersWithoutLease(ApplicationView view)
+    {
+        if (RequestContext.Get(IPlacementDirector.PlacementHintKey) is null && membership.CurrentSnapshot.Members.Values
+            .Any(member => member.Status == SiloStatus.Active && !view.Addresses.Contains(member.SiloAddress.ToParsableString())))
+        {
+            RequestContext.Set(IPlacementDirector.PlacementHintKey, details.SiloAddress);
+        }
+    }
 
     /// <summary>Two clusters may have one ClusterId, so the membership decides.</summary>
     public bool IsInCluster(SiloRecord silo) => silo.Cluster == Cluster

@@ -23,6 +23,8 @@ internal sealed class ApplicationView(
 
     public IReadOnlySet<string> Certificates { get; } = silos.Select(static silo => silo.Certificate).ToHashSet();
 
+    public IReadOnlySet<string> Addresses { get; } = silos.Select(static silo => silo.Address).ToHashSet();
+
     public IReadOnlyDictionary<string, SiloReport> Statuses => statuses;
 
     public static ApplicationView Of(ApplicationKeys keys, IReadOnlyList<KeyValueEntry> records, IEnumerable<KeyValueEntry> locks)

@@ -57,6 +57,7 @@ internal sealed class CallReceiver(
             RequestContext.Set(ActivationGuard.InvitationKey, grain);
         }
 
+        silo.AvoidMembersWithoutLease(view);
         return await delivery.DeliverAsync(call);
     }
 

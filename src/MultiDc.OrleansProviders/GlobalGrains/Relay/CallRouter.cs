@@ -34,6 +34,8 @@ internal sealed class CallRouter(
         return IsOff(call.Target);
     }
 
+    public bool IsSwitching(GrainId grain) => silo.View.Settings.IsSwitching(grain.Type);
+
     /// <summary>True if the grain is probably active in this cluster.</summary>
     public bool IsLocal(GrainId grain) => silo.View is var view && !view.Settings.IsSwitching(grain.Type)
         && (activations.Find(grain) is { TakesCalls: true } || (FindHint(view, grain) is { IsLocal: true } && silo.Lease is not null));
@@ -129,6 +131,7 @@ internal sealed class CallRouter(
             return Task.FromResult(Attempt.Refused(silo.IsStopping ? throw Refuse(call, "the last silo stops") : "no cluster is open"));
         }
 
+        silo.AvoidMembersWithoutLease(view);
         SiloRecord[] others = cluster == silo.Cluster && !silo.IsStopping ? [] : [.. view.Clusters[cluster].Except([self])];
         return others.Shuffle().FirstOrDefault() is { } chosen
             ? RememberAsync(call, new(chosen, false), links.SendAsync(chosen, FrameKind.Call, call))

@@ -24,15 +24,7 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     /// <param name="isPlain">True if the receiver may not know an <see cref="Envelope"/>.</param>
     public async Task<Attempt> DeliverAsync(RelayedCall call, bool isPlain = false)
     {
-        // A token does not travel, and a refused attempt has replaced it.
-        for (var i = 0; call.Request.IsCancellable && i < call.Request.GetArgumentCount(); i++)
-        {
-            if (call.Request.GetArgument(i) is CancellationToken)
-            {
-                call.Request.SetArgument(i, call.Cancellation);
-            }
-        }
-
+        RelayedCall.RestoreToken(call.Request, call.Cancellation);
         try
         {
             // The sender of a one-way call must learn of a refusal too.

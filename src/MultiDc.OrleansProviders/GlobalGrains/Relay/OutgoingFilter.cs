@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GrainStorage;
 using Orleans.CodeGeneration;
 using Orleans.Configuration;
@@ -17,7 +18,13 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
 
     private CallRouter Router => field ??= services.GetRequiredService<CallRouter>();
 
+    private GlobalActivations Activations => field ??= services.GetRequiredService<GlobalActivations>();
+
     private ClusterDelivery Delivery => field ??= services.GetRequiredService<ClusterDelivery>();
+
+    /// <summary>False if the call can go straight to a global grain of this silo, and be repeated after a refusal.</summary>
+    public bool IsNeededBy(GrainId target, IInvokable request) =>
+        !(Activations.Find(target) is { TakesCalls: true } && CanRepeat(request) && !Router.IsSwitching(target));
 
     public Task Invoke(IOutgoingGrainCallContext context)
     {
@@ -36,8 +43,7 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
             return context.Invoke();
         }
 
-        var canRepeat = request is not IOutgoingGrainCallFilter && !IsOneWay(request);
-        return isSilo && (Router.IsOff(target) || (canRepeat && Router.IsLocal(target)))
+        return isSilo && (Router.IsOff(target) || (CanRepeat(request) && Router.IsLocal(target)))
             ? CallDirectlyAsync(context)
             : RelayAsync(context, Describe(context, request.GetCancellationToken()));
     }
@@ -45,6 +51,8 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
     private static InvokeMethodOptions OptionsOf(IInvokable request) => (request as IRequest)?.Options ?? InvokeMethodOptions.None;
 
     private static bool IsOneWay(IInvokable request) => (OptionsOf(request) & InvokeMethodOptions.OneWay) != 0;
+
+    private static bool CanRepeat(IInvokable request) => request is not IOutgoingGrainCallFilter && !IsOneWay(request);
 
     private void RefuseGlobalConsumer(IOutgoingGrainCallContext context)
     {

@@ -50,6 +50,18 @@ internal sealed class RelayedCall
     public static bool IsToObserver(GrainId target, IInvokable request) =>
         target.IsClient() && request.GetInterfaceType().IsAssignableTo(typeof(IGrainObserver));
 
+    /// <summary>A token does not travel, and a refused attempt has replaced it.</summary>
+    public static void RestoreToken(IInvokable request, CancellationToken cancellation)
+    {
+        for (var i = 0; request.IsCancellable && i < request.GetArgumentCount(); i++)
+        {
+            if (request.GetArgument(i) is CancellationToken)
+            {
+                request.SetArgument(i, cancellation);
+            }
+        }
+    }
+
     /// <summary>Starts the call's time in this process.</summary>
     public RelayedCall Begin(TimeSpan timeout, CancellationToken cancellation)
     {
