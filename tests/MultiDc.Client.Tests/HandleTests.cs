@@ -128,6 +128,8 @@ public sealed class HandleTests : IDisposable
             await RejectedAsync(call, RejectionReason.UnknownKeyspace, "there is no keyspace 'shpo'", "multidc keyspace create shpo");
         }
 
+        var dropped = new Rejected(RejectionReason.UnknownKeyspace, "keyspace 'old' was dropped").ToException("old", "k");
+        Assert.Contains("multidc keyspace restore old", dropped.Message);
         await RejectedAsync(() => shop.PutAsync(new('k', 5000), "v"), RejectionReason.InvalidArgument, "5000 bytes", "Shorten the key");
         await RejectedAsync(() => shop.PutAsync("k", new byte[2_000_000]), RejectionReason.InvalidArgument, "at most 1048576", "Compress");
         await RejectedAsync(

@@ -77,6 +77,8 @@ public static class MultiDcResults
     // Null if the detail says it already. Only the detail tells the limits apart: they have one reason.
     private static string? RemedyOf(string verb, RejectionReason reason, string detail, string keyspace) => reason switch
     {
+        RejectionReason.UnknownKeyspace when detail.EndsWith("was dropped", StringComparison.Ordinal) =>
+            $"If that was a mistake, bring its keys back: multidc keyspace restore {keyspace}",
         RejectionReason.UnknownKeyspace => $"Correct the name, or create the keyspace: multidc keyspace create {keyspace}",
         RejectionReason.AccessDenied when !detail.Contains("multidc access grant") =>
             $"An administrator can allow it: multidc access grant USER {verb} {keyspace} --prefix PREFIX",

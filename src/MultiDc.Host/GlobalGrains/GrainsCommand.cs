@@ -50,7 +50,7 @@ internal sealed class GrainsCommand(Surroundings surroundings)
             {
                 throw new CommandException(ExitCode.KeyNotFound, (await orders.ReadAsync(stop)).Silos.Count == 0
                     ? NoSilo
-                    : $"no cluster owns {Shown.Quoted(id)}: it is not active, or not global");
+                    : $"no cluster owns {Shown.Quoted(id)}: it is not active, or not global. Orleans calls a class CartGrain 'cart'");
             }
 
             WriteOwner(surroundings.Out, owner, isJson);

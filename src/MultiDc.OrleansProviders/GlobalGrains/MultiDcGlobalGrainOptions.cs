@@ -38,4 +38,7 @@ public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
 
     /// <summary>Lets tests cut the links to a cluster.</summary>
     internal Func<string, bool> Reaches { get; set; } = static _ => true;
+
+    /// <summary>The unanswered calls from other silos. As objects they take about three times their bytes.</summary>
+    internal long MaxReceivedBytes { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16;
 }

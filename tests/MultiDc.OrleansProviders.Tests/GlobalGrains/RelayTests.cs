@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using MultiDc.OrleansProviders.Tests.SharedState;
@@ -173,6 +174,42 @@ public sealed class RelayTests(World world) : WorldTests(world)
         var waiting = Tally("client").AddAsync();
         World.Unreachable = null;
         Assert.Equal((1, 1), (await waiting, World.Notes[Key, "waits"]));
+    }
+
+    [Fact]
+    public async Task A_silo_whose_memory_for_calls_is_full_lets_further_ones_wait_at_their_callers()
+    {
+        var options = Service<IOptions<MultiDcGlobalGrainOptions>>("us").Value;
+        await Tally("us").GetAsync();
+        var (first, usual) = (Tally("asia").WaitAsync(default), options.MaxReceivedBytes);
+        await UntilNotedAsync("waits");
+        options.MaxReceivedBytes = 1;
+        try
+        {
+            var waiting = Tally("asia").AddAsync();
+            await Assert.ThrowsAsync<GlobalGrainUnavailableException>(Tally("asia").AddInHasteAsync);
+            World.Notes.GateOf(Key).SetResult();
+            await first;
+            Assert.Equal(1, await waiting);
+        }
+        finally
+        {
+            options.MaxReceivedBytes = usual;
+        }
+    }
+
+    // Orleans does that for a call that is slow or has timed out.
+    [Fact]
+    public async Task A_clients_call_can_be_described_at_its_gateway_and_at_its_grain()
+    {
+        await Tally("us").GetAsync();
+        var call = Tally("client").WaitAsync(default);
+        await UntilNotedAsync("waits");
+        var atGrain = World.LastWait!;
+        var atGateway = new ClientRequest { Call = new() { Request = atGrain } };
+        Assert.All([$"{atGrain}", $"{atGateway}"], static text => Assert.Matches("ITallyGrain.*WaitAsync", text));
+        World.Notes.GateOf(Key).SetResult();
+        await call;
     }
 
     [Fact]

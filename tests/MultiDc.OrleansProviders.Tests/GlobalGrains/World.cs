@@ -9,6 +9,7 @@ using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.Tests.SharedState;
 using MultiDc.OrleansProviders.Tests.Silos;
 using Orleans.Configuration;
+using Orleans.Serialization.Invocation;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 
@@ -35,6 +36,9 @@ public sealed class World : IAsyncLifetime
 
     /// <summary>The keys that silos have read or written.</summary>
     public ConcurrentQueue<string> Requests { get; } = new();
+
+    /// <summary>The request of the last call that waits at its gate, as its grain got it.</summary>
+    public IInvokable? LastWait { get; private set; }
 
     internal ApplicationOrders Orders => new(Keyspace, "app");
 
@@ -134,6 +138,11 @@ public sealed class World : IAsyncLifetime
         if (what == "arrives" && call.MethodName == "PrepareAndCommit")
         {
             Notes.Add($"{call.TargetId.Key}".Split('/')[^1], "commits");
+        }
+
+        if (call.MethodName == nameof(ITallyGrain.WaitAsync))
+        {
+            LastWait = call.Request;
         }
 
         return call.Invoke();

@@ -58,7 +58,8 @@ internal sealed class ClientRequest : RequestBase, IOutgoingGrainCallFilter
 
     public override CancellationToken GetCancellationToken() => Call.Cancellation;
 
-    public override object GetTarget() => this;
+    // Orleans prints it as a part of this request.
+    public override object GetTarget() => Call.Target;
 
     public override string GetMethodName() => Call.Request.GetMethodName();
 

@@ -35,6 +35,9 @@ internal readonly record struct Frame(FrameKind Kind, long Number, int TimeoutMi
     /// <summary>Orleans' own default.</summary>
     public const int MaxBodyBytes = 100 << 20;
 
+    /// <summary>The body of a refusal that asks the caller to send less.</summary>
+    public const string Overloaded = "the link is overloaded";
+
     /// <summary>Returns a frame whose body has yet to be read.</summary>
     /// <exception cref="InvalidDataException">It is no header.</exception>
     public static Frame ReadHeader(ReadOnlySpan<byte> header)

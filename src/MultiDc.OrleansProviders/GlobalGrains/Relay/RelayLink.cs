@@ -11,17 +11,20 @@ internal sealed class RelayLink(SiloRecord peer, RelayIdentity identity, Func<st
 {
     public static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(10);
 
+    private const int BackOffMilliseconds = 50;
+
     private readonly TaskCompletionSource opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<long, TaskCompletionSource<Frame?>> waiting = new();
     private volatile FrameConnection? connection;
     private long lastNumber;
+    private long resumesAtMilliseconds;
 
     /// <summary>Ends when it has connected, or has failed to.</summary>
     public Task Opened => opened.Task;
 
     public bool HasConnected => connection is not null;
 
-    public bool IsFull => connection is { IsFull: true };
+    public bool IsFull => connection is { IsFull: true } || Environment.TickCount64 < Volatile.Read(ref resumesAtMilliseconds);
 
     public bool IsIdle => waiting.IsEmpty;
 
@@ -77,6 +80,9 @@ internal sealed class RelayLink(SiloRecord peer, RelayIdentity identity, Func<st
             answer.TrySetResult(null);
         }
     }
+
+    /// <summary>The link counts as full for a moment, so that waiting calls are not sent again and again.</summary>
+    public void BackOff() => Volatile.Write(ref resumesAtMilliseconds, Environment.TickCount64 + BackOffMilliseconds);
 
     private async Task<Frame?> WaitAsync(long number, Task<Frame?> answer, RelayedCall call)
     {

@@ -47,9 +47,18 @@ internal sealed partial class RelayLinks(
             throw new GlobalGrainOutcomeUnknownException(call.Target, $"the link to cluster '{peer.Cluster}' has ended: {link.Failure}");
         }
 
-        return answer.Kind == FrameKind.Refusal
-            ? Attempt.Refused(Encoding.UTF8.GetString(answer.Body))
-            : new(serializer.Deserialize<Response>(answer.Body));
+        if (answer.Kind != FrameKind.Refusal)
+        {
+            return new(serializer.Deserialize<Response>(answer.Body));
+        }
+
+        var refusal = Encoding.UTF8.GetString(answer.Body);
+        if (refusal == Frame.Overloaded)
+        {
+            link.BackOff();
+        }
+
+        return new(null, refusal, IsUnreachable: refusal == Frame.Overloaded);
     }
 
     public void Dispose() => ended.Cancel();

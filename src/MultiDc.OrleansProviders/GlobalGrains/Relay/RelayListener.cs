@@ -20,6 +20,7 @@ internal sealed partial class RelayListener(
     IOptions<EndpointOptions> endpoints, IOptions<MultiDcGlobalGrainOptions> options, ILogger<RelayListener> logger) : IDisposable
 {
     private const int MaxHandshakes = 256;
+    private const int OverheadBytesOfCall = 1024;
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan WarningPeriod = TimeSpan.FromMinutes(1);
 
@@ -28,6 +29,7 @@ internal sealed partial class RelayListener(
     private TcpListener? listener;
     private volatile bool isStopped;
     private int handshakes;
+    private long receivedBytes;
     private long? warnedAt;
 
     public void Start()
@@ -114,9 +116,12 @@ internal sealed partial class RelayListener(
 
         async Task AnswerAsync(Frame frame)
         {
+            var bytes = frame.Body.Length + OverheadBytesOfCall;
+            var isFull = Interlocked.Add(ref receivedBytes, bytes) - bytes >= options.Value.MaxReceivedBytes;
             var attempt = !watch.View.Certificates.Contains(peer) ? Attempt.Refused("the caller's silo has no lease")
-                : connection.IsFull ? Attempt.Refused("the link is overloaded")
+                : isFull || connection.IsFull ? Attempt.Refused(Frame.Overloaded)
                 : await RunAsync(frame, (running[frame.Number] = new()).Token);
+            Interlocked.Add(ref receivedBytes, -bytes);
             running.TryRemove(frame.Number, out _);
             connection.TrySend(attempt.Response is { } response
                 ? new(FrameKind.Response, frame.Number, 0, Serialize(response))
