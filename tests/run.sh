@@ -68,11 +68,8 @@ code=0
 if [ $mode = long ]; then
     TEST_LANES=1 in_lanes run_jobs "$jobs" || code=1
 else
-    # A job in the background ignores Ctrl-C, so it gets a process group that this script can end.
-    set -m
-    TEST_LANES=1 in_lanes run_when_idle "$(only "$patient")" &
+    start_when_idle "$(only "$patient")"
     background=$!
-    set +m
     trap 'kill -- "-$background"' EXIT
     in_lanes run_jobs "$(only "$computing")" || code=1
     in_lanes run_tuned_jobs "$(only "$crowded" | xargs | grep .; without "$computing|$patient|$crowded")" || code=1

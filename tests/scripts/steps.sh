@@ -109,12 +109,25 @@ run_tuned_jobs() {
     run_jobs "$@"
 }
 
-# run_when_idle JOB: with the least priority, so one test may take as long as all other jobs.
-run_when_idle() {
+# start_when_idle JOBS: in the background, with the least priority. They ignore Ctrl-C, so they get a process group, whose id is $!.
+# shellcheck disable=SC2016 # the inner shell expands it
+start_when_idle() {
+    local run='source tests/scripts/steps.sh; TEST_LANES=1 in_lanes run_patiently "$0"'
+    if [ -w /proc/self/autogroup ] && command -v setsid >/dev/null; then
+        # Linux shares the processors out by sessions first. A nice value counts only within its session.
+        setsid nice -n 19 bash -c "echo 19 >/proc/self/autogroup; $run" "$1" &
+    else
+        set -m
+        nice -n 19 bash -c "$run" "$1" &
+        set +m
+    fi
+}
+
+# run_patiently JOB: one test may take as long as all other jobs.
+run_patiently() {
     # All tiers together run the same code for so long that profiling it pays.
     [[ $1 != *.all ]] || export DOTNET_TieredPGO=1 DOTNET_TC_CallCountingDelayMs=0
-    # shellcheck disable=SC2016 # the inner shell expands it
-    nice -n 19 bash -c 'source tests/scripts/steps.sh; run_job "$0" 60min' "$1"
+    run_job "$1" 60min
 }
 
 # run_job JOB [HANG]
