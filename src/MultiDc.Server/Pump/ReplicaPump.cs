@@ -169,8 +169,8 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
     /// <summary>Takes a chunk of a snapshot, after those before it.</summary>
     public Task<SnapshotChunkReply> TakeChunkAsync(SnapshotRequest request, SnapshotChunk chunk)
     {
-        // A refusal ends the whole snapshot. So a chunk takes the reserve while callers crowd the inbox.
-        var isCrowded = inbox.RequestCount >= 4 * ReplicaInbox.ReservedRequests;
+        // A refusal ends the whole snapshot. So a chunk takes the reserve while callers or other chunks crowd the inbox.
+        var isCrowded = inbox.RequestCount >= Math.Min(4 * ReplicaInbox.ReservedRequests, setup.Options.MaxWaitingRequests);
         var arrival = new ChunkArrival(request, chunk, loop.Arrivals.TakeAsync) { HasPriority = isCrowded };
         setup.Load?.NoteWritten(chunk.Rows.Sum(static row => (long)row.Key.Length + row.Value.Length));
         var delay = Admission.ChunkDelay;
