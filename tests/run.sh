@@ -43,24 +43,21 @@ mkdir "$TEST_RESULTS"
 export UseSharedCompilation=true
 
 # No compiler runs beside a test: first build, and make what tests would build themselves.
-unprepared=$names
 if [ $mode = all ]; then
-    # These need nothing of the build, which at times leaves a processor idle.
-    { tests/scripts/install.sh || echo "some packages were not installed"; lint_scripts; prepare Web; } &
-    unprepared=$(grep -vx Web <<<"$names")
+    tests/scripts/install.sh &
     # CI maps the source paths in the output. No test may depend on them.
-    build MultiDc.sln -p:ContinuousIntegrationBuild=true -p:CreateHardLinksForCopyLocalIfPossible=true
-    wait $!
+    build MultiDc.sln -p:ContinuousIntegrationBuild=true
+    wait
+    lint_scripts
 else
     [ $mode != long ] || tests/scripts/install.sh
     build "$(solution_of "$names")" -p:RunAnalyzers=false
 fi
-[ $mode = quick ] || in_lanes prepare "$unprepared" || die 1 "no test was run, because a preparation failed"
+[ $mode = quick ] || in_lanes prepare "$names" || die 1 "no test was run, because a preparation failed"
 [ $mode = quick ] || precompile "$names"
 dotnet build-server shutdown --vbcscompiler >/dev/null || echo "the compiler's server did not stop"
 
 only() { grep -E "^($1)\." <<<"$jobs" || true; }
-together() { only "$1" | xargs | grep . || true; }
 without() { grep -vE "^($1)\." <<<"$jobs" || true; }
 
 # These take all processors, so tests that wait for elections must not run beside them.
@@ -71,10 +68,16 @@ code=0
 if [ $mode = long ]; then
     TEST_LANES=1 in_lanes run_jobs "$jobs" || code=1
 else
+    # A job in the background ignores Ctrl-C, so it gets a process group that this script can end.
+    set -m
+    TEST_LANES=1 in_lanes run_when_idle "$(only "$patient")" &
+    background=$!
+    set +m
+    trap 'kill -- "-$background"' EXIT
     in_lanes run_jobs "$(only "$computing")" || code=1
-    # Most slow tests wait for elections and time limits. Two lanes would leave the processors idle for a tenth of the time.
-    TEST_LANES=${TEST_LANES:-3} in_lanes run_tuned_jobs \
-        "$(together "$crowded"; together "$patient"; without "$computing|$patient|$crowded")" || code=1
+    in_lanes run_tuned_jobs "$(only "$crowded" | xargs | grep .; without "$computing|$patient|$crowded")" || code=1
+    wait $background || code=1
+    trap - EXIT
     [ $mode = quick ] || print_etcd_figures "$names" || code=1
 fi
 

@@ -23,11 +23,11 @@ wanted='MultiDc\.|multidc|Orleans\.|Microsoft\.Extensions\.|System\.(CommandLine
 # .NET checks such code against its library before it uses it.
 core='Orleans\.(Core|Core\.Abstractions|Runtime|Serialization)|MultiDc\.(Abstractions|Routing|Client|Raft|Storage|Server)'
 
-# replace HASH LIBRARY COPY...
-replace() {
-    local hash=$1 library=$2 image=$cache/$1.dll options=() work copy
+find -H "$@" -maxdepth 1 -regextype egrep -regex ".*/($wanted)[^/]*\.dll" ! -name '*.Tests.dll' ! -name MultiDc.Testing.dll \
+    -exec sha1sum {} + | while read -r hash library; do
     # The header of a library names the processor i386. That of an image names the real one.
-    [ "$(od -An -tx2 -j 132 -N 2 "$library")" = ' 014c' ] || return 0
+    [ "$(od -An -tx2 -j 132 -N 2 "$library")" = ' 014c' ] || continue
+    image=$cache/$hash.dll options=()
     if [[ ${library##*/} =~ ^($core)\.dll$ ]]; then
         image=$cache/$hash-generics.dll options=(--opt-cross-module '*' --non-local-generics-module '*')
     fi
@@ -40,11 +40,5 @@ replace() {
         rmdir "$work"
     fi
 
-    # With links, all processes share one image in memory.
     cp --remove-destination "$image" "$library"
-    for copy in "${@:3}"; do ln -f "$library" "$copy" || cp --remove-destination "$image" "$copy"; done
-}
-
-find -H "$@" -maxdepth 1 -regextype egrep -regex ".*/($wanted)[^/]*\.dll" ! -name '*.Tests.dll' ! -name MultiDc.Testing.dll \
-    -exec sha1sum {} + | awk '{ copies[$1] = copies[$1] "\t" substr($0, 43) } END { for (hash in copies) print hash copies[hash] }' |
-    while IFS=$'\t' read -ra line; do replace "${line[@]}"; done
+done

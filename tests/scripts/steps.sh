@@ -99,7 +99,6 @@ run_jobs() {
 # .NET counts a method's calls before it optimizes it. That takes a quarter of the time of a precompiled silo under a light load.
 # Its variables are hexadecimal.
 run_tuned_jobs() {
-    if [[ $1 =~ ^($patient)\. ]]; then run_when_idle "$@"; return; fi
     case $1 in
         # Their processes end before the optimized code has paid for that. So they never count.
         EndToEnd.* | Upgrade.* | ConsulClients.* | Host.slow) export DOTNET_TC_CallCountingDelayMs=1000000 ;;
@@ -110,18 +109,18 @@ run_tuned_jobs() {
     run_jobs "$@"
 }
 
-# run_when_idle JOB...: with the least priority, so one test may take as long as all other jobs.
+# run_when_idle JOB: with the least priority, so one test may take as long as all other jobs.
 run_when_idle() {
     # All tiers together run the same code for so long that profiling it pays.
     [[ $1 != *.all ]] || export DOTNET_TieredPGO=1 DOTNET_TC_CallCountingDelayMs=0
     # shellcheck disable=SC2016 # the inner shell expands it
-    nice -n 19 bash -c 'source tests/scripts/steps.sh; hang_limit=60min run_jobs "$@"' bash "$@"
+    nice -n 19 bash -c 'source tests/scripts/steps.sh; run_job "$0" 60min' "$1"
 }
 
-# run_job JOB
+# run_job JOB [HANG]
 # A test that hangs is named and fails. The processor time lacks processes that leave their parent, such as those of local.sh.
 run_job() {
-    local name=${1%.*} outcome=passed filter hang=${hang_limit:-20min} settings=() count times TIMEFORMAT='%0R %0U %0S' wall user system
+    local name=${1%.*} outcome=passed filter hang=${2:-20min} settings=() count times TIMEFORMAT='%0R %0U %0S' wall user system
     case ${1##*.} in
         # More threads than processors would only starve the few silos among the quick tests.
         quick) filter='Tier!=cluster&Tier!=system&Tier!=long' settings=(-- xUnit.MaxParallelThreads=1x) ;;
