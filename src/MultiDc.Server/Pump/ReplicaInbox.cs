@@ -29,6 +29,9 @@ internal sealed class ReplicaInbox(int maxMessages, int maxRequests)
 
     public int RequestCount => Volatile.Read(ref requestCount) + Volatile.Read(ref reserveCount);
 
+    /// <summary>The part of <see cref="RequestCount"/> that waits in the reserve.</summary>
+    public int ReserveCount => Volatile.Read(ref reserveCount);
+
     /// <summary>False if the queue is full. Then the message is dropped, and Raft sends it again.</summary>
     /// <param name="message">The message.</param>
     /// <param name="wakes">

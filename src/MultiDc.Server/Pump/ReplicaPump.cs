@@ -96,7 +96,9 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
 
     internal int WaitingMessages => inbox.MessageCount;
 
-    internal int WaitingRequests => inbox.RequestCount;
+    internal int WaitingRequests => inbox.RequestCount - inbox.ReserveCount;
+
+    internal int WaitingInReserve => inbox.ReserveCount;
 
     internal int OpenProposals => loop.OpenProposals;
 

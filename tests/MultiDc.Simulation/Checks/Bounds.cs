@@ -9,6 +9,7 @@ internal sealed class Bounds(Violations violations)
         var pump = process.Pump!;
         Require(process, "messages wait", pump.WaitingMessages, plan.Pump.MaxWaitingMessages);
         Require(process, "requests wait", pump.WaitingRequests, plan.Pump.MaxWaitingRequests);
+        Require(process, "requests wait in the reserve", pump.WaitingInReserve, Server.Pump.ReplicaInbox.ReservedRequests);
         Require(process, "writes are open", pump.OpenProposals, plan.Pump.MaxOpenProposals);
         foreach (var (follower, progress) in pump.Node.Followers)
         {
