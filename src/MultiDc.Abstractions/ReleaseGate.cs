@@ -42,6 +42,9 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>Earlier silos do not know the calls that ask for history.</summary>
     public static ReleaseGate History => new(3);
 
+    /// <summary>Earlier silos neither count where requests come from, nor keep a keyspace's policy for leaders.</summary>
+    public static ReleaseGate LeaderPolicies => new(4);
+
     /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
     public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;
 

@@ -174,8 +174,8 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
             begun.TrySetResult();
         }
 
-        await foreach (var batch in work.Client.WatchAsync(keyspace.Name, WatchFilter.Prefix(default), start, WatchTimeout, stopping.Token)
-            .ConfigureAwait(false))
+        var all = WatchFilter.Prefix(default) with { MayLag = true };
+        await foreach (var batch in work.Client.WatchAsync(keyspace.Name, all, start, WatchTimeout, stopping.Token).ConfigureAwait(false))
         {
             if (batch.Token.Keyspace != keyspace.Group)
             {

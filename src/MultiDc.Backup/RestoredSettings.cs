@@ -24,6 +24,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
             PreferredLeaders = backup.PreferredLeaders.IsDefault ? [] : [.. backup.PreferredLeaders.Intersect(keyspace.FullDatacenters)],
             Survives = (keyspace with { Survives = backup.Survives }).DescribeProblem() is null ? backup.Survives : null,
             HasTransactions = backup.HasTransactions && !keyspace.HasRegisters,
+            LeaderPolicy = keyspace.HasRegisters || backup.LeaderPolicy == LeaderPolicy.Auto ? null : backup.LeaderPolicy,
         };
         var wanted = PolicyOf(possible);
         if (PolicyOf(backup).Except(wanted).ToArray() is { Length: > 0 } impossible)
@@ -44,6 +45,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
             {
                 PreferredLeaders = possible.PreferredLeaders, ReadDefault = backup.ReadDefault, Survives = possible.Survives,
                 MaxValueBytes = backup.MaxValueBytes, MaxShardBytes = backup.MaxShardBytes, TurnsTransactionsOn = possible.HasTransactions,
+                LeaderPolicy = possible.LeaderPolicy,
             };
             var altered = await client.AlterKeyspaceAsync(keyspace.Name, change, cancellationToken).ConfigureAwait(false);
             if (altered is Applied)
@@ -63,7 +65,8 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
     // As options of "multidc keyspace alter".
     private static string[] PolicyOf(KeyspaceDescriptor keyspace) => [.. new[]
     {
-        keyspace.PreferredLeaders.IsDefaultOrEmpty ? null : $"--leaders {string.Join(',', keyspace.PreferredLeaders)}",
+        !keyspace.PreferredLeaders.IsDefaultOrEmpty ? $"--leaders {string.Join(',', keyspace.PreferredLeaders)}"
+            : keyspace.LeaderPolicy is { } policy and not LeaderPolicy.Auto ? $"--leaders {policy.ToString().ToLowerInvariant()}" : null,
         keyspace.ReadDefault is { } read ? $"--read {read}" : null,
         keyspace.MaxValueBytes is { } valueBytes ? $"--max-value {valueBytes}" : null,
         keyspace.MaxShardBytes is { } shardBytes ? $"--max-shard-bytes {shardBytes}" : null,

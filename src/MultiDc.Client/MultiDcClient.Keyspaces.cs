@@ -87,7 +87,13 @@ internal sealed partial class MultiDcClient
     public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(change);
-        return change.TurnsTransactionsOn
+        return change.LeaderPolicy is { } policy
+            ? ChangeWithoutEarlierSilosAsync(
+                ReleaseGate.LeaderPolicies, keyspace, grain => grain.AlterKeyspaceAsync(keyspace, change),
+                earlier => EarlierSilos.RefuseLeaderPolicy(keyspace, earlier),
+                changed => changed.LeaderPolicy == policy ? null : new($"keyspace '{keyspace}' does not show that policy. Set it again"),
+                cancellationToken)
+            : change.TurnsTransactionsOn
             ? ChangeWithoutEarlierSilosAsync(
                 ReleaseGate.Transactions, keyspace, grain => grain.AlterKeyspaceAsync(keyspace, change),
                 earlier => EarlierSilos.RefuseTransactions(keyspace, earlier), FindLackOfTransactions, cancellationToken)

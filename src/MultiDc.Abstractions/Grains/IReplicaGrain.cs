@@ -137,6 +137,10 @@ public sealed record WriteRequest(
     /// <summary>True if it may use the replica's reserve. Silos up to release 0.3.0 ignore this.</summary>
     [Id(7)]
     internal bool HasPriority { get; init; }
+
+    /// <summary>See <see cref="RequestOrigin"/>.</summary>
+    [Id(8)]
+    internal uint Origin { get; init; }
 }
 
 /// <summary>Writes of one or more callers, in order.</summary>
@@ -184,6 +188,10 @@ public sealed record ReadRequest([property: Id(0)] ReadOnlyMemory<byte> Key, [pr
     /// <inheritdoc cref="WriteRequest.HasPriority"/>
     [Id(3)]
     internal bool HasPriority { get; init; }
+
+    /// <summary>See <see cref="RequestOrigin"/>.</summary>
+    [Id(4)]
+    internal uint Origin { get; init; }
 }
 
 /// <summary>A read of a replica's own state.</summary>
@@ -257,6 +265,10 @@ public sealed record ScanRequest(
     /// <summary>True if the reply may have <see cref="ScanReply.KeysLeftOut"/>. Silos up to release 0.3.0 return all keys.</summary>
     [Id(11)]
     internal bool CountsOnly { get; init; }
+
+    /// <summary>See <see cref="RequestOrigin"/>.</summary>
+    [Id(12)]
+    internal uint Origin { get; init; }
 }
 
 /// <summary>A page of a scan, or why there is none.</summary>

@@ -13,6 +13,9 @@ internal static class EarlierSilos
     public static Rejected RefuseTransactions(string keyspace, string silo) =>
         Refuse($"keyspace '{keyspace}' is not changed", silo, "transactions");
 
+    public static Rejected RefuseLeaderPolicy(string keyspace, string silo) =>
+        Refuse($"keyspace '{keyspace}' is not changed", silo, "policies for leaders");
+
     private static Rejected Refuse(string what, string silo, string lack) =>
         new(RejectionReason.PreconditionFailed, $"{what}: {silo} is of an earlier release, which has no {lack}. Upgrade all silos first");
 }

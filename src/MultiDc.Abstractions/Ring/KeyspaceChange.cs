@@ -32,10 +32,15 @@ public sealed record KeyspaceChange
     [Id(5)]
     public bool TurnsTransactionsOn { get; init; }
 
+    /// <summary>Where leaders go while no datacenter is preferred. Without <see cref="PreferredLeaders"/>, it clears that list.</summary>
+    [Id(6)]
+    public LeaderPolicy? LeaderPolicy { get; init; }
+
     /// <summary>The keyspace with the change.</summary>
     public KeyspaceDescriptor ApplyTo(KeyspaceDescriptor keyspace) => (keyspace ?? throw new ArgumentNullException(nameof(keyspace))) with
     {
-        PreferredLeaders = PreferredLeaders.IsDefault ? keyspace.PreferredLeaders : PreferredLeaders,
+        PreferredLeaders = !PreferredLeaders.IsDefault ? PreferredLeaders : LeaderPolicy is null ? keyspace.PreferredLeaders : [],
+        LeaderPolicy = LeaderPolicy ?? keyspace.LeaderPolicy,
 
         // The default is stored as null, so that the ring is written in the lowest format that can hold it.
         ReadDefault = ReadDefault is null ? keyspace.ReadDefault : ReadDefault.ReadLevel == ReadLevel.Linearizable ? null : ReadDefault,

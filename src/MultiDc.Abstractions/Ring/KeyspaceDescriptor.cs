@@ -72,6 +72,13 @@ public sealed record KeyspaceDescriptor(
     [Id(6)]
     public ImmutableArray<DatacenterId> PreferredLeaders { get; init; }
 
+    /// <summary>
+    /// Where leaders go while no datacenter is preferred. A new keyspace of Raft shards gets <see cref="LeaderPolicy.Auto"/> for null.
+    /// Those of releases up to 0.3.0 keep null, and their leaders stay. Equality ignores it.
+    /// </summary>
+    [Id(24)]
+    public LeaderPolicy? LeaderPolicy { get; init; }
+
     /// <summary>The level of reads that neither name one nor belong to a session. Null: linearizable.</summary>
     [Id(7)]
     public ReadDefault? ReadDefault { get; init; }
@@ -419,7 +426,7 @@ public sealed record KeyspaceDescriptor(
         : !KnownWitnesses.IsEmpty
             ? $"whose acceptors keep the data, so none can be in a witness ({Words(KnownWitnesses)}). "
                 + "Name other datacenters; it takes three to survive the loss of one"
-        : !Leaders.IsEmpty ? "which have no leaders"
+        : !Leaders.IsEmpty || LeaderPolicy is not null ? "which have no leaders"
         : ReadDefault is not null ? "which have no default for reads: all reads are linearizable"
         : MaxShardBytes is not null ? "which have no shards whose size could be limited"
         : HasTransactions ? "which have no transactions: each key is decided by itself"
@@ -434,6 +441,7 @@ public sealed record KeyspaceDescriptor(
         : Splits.Select(static split => KeyLimits.DescribeKeyProblem(split.Span)).FirstOrDefault(static problem => problem is not null) is { } badSplit
             ? $"a split point is not a valid key: {badSplit}"
         : Splits.Zip(Splits.Skip(1)).Any(static pair => pair.First.Span.SequenceCompareTo(pair.Second.Span) >= 0) ? "its split points do not ascend"
+        : LeaderPolicy is { } policy && !Enum.IsDefined(policy) ? "its leader policy must be auto, spread or stay"
         : Leaders.Distinct().Count() != Leaders.Length ? "a preferred leader is named twice"
         : Leaders.FirstOrDefault(leader => !Datacenters.Contains(leader)) is { Value: not null } elsewhere ? $"its leaders cannot be in '{elsewhere}', where it has no replica"
         : Leaders.FirstOrDefault(KnownWitnesses.Contains) is { Value: not null } witness ? $"its leaders cannot be in '{witness}', which is a witness"

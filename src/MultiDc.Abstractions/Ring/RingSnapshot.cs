@@ -114,13 +114,14 @@ public sealed partial record RingSnapshot(
         {
             return present.DescribeOther(keyspace) is { } difference
                 ? throw new ArgumentException($"keyspace '{keyspace.Name}' exists with {(present.HasRegisters ? "registers" : $"{present.ShardCount} shards")} in {string.Join(", ", present.Datacenters)}{(present.Witnesses.IsDefaultOrEmpty ? "" : $", witnesses {string.Join(", ", present.Witnesses)}")}: {difference}")
-                : keyspace.IsUnaltered || present.Equals(keyspace with
+                : (keyspace.LeaderPolicy ?? present.LeaderPolicy) == present.LeaderPolicy
+                    && (keyspace.IsUnaltered || present.Equals(keyspace with
                 {
                     Incarnation = present.Incarnation,
                     AcceptorGeneration = present.AcceptorGeneration,
                     NextAcceptors = present.NextAcceptors,
                     HasTransactions = keyspace.HasTransactions || present.HasTransactions,
-                }) ? this
+                })) ? this
                 : keyspace.HasTransactions && !present.HasTransactions ? throw new ArgumentException(
                     $"keyspace '{keyspace.Name}' exists without transactions. Turn them on with 'keyspace alter'")
                 : throw new ArgumentException(
@@ -177,7 +178,7 @@ public sealed partial record RingSnapshot(
             : this;
 
     private RingSnapshot With(KeyspaceDescriptor present, KeyspaceDescriptor next) =>
-        next.Equals(present) ? this
+        next.Equals(present) && next.LeaderPolicy == present.LeaderPolicy ? this
         : present.Equals(RingShard) ? this with { Version = Next, RingShard = next }
         : this with { Version = Next, Keyspaces = Keyspaces.Replace(present, next) };
 

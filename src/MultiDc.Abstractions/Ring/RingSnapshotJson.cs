@@ -12,7 +12,8 @@ namespace MultiDc.Ring;
 /// <c>firstIndex</c> and <c>droppedFirstIndex</c>, because a silo that ignored them would found replicas with another log. Format 8 adds
 /// <c>acceptorGeneration</c>, which marks a keyspace of registers, and <c>nextAcceptors</c>. Format 9 adds <c>transactions</c>.
 /// A ring is written in the lowest format that can hold it.
-/// Members can have a <c>protocol</c> in any format, and the ring a <c>founding</c>. Silos that do not know them leave them out.
+/// Members can have a <c>protocol</c> in any format, keyspaces a <c>leaderPolicy</c>, and the ring a <c>founding</c>. Silos that do not
+/// know them leave them out.
 /// </remarks>
 public static class RingSnapshotJson
 {
@@ -130,7 +131,8 @@ public static class RingSnapshotJson
             k.FirstIndex == 0 ? null : k.FirstIndex,
             k.HasRegisters ? k.AcceptorGeneration : null,
             k.NextAcceptors is { } next ? new(next.Generation, [.. next.Datacenters.Select(static d => d.Value)]) : null,
-            k.HasTransactions ? true : null);
+            k.HasTransactions ? true : null,
+            LeaderPolicies.NameOf(k.LeaderPolicy));
 
     private static KeyspaceDescriptor FromStored(StoredKeyspace k) => new KeyspaceDescriptor(
         k.Name, k.ShardCount, [.. k.Datacenters.Select(static d => new DatacenterId(d))], [.. (k.Witnesses ?? []).Select(static d => new DatacenterId(d))])
@@ -139,6 +141,7 @@ public static class RingSnapshotJson
         SplitPoints = [.. (k.SplitPoints ?? []).Select(static split => (ReadOnlyMemory<byte>)split)],
         PreferredLeaders = [.. (k.PreferredLeaders ?? []).Select(static d => new DatacenterId(d))],
         ReadDefault = ReadDefault.TryParse(k.ReadDefault, out var level) ? level : null,
+        LeaderPolicy = LeaderPolicies.Find(k.LeaderPolicy),
         MaxValueBytes = k.MaxValueBytes,
         Survives = k.Survives switch { Silo => SurvivalGoal.Silo, Datacenter => SurvivalGoal.Datacenter, _ => null },
         Incarnation = k.Incarnation ?? 0,
@@ -215,7 +218,7 @@ public static class RingSnapshotJson
     internal sealed record StoredKeyspace(string Name, int ShardCount, ImmutableArray<string> Datacenters, string[]? Witnesses = null,
         byte[][]? SplitPoints = null, string[]? PreferredLeaders = null, string? ReadDefault = null, int? MaxValueBytes = null, string? Survives = null, ulong? Incarnation = null, long? MaxShardBytes = null,
         int[]? Replicas = null, int[]? ReplicasAfter = null, ulong? ReplicasChange = null, ulong? FirstIndex = null,
-        ulong? AcceptorGeneration = null, StoredAcceptors? NextAcceptors = null, bool? Transactions = null);
+        ulong? AcceptorGeneration = null, StoredAcceptors? NextAcceptors = null, bool? Transactions = null, string? LeaderPolicy = null);
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

@@ -6,6 +6,13 @@ namespace MultiDc;
 [GenerateSerializer, Immutable, Alias("MultiDc.WatchFilter")]
 public readonly record struct WatchFilter([property: Id(0)] ReadOnlyMemory<byte> Bytes, [property: Id(1)] bool IsPrefix)
 {
+    /// <summary>
+    /// True if changes may come a heartbeat late (100 ms) at a follower. Then the watch causes no messages between datacenters when a key
+    /// changes. Use it to copy many keys.
+    /// </summary>
+    [Id(2)]
+    public bool MayLag { get; init; }
+
     /// <summary>One key. Only its shard is watched, so all its changes come in order.</summary>
     public static WatchFilter Key(ReadOnlyMemory<byte> key) => new(key, false);
 

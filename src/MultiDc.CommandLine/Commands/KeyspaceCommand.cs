@@ -65,12 +65,20 @@ internal static class KeyspaceCommand
             }
 
             var result = await policy.FindRefusalAsync(parsed, keyspace.Name, work, cancellationToken).ConfigureAwait(false) ?? Advise(
-                await work.Client.CreateKeyspaceAsync(policy.ChangeOf(parsed).ApplyTo(keyspace), cancellationToken).ConfigureAwait(false),
+                await work.Client.CreateKeyspaceAsync(WithLeaderPolicy(policy.ChangeOf(parsed), work).ApplyTo(keyspace), cancellationToken)
+                    .ConfigureAwait(false),
                 Outcomes.RepeatAdvice);
             work.Results.KeyspaceChanged(keyspace.Name, result);
             return Outcomes.ExitCodeOf(result);
         });
     }
+
+    // A datacenter may have the name of a policy. Then the word means the datacenter.
+    private static KeyspaceChange WithLeaderPolicy(KeyspaceChange change, ClientWork work) =>
+        change.PreferredLeaders is { IsDefault: false } and [var word] && LeaderPolicies.Find(word.Value) is { } policy
+        && work.Client.Links?.Datacenters.Contains(word) != true
+            ? change with { PreferredLeaders = default, LeaderPolicy = policy }
+            : change;
 
     private static Command ListCommand(Surroundings surroundings) =>
         new Command("list", "Print all keyspaces. Ends with 5 if no datacenter answers.")
@@ -180,7 +188,7 @@ internal static class KeyspaceCommand
             {
                 var keyspace = parsed.GetRequiredValue(name);
                 var result = await policy.FindRefusalAsync(parsed, keyspace, work, cancellationToken).ConfigureAwait(false) ?? Advise(
-                    await work.Client.AlterKeyspaceAsync(keyspace, change, cancellationToken).ConfigureAwait(false),
+                    await work.Client.AlterKeyspaceAsync(keyspace, WithLeaderPolicy(change, work), cancellationToken).ConfigureAwait(false),
                     Outcomes.RepeatAdvice);
                 work.Results.KeyspaceChanged(keyspace, result);
                 return Outcomes.ExitCodeOf(result);
@@ -400,7 +408,8 @@ internal static class KeyspaceCommand
     {
         private readonly Option<string?> leaders = new("--leaders")
         {
-            Description = "The datacenters where the leaders should be, best first. '' means: as in the silos' configuration.",
+            Description = "The datacenters where the leaders should be, best first; '' removes that list. Or 'auto', the default: they "
+                + "follow the load. Or 'spread', or 'stay'. The silos' PreferredLeaderDatacenters wins over these three.",
             HelpName = "dc,dc...",
         };
 

@@ -199,7 +199,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
             k.HasRegisters ? "registers" : k.Partitioning == Partitioning.Hash ? "hash" : "range",
             string.Join(", ", k.Datacenters.Select(d => k.FullDatacenters.Contains(d) ? Replicas(k, d) : $"{d} (witness)"))
                 + DescribeRebuild(k),
-            k.PreferredLeaders.IsDefaultOrEmpty ? "-" : string.Join(", ", k.PreferredLeaders),
+            k.PreferredLeaders.IsDefaultOrEmpty ? LeaderPolicies.NameOf(k.LeaderPolicy) ?? "-" : string.Join(", ", k.PreferredLeaders),
             (k.ReadDefault ?? new(ReadLevelKind.Linearizable)).ToString(),
             (k.MaxValueBytes ?? (k.HasRegisters ? RegisterLimits.MaxValueBytes : KeyLimits.MaxValueBytes)).ToString(),
             k.MaxShardBytes?.ToString() ?? "-",

@@ -114,6 +114,10 @@ internal static class RingJson
         {
             WriteNames("leaders", keyspace.PreferredLeaders);
         }
+        else if (LeaderPolicies.NameOf(keyspace.LeaderPolicy) is { } policy)
+        {
+            json.WriteString("leaderPolicy", policy);
+        }
 
         if (keyspace.ReadDefault is { } read)
         {

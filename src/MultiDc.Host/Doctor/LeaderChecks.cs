@@ -60,15 +60,14 @@ internal static class LeaderChecks
                 one is { HasRegisters: false, PreferredLeaders.IsDefaultOrEmpty: true, FullDatacenters.Length: > 1 }),
         ];
         var haveSilosPreference = facts.Datacenters.Any(static one => one.System is { PreferredLeaders.IsDefaultOrEmpty: false });
-        if (!haveSilosPreference && unbound.FirstOrDefault(one =>
-            one.ShardCount >= ManyShards && leaders[one.Group].DistinctBy(static leader => leader.Datacenter).Count() > 1) is { } spread)
+        if (!haveSilosPreference && unbound.FirstOrDefault(one => one.LeaderPolicy is null
+            && one.ShardCount >= ManyShards && leaders[one.Group].DistinctBy(static leader => leader.Datacenter).Count() > 1) is { } spread)
         {
             yield return new(
                 Severity.Note, Check.Leaders,
                 $"The {spread.ShardCount} shards of keyspace {spread.Name} are led from several datacenters. Led from one, they need less "
                 + "processor time, but all of them pause if it is lost",
-                facts.Command($"keyspace alter {spread.Name} --leaders {string.Join(',', spread.FullDatacenters)}")
-                + "    # the one with most clients first. For all keyspaces, set MultiDc:PreferredLeaderDatacenters on every silo");
+                facts.Command($"keyspace alter {spread.Name} --leaders auto") + "    # they gather where most requests come from");
         }
 
         (ShardId Shard, DatacenterId Datacenter, string Silo)[] free = [.. unbound.SelectMany(one => leaders[one.Group])];
@@ -83,7 +82,7 @@ internal static class LeaderChecks
                     : facts.Command($"balance on {free[0].Datacenter}"));
         }
         else if (!haveSilosPreference && free.Length >= FewestShards && free.Select(static one => one.Datacenter).Distinct().Count() == 1
-            && facts.Datacenters.Count(static one => one.IsUp) > 1)
+            && facts.Datacenters.Count(static one => one.IsUp) > 1 && unbound.All(static one => one.LeaderPolicy is null))
         {
             var others = unbound[0].FullDatacenters.OrderBy(one => one == free[0].Datacenter ? 1 : 0);
             yield return new(

@@ -18,7 +18,7 @@ public sealed partial class ShardRouter
         CancellationToken cancellationToken) =>
         ReadFromLeaderAsync<ReadResult>(
             NewRequest(shard, replicas, timeout, cancellationToken, hasPriority: hasPriority),
-            call => call.ReadAsync(new(key, call.Timeout) { HasPriority = hasPriority }),
+            call => call.ReadAsync(new(key, call.Timeout) { HasPriority = hasPriority, Origin = origin }),
             static rejection => rejection);
 
     /// <summary>Reads one page of a shard, linearizably.</summary>
@@ -29,7 +29,7 @@ public sealed partial class ShardRouter
         ReadFromLeaderAsync<ScanReply>(
             page.MayBeStale ? NewNearRequest(shard, replicas, timeout, cancellationToken)
                 : NewRequest(shard, replicas, timeout, cancellationToken, hasPriority: page.HasPriority),
-            call => call.Grain.ScanAsync(page with { Timeout = call.Timeout }).WaitAsync(call.Lost),
+            call => call.Grain.ScanAsync(page with { Timeout = call.Timeout, Origin = origin }).WaitAsync(call.Lost),
             static rejection => new([], false, rejection));
 
     /// <summary>Reads a lease of a shard, linearizably.</summary>
@@ -47,8 +47,8 @@ public sealed partial class ShardRouter
         CancellationToken cancellationToken) =>
         ReadFromLeaderAsync<ReadManyReply>(
             NewRequest(shard, replicas, timeout, cancellationToken),
-            call => call.Grain.ReadManyAsync(new([.. keys.Select(key => new ReadRequest(key, call.Timeout))]) { MayWait = true })
-                .WaitAsync(call.Lost),
+            call => call.Grain.ReadManyAsync(
+                new([.. keys.Select(key => new ReadRequest(key, call.Timeout) { Origin = origin })]) { MayWait = true }).WaitAsync(call.Lost),
             static rejection => new([rejection]));
 
     /// <summary>Reads the next changes of a key from the last known leader, which is the first to have them. It waits for none.</summary>
@@ -57,7 +57,8 @@ public sealed partial class ShardRouter
         TimeSpan timeout, CancellationToken cancellationToken) =>
         ReadFromLeaderAsync<WatchReply>(
             NewRequest(shard, replicas, timeout, cancellationToken),
-            call => call.Grain.WatchAsync(new(WatchFilter.Key(key), after, 1, maxStaleness, TimeSpan.Zero, call.Timeout) { Ticket = [] })
+            call => call.Grain.WatchAsync(
+                new(WatchFilter.Key(key) with { MayLag = true }, after, 1, maxStaleness, TimeSpan.Zero, call.Timeout) { Ticket = [] })
                 .WaitAsync(call.Lost),
             rejection => new([], after, null, rejection));
 

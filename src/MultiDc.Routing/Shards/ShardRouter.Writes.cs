@@ -61,6 +61,7 @@ public sealed partial class ShardRouter
                 {
                     SessionProof = session.Proof,
                     HasPriority = hasPriority,
+                    Origin = origin,
                     TraceParent = RequestSpans.ParentOf(span),
                 }), isCoordinated).ConfigureAwait(false);
                 var outcome = attempt.Reply ?? attempt.WriteResultWithoutReply;

@@ -26,6 +26,7 @@ public sealed partial class ShardRouter(
     private readonly Batchers priorityBatchers = new(time, logger, metrics);
     private readonly LeaderInquiries inquiries = new(time, logger);
     private readonly CancellationTokenSource ended = new();
+    private readonly uint origin = RequestOrigin.Of(links.Local);
     private Func<DatacenterId, bool>? isUp;
 
     /// <summary>Cancelled when the router is disposed of.</summary>

@@ -34,6 +34,9 @@ internal sealed record ReplicaSender(ReplicaAddress Address, Guid StoreId, Stora
 
     public BacklogNotice Backlog { get; } = new();
 
+    /// <summary>What its watchers wait for. Its leader tells it of these changes at once.</summary>
+    public RecentWatches Watches { get; } = new();
+
     /// <summary>A frame for a replica; which of its datacenter's, its Raft id tells.</summary>
     /// <param name="to">The replica.</param>
     /// <param name="messages">Of these, the ones for it are in the frame.</param>
@@ -45,6 +48,8 @@ internal sealed record ReplicaSender(ReplicaAddress Address, Guid StoreId, Stora
             NeededFrom = Backlog.NeededFrom,
             UrgentOffset = Backlog.UrgentOffset,
             Unserved = Backlog.Unserved,
+            WatchedLengths = Watches.Keys.Lengths,
+            WatchedHashes = Watches.Keys.Hashes,
             ToOrdinal = GroupMembers.OrdinalOf(to) is > 1 and var ordinal ? ordinal : 0,
         };
 }

@@ -74,6 +74,13 @@ internal interface IReplicaPeerGrain : IGrainWithStringKey
     [AlwaysInterleave, Alias("GetSize")]
     Task<long?> GetSizeAsync(SiloCredential credential);
 
+    /// <summary>
+    /// Begins to hand the leadership to a datacenter. False if no replica there is ready, or an operator prefers any datacenter. Only with
+    /// <see cref="ReleaseGate.LeaderPolicies"/>.
+    /// </summary>
+    [AlwaysInterleave, Alias("MoveLeader")]
+    Task<bool> MoveLeaderAsync(DatacenterId to, SiloCredential credential);
+
     /// <summary>The seats of the group's voters, if this replica leads. Default: it does not, or they are changing.</summary>
     [AlwaysInterleave, Alias("GetSeats")]
     Task<ImmutableArray<string>> GetSeatsAsync(SiloCredential credential);

@@ -12,6 +12,9 @@ internal sealed record Periods
         LocalCheck = TimeSpan.FromMilliseconds(250),
         MemberCheck = TimeSpan.FromMilliseconds(500),
         FirstMoveSweep = TimeSpan.FromSeconds(3),
+
+        // Tests put leaders where they need them.
+        LeaderRound = null,
     };
 
     /// <summary>Of jobs that only compare numbers in memory while nothing has changed.</summary>
@@ -31,6 +34,9 @@ internal sealed record Periods
 
     /// <summary>The longest pause between two such searches.</summary>
     public TimeSpan LongestMoveSweep { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Between two looks at where leaders and their callers are. Null: never.</summary>
+    public TimeSpan? LeaderRound { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>Before another attempt to erase the replicas of dropped keyspaces.</summary>
     public TimeSpan DropSweepRetry { get; init; } = TimeSpan.FromSeconds(5);

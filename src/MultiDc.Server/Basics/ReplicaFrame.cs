@@ -44,6 +44,14 @@ internal sealed record ReplicaFrame(
     [Id(11)]
     public ulong Unserved { get; init; }
 
+    /// <summary>The <see cref="WatchedKeys.Lengths"/> of the sender's watchers. Since release 0.4.0.</summary>
+    [Id(12)]
+    public ulong WatchedLengths { get; init; }
+
+    /// <summary>Their <see cref="WatchedKeys.Hashes"/>.</summary>
+    [Id(13)]
+    public ulong WatchedHashes { get; init; }
+
     /// <summary>The sender, according to the frame.</summary>
     public GroupMember Sender => GroupMember.Of(Shard, From, Member);
 

@@ -78,6 +78,10 @@ internal sealed record SiloReport(
     public SiloDetails? Details { get; init; }
 }
 
+/// <summary>How many requests a silo's leaders of a keyspace have answered to one <see cref="Grains.RequestOrigin"/>.</summary>
+[GenerateSerializer, Immutable, Alias("MultiDc.OriginCount")]
+internal readonly record struct OriginCount([property: Id(0)] string Group, [property: Id(1)] uint Origin, [property: Id(2)] long Requests);
+
 /// <summary>A silo's process. Times are Unix milliseconds.</summary>
 /// <param name="Release">The release of its program.</param>
 /// <param name="Address">Its address and port for other silos.</param>

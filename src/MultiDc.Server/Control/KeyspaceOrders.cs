@@ -143,7 +143,12 @@ internal sealed partial class KeyspaceOrders(
             FirstIndex = FindEarlier(ReleaseGate.FirstIndex, ring) is null
                 ? FirstNumbers.IndexAt(ring, keyspace.FirstIndex, time.GetUtcNow())
                 : 0,
+            LeaderPolicy = LeaderPolicyOf(keyspace, ring),
         });
+
+    /// <summary>The policy with which a keyspace is created. One that exists keeps its own.</summary>
+    public static LeaderPolicy? LeaderPolicyOf(KeyspaceDescriptor keyspace, RingSnapshot ring) =>
+        keyspace.LeaderPolicy ?? (keyspace.HasRegisters || ring.TryGetKeyspace(keyspace.Name, out _) ? null : LeaderPolicy.Auto);
 
     /// <summary>Changes the options of a keyspace.</summary>
     public async Task<WriteResult> AlterAsync(string keyspace, KeyspaceChange altered, RingChange change)
@@ -156,7 +161,9 @@ internal sealed partial class KeyspaceOrders(
                 var next = ring.WithChange(keyspace, altered);
                 refusal = altered.TurnsTransactionsOn && ring.TryGetKeyspace(keyspace, out var present) && !present.HasTransactions
                     && FindEarlier(ReleaseGate.Transactions, ring) is { } earlier
-                    ? EarlierSilos.RefuseTransactions(keyspace, earlier) : null;
+                    ? EarlierSilos.RefuseTransactions(keyspace, earlier)
+                    : altered.LeaderPolicy is not null && FindEarlier(ReleaseGate.LeaderPolicies, ring) is { } other
+                    ? EarlierSilos.RefuseLeaderPolicy(keyspace, other) : null;
                 return refusal is null ? next : ring;
             });
             return refusal ?? written;

@@ -28,6 +28,10 @@ internal interface IDatacenterReportGrain : IGrainWithStringKey
     /// <exception cref="UnauthorizedAccessException">The caller is not a silo of this system.</exception>
     [Alias("TellHistory")]
     Task<DatacenterHistory> TellHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes, SiloCredential credential);
+
+    /// <summary>Where requests have come from since the last such call. Only with <see cref="ReleaseGate.LeaderPolicies"/>.</summary>
+    [Alias("TakeOrigins")]
+    Task<OriginCount[]> TakeOriginsAsync(SiloCredential credential);
 }
 
 /// <inheritdoc/>
@@ -58,6 +62,12 @@ internal sealed class DatacenterReportGrain(
             .ToLookup(static silo => ReleaseGate.History.Admits(silo.Protocol) == true);
         var told = await Task.WhenAll(keepsHistory[true].Select(silo => silos.GetHistoryAsync(silo, marks, wantsSizes)));
         return new([.. told.OfType<SiloHistory>()], [.. keepsHistory[false].Select(static silo => silo.Name)]);
+    }
+
+    public async Task<OriginCount[]> TakeOriginsAsync(SiloCredential credential)
+    {
+        var told = await Task.WhenAll(topology.SilosOf(new(this.GetPrimaryKeyString())).Select(silos.TakeOriginsAsync));
+        return [.. told.SelectMany(static counts => counts ?? [])];
     }
 
     private LinkState StateOf(DatacenterId other) => links.TryGetLink(other, out var link)

@@ -23,6 +23,10 @@ internal interface IUsageService : IGrainService
     /// <summary>Only for silos with <see cref="ReleaseGate.History"/>.</summary>
     [Alias("GetHistory")]
     Task<SiloHistory> GetHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes);
+
+    /// <summary>Only for silos with <see cref="ReleaseGate.LeaderPolicies"/>.</summary>
+    [Alias("TakeOrigins")]
+    Task<OriginCount[]> TakeOriginsAsync();
 }
 
 /// <inheritdoc/>
@@ -49,6 +53,8 @@ internal sealed class UsageService(
 
     public Task<SiloHistory> GetHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes) =>
         Task.FromResult(history.Tell(marks, wantsSizes));
+
+    public Task<OriginCount[]> TakeOriginsAsync() => Task.FromResult(requests.Origins.Take());
 }
 
 /// <summary>Calls silos by address, like <see cref="ReplicaHomeClient"/>.</summary>
@@ -69,6 +75,10 @@ internal sealed partial class UsageClient(IServiceProvider services, TimeProvide
     /// <summary>Returns null if the silo does not answer.</summary>
     public Task<SiloHistory?> GetHistoryAsync(SiloPlace silo, ImmutableArray<HistoryMark> marks, bool wantsSizes) =>
         AskAsync(silo, service => service.GetHistoryAsync(marks, wantsSizes), ReportTimeout);
+
+    /// <summary>Returns null if the silo does not answer.</summary>
+    public Task<OriginCount[]?> TakeOriginsAsync(SiloPlace silo) =>
+        AskAsync(silo, static service => service.TakeOriginsAsync(), CallTimeout);
 
     private async Task<T?> AskAsync<T>(SiloPlace silo, Func<IUsageService, Task<T>> ask, TimeSpan patience)
         where T : class

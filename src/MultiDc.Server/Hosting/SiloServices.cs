@@ -222,6 +222,7 @@ internal static class SiloServices
         .AddSingleton<JournalTeller>()
         .AddSingleton<HistoryCollector>()
         .AddSingleton<IBackgroundJob, HistoryRecorder>()
+        .AddSingleton<IBackgroundJob, Leaders.LeaderMover>()
         .AddSingleton(static provider => new SystemWatch(
             provider.Get<IDatacenterLinks>(), provider.Get<RingView>(), provider.Get<SiloAuthenticator>(), provider.Get<HistoryCollector>(),
             provider.Get<IOptions<MultiDcOptions>>(), provider.GetService<IMeterFactory>(), provider.Get<TimeProvider>(),

@@ -11,6 +11,15 @@ internal sealed class LeaderPlacement(ReplicaPumpSetup setup, RaftNode node)
 
     private bool isMisplaced;
 
+    private IReadOnlyList<DatacenterTag> Order => setup.PreferredLeaders?.Invoke() ?? setup.Options.PreferredLeaders;
+
+    /// <summary>Tries once. A silent group wakes, so that it knows by the next time who is ready.</summary>
+    public bool MoveTo(DatacenterId datacenter)
+    {
+        node.Wake();
+        return Order.Count == 0 && !node.MoveToPreferredLeader([Basics.GroupMembers.TagOf(datacenter)], isSuspected).IsNone;
+    }
+
     /// <summary>Call this at every tick.</summary>
     public void Tick()
     {
@@ -20,7 +29,7 @@ internal sealed class LeaderPlacement(ReplicaPumpSetup setup, RaftNode node)
             return;
         }
 
-        var order = setup.PreferredLeaders?.Invoke() ?? setup.Options.PreferredLeaders;
+        var order = Order;
         if (order.Count > 0 && node.MoveToPreferredLeader(order, isSuspected) is { IsNone: false } target)
         {
             PumpLog.Moving(setup.Logger, setup.Sender.Address, setup.Members.PlaceOf(target));

@@ -46,7 +46,9 @@ internal sealed partial class PumpLoop
         if (ticks > 0)
         {
             suspicion.Tick();
-            placement.Tick();
+            Placement.Tick();
+            setup.Sender.Watches.ForgetOld(setup.Time);
+            WatchesOfOthers.ForgetOld(setup.Time);
         }
 
         writer.CountTicks(ticks);

@@ -113,7 +113,7 @@ internal sealed partial class PumpLoop
         setup.History.Close();
         CatchUps.Clear();
         Status.Close();
-        placement.Close();
+        Placement.Close();
         compaction.GiveBackBudget();
         backlog.GiveBackBudget();
         backlogReads.GiveBackWindow();

@@ -100,6 +100,7 @@ internal sealed partial class PumpLoop
     private void Answer(IReadOnlyList<LogEntry> entries, ApplyResult[] results)
     {
         setup.History.Add(stateMachine.Changes, entries[^1].Index);
+        var isWatched = Node.Role == RaftRole.Leader && IsAnyChangeWatched();
         stateMachine.ForgetChanges();
         Size.NoteApplied(entries[^1].Id);
         for (var i = 0; i < results.Length; i++)
@@ -108,13 +109,27 @@ internal sealed partial class PumpLoop
         }
 
         setup.Metrics.EntriesApplied.Add(results.Length);
-        if (stateMachine.HasRenewedLeases)
+        if (isWatched || stateMachine.HasRenewedLeases)
         {
-            // A follower's clock of the lease starts when it applies the renewal. So announce the commit now, not with the next heartbeat.
+            // A follower wakes watchers, and starts the clock of a lease, when it applies. That must not wait for the next heartbeat.
             Node.TellCommit();
         }
 
         Lease.Publish();
+    }
+
+    private bool IsAnyChangeWatched()
+    {
+        var (watched, changes) = (WatchesOfOthers.Keys, stateMachine.Changes);
+        for (var i = 0; !watched.IsEmpty && i < changes.Count; i++)
+        {
+            if (watched.MayMatch(changes[i].Key.Span))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private async ValueTask InstallAsync(SnapshotRequest request)

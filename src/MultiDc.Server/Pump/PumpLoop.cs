@@ -27,7 +27,6 @@ internal sealed partial class PumpLoop
     private readonly BacklogKeeper backlog;
     private readonly BacklogReads backlogReads;
     private readonly ReplicaWriter writer;
-    private readonly LeaderPlacement placement;
     private readonly LeaderSuspicion suspicion;
     private readonly PublishedStamp stamp;
     private readonly Func<ReplicaPlace?> findLeader;
@@ -64,7 +63,7 @@ internal sealed partial class PumpLoop
         traces = new(setup.Members);
         Keepalive = setup.Load is { } load ? new(setup, load, Node, inbox.Wake, () => stateMachine.RowsRead) : null;
         writer = new(setup, Node, Arrivals, compaction, traces, inbox.WakeAgain, Keepalive);
-        placement = new(setup, Node);
+        Placement = new(setup, Node);
         suspicion = new(setup, Node);
         KeyLeases = new(setup, Node, stateMachine, inbox, turns, background, stopping.Token);
         Pause = new(setup.Time);
@@ -93,6 +92,10 @@ internal sealed partial class PumpLoop
     public PumpKeepalive? Keepalive { get; }
 
     public HeldBackApply HeldBack { get; }
+
+    public RecentWatches WatchesOfOthers { get; } = new();
+
+    public LeaderPlacement Placement { get; }
 
     public PublishedLease Lease { get; }
 
@@ -173,7 +176,7 @@ internal sealed partial class PumpLoop
             appliedWaits.End();
             Lease.Publish();
             Status.Publish();
-            placement.Follow();
+            Placement.Follow();
             CatchUps.Follow();
             KeyLeases.Keep(mayExpire: !Pause.IsOn);
             Clock.Keep(mayExpire: !Pause.IsOn);

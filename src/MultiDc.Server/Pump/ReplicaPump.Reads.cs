@@ -95,6 +95,10 @@ internal sealed partial class ReplicaPump
     public string? DescribeWhyNoWatch() =>
         History.IsClosed ? "the replica has stopped, or is about to" : DescribeWhyNoState(Status.Configuration);
 
+    /// <summary>Asks the leader, with the next frames, to tell this replica at once when these keys change.</summary>
+    public void AnnounceWatch(WatchFilter filter) =>
+        setup.Sender.Watches.Add(filter.MayLag ? default : Basics.WatchedKeys.Of(filter.Bytes.Span), time);
+
     /// <summary>Call this when a watcher has begun to wait. From then on, a follower holds no committed entries back.</summary>
     public void NoteWatcher()
     {

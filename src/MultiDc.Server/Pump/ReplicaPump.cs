@@ -124,11 +124,12 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
     /// <inheritdoc cref="PumpTicks.Tick"/>
     public void Tick() => loop.Ticks.Tick();
 
-    /// <summary>Takes what a frame says besides its messages: about its sender's opening, and about the backlog.</summary>
+    /// <summary>Takes what a frame says besides its messages: about its sender's opening and watchers, and about the backlog.</summary>
     public void LearnOpening(ReplicaId member, ReplicaFrame frame)
     {
         loop.Probes.Learn(member, frame);
         loop.BacklogNeeds?.Hear(member, frame);
+        loop.WatchesOfOthers.Add(new(frame.WatchedLengths, frame.WatchedHashes), time);
     }
 
     /// <summary>
@@ -190,6 +191,9 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
 
     /// <summary>Begins to hand the leadership over.</summary>
     public Task<bool> TransferLeadershipAsync(ReplicaId to) => turns.RunAsync(() => loop.Node.TransferLeadership(to), false);
+
+    /// <inheritdoc cref="IReplicaPeerGrain.MoveLeaderAsync"/>
+    public Task<bool> MoveLeaderAsync(DatacenterId to) => turns.RunAsync(() => loop.Placement.MoveTo(to), false);
 
     /// <summary>
     /// Before the silo stops: hands the leadership to the replica that can take over soonest, and sends watchers elsewhere, because Orleans

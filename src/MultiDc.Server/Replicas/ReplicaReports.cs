@@ -48,6 +48,16 @@ internal sealed class ReplicaReports(LocalReplicas locals)
         }
     }
 
+    /// <summary>True if a replica of this silo leads the ring's shard.</summary>
+    public bool LeadsRing()
+    {
+        lock (asking)
+        {
+            Update();
+            return known.Any(static one => one.Key.Shard == ShardId.Ring && (one.Value.Report.Part & GroupPart.Leader) != 0);
+        }
+    }
+
     private void Update()
     {
         count++;

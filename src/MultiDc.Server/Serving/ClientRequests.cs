@@ -48,6 +48,15 @@ internal sealed class ClientRequests(
         }
     }
 
+    // Leases and membership have priority. Every datacenter renews them, wherever the users are.
+    private void CountOrigin(uint origin, int count, bool hasPriority)
+    {
+        if (count > 0 && !hasPriority)
+        {
+            metrics.Origins.Add(address.Shard.Keyspace, origin, count);
+        }
+    }
+
     // What silos ask the system's own shards is no traffic of clients.
     private bool CountsRequests => Pump is { Status.Role: RaftRole.Leader } && !Names.IsSystemKeyspace(address.Shard.Keyspace);
 
@@ -81,6 +90,7 @@ internal sealed class ClientRequests(
         if (CountsRequests && IsAnswer(result) && request.Operation is not TransactionStep)
         {
             metrics.AnsweredWrites(1, time.GetElapsedTime(startedAt));
+            CountOrigin(request.Origin, 1, HasPriority(request));
         }
 
         CountFailures(IsFailure(result) || result is Rejected { MustWait: true } ? 1 : 0);
@@ -131,7 +141,9 @@ internal sealed class ClientRequests(
         WriteResult[] results = [.. writes.Select((write, i) => decisions.Of(i) ?? ShardTransactions.NotCommittedWithin(write.Timeout))];
         if (CountsRequests && writes[0].Operation is not TransactionStep)
         {
-            metrics.AnsweredWrites(results.Count(IsAnswer), time.GetElapsedTime(startedAt));
+            var answered = results.Count(IsAnswer);
+            metrics.AnsweredWrites(answered, time.GetElapsedTime(startedAt));
+            CountOrigin(writes[0].Origin, answered, HasPriority(writes[0]));
         }
 
         CountFailures(results.Count(IsFailure));
@@ -148,6 +160,10 @@ internal sealed class ClientRequests(
             (held, page, left) => held.WaitIfPageIsHeldAsync(page, request, left),
             request.Timeout,
             request.HasPriority);
+        if (first.Rejection is null && CountsRequests)
+        {
+            CountOrigin(request.Origin, 1, request.HasPriority);
+        }
 
         // Not on the grain's turns, which the shard's other requests need. A later opening may have an older state.
         return request.CountsOnly && pump is not null && pump == Pump
@@ -305,6 +321,7 @@ internal sealed class ClientRequests(
             if (!isRefused && CountsRequests)
             {
                 metrics.AnsweredReads(gets?.Length ?? 1, time.GetElapsedTime(startedAt));
+                CountOrigin(gets?[0].Origin ?? 0, gets?.Length ?? 0, hasPriority);
             }
         }
 

@@ -272,6 +272,9 @@ internal sealed class ReplicaGrain(
         ? replica.TransferLeadershipAsync(to)
         : Task.FromResult(false);
 
+    public Task<bool> MoveLeaderAsync(DatacenterId to, SiloCredential credential) =>
+        lifecycle.Running?.Pump.MoveLeaderAsync(to) ?? Task.FromResult(false);
+
     public Task DeliverAsync(ReplicaFrame frame, SiloCredential credential) => peerRequests.TakeAsync(frame);
 
     public Task<ImmutableArray<bool>> ProbeAsync(ImmutableArray<ReplicaStamp> stamps, SiloCredential credential) =>

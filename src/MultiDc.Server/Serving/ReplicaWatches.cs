@@ -52,6 +52,7 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
             return Refusal(request, RejectionReason.NotReady, why);
         }
 
+        pump.AnnounceWatch(request.Filter);
         var isFirst = request.Patience <= TimeSpan.Zero;
         if (request.After is not { } after || (history.UnsafeResumeFromNow && isFirst))
         {

@@ -30,6 +30,8 @@ internal sealed class SiloMetrics : IDisposable
     /// <summary>The writes since the silo started.</summary>
     public DurationCounts Writes { get; } = new();
 
+    public OriginCounts Origins { get; } = new();
+
     /// <summary>The requests since the silo started that its replicas could not serve.</summary>
     public long Errors => Interlocked.Read(ref errors);
 

@@ -98,6 +98,7 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, IDisposable
                 ?? Change(() => ring.WithKeyspace(keyspace with
                 {
                     FirstIndex = FirstNumbers.IndexAt(ring, keyspace.FirstIndex, time.GetUtcNow()),
+                    LeaderPolicy = KeyspaceOrders.LeaderPolicyOf(keyspace, ring),
                 }));
         }
     }

@@ -13,7 +13,7 @@ public sealed partial class LayerTests
     private static readonly string[] Layers =
         [
             "Basics", "StateMachine", "Pump", "Transactions", "Ring", "Replicas", "Registers", "Access", "Serving", "Control",
-            "Diagnostics", "Hosting",
+            "Diagnostics", "Leaders", "Hosting",
         ];
 
     /// <summary>Files whose namespace is not that of their folder, because it was released.</summary>
