@@ -27,12 +27,14 @@ source "$here/etcd.sh"
 source "$here/postgres.sh"
 source "$here/grain.sh"
 source "$here/dotnext.sh"
+source "$here/kahuna.sh"
+source "$here/leaders.sh"
 source "$here/turns.sh"
 
-rounds=5 seconds=10 warm_up=5 settle=1 load_seconds=20 keys=10000 value_bytes=256 shards=8 connections=3 silo_connections=32 postgres_connections=64 build=1
-leaders=spread large_keys=10000000 heap_mib=
+rounds=5 seconds=10 warm_up=7 settle=1 load_seconds=20 gather_seconds=120 keys=10000 value_bytes=256 shards=8
+connections=3 silo_connections=32 postgres_connections=64 build=1 leaders=auto large_keys=10000000 heap_mib=
 skipped=()
-networks=(loopback wan)
+networks=(loopback wan everywhere)
 workloads=(put get ycsb-b)
 client_counts=(1 64 256)
 systems=(multidc etcd)
@@ -43,26 +45,28 @@ usage() {
     cat <<'EOF'
 usage: compare.sh [OPTION...]      measures MultiDc, etcd and others by turns; prints a table, writes raw results and plots
 
-  --networks "loopback wan"        loopback: no delay; wan: 10, 25 and 40 ms through infra/local's WAN (as root); default: both
-  --workloads "put get ycsb-b"     as "multidc bench --help" lists them; also "activate", for the systems of grains: gets that activate their grain
-                                   ("transfer" is for today's multidc and its variants, etcd and postgres)
-  --clients "1 64 256"             logical clients, in one process
-  --systems "multidc etcd"         also: grain (Orleans grains with their state in one PostgreSQL), postgres (with two synchronous standbys),
-                                   dotnext (the Raft of DotNext.Net.Cluster), ping (the no-op Orleans call of MultiDc's silos, the ceiling),
+  --networks "loopback wan"        loopback: no delay; wan: 10, 25 and 40 ms through infra/local's WAN (as root), with clients in dc1;
+                                   everywhere: that WAN, with a load generator in each datacenter; default: all three
+  --workloads "put get ycsb-b"     as "multidc bench --help" lists them; also "activate": gets that activate their grain
+                                   ("transfer" is for multidc, multidc-0.3.0, their variants, etcd and postgres)
+  --clients "1 64 256"             logical clients of each load generator
+  --systems "multidc etcd"         also: grain (Orleans grains with their state in one PostgreSQL), postgres (two synchronous standbys),
+                                   dotnext (the Raft of DotNext.Net.Cluster), kahuna, ping (a no-op call of MultiDc's silos, the ceiling),
                                    grain-redis and grain-multidc (the grains of "grain" with their state in Redis, or in MultiDc),
-                                   multidc-0.2.0 (that release, under its own "multidc bench"), and variants of both releases,
-                                   each a keyspace of its own: multidc[-0.2.0][+SHARDS][+together][+large], such as multidc+64+together
+                                   multidc-0.2.0 and multidc-0.3.0 (those releases, each under its own "multidc bench"), and variants,
+                                   each a keyspace: multidc[-RELEASE][+SHARDS][+together|+spread][+large], such as multidc+64+together
   --skip PATTERN                   leave out the turns whose WORKLOAD,CLIENTS,SYSTEM matches, such as '*,1,*+*'; repeatable
   --rounds N                       turns of each system; figures are medians; default: 5
-  --seconds S  --warm-up S         of each turn; default: 10 and 5
-  --load-seconds S                 of writes to each system before the first turn; default: 20
+  --seconds S  --warm-up S         of each turn; default: 10 and 7
+  --load-seconds S                 of each workload on each system before the first turn; default: 20
   --settle S                       pause after each turn, for what is written behind; default: 1
   --keys N  --value-bytes N        default: 10000 and 256
   --shards N                       of MultiDc's keyspace; default: 8
-  --leaders spread|together        spread: MultiDc's leaders are in all three datacenters; together: all in dc1; default: spread
+  --leaders auto|spread|together   auto: MultiDc's default settings; spread: in all three datacenters; together: in dc1; default: auto
+  --gather-seconds N               the longest time of writes until the leaders of "auto" have gathered in dc1; default: 120
   --large-keys N                   of a variant +large; with one, today's silos get a cache of a tenth of its data; default: 10000000
   --heap-mib N                     the limit of each MultiDc silo's heap; default: none
-  --connections N                  of etcd's and DotNext's client, to the leader; MultiDc's has one to each datacenter; default: 3
+  --connections N                  of the client of etcd, DotNext or Kahuna; MultiDc's has one to each datacenter; default: 3
   --postgres-connections N         of PostgreSQL's client, to the primary, at most; default: 64
   --silo-connections N             of each silo of "grain", to PostgreSQL, at most; default: 32
   --set SECTION:KEY=VALUE          a setting of MultiDc's silos, such as MultiDc:LeaderLeases=true; repeatable
@@ -79,7 +83,9 @@ take_options() {
         case $1 in
             --help | -h) usage && exit 0 ;;
             --no-build) build=0 && shift && continue ;;
-            --networks | --workloads | --clients | --systems | --rounds | --seconds | --warm-up | --settle | --load-seconds | --keys | --value-bytes | --shards | --leaders | --large-keys | --heap-mib | --skip | --connections | --postgres-connections | --silo-connections | --set | --results)
+            --networks | --workloads | --clients | --systems | --rounds | --seconds | --warm-up | --settle | --load-seconds | \
+                --gather-seconds | --keys | --value-bytes | --shards | --leaders | --large-keys | --heap-mib | --skip | --connections | \
+                --postgres-connections | --silo-connections | --set | --results)
                 [ $# -ge 2 ] || die $wrong_usage "$1 needs a value"
                 ;;
             *) die $wrong_usage "'$1' is no option; \"compare.sh --help\" lists them" ;;
@@ -91,15 +97,18 @@ take_options() {
 
 take_option() {
     case $1 in
-        --rounds | --keys | --large-keys | --heap-mib | --shards | --connections | --postgres-connections | --silo-connections) [[ $2 =~ ^[1-9][0-9]*$ ]] || die $wrong_usage "$1 '$2' is no positive whole number" ;;
+        --rounds | --keys | --large-keys | --heap-mib | --shards | --connections | --postgres-connections | --silo-connections | \
+            --gather-seconds) [[ $2 =~ ^[1-9][0-9]*$ ]] || die $wrong_usage "$1 '$2' is no positive whole number" ;;
         --value-bytes) [[ $2 =~ ^[0-9]+$ ]] || die $wrong_usage "$1 '$2' is no whole number" ;;
-        --seconds | --warm-up | --settle | --load-seconds) [[ $2 =~ ^[0-9]+(\.[0-9]+)?$ ]] || die $wrong_usage "$1 '$2' is no number of seconds" ;;
+        --seconds | --warm-up | --settle | --load-seconds)
+            [[ $2 =~ ^[0-9]+(\.[0-9]+)?$ ]] || die $wrong_usage "$1 '$2' is no number of seconds" ;;
         --set) [[ $2 == ?*=* ]] || die $wrong_usage "--set '$2' is not of the form Section:Key=Value" ;;
-        --networks) require_words "$1" "$2" loopback wan ;;
-        --leaders) is_one_of "$2" spread together || die $wrong_usage "$1 '$2' is neither spread nor together" ;;
-        --systems) require_words "$1" "$2" multidc multidc-0.2.0 etcd grain grain-redis grain-multidc postgres dotnext ping ;;
+        --networks) require_words "$1" "$2" loopback wan everywhere ;;
+        --leaders) is_one_of "$2" auto spread together || die $wrong_usage "$1 '$2' is none of auto, spread and together" ;;
+        --systems) require_words "$1" "$2" multidc "${releases[@]}" etcd grain grain-redis grain-multidc postgres dotnext kahuna ping ;;
         --workloads) require_words "$1" "$2" put get activate ycsb-a ycsb-b ycsb-c ycsb-e ycsb-f transfer ;;
-        --clients) [[ $2 =~ ^\ *[1-9][0-9]*(\ +[1-9][0-9]*)*\ *$ ]] || die $wrong_usage "--clients '$2' is no list of positive whole numbers" ;;
+        --clients)
+            [[ $2 =~ ^\ *[1-9][0-9]*(\ +[1-9][0-9]*)*\ *$ ]] || die $wrong_usage "--clients '$2' is no list of positive whole numbers" ;;
     esac
     case $1 in
         --rounds) rounds=$2 ;;
@@ -107,6 +116,7 @@ take_option() {
         --warm-up) warm_up=$2 ;;
         --settle) settle=$2 ;;
         --load-seconds) load_seconds=$2 ;;
+        --gather-seconds) gather_seconds=$2 ;;
         --keys) keys=$2 ;;
         --value-bytes) value_bytes=$2 ;;
         --shards) shards=$2 ;;
@@ -143,10 +153,13 @@ build_all() {
     say "building"
     # The last one brings MultiDc.Comparison.Servers with it.
     local project
-    for project in src/MultiDc.Host infra/wan tests/MultiDc.Comparison; do
-        (cd "$root" && DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 \
-            dotnet build "$project" --configuration Release --verbosity quiet --nologo -clp:NoSummary -p:RestoreLockedMode=true) >&2 || die $broken "the build of $project failed"
-    done
+    for project in src/MultiDc.Host infra/wan tests/MultiDc.Comparison; do build_project $project; done
+}
+
+build_project() {
+    (cd "$root" && DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 \
+        dotnet build "$1" --configuration Release --verbosity quiet --nologo -clp:NoSummary -p:RestoreLockedMode=true) >&2 ||
+        die $broken "the build of $1 failed"
 }
 
 main() {
@@ -155,20 +168,24 @@ main() {
         die $wrong_usage "the workload 'activate' needs one of the systems grain, grain-redis and grain-multidc"
     fi
 
+    [ "$leaders" != together ] || ! has_system +spread || die $wrong_usage "a variant +spread cannot run with --leaders together"
     results=$(realpath -m "${results:-$here/results/$(date -u +%Y%m%dT%H%M%SZ)}")
     [ $build -eq 0 ] || build_all
     [ -x "$comparison" ] || die $missing "$comparison is not built: leave out --no-build"
-    local system
+    local system chosen=("${systems[@]}")
     for system in "${systems[@]}"; do
-        case $system in "$released"*) require_released ;; multidc* | ping) ;; *) "require_${system/-/_}" ;; esac
+        case $system in multidc-*) require_release "${system%%+*}" ;; multidc* | ping) ;; *) "require_${system/-/_}" ;; esac
     done
 
     mkdir -p "$results"
     trap 'exit $interrupted' INT TERM HUP
     trap take_down EXIT
     for network in "${networks[@]}"; do
+        keep_systems_with_turns "${chosen[@]}"
+        [ ${#systems[@]} -gt 0 ] || continue
         bring_up
         take_turns
+        report_leaders "after the last turn"
         report_memory
         take_down
     done

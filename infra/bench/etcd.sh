@@ -25,14 +25,16 @@ start_etcd() {
     done
 
     wait_for_server 60 "$started_pid" "$MULTIDC_LOCAL/etcd-dc3.log" etcd_is_healthy
-    [ "$network" != wan ] || move_etcd_leader
+    move_etcd_leader
 }
 
 etcd_is_healthy() { ask_etcd endpoint health >/dev/null 2>&1; }
 
 ask_etcd() { "$local_sh" exec dc1 etcdctl --endpoints "$(etcd_clients)" "$@"; }
 
-# The load comes from dc1, so that is where the leader belongs.
+etcd_leads_in_dc1() { [ "$(ask_etcd endpoint status | awk -F', ' '$5 == "true" { print $1 }')" = "$(etcd_client_url 1)" ]; }
+
+# The load comes from dc1, or from everywhere. Then dc1 is the most central datacenter.
 move_etcd_leader() {
     local status leader first
     status=$(ask_etcd endpoint status)
@@ -45,5 +47,5 @@ bench_etcd() {
     local n options=() pids=()
     read -ra pids <<<"${server_pids[etcd]}"
     for n in 1 2 3; do options+=(--endpoint "$(etcd_client_url $n)" --server-pid "${pids[n - 1]}"); done
-    "$local_sh" exec dc1 "$comparison" etcd "$@" --leader-only --connections "$connections" "${options[@]}"
+    "$local_sh" exec "$client_dc" "$comparison" etcd "$@" --leader-only --connections "$connections" "${options[@]}"
 }

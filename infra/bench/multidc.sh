@@ -1,36 +1,45 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # it shares variables with compare.sh
-# The systems multidc and multidc-0.2.0, and their variants, such as multidc+64+together: further keyspaces in the same silos.
+# The system multidc, its earlier releases, and their variants, such as multidc+64+together: further keyspaces in the same silos.
 
-readonly released=multidc-0.2.0
+readonly releases=(multidc-0.2.0 multidc-0.3.0)
+declare -A release_programs=() release_ports=([multidc-0.2.0]=101 [multidc-0.3.0]=201)
 
-is_multidc() { is_one_of "${1%%+*}" multidc $released; }
-is_variant() { [[ $1 =~ ^multidc(-0\.2\.0)?(\+[1-9][0-9]{0,3})?(\+together)?(\+large)?$ && $1 = *+* ]]; }
+is_release() { is_one_of "${1%%+*}" "${releases[@]}"; }
+is_multidc() { [ "${1%%+*}" = multidc ] || is_release "$1"; }
+is_variant() { is_multidc "$1" && [[ $1 =~ ^[^+]+(\+[1-9][0-9]{0,3})?(\+together|\+spread)?(\+large)?$ && $1 = *+* ]]; }
 has_system() { [[ " ${systems[*]} " = *$1* ]]; }
 
 keyspace_of() { if [[ $1 = *+* ]]; then echo "bench-${1#*+}" | tr + -; else echo default; fi; }
 shards_of() { if [[ $1 =~ \+([0-9]+) ]]; then echo "${BASH_REMATCH[1]}"; else echo "$shards"; fi; }
 keys_of() { if [[ $1 = *+large ]]; then echo "$large_keys"; else echo "$keys"; fi; }
 
+# The settings of the silo in the client's datacenter. They name that datacenter.
+config_of() {
+    local folder=$client_dc-a
+    ! is_release "$1" || folder=${1%%+*}-$client_dc
+    echo "$MULTIDC_LOCAL/$folder/appsettings.json"
+}
+
 # ask_multidc SYSTEM ARGUMENT...: each release is asked by its own program.
 ask_multidc() {
     local system=$1
     shift
-    if [ "${system%%+*}" = $released ]; then
-        "$local_sh" exec dc1 "$released_program" "$@" --config "$MULTIDC_LOCAL/released-dc1/appsettings.json"
+    if is_release "$system"; then
+        "$local_sh" exec "$client_dc" "${release_programs[${system%%+*}]}" "$@" --config "$(config_of "$system")"
     else
-        "$local_sh" multidc dc1 "$@"
+        "$local_sh" multidc "$client_dc" "$@"
     fi
 }
 
-require_released() {
-    released_program=$(bash "$root/tests/MultiDc.Upgrade.Tests/prepare.sh" 0.2.0)/silo/multidc ||
-        die "$missing" "release 0.2.0 could not be built; that needs the history of the repository"
+require_release() {
+    release_programs[$1]=$(bash "$root/tests/MultiDc.Upgrade.Tests/prepare.sh" "${1#*-}")/silo/multidc ||
+        die "$missing" "release ${1#*-} could not be built; that needs the history of the repository"
 }
 
-# The settings of the silos of both releases. Those of --set come last, and win.
+# The settings of the silos of all releases. Those of --set come last, and win.
 silo_settings() {
     # Clients are in dc1: leaders too, as with etcd.
-    [ "$leaders" = spread ] || printf '%s\n' --set MultiDc:PreferredLeaderDatacenters:0=dc1
+    [ "$leaders" != together ] || printf '%s\n' --set MultiDc:PreferredLeaderDatacenters:0=dc1
     # Otherwise the heartbeats of one keyspace would go on for a minute, in the turns of the others.
     ! has_system + || printf '%s\n' --set MultiDc:QuiesceAfterTicks=80
     [ ${#settings[@]} -eq 0 ] || printf '%s\n' "${settings[@]}"
@@ -42,30 +51,33 @@ start_silos() {
     local options environment cache_bytes=$((large_keys * (16 + value_bytes) / 10)) least_bytes=$((8 << 20))
     mapfile -t options < <(silo_settings)
     mapfile -t environment < <(heap_limit)
-    ! has_system +large || options=(--set "MultiDc:StoreCacheBytes=$((cache_bytes > least_bytes ? cache_bytes : least_bytes))" "${options[@]}")
-    if [ "$network" = wan ]; then
+    ! has_system +large ||
+        options=(--set "MultiDc:StoreCacheBytes=$((cache_bytes > least_bytes ? cache_bytes : least_bytes))" "${options[@]}")
+    if [ "$network" != loopback ]; then
         "$local_sh" check >/dev/null || die "$not_permitted" "a WAN is not permitted here: leave it out with --networks loopback"
     else
         options+=(--loopback)
     fi
 
     say "$network: starting three silos"
-    env "${environment[@]}" "$local_sh" -q up --silos 1 --shards "$shards" --no-build "${options[@]}" >&2 || die "$broken" "MultiDc did not come up"
+    env "${environment[@]}" "$local_sh" -q up --silos 1 --shards "$shards" --no-build "${options[@]}" >&2 ||
+        die "$broken" "MultiDc did not come up"
 }
 
 # Another system beside today's, with the same Redis servers: it has another name, other ports and other folders.
-start_released() {
-    say "starting three silos of release 0.2.0"
+start_release() {
+    say "starting three silos of release ${1#*-}"
     local n folder options environment
     mapfile -t options < <(silo_settings)
     mapfile -t environment < <(heap_limit)
     for n in 1 2 3; do
-        folder=$MULTIDC_LOCAL/released-dc$n
+        folder=$MULTIDC_LOCAL/$1-dc$n
         mkdir "$folder"
-        sed -E 's/"multidc-local"/"multidc-released"/; s|/dc([123])-a/store"|/released-dc\1/store"|; s/(:|: )([12][123])001\b/\1\2101/g' \
+        sed -E -e "s/\"multidc-local\"/\"${1//./-}\"/; s|/dc$n-a/store\"|/$1-dc$n/store\"|" \
+            -e "s/(:|: )([12][123])001\b/\1\2${release_ports[$1]}/g" \
             "$MULTIDC_LOCAL/dc$n-a/appsettings.json" >"$folder/appsettings.json"
-        start_server $released $n "$folder/silo.log" env -u MULTIDC_LOCAL DOTNET_EnableDiagnostics=0 "${environment[@]}" \
-            "$released_program" run --config "$folder/appsettings.json" "${options[@]}"
+        start_server "$1" $n "$folder/silo.log" env -u MULTIDC_LOCAL DOTNET_EnableDiagnostics=0 "${environment[@]}" \
+            "${release_programs[$1]}" run --config "$folder/appsettings.json" "${options[@]}"
     done
 
     wait_for_server 180 "$started_pid" "$folder/silo.log" grep -q "serves on gateway" "$folder/silo.log"
@@ -78,14 +90,10 @@ create_keyspace() {
         die "$broken" "the keyspace of $1 could not be created; see $results/progress.log"
 }
 
-# Elections may give all shards to the silo that was up first. Today's program moves the leaders of both releases.
-place_leaders() {
-    local places=dc1,dc2,dc3 folder=dc1-a
-    [[ $leaders = spread && $1 != *+together* ]] || places=dc1
-    [ "${1%%+*}" != $released ] || folder='released-dc1'
-    "$local_sh" multidc dc1 bench ping --config "$MULTIDC_LOCAL/$folder/appsettings.json" --keyspace "$(keyspace_of "$1")" \
-        --place-leaders $places --clients 1 --warm-up 0 --seconds 0.5 --timeout 60 >>"$results/progress.log" 2>&1 ||
-        die "$broken" "the leaders of $1 have not moved to $places; see $results/progress.log"
+# alter_keyspace SYSTEM OPTION...
+alter_keyspace() {
+    ask_multidc "$1" keyspace alter "$(keyspace_of "$1")" "${@:2}" --timeout 60 >>"$results/progress.log" 2>&1 ||
+        die "$broken" "the keyspace of $1 did not take ${*:2}; see $results/progress.log"
 }
 
 silo_pids() { cut -d' ' -f1 "$MULTIDC_LOCAL"/dc?-a.pid; }
@@ -102,7 +110,7 @@ wait_until_silos_rest() {
 # The greatest resident memory of each silo since its start.
 report_memory() {
     local system pid pids line
-    for system in multidc $released; do
+    for system in multidc "${releases[@]}"; do
         pids=${server_pids[$system]:-}
         [ "$system" != multidc ] || pids=$(silo_pids)
         [ -n "$pids" ] || continue

@@ -111,6 +111,31 @@ public sealed class ResultsTests
             Assert.Single(Results.Turn.ReadAll(folder.Path)));
     }
 
+    [Fact]
+    public void Load_generators_of_one_turn_add_up_and_their_servers_count_once()
+    {
+        using var folder = new TemporaryFolder();
+
+        // Each sees the servers use 60,000 µs a second, and divides that by its own operations.
+        File.WriteAllLines(folder.File("put,64,etcd,1.json"), [Report(600, 10, 90, 10), Report(300, 35, 40, 20), Report(100, 20, 50, 80)]);
+        Assert.Equal(new(1000, 35, 36, 90, 91, 60, 20, null, 120, 0.6, 6), Assert.Single(Results.Turn.ReadAll(folder.Path)).Figures);
+
+        static string Report(int rate, int p50, int p99, int clientMicros) => $$"""
+            {"operationsPerSecond":{{rate}},"latencyMs":{"p50":{{p50}},"p95":{{p50 + 1}},"p99":{{p99}},"p99.9":{{p99 + 1}} },
+             "failures":{"unknown":2},"unfinished":0,"notBegun":0,"client":{"processorMicrosPerOperation":{{clientMicros}} },
+             "servers":{"processorMicrosPerOperation":{{60_000 / rate}},"allocatedBytesPerOperation":{{(rate == 300 ? "null" : "5")}},
+                        "diskBytesPerOperation":{{120_000 / rate}},"flushesPerOperation":{{600 / rate}} } }
+            """;
+    }
+
+    [Fact]
+    public void The_table_says_how_it_joins_clients_everywhere()
+    {
+        using var output = new StringWriter();
+        ComparisonTable.Write(output, ComparedCell.Of([Turn("etcd", 100, Puts with { Network = "everywhere" })]));
+        Assert.Contains("the worst datacenter", output.ToString(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("put,64,etcd,1.json", "")]
     [InlineData("put,64,etcd,1.json", "{}")]

@@ -16,6 +16,7 @@ internal static class ComparisonCommand
         DotNextCommand.Create(),
         EtcdCommand.Create(),
         GrainCommand.Create(),
+        KahunaCommand.Create(),
         PostgresCommand.Create(),
         TableCommand.Create(),
     };

@@ -26,6 +26,12 @@ internal static class ComparisonTable
         {
             output.WriteLine($"### {network.Key}");
             output.WriteLine();
+            if (network.Key == "everywhere")
+            {
+                output.WriteLine("Each datacenter has this many clients. Throughput is their sum. Latencies are of the worst datacenter.");
+                output.WriteLine();
+            }
+
             output.WriteLine($"| workload | clients | system | turns | {string.Join(" | ", Columns.Select(static column => column.Head))} |");
             output.WriteLine($"|---|---|---|---|{string.Concat(Columns.Select(static _ => "---|"))}");
             foreach (var cell in network)

@@ -18,11 +18,18 @@ internal sealed record Turn(Cell Cell, string System, TurnFigures Figures)
 
         try
         {
-            using var report = JsonDocument.Parse(File.ReadAllText(file));
+            // It has one report for each load generator.
+            var reader = new Utf8JsonReader(File.ReadAllBytes(file), new JsonReaderOptions { AllowMultipleValues = true });
+            var reports = new List<TurnFigures>();
+            while (reader.Read())
+            {
+                reports.Add(TurnFigures.Of(JsonElement.ParseValue(ref reader)));
+            }
+
             return new(
                 new(Path.GetFileName(Path.GetDirectoryName(Path.GetFullPath(file)))!, workload, int.Parse(clients, CultureInfo.InvariantCulture)),
                 system,
-                TurnFigures.Of(report.RootElement));
+                reports switch { [] => throw new FormatException("it is empty"), [var one] => one, _ => TurnFigures.Join(reports) });
         }
         catch (Exception exception) when (exception is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
@@ -38,6 +45,30 @@ internal sealed record Turn(Cell Cell, string System, TurnFigures Figures)
 internal sealed record TurnFigures(
     double OperationsPerSecond, double P50, double P95, double P99, double P999, double? ServerMicros, double? ClientMicros, double? ServerAllocated, double? DiskBytes, double? Flushes, double Failures)
 {
+    /// <summary>Of load generators that ran at the same time. Each percentile is the worst of theirs.</summary>
+    public static TurnFigures Join(IReadOnlyList<TurnFigures> parts)
+    {
+        var rate = parts.Sum(static part => part.OperationsPerSecond);
+        return new(
+            rate,
+            parts.Max(static part => part.P50),
+            parts.Max(static part => part.P95),
+            parts.Max(static part => part.P99),
+            parts.Max(static part => part.P999),
+            OfServers(static part => part.ServerMicros),
+            PerSecond(static part => part.ClientMicros) / rate,
+            OfServers(static part => part.ServerAllocated),
+            OfServers(static part => part.DiskBytes),
+            OfServers(static part => part.Flushes),
+            parts.Sum(static part => part.Failures));
+
+        // Each load generator has seen all that the servers used.
+        double? OfServers(Func<TurnFigures, double?> figure) => PerSecond(figure) / parts.Count / rate;
+
+        double? PerSecond(Func<TurnFigures, double?> figure) =>
+            parts.Aggregate((double?)0, (sum, part) => sum + (figure(part) * part.OperationsPerSecond));
+    }
+
     public static TurnFigures Of(JsonElement report)
     {
         var latency = report.GetProperty("latencyMs");
