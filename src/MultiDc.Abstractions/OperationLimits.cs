@@ -54,10 +54,16 @@ public static class OperationLimits
         }
 
         var bytes = BytesOfBatch(batch);
-        return bytes > BatchOperation.MaxBytes
+        var problem = bytes > BatchOperation.MaxBytes
             ? $"the batch has {bytes} bytes of keys and values; at most {BatchOperation.MaxBytes} are allowed"
-            : KeyLimits.DescribeKeyProblem(batch.Key.Span)
-                ?? batch.If.Select(static compare => compare is null ? "a comparison is missing" : compare.DescribeProblem()).Concat(batch.Then.Concat(batch.Else).Select(ProblemOfStep)).FirstOrDefault(static problem => problem is not null);
+            : KeyLimits.DescribeKeyProblem(batch.Key.Span);
+        for (var at = 0; problem is null && at < batch.KeyCount; at++)
+        {
+            problem = at >= batch.If.Length ? ProblemOfStep(batch.StepAt(at - batch.If.Length))
+                : batch.If[at] is { } compare ? compare.DescribeProblem() : "a comparison is missing";
+        }
+
+        return problem;
     }
 
     private static string? ProblemOfStep(WriteOperation step) => step switch

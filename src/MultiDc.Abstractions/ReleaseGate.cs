@@ -45,6 +45,9 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>Earlier silos neither count where requests come from, nor keep a keyspace's policy for leaders.</summary>
     public static ReleaseGate LeaderPolicies => new(4);
 
+    /// <summary>Earlier silos take no bundle from another silo.</summary>
+    public static ReleaseGate ForwardedBundles => new(4);
+
     /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
     public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;
 

@@ -27,9 +27,7 @@ public static class TransactionLimits
     internal static BatchOperation Address(KeyspaceDescriptor keyspace, BatchOperation batch) => batch with
     {
         SpansShards = true,
-        Key = batch.Guard is { } guard ? KeyThatDecides(keyspace, batch, LockKeys.Of(guard))
-            : batch.Then.OrderBy(step => RankAsDecider(batch, step))
-                .ThenBy(step => keyspace.ShardOf(step.Key.Span).Number).FirstOrDefault()?.Key ?? batch.Key,
+        Key = batch.Guard is { } guard ? KeyThatDecides(keyspace, batch, LockKeys.Of(guard)) : KeyOfBestStep(keyspace, batch),
     };
 
     /// <summary>
@@ -46,7 +44,8 @@ public static class TransactionLimits
                 + $". Or allow that: multidc keyspace alter {keyspace.Name} --transactions on";
         }
 
-        var shards = batch.Keys.Append(batch.Key).Select(key => keyspace.ShardOf(key.Span).Number).Distinct().Count();
+        var shards = batch.KeyCount < MaxShards ? 0
+            : batch.Keys.Append(batch.Key).Select(key => keyspace.ShardOf(key.Span).Number).Distinct().Count();
         return shards > MaxShards
             ? $"the keys are in {shards} shards; at most {MaxShards} are allowed. Keys with a common {{tag}} share one"
             : !batch.Else.IsEmpty
@@ -64,6 +63,18 @@ public static class TransactionLimits
         return batch.Then.Any(step => NeedsDecider(step) && keyspace.ShardOf(step.Key.Span) != shard) ? batch.Key
             : batch.Keys.Where(key => keyspace.ShardOf(key.Span) == shard)
                 .FirstOrDefault(key => HashRange.PartitionOf(key.Span).SequenceEqual(HashRange.PartitionOf(lockKey)), batch.Key);
+    }
+
+    private static ReadOnlyMemory<byte> KeyOfBestStep(KeyspaceDescriptor keyspace, BatchOperation batch)
+    {
+        var (key, best) = (batch.Key, (int.MaxValue, 0));
+        foreach (var step in batch.Then)
+        {
+            var rank = (RankAsDecider(batch, step), keyspace.ShardOf(step.Key.Span).Number);
+            (key, best) = rank.CompareTo(best) < 0 ? (step.Key, rank) : (key, best);
+        }
+
+        return key;
     }
 
     private static int RankAsDecider(BatchOperation batch, WriteOperation step) => step switch

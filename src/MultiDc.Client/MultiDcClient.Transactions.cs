@@ -84,18 +84,28 @@ internal sealed partial class MultiDcClient : IHasShardAccess
     }
 
     private async Task<ReadResult[]> ReadOfShardAsync(
-        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, TimeSpan timeout, CancellationToken cancellationToken)
+        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, bool mayBeStale, TimeSpan timeout,
+        CancellationToken cancellationToken)
     {
         var shard = keyspace.ShardOf(keys[0].Span);
         var noted = session?.Begin(shard);
 
         // A single read can share its call with those of other callers.
         ReadResult[] results = keys is [var only]
-            ? [await router.ReadAsync(shard, keyspace.FullPlaces, only, timeout, cancellationToken).ConfigureAwait(false)]
-            : (await router.ReadManyAsync(shard, keyspace.FullPlaces, keys, timeout, cancellationToken).ConfigureAwait(false)).Results;
-        if (results.OfType<ReadServed>().MaxBy(static served => served.Revision.Value) is { } newest)
+            ? [await router.ReadAsync(shard, keyspace.FullPlaces, only, timeout, hasPriority: false, cancellationToken, mayBeStale)
+                .ConfigureAwait(false)]
+            : (await router.ReadManyAsync(shard, keyspace.FullPlaces, keys, mayBeStale, timeout, cancellationToken).ConfigureAwait(false))
+                .Results;
+        if (noted is { } read && results.OfType<ReadServed>().MaxBy(static served => served.Revision.Value) is { } newest)
         {
-            noted?.Note(newest.Revision);
+            if (newest.Staleness is null)
+            {
+                read.NoteMaybeOlder(newest.Revision);
+            }
+            else
+            {
+                read.Note(newest.Revision);
+            }
         }
 
         return results;
@@ -110,9 +120,6 @@ internal sealed partial class MultiDcClient : IHasShardAccess
         return reply is { Rejection: null, CompactedTo: null } && reply.UpTo.Value >= upTo.Value
             && reply.Revisions.All(change => change.Revision.Value > upTo.Value);
     }
-
-    private MultiDcClient BindTo(KeyspaceDescriptor keyspace) =>
-        new(links, ring, router, options, time, jitter, expiringPuts, guardedShards) { session = session, bound = new(keyspace) };
 
     private sealed class ShardAccess(MultiDcClient client, RingCache ring, MultiDcClientOptions options, TimeProvider time) : IShardAccess
     {
@@ -132,8 +139,9 @@ internal sealed partial class MultiDcClient : IHasShardAccess
             Task.FromResult<Rejected?>(null);
 
         public Task<ReadResult[]> ReadAsync(
-            KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, TimeSpan timeout, CancellationToken cancellationToken) =>
-            client.ReadOfShardAsync(keyspace, keys, timeout, cancellationToken);
+            KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, bool mayBeStale, TimeSpan timeout,
+            CancellationToken cancellationToken) =>
+            client.ReadOfShardAsync(keyspace, keys, mayBeStale, timeout, cancellationToken);
 
         public Task<bool> ProveUnwrittenAsync(
             KeyspaceDescriptor keyspace, KeyRead read, Revision upTo, TimeSpan timeout, CancellationToken cancellationToken) =>
@@ -141,6 +149,6 @@ internal sealed partial class MultiDcClient : IHasShardAccess
 
         public Task<WriteResult> WriteAsync(
             KeyspaceDescriptor keyspace, BatchOperation batch, TimeSpan timeout, CancellationToken cancellationToken) =>
-            client.BindTo(keyspace).WriteAsync(keyspace.Name, batch, timeout, cancellationToken);
+            client.WritingOnlyTo(keyspace).WriteAsync(keyspace.Name, batch, timeout, cancellationToken);
     }
 }

@@ -230,7 +230,18 @@ internal sealed partial class MultiDcClient(
         }
     }
 
-    private static bool HasKeyOfOtherShard(KeyspaceDescriptor descriptor, BatchOperation batch, ShardId shard) => batch.Keys.Any(key => RingSnapshot.ShardOf(descriptor, key.Span) != shard);
+    private static bool HasKeyOfOtherShard(KeyspaceDescriptor descriptor, BatchOperation batch, ShardId shard)
+    {
+        for (var at = 0; at < batch.KeyCount; at++)
+        {
+            if (descriptor.ShardOf(batch.KeyAt(at).Span) != shard)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     public async Task<LeaseReply> GetLeaseAsync(string keyspace, ReadOnlyMemory<byte> key, LeaseId lease, TimeSpan? timeout, CancellationToken cancellationToken)
     {

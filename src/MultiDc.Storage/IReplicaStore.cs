@@ -287,6 +287,9 @@ public sealed class StateBatch
 
     /// <summary>About how many bytes the changes remove from rows. It tells the store when to free disk space.</summary>
     public long FreedBytes { get; set; }
+
+    /// <summary>Rows of the changes that were absent before this batch, and will soon be deleted. A store may ignore this.</summary>
+    public List<ReadOnlyMemory<byte>> ShortLived { get; } = [];
 }
 
 /// <summary>Everything that one <see cref="Ready"/> needs to be durable.</summary>

@@ -50,7 +50,7 @@ public sealed record BatchOperation(
     public static BatchOperation Of(IEnumerable<Compare>? conditions, IEnumerable<WriteOperation>? then, IEnumerable<WriteOperation>? otherwise = null)
     {
         var batch = new BatchOperation(default, [.. conditions ?? []], [.. then ?? []], [.. otherwise ?? []]);
-        return batch with { Key = batch.Keys.FirstOrDefault() };
+        return batch with { Key = batch.KeyCount > 0 ? batch.KeyAt(0) : default };
     }
 
     /// <summary>True if a client sends it to be committed in several shards. Its key then names the shard that decides.</summary>
@@ -59,4 +59,12 @@ public sealed record BatchOperation(
 
     /// <summary>All keys of both branches and of the comparisons.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Keys => If.Select(static c => c.Key).Concat(Then.Concat(Else).Select(static o => o.Key));
+
+    internal int KeyCount => If.Length + Then.Length + Else.Length;
+
+    /// <summary>One of <see cref="Keys"/>. Code that runs for each request counts through them, which allocates nothing.</summary>
+    internal ReadOnlyMemory<byte> KeyAt(int at) => at < If.Length ? If[at].Key : StepAt(at - If.Length).Key;
+
+    /// <summary>A step of either branch.</summary>
+    internal WriteOperation StepAt(int at) => at < Then.Length ? Then[at] : Else[at - Then.Length];
 }

@@ -192,6 +192,13 @@ public sealed record ReadRequest([property: Id(0)] ReadOnlyMemory<byte> Key, [pr
     /// <summary>See <see cref="RequestOrigin"/>.</summary>
     [Id(4)]
     internal uint Origin { get; init; }
+
+    /// <summary>
+    /// True if the caller checks the read later. The leader may then skip its confirmation, and says so: the result has no
+    /// <see cref="ReadServed.Staleness"/>. Silos up to release 0.3.0 always confirm.
+    /// </summary>
+    [Id(5)]
+    internal bool MayBeStale { get; init; }
 }
 
 /// <summary>A read of a replica's own state.</summary>

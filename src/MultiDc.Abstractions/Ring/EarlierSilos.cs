@@ -14,7 +14,7 @@ internal static class EarlierSilos
         Refuse($"keyspace '{keyspace}' is not changed", silo, "transactions");
 
     public static Rejected RefuseLeaderPolicy(string keyspace, string silo) =>
-        Refuse($"keyspace '{keyspace}' is not changed", silo, "policies for leaders");
+        Refuse($"keyspace '{keyspace}' cannot get that policy", silo, "policies for leaders");
 
     private static Rejected Refuse(string what, string silo, string lack) =>
         new(RejectionReason.PreconditionFailed, $"{what}: {silo} is of an earlier release, which has no {lack}. Upgrade all silos first");

@@ -54,6 +54,9 @@ public sealed record KeyspaceDescriptor(
     [NonSerialized]
     private AcceptorList? acceptors;
 
+    [NonSerialized]
+    private GroupName? group;
+
     /// <summary>How the keyspace is split into shards. It cannot be changed. Default: by hash.</summary>
     [Id(4)]
     public Partitioning Partitioning { get; init; }
@@ -173,7 +176,9 @@ public sealed record KeyspaceDescriptor(
     /// The name of its shards and replicas, which no other keyspace ever has: the keyspace's name, with the incarnation if there is one, as
     /// in <c>orders~17</c>.
     /// </summary>
-    public string Group => Incarnation == 0 ? Name : $"{Name}{Names.IncarnationMark}{Incarnation}";
+    public string Group => Incarnation == 0 ? Name
+        : group is { } known && (known.Name, known.Incarnation) == (Name, Incarnation) ? known.Text
+        : (group = new(Name, Incarnation, $"{Name}{Names.IncarnationMark}{Incarnation}")).Text;
 
     /// <summary>
     /// The number of replicas in each of <see cref="Datacenters"/>, in their order. Each is on a silo of its own. 1 to
@@ -370,6 +375,7 @@ public sealed record KeyspaceDescriptor(
     public string? DescribeProblem(Grains.WriteOperation operation) => operation switch
     {
         _ when HasRegisters && RegisterLimits.DescribeProblem(Name, operation) is { } lack => lack,
+        _ when MaxValueBytes is null => null,
         Grains.PutOperation put => DescribeValueProblem(put.Value.Length),
         Grains.CompareAndSetOperation set => DescribeValueProblem(set.Value.Length),
         Grains.AppendOperation append => DescribeValueProblem(append.Value.Length),
@@ -488,6 +494,8 @@ public sealed record KeyspaceDescriptor(
 
     // The values from which the places were computed. A copy with other datacenters computes them again.
     private sealed record PlaceList(ImmutableArray<DatacenterId> Datacenters, ImmutableArray<DatacenterId> Witnesses, ImmutableArray<int> Replicas, IReadOnlyList<ReplicaPlace> Places);
+
+    private sealed record GroupName(string Name, ulong Incarnation, string Text);
 
     private sealed record AcceptorList(AcceptorSet Set, ImmutableArray<KeyspaceDescriptor> Groups);
 

@@ -19,7 +19,10 @@ internal static class ExpiringOperations
     /// <summary>Like <see cref="OperationLimits.DescribeProblem"/>, for an operation that may have a time to live.</summary>
     public static string? DescribeProblem(WriteOperation operation) => !HasTimeToLive(operation)
         ? OperationLimits.DescribeProblem(operation)
-        : StepsOf(operation).Select(step => ProblemOf(step, operation is BatchOperation)).FirstOrDefault(static found => found is not null)
+        : DescribeExpiringProblem(operation);
+
+    private static string? DescribeExpiringProblem(WriteOperation operation) =>
+        StepsOf(operation).Select(step => ProblemOf(step, operation is BatchOperation)).FirstOrDefault(static found => found is not null)
             ?? OperationLimits.DescribeProblem(ForSilos(operation));
 
     /// <summary>True if the operation binds a key to a lease that the caller has named.</summary>

@@ -8,13 +8,21 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
 {
     public static readonly Rejected TooLate = new(RejectionReason.Unavailable, "the time limit of the transaction has passed");
 
-    // The reads of one batch. They are of one moment.
+    // Reads of one moment: those of a batch, or those that have refuted the last run.
     private KeyRead[] held = [];
 
     public string Keyspace => keyspace.Name;
 
     /// <summary>The guard of the writes.</summary>
     public Guard? Guard { get; init; }
+
+    /// <summary>True if the function's reads need no confirmation, which saves a round trip. The end of the run checks them.</summary>
+    public bool MayReadStale { get; init; }
+
+    /// <summary>
+    /// Set if unconfirmed reads were outdated, and the second round was of one moment. That is no conflict: this next run begins with them.
+    /// </summary>
+    public Attempt? Corrected { get; private set; }
 
     /// <summary>
     /// Reads keys ahead with one batch of gets, which holds them for a moment. So no change can spoil it. If it fails, the keys are read as
@@ -30,7 +38,7 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
             && others.Count == earlier.DistinctBy(static read => read.Shard).Count() - 1)
         {
             held = [.. earlier.Zip(applied.Results, (read, got) =>
-                read with { Entry = got.Entry, Revision = others.GetValueOrDefault(read.Shard.Number, applied.Revision) })];
+                new KeyRead(read.Key, read.Shard, got.Entry, others.GetValueOrDefault(read.Shard.Number, applied.Revision)))];
             return null;
         }
 
@@ -46,15 +54,15 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
     /// <summary>Reads keys, unless <see cref="HoldAsync"/> has them all. The reads are in the order of the keys.</summary>
     public Task<(KeyRead[] Reads, Rejected? Problem)> ReadAsync(ReadOnlyMemory<byte>[] keys)
     {
-        KeyRead[] known = [.. keys.SelectMany(key => held.Where(read => read.Key.Span.SequenceEqual(key.Span)))];
-        return known.Length == keys.Length ? Task.FromResult<(KeyRead[], Rejected?)>((known, null)) : ReadAnewAsync(keys);
+        KeyRead[] known = held is [] ? [] : [.. keys.SelectMany(key => held.Where(read => read.Key.Span.SequenceEqual(key.Span)))];
+        return known.Length == keys.Length ? Task.FromResult<(KeyRead[], Rejected?)>((known, null)) : ReadAnewAsync(keys, MayReadStale);
     }
 
     /// <summary>Sends the writes in one batch, on the condition that all keys are as they were read.</summary>
     public async Task<WriteResult?> CommitAsync(KeyRead[] reads, WriteOperation[] writes)
     {
         // The conditions and the writes meet at one moment. So it does not matter what happened to a key in between.
-        var batch = BatchOperation.Of(reads.Select(static read => read.Condition), writes);
+        var batch = BatchOperation.Of(Array.ConvertAll(reads, static read => read.Condition), writes);
         if (Guard is not null)
         {
             // A coordinator of 0.3.0 checks the guard in one shard only. Without a lock's tag, that is the first written key's.
@@ -75,7 +83,7 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
 
     /// <summary>Proves that all reads held together at one moment of the call. It writes nothing, so the right to read is enough.</summary>
     /// <remarks>
-    /// Take a moment after the last read, and before the second round begins. All reads are linearizable, so each shard's revision at that
+    /// Take a moment after the last read, and before the second round begins. That round is linearizable, so each shard's revision at that
     /// moment lies between those of a key's two reads. It is enough that no key changed between these revisions:
     /// <list type="bullet">
     /// <item>A key that exists has the same ModifyRevision twice. Every write, also one after a deletion, gives it a greater one.</item>
@@ -98,6 +106,9 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
 
             if (!reads.Zip(again).All(static pair => pair.First.Condition.HoldsOf(pair.Second.Entry)))
             {
+                Corrected = Array.Exists(reads, static read => read.MayBeStale) && KeyRead.AreOfOneMoment(again)
+                    ? new(shards, keyspace, deadline, cancellationToken) { Guard = Guard, held = again }
+                    : null;
                 return null;
             }
 
@@ -117,24 +128,44 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
     }
 
     // One round, with one request for each shard.
-    private async Task<(KeyRead[] Reads, Rejected? Problem)> ReadAnewAsync(ReadOnlyMemory<byte>[] keys)
+    private async Task<(KeyRead[] Reads, Rejected? Problem)> ReadAnewAsync(ReadOnlyMemory<byte>[] keys, bool mayBeStale = false)
     {
-        var reads = new KeyRead[keys.Length];
-        var groups = Enumerable.Range(0, keys.Length).GroupBy(at => keyspace.ShardOf(keys[at].Span));
-        var problems = await Task.WhenAll(groups.Select(group => ReadShardAsync(group.Key, [.. group]))).ConfigureAwait(false);
-        return problems.FirstOrDefault(static found => found is not null) is { } problem ? ([], problem) : (reads, null);
-
-        async Task<Rejected?> ReadShardAsync(ShardId shard, int[] places)
+        var (reads, shardOf) = (new KeyRead[keys.Length], Array.ConvertAll(keys, key => keyspace.ShardOf(key.Span).Number));
+        var readings = new List<Task<Rejected?>>();
+        for (var first = 0; first < keys.Length; first++)
         {
-            for (var done = 0; done < places.Length;)
+            if (Array.IndexOf(shardOf, shardOf[first]) == first)
+            {
+                var places = new List<int>();
+                for (var at = first; at >= 0; at = Array.IndexOf(shardOf, shardOf[first], at + 1))
+                {
+                    places.Add(at);
+                }
+
+                readings.Add(ReadShardAsync(keyspace.ShardAt(shardOf[first]), places));
+            }
+        }
+
+        var problems = await Task.WhenAll(readings).ConfigureAwait(false);
+        return Array.Find(problems, static found => found is not null) is { } problem ? ([], problem) : (reads, null);
+
+        async Task<Rejected?> ReadShardAsync(ShardId shard, List<int> places)
+        {
+            for (var done = 0; done < places.Count;)
             {
                 if (deadline.Remaining == TimeSpan.Zero)
                 {
                     return TooLate;
                 }
 
-                ReadOnlyMemory<byte>[] left = [.. places.Skip(done).Select(at => keys[at])];
-                foreach (var result in await shards.ReadAsync(keyspace, left, deadline.Remaining, cancellationToken).ConfigureAwait(false))
+                var left = new ReadOnlyMemory<byte>[places.Count - done];
+                for (var i = 0; i < left.Length; i++)
+                {
+                    left[i] = keys[places[done + i]];
+                }
+
+                foreach (var result in await shards.ReadAsync(keyspace, left, mayBeStale, deadline.Remaining, cancellationToken)
+                    .ConfigureAwait(false))
                 {
                     if (result is ReadRejected rejected)
                     {
@@ -142,7 +173,7 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
                     }
 
                     var (at, served) = (places[done++], (ReadServed)result);
-                    reads[at] = new(keys[at], shard, served.Entry, served.Revision);
+                    reads[at] = new(keys[at], shard, served.Entry, served.Revision) { MayBeStale = mayBeStale && served.Staleness is null };
                 }
             }
 

@@ -27,9 +27,13 @@ internal interface IShardAccess
     /// <summary>Null if all reads so far were served by this keyspace, and none by a successor.</summary>
     Task<Rejected?> ConfirmAsync(KeyspaceDescriptor keyspace, TimeSpan timeout, CancellationToken cancellationToken);
 
-    /// <summary>Reads keys of one shard, each linearizably. Returns the results of the first keys, and at least one.</summary>
+    /// <summary>
+    /// Reads keys of one shard, each linearizably unless <see cref="ReadRequest.MayBeStale"/>. Returns the results of the first keys, and
+    /// at least one.
+    /// </summary>
     Task<ReadResult[]> ReadAsync(
-        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, TimeSpan timeout, CancellationToken cancellationToken);
+        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, bool mayBeStale, TimeSpan timeout,
+        CancellationToken cancellationToken);
 
     /// <summary>True if the shard's history shows no change of the key from the read up to a revision. False also without proof.</summary>
     Task<bool> ProveUnwrittenAsync(

@@ -66,9 +66,11 @@ public static class MultiDcClientTransactionExtensions
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(keys);
+        ArgumentNullException.ThrowIfNull(client);
+        ArgumentNullException.ThrowIfNull(keyspace);
         ReadOnlyMemory<byte>[] all = [.. keys];
-        var result = await client.TransactAsync<KeyValueEntry?[]>(keyspace, tx => tx.ReadAsync(all), timeout, cancellationToken)
-            .ConfigureAwait(false);
+        var result = await TransactionLoop.RunAsync(
+            client, keyspace, tx => tx.ReadAsync(all), timeout, guard: null, cancellationToken, mayWrite: false).ConfigureAwait(false);
         return result.Outcome is Rejected rejected
             ? new([], new(rejected.Reason, rejected.Detail) { RetryAfter = rejected.RetryAfter })
             : new(result.EnsureApplied());

@@ -6,8 +6,9 @@ using MultiDc.Grains;
 namespace MultiDc.Client;
 
 /// <summary>
-/// What the function of a transaction reads and writes with. Reads are linearizable, return the same each time, and see the transaction's
-/// own writes. Writes stay in the client until the function returns. Safe for concurrent use, but only until then.
+/// What the function of a transaction reads and writes with. A run counts only if its reads were up to date. They return the same each time,
+/// and see the transaction's own writes.
+/// Writes stay in the client until the function returns. Safe for concurrent use, but only until then.
 /// </summary>
 /// <remarks>
 /// A read that is not served, and a key past a limit, throw <see cref="MultiDcRejectedException"/>. The transaction then ends as
@@ -21,8 +22,9 @@ public sealed class MultiDcTransaction
     private readonly Lock gate = new();
     private readonly Attempt attempt;
     private readonly IValueSerializer serializer;
-    private readonly HashSet<string> asked = [];
-    private readonly Dictionary<string, KeyRead> reads = [];
+
+    // Null: the key is asked for, and not read yet.
+    private readonly Dictionary<string, KeyRead?> reads = [];
     private readonly Dictionary<string, PendingWrite> writes = [];
     private Rejected? failure;
     private bool isEnded;
@@ -40,16 +42,18 @@ public sealed class MultiDcTransaction
     public async Task<byte[]?> GetBytesAsync(string key)
     {
         var bytes = UnicodeText.ToBytes(key);
+        var id = IdOf(bytes);
         PendingWrite? own;
+        KeyRead? known;
         lock (gate)
         {
             RequireOpen();
-            own = writes.GetValueOrDefault(IdOf(bytes));
+            (own, known) = (writes.GetValueOrDefault(id), reads.GetValueOrDefault(id));
         }
 
         var value = own is { Replacement: not null }
             ? own.Value?.ToArray()
-            : (await ReadAsync([bytes]).ConfigureAwait(false))[0]?.Value.ToArray();
+            : (known is null ? (await ReadAsync([bytes]).ConfigureAwait(false))[0] : known.Entry)?.Value.ToArray();
         return own is null ? value : own.AddTo(value);
     }
 
@@ -110,13 +114,19 @@ public sealed class MultiDcTransaction
     /// <summary>The stored entries of the keys, without the transaction's own writes.</summary>
     internal async Task<KeyValueEntry?[]> ReadAsync(ReadOnlyMemory<byte>[] keys)
     {
+        var ids = Array.ConvertAll(keys, IdOf);
         ReadOnlyMemory<byte>[] missing;
         lock (gate)
         {
             RequireOpen();
-            missing = [.. keys.DistinctBy(IdOf).Where(key => !reads.ContainsKey(IdOf(key)))];
-            asked.UnionWith(missing.Select(IdOf));
-            RequireWithinLimits("reads", asked.Count, missing);
+            var areNew = true;
+            foreach (var id in ids)
+            {
+                areNew &= reads.TryAdd(id, null);
+            }
+
+            missing = areNew ? keys : [.. keys.DistinctBy(IdOf).Where(key => reads[IdOf(key)] is null)];
+            RequireWithinLimits("reads", reads.Count, missing);
         }
 
         var (found, problem) = await attempt.ReadAsync(missing).ConfigureAwait(false);
@@ -128,10 +138,10 @@ public sealed class MultiDcTransaction
             // Of concurrent reads of one key, the first counts for all.
             foreach (var read in found)
             {
-                reads.TryAdd(IdOf(read.Key), read);
+                reads[IdOf(read.Key)] ??= read;
             }
 
-            return [.. keys.Select(key => reads[IdOf(key)].Entry)];
+            return Array.ConvertAll(ids, id => reads[id]!.Entry);
         }
     }
 
@@ -140,7 +150,7 @@ public sealed class MultiDcTransaction
         lock (gate)
         {
             isEnded = true;
-            return ([.. reads.Values], [.. writes.Values.SelectMany(static write => write.Steps)], failure);
+            return (reads.Values.OfType<KeyRead>().ToArray(), writes.Values.SelectMany(static write => write.Steps).ToArray(), failure);
         }
     }
 
@@ -161,11 +171,14 @@ public sealed class MultiDcTransaction
         }
     }
 
-    private void RequireWithinLimits(string verb, int count, ReadOnlyMemory<byte>[] keys)
+    private void RequireWithinLimits(string verb, int count, ReadOnlySpan<ReadOnlyMemory<byte>> keys)
     {
-        var problem = count > MaxKeys
-            ? $"the call {verb} {count} keys; at most {MaxKeys} are allowed"
-            : keys.Select(static key => KeyLimits.DescribeKeyProblem(key.Span)).FirstOrDefault(static found => found is not null);
+        var problem = count > MaxKeys ? $"the call {verb} {count} keys; at most {MaxKeys} are allowed" : null;
+        foreach (var key in keys)
+        {
+            problem ??= KeyLimits.DescribeKeyProblem(key.Span);
+        }
+
         if (problem is not null)
         {
             failure = new(RejectionReason.InvalidArgument, problem);

@@ -11,8 +11,9 @@ namespace MultiDc.Client.Transactions;
 /// <param name="Delta">The sum of what was added after it. Null if nothing was.</param>
 internal sealed record PendingWrite(ReadOnlyMemory<byte> Key, WriteOperation? Replacement, byte[]? Value, long? Delta)
 {
-    public IEnumerable<WriteOperation> Steps =>
-        new[] { Replacement, Delta is { } delta ? new AddOperation(Key, delta) : null }.OfType<WriteOperation>();
+    public WriteOperation[] Steps => Delta is not { } delta ? [Replacement!]
+        : Replacement is null ? [new AddOperation(Key, delta)]
+        : [Replacement, new AddOperation(Key, delta)];
 
     /// <summary>A counter's number. As in a shard, each number has only one valid text.</summary>
     public static long NumberOf(ReadOnlyMemory<byte> key, byte[]? value) => value is null ? 0

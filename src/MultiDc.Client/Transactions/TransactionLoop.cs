@@ -13,7 +13,7 @@ internal static class TransactionLoop
     // The function always runs in the caller's context, because it may use the state of a grain.
     public static async Task<TransactionResult<T>> RunAsync<T>(
         IMultiDcClient client, string name, Func<MultiDcTransaction, Task<T>> function, TimeSpan? timeout, Guard? guard,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken, bool mayWrite = true)
     {
         var shards = (client as IHasShardAccess)?.Shards ?? new WrapperAccess(client);
         var deadline = new Deadline(shards.Time, timeout ?? shards.DefaultTimeout);
@@ -27,6 +27,7 @@ internal static class TransactionLoop
         KeyRead[] restless = [];
         string? whyNoBatch = null;
         var conflicts = 0;
+        Attempt? corrected = null;
         for (var attempts = 1; ; attempts++)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -37,7 +38,11 @@ internal static class TransactionLoop
             }
 
             var startedAt = shards.Time.GetTimestamp();
-            var attempt = new Attempt(shards, keyspace, deadline, cancellationToken) { Guard = guard };
+            var attempt = corrected ?? new Attempt(shards, keyspace, deadline, cancellationToken)
+            {
+                Guard = guard,
+                MayReadStale = mayWrite && attempts == 1,
+            };
             if (restless.Length > 0)
             {
                 whyNoBatch = await attempt.HoldAsync(restless).ConfigureAwait(true);
@@ -45,6 +50,11 @@ internal static class TransactionLoop
 
             var (outcome, value, onlyRead) =
                 await RunOnceAsync(attempt, client.ValueSerializer, function, cancellationToken).ConfigureAwait(true);
+            if ((corrected = attempt.Corrected) is not null)
+            {
+                continue;
+            }
+
             if (outcome is Rejected { Reason: RejectionReason.UnknownKeyspace }
                 && await shards.FindSuccessorAsync(keyspace, deadline.Remaining, cancellationToken).ConfigureAwait(true) is { } successor)
             {
@@ -122,7 +132,7 @@ internal static class TransactionLoop
             ?? await (isWriting ? attempt.CommitAsync(reads, writes) : attempt.ValidateAsync(reads)).ConfigureAwait(false);
 
         // Keys of different moments may have led the function past a limit or a right.
-        if (outcome is Rejected { Reason: RejectionReason.InvalidArgument or RejectionReason.AccessDenied }
+        if (outcome is Rejected { Reason: RejectionReason.InvalidArgument or RejectionReason.AccessDenied or RejectionReason.QuotaExceeded }
             && await attempt.ValidateAsync(reads).ConfigureAwait(false) is null)
         {
             return (null, default, reads);

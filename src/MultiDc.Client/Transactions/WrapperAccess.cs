@@ -44,7 +44,8 @@ internal sealed class WrapperAccess(IMultiDcClient client) : IShardAccess
     }
 
     public Task<ReadResult[]> ReadAsync(
-        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, TimeSpan timeout, CancellationToken cancellationToken) =>
+        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, bool mayBeStale, TimeSpan timeout,
+        CancellationToken cancellationToken) =>
         Task.WhenAll(keys.Select(key => client.GetAsync(keyspace.Name, key, ReadLevel.Linearizable, timeout, cancellationToken)));
 
     // A watch tells that nothing has changed only by a mark of progress, which comes after its poll time.

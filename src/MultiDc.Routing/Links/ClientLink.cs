@@ -61,7 +61,7 @@ internal sealed class ClientLink(
     private IDatacenterLink? Relay =>
         Volatile.Read(ref lastUp) is var then && then != long.MinValue && time.GetElapsedTime(then) < Grace ? null : findRelay(datacenter);
 
-    private IDatacenterLink? Way => IsOwnUp ? own : Relay ?? own;
+    private IDatacenterLink? Way => own is { IsUp: true } ? own : Relay ?? own;
 
     public void NoteUnanswered() => Way?.NoteUnanswered();
 

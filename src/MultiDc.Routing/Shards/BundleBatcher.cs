@@ -15,39 +15,36 @@ internal sealed class BundleBatcher<TRequest, TReply>
     private readonly RequestKind<TRequest, TReply> kind;
     private readonly BundleWay way;
     private readonly TimeProvider time;
-
-    // Its replies are tasks, because a batch ends with its first reply, while some answers may still be to come.
-    private readonly CallBatcher<Asked, Task<TReply>> batcher;
+    private readonly CallBatcher<Asked, TReply> batcher;
 
     public BundleBatcher(RequestKind<TRequest, TReply> kind, BundleWay way, TimeProvider time)
     {
         (this.kind, this.way, this.time) = (kind, way, time);
-        batcher = new(AskOneAsync, AskManyAsync, asked => kind.BytesOf(asked.Request), time);
+        batcher = new((grain, asked) => kind.AskOneAsync(grain, asked.Request), AskManyAsync, asked => kind.BytesOf(asked.Request), time)
+        {
+            LateReplyOf = asked => asked.Part is { } part ? TakeAsync(part, asked) : AskApartAsync(asked),
+        };
     }
 
     /// <summary>Sends a request. If it fails, its outcome is unknown.</summary>
     public Task<TReply> AskAsync(ReplicaCall call, TRequest request) =>
-        batcher.AskAsync(call.Grain, new(call, request), call.Timeout, call.Lost).Unwrap();
+        batcher.AskAsync(call.Grain, new(call, request), call.Timeout, call.Lost);
 
-    private async Task<Task<TReply>> AskOneAsync(IReplicaGrain grain, Asked asked) =>
-        Task.FromResult(await kind.AskOneAsync(grain, asked.Request).ConfigureAwait(false));
-
-    private async Task<Task<TReply>[]> AskManyAsync(IReplicaGrain grain, Asked[] all)
+    private async Task<TReply[]> AskManyAsync(IReplicaGrain grain, Asked[] all)
     {
-        var (parts, places) = Split(all);
-        if (parts is [var only])
-        {
-            var results = await kind.AskManyAsync(grain, [.. only.Requests]).ConfigureAwait(false);
-            return Array.ConvertAll(results, static result => Task.FromResult(result));
-        }
-
         // Use the connection of the newest request, which is open now.
         var newest = all[^1].Call;
-        if (way.FindGrain(newest.Link!) is not { } bundles)
+        if (Array.TrueForAll(all, asked => asked.Call.Batchers == newest.Batchers))
         {
-            return Array.ConvertAll(all, AskApartAsync);
+            return await kind.AskManyAsync(grain, Array.ConvertAll(all, static asked => asked.Request)).ConfigureAwait(false);
         }
 
+        if (way.FindGrain(newest.Link!) is not { } bundles)
+        {
+            return new TReply[all.Length];
+        }
+
+        var parts = Split(all);
         var bundle = new Bundle([.. parts.Select(part => kind.PartOf(part.Replica.Key, [.. part.Requests]))]);
         var sentAt = time.GetTimestamp();
         var reply = await way.SendAsync(bundles, bundle, all.Max(static asked => asked.Call.Timeout)).ConfigureAwait(false);
@@ -61,26 +58,29 @@ internal sealed class BundleBatcher<TRequest, TReply>
             _ = CollectAsync(bundles, reply.Rest, parts, time.GetElapsedTime(sentAt), newest.Lost);
         }
 
-        return [.. places.Select((place, i) => TakeAsync(place.Part, place.Position, all[i]))];
+        return Array.ConvertAll(all, asked => FindReply(asked)!);
     }
 
-    private static (List<Part> Parts, (Part Part, int Position)[] Places) Split(Asked[] all)
+    private TReply? FindReply(Asked asked) => asked.Part!.Answer.Task is { IsCompletedSuccessfully: true, Result: { Failure: null } answer }
+        ? kind.ReplyOf(answer, asked.Position)
+        : null;
+
+    private List<Part> Split(Asked[] all)
     {
         var (parts, byReplica) = (new List<Part>(), new Dictionary<ReplicaBatchers, Part>());
-        var places = new (Part, int)[all.Length];
-        for (var i = 0; i < all.Length; i++)
+        foreach (var asked in all)
         {
-            var replica = all[i].Call.Batchers;
+            var replica = asked.Call.Batchers;
             if (!byReplica.TryGetValue(replica, out var part))
             {
                 parts.Add(byReplica[replica] = part = new(replica));
             }
 
-            places[i] = (part, part.Requests.Count);
-            part.Requests.Add(all[i].Request);
+            (asked.Part, asked.Position) = (part, part.Requests.Count);
+            part.Requests.Add(asked.Request);
         }
 
-        return (parts, places);
+        return parts;
     }
 
     // Late replicas stay out of the next bundles, which they would delay too. One that is less than "usual" behind returns at once.
@@ -120,10 +120,10 @@ internal sealed class BundleBatcher<TRequest, TReply>
         }
     }
 
-    private async Task<TReply> TakeAsync(Part part, int position, Asked asked)
+    private async Task<TReply> TakeAsync(Part part, Asked asked)
     {
         var answer = await part.Answer.Task.ConfigureAwait(false);
-        if (answer.Failure is null && kind.ReplyOf(answer, position) is { } reply)
+        if (FindReply(asked) is { } reply)
         {
             return reply;
         }
@@ -135,7 +135,17 @@ internal sealed class BundleBatcher<TRequest, TReply>
     private Task<TReply> AskApartAsync(Asked asked) =>
         kind.BatcherOf(asked.Call.Batchers).AskAsync(asked.Call.Grain, asked.Request, asked.Call.Timeout, asked.Call.Lost);
 
-    private readonly record struct Asked(ReplicaCall Call, TRequest Request);
+    private sealed class Asked(ReplicaCall call, TRequest request)
+    {
+        public ReplicaCall Call => call;
+
+        public TRequest Request => request;
+
+        /// <summary>Null unless it has left in a bundle.</summary>
+        public Part? Part { get; set; }
+
+        public int Position { get; set; }
+    }
 
     private sealed class Part(ReplicaBatchers replica)
     {

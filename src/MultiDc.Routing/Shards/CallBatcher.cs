@@ -32,7 +32,7 @@ internal sealed class CallBatcher<TRequest, TReply> : IThreadPoolWorkItem
     private readonly Func<TRequest, long> bytesOf;
     private readonly TimeProvider time;
     private readonly ITimer hold;
-    private readonly LinkedList<Waiting> waiting = new();
+    private readonly List<Waiting> waiting = [];
     private long waitingBytes;
     private int underWay;
     private int mostRequests = MaxRequests;
@@ -61,6 +61,9 @@ internal sealed class CallBatcher<TRequest, TReply> : IThreadPoolWorkItem
             this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
     }
 
+    /// <summary>Finds the reply to a request for which a call of several has returned null, because it is still to come.</summary>
+    public Func<TRequest, Task<TReply>>? LateReplyOf { get; init; }
+
     /// <summary>Sends a request to the replica, alone or with others.</summary>
     /// <param name="grain">The current reference to the replica.</param>
     /// <param name="request">The request.</param>
@@ -79,10 +82,10 @@ internal sealed class CallBatcher<TRequest, TReply> : IThreadPoolWorkItem
             {
                 var givenUpAt = time.GetTimestamp() + (long)(patience.TotalSeconds * time.TimestampFrequency);
                 var one = new Waiting(grain, request, bytes, givenUpAt, lost);
-                waiting.AddLast(one);
+                waiting.Add(one);
                 waitingBytes += bytes;
                 FlushOrHold();
-                return one.Reply.Task;
+                return one.Task;
             }
 
             Begin(many: false);
@@ -145,14 +148,14 @@ internal sealed class CallBatcher<TRequest, TReply> : IThreadPoolWorkItem
     private List<Waiting> Take()
     {
         var batch = new List<Waiting>(Math.Min(waiting.Count, mostRequests));
-        var (bytes, now) = (0L, time.GetTimestamp());
-        while (batch.Count < mostRequests && waiting.First is { Value: var next } && (batch.Count == 0 || bytes + next.Bytes <= MaxBytes))
+        var (bytes, now, taken) = (0L, time.GetTimestamp(), 0);
+        while (batch.Count < mostRequests && taken < waiting.Count && (batch.Count == 0 || bytes + waiting[taken].Bytes <= MaxBytes))
         {
-            waiting.RemoveFirst();
+            var next = waiting[taken++];
             waitingBytes -= next.Bytes;
             if (next.GivenUpAt <= now)
             {
-                next.Reply.SetException(new TimeoutException("the caller's time limit passed while the request waited for others"));
+                next.SetException(new TimeoutException("the caller's time limit passed while the request waited for others"));
                 continue;
             }
 
@@ -160,6 +163,7 @@ internal sealed class CallBatcher<TRequest, TReply> : IThreadPoolWorkItem
             bytes += next.Bytes;
         }
 
+        waiting.RemoveRange(0, taken);
         return batch;
     }
 
@@ -212,19 +216,26 @@ internal sealed class CallBatcher<TRequest, TReply> : IThreadPoolWorkItem
             answered = replies.Length;
             for (var i = 0; i < answered; i++)
             {
-                batch[i].Reply.SetResult(replies[i]);
+                if (replies[i] is { } reply)
+                {
+                    batch[i].SetResult(reply);
+                }
+                else
+                {
+                    _ = batch[i].FollowAsync(LateReplyOf!(batch[i].Request));
+                }
             }
         }
         catch (Exception exception)
         {
-            batch.ForEach(one => one.Reply.TrySetException(exception));
+            batch.ForEach(one => one.TrySetException(exception));
         }
 
         lock (access)
         {
             for (var i = batch.Count - 1; i >= answered; i--)
             {
-                waiting.AddFirst(batch[i]);
+                waiting.Insert(0, batch[i]);
                 waitingBytes += batch[i].Bytes;
             }
 
@@ -238,6 +249,7 @@ internal sealed class CallBatcher<TRequest, TReply> : IThreadPoolWorkItem
     }
 
     private sealed class Waiting(IReplicaGrain grain, TRequest request, long bytes, long givenUpAt, CancellationToken lost)
+        : TaskCompletionSource<TReply>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public IReplicaGrain Grain => grain;
 
@@ -250,6 +262,10 @@ internal sealed class CallBatcher<TRequest, TReply> : IThreadPoolWorkItem
 
         public CancellationToken Lost => lost;
 
-        public TaskCompletionSource<TReply> Reply { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public async Task FollowAsync(Task<TReply> late)
+        {
+            await ((Task)late).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            TrySetFromTask(late);
+        }
     }
 }

@@ -15,10 +15,10 @@ public sealed partial class ShardRouter
     /// <summary>Reads one key, linearizably, and perhaps with priority.</summary>
     internal Task<ReadResult> ReadAsync(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte> key, TimeSpan timeout, bool hasPriority,
-        CancellationToken cancellationToken) =>
+        CancellationToken cancellationToken, bool mayBeStale = false) =>
         ReadFromLeaderAsync<ReadResult>(
             NewRequest(shard, replicas, timeout, cancellationToken, hasPriority: hasPriority),
-            call => call.ReadAsync(new(key, call.Timeout) { HasPriority = hasPriority, Origin = origin }),
+            call => call.ReadAsync(new(key, call.Timeout) { HasPriority = hasPriority, Origin = origin, MayBeStale = mayBeStale }),
             static rejection => rejection);
 
     /// <summary>Reads one page of a shard, linearizably.</summary>
@@ -43,12 +43,15 @@ public sealed partial class ShardRouter
 
     /// <summary>Reads several keys of a shard in one request, each linearizably. A large reply has only the first results.</summary>
     internal Task<ReadManyReply> ReadManyAsync(
-        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte>[] keys, TimeSpan timeout,
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte>[] keys, bool mayBeStale, TimeSpan timeout,
         CancellationToken cancellationToken) =>
         ReadFromLeaderAsync<ReadManyReply>(
             NewRequest(shard, replicas, timeout, cancellationToken),
             call => call.Grain.ReadManyAsync(
-                new([.. keys.Select(key => new ReadRequest(key, call.Timeout) { Origin = origin })]) { MayWait = true }).WaitAsync(call.Lost),
+                new(Array.ConvertAll(keys, key => new ReadRequest(key, call.Timeout) { Origin = origin, MayBeStale = mayBeStale }))
+                {
+                    MayWait = true,
+                }).WaitAsync(call.Lost),
             static rejection => new([rejection]));
 
     /// <summary>Reads the next changes of a key from the last known leader, which is the first to have them. It waits for none.</summary>
@@ -128,7 +131,7 @@ public sealed partial class ShardRouter
         ReadRejected rejected => rejected,
         ScanReply page => page.Rejection,
         LeaseReply lease => lease.Rejection,
-        ReadManyReply many => many.Results.OfType<ReadRejected>().FirstOrDefault(),
+        ReadManyReply many => (ReadRejected?)Array.Find(many.Results, static result => result is ReadRejected),
         WatchReply changes => changes.Rejection,
         _ => throw new UnreachableException(),
     };

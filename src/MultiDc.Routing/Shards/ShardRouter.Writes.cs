@@ -57,7 +57,7 @@ public sealed partial class ShardRouter
 
                 // All attempts carry the same number, so the shard applies the write once.
                 sequence ??= session.NextSequence();
-                var attempt = await request.SendAsync(call => call.WriteAsync(new(id, sequence.Value, operation, call.Timeout)
+                var attempt = await request.SendAsync(call => SendAsync(call, new(id, sequence.Value, operation, call.Timeout)
                 {
                     SessionProof = session.Proof,
                     HasPriority = hasPriority,
@@ -98,6 +98,9 @@ public sealed partial class ShardRouter
             request.Leave();
         }
     }
+
+    private Task<WriteResult> SendAsync(ReplicaCall call, WriteRequest write) =>
+        WriteHere?.Invoke(call.Batchers.Key, write) ?? call.WriteAsync(write);
 
     // Returns null if the session is open. Otherwise the caller's write was never sent. So it is rejected, and not unknown, even if the
     // shard may have opened the session.

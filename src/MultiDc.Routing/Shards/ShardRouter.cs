@@ -38,6 +38,12 @@ public sealed partial class ShardRouter(
     public Func<IReplicaGrain, IReplicaGrain>? Through { get; init; }
 
     /// <summary>
+    /// Makes one attempt of a write within this process, given the key of the replica. If it returns null, the replica is called. So
+    /// attempts of both kinds have the same session and sequence.
+    /// </summary>
+    internal Func<string, WriteRequest, Task<WriteResult>?>? WriteHere { get; init; }
+
+    /// <summary>
     /// Called when no known replica of a shard has served a request. Returns the replicas that the shard has now: none if it does not exist
     /// any more, null if that is not known. It must not wait.
     /// </summary>

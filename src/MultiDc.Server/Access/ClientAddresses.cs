@@ -6,7 +6,7 @@ namespace MultiDc.Server.Access;
 /// <summary>Where the clients are that are connected to this silo's gateway. Orleans does not tell that to grains.</summary>
 internal sealed class ClientAddresses
 {
-    /// <summary>The type of the grain that takes bundles. Only it can say whose call it passes on.</summary>
+    /// <summary>The type of the grain that takes bundles. Only it and grain services can say whose call they pass on.</summary>
     public const string BundleGrainType = "multidc.bundle";
 
     private const string ClientKey = "multidc.client";
@@ -34,7 +34,8 @@ internal sealed class ClientAddresses
 
     /// <summary>Who has sent a call, or the bundle of which it is a part.</summary>
     public static GrainId? SourceOf(IIncomingGrainCallContext call) =>
-        call.SourceId?.Type == Bundles && RequestContext.Get(ClientKey) is GrainId client ? client : call.SourceId;
+        call.SourceId is { } source && (source.Type == Bundles || source.Type.IsGrainService())
+        && RequestContext.Get(ClientKey) is GrainId client ? client : call.SourceId;
 
     /// <summary>The address of the other end of a connection.</summary>
     public static IPAddress? Of(IPAddress? address) => address is { IsIPv4MappedToIPv6: true } ? address.MapToIPv4() : address;

@@ -69,7 +69,7 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     /// <summary>
     /// The datacenters where leaders should be, best first. Datacenters that are not listed come last. A leader elsewhere hands over its
     /// leadership when a replica in a better datacenter is up to date, but not earlier than five election timeouts after its election. A
-    /// keyspace can have an order of its own. Default: none, so leaders stay where they are.
+    /// keyspace can have an order of its own. Default: none, so each keyspace's policy decides.
     /// </summary>
     public IList<string> PreferredLeaderDatacenters { get; init; } = [];
 

@@ -13,8 +13,6 @@ internal sealed class SignedReplica(IReplicaGrain inner, SiloCredential credenti
     /// <summary>The name of the credential's bytes in the request context.</summary>
     public const string ContextKey = "multidc.silo";
 
-    private readonly byte[] proof = credential.Proof.ToArray();
-
     public Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request) => ShowAsync(() => inner.OpenSessionAsync(request));
 
     public Task<WriteResult> WriteAsync(WriteRequest request) => ShowAsync(() => inner.WriteAsync(request));
@@ -44,7 +42,7 @@ internal sealed class SignedReplica(IReplicaGrain inner, SiloCredential credenti
     // The context of an asynchronous method ends with it, so the caller's other calls do not carry the credential.
     private async Task<T> ShowAsync<T>(Func<Task<T>> ask)
     {
-        RequestContext.Set(ContextKey, proof);
+        RequestContext.Set(ContextKey, credential.Proof.ToArray());
         return await ask();
     }
 }

@@ -109,6 +109,8 @@ internal sealed partial class KeyspaceOrders(
         : (keyspace.HasRegisters || keyspace.HasTransactions)
             && FindEarlier(keyspace.HasRegisters ? ReleaseGate.Registers : ReleaseGate.Transactions, ring) is { } earlier
             ? EarlierSilos.RefuseCreation(keyspace, earlier)
+        : keyspace.LeaderPolicy == LeaderPolicy.Spread && FindEarlier(ReleaseGate.LeaderPolicies, ring) is { } other
+            ? EarlierSilos.RefuseLeaderPolicy(keyspace.Name, other)
         : KeyspaceAdmission.FindExcess(ring, keyspace) ?? KeyspaceAdmission.FindAbsence(keyspace, IsUp);
 
     // Names a silo or datacenter that lacks a feature. At the first start, the ring lists no silos, or not those of the other datacenters.

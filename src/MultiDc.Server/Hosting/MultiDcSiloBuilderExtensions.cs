@@ -51,6 +51,7 @@ public static class MultiDcSiloBuilderExtensions
         builder.AddGrainDirectory(SiloLocalGrainDirectory.Name, static (_, _) => new SiloLocalGrainDirectory());
         builder.AddGrainService<ReplicaHomeService>();
         builder.AddGrainService<UsageService>();
+        builder.AddGrainService<Serving.BundleService>();
         AddNames(builder.Services, settings);
         GrainCalls.AddTo(builder.Services, options);
         MultiDcClientServices.AddToSilo(builder.Services, settings.Client);

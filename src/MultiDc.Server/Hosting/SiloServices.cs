@@ -171,6 +171,11 @@ internal static class SiloServices
             () => provider.Get<RingView>().Ring, provider.Get<AcceptorLinks>(), provider.Get<TimeProvider>(),
             provider.GetService<IMeterFactory>()))
         .AddSingleton<ActiveReplicas>()
+        .AddSingleton<LocalStep>(static provider => provider.Get<IOptions<MultiDcOptions>>().Value.ShowCallsToFilters
+            ? static (_, _) => null
+            : provider.Get<ActiveReplicas>().TryStep)
+        .AddSingleton<BundleParts>()
+        .AddSingleton<BundleForwarder>()
         .AddSingleton(static provider => new BundleReplies(provider.Get<TimeProvider>(), provider.GetService<IMeterFactory>()))
         .AddSingleton<SeatForwarder>()
         .AddSingleton<ISeatForwarder>(static provider => provider.Get<SeatForwarder>())

@@ -41,24 +41,23 @@ internal sealed class LoadTrend
             (Target, agreeing, restsUntil) = (null, 0, now);
         }
 
+        var before = sample.Values.Sum();
         foreach (var count in counts)
         {
             sample[count.Origin] = sample.GetValueOrDefault(count.Origin) + count.Requests;
         }
 
-        IsPending = false;
-        if (sample.Values.Sum() is var total && total < MinRequests)
+        var total = sample.Values.Sum();
+        var best = total > before ? Judge(able, total) : Target;
+        IsPending = best != Target && now >= restsUntil;
+        if (total >= MinRequests)
         {
-            return;
-        }
-
-        var best = Judge(able, total);
-        sample.Clear();
-        (candidate, agreeing) = (best, best == candidate ? agreeing + 1 : 1);
-        if (best != Target && now >= restsUntil)
-        {
-            IsPending = agreeing < Samples;
-            (Target, restsUntil) = IsPending ? (Target, restsUntil) : (best, now + Rest);
+            sample.Clear();
+            (candidate, agreeing) = (best, best == candidate ? agreeing + 1 : 1);
+            if (IsPending && agreeing >= Samples)
+            {
+                (Target, restsUntil, IsPending) = (best, now + Rest, false);
+            }
         }
     }
 

@@ -12,6 +12,12 @@ internal sealed partial class ReplicaPump
     /// <inheritdoc cref="IReplicaState.ReadsFromDisk"/>
     public bool ReadsFromDisk => setup.Storage.State.ReadsFromDisk;
 
+    /// <summary>
+    /// True if a read that its caller checks later may use <see cref="ReadOwnStateAsync"/>. Under a lease that would save nothing. And a
+    /// silent leader may have lost its majority long ago.
+    /// </summary>
+    public bool MayReadUnconfirmed => Status is { Role: RaftRole.Leader, IsQuiesced: false } && loop.Lease.Find() is null;
+
     /// <summary>Reads linearizably. Under a published lease, the caller's thread reads the state without waiting for the pump.</summary>
     /// <param name="read">Reads.</param>
     /// <param name="refuse">Makes a refusal.</param>

@@ -4,15 +4,22 @@ using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Ring;
 
+/// <summary>Hands a step of a transaction to a leader on this silo, without a message. Null: it needs one.</summary>
+internal delegate Task<WriteResult>? LocalStep(string replica, Grains.WriteRequest request);
+
 /// <summary>
 /// Sends this silo's requests to the system's own shards, each with the silos' credential, see <c>SystemShardGate</c>.
 /// </summary>
 internal sealed class SystemShards(
-    IDatacenterLinks links, RingView policies, SiloAuthenticator gate, TimeProvider time, ILogger<ShardRouter> logger) : IDisposable
+    IDatacenterLinks links, RingView policies, SiloAuthenticator gate, TimeProvider time, ILogger<ShardRouter> logger,
+    LocalStep? local = null) : IDisposable
 {
     /// <summary>The router for these requests.</summary>
-    public ShardRouter Router { get; } = new(
-        links, new(), time, Random.Shared.NextDouble, logger) { Through = replica => new SignedReplica(replica, gate.Own) };
+    public ShardRouter Router { get; } = new(links, new(), time, Random.Shared.NextDouble, logger)
+    {
+        Through = replica => new SignedReplica(replica, gate.Own),
+        WriteHere = local is null ? null : local.Invoke,
+    };
 
     /// <summary>
     /// The places where the ring's shard may have a leader. The configuration is the first contact. The ring itself knows more, if its

@@ -24,14 +24,19 @@ internal sealed class BundleAnswers(int parts)
 
     /// <summary>Adds the answer to a part when its call has ended. Never throws.</summary>
     /// <param name="part">The position of the part.</param>
-    /// <param name="call">Returns a <see cref="WriteManyReply"/> or <see cref="ReadManyReply"/>.</param>
+    /// <param name="call">Returns the replica's reply, or another silo's answer.</param>
     public async Task AddAsync(int part, Task<object?> call)
     {
         PartAnswer answer;
         try
         {
             var reply = await call.ConfigureAwait(false);
-            answer = reply is WriteManyReply writes ? new(part, Writes: writes.Results) : new(part, Reads: ((ReadManyReply)reply!).Results);
+            answer = reply switch
+            {
+                WriteManyReply writes => new(part, Writes: writes.Results),
+                PartAnswer forwarded => forwarded with { Part = part },
+                _ => new(part, Reads: ((ReadManyReply)reply!).Results),
+            };
         }
         catch (Exception exception)
         {

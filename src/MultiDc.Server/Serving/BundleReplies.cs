@@ -29,7 +29,11 @@ internal sealed class BundleReplies : IDisposable
         meter.CreateObservableUpDownCounter(
             "multidc.replica.bundles.kept", () => Volatile.Read(ref count), "{bundle}",
             "Calls to several shards whose late answers this silo keeps until their client asks for them.");
+        Forwarded = meter.CreateCounter<long>(
+            "multidc.replica.bundles.forwarded", "{call}", "Calls with which this silo has passed parts of clients' calls on.");
     }
+
+    public Counter<long> Forwarded { get; }
 
     /// <summary>Waits for the first answer, and briefly for the others.</summary>
     public async Task<BundleReply> ReplyAsync(BundleAnswers answers)

@@ -23,6 +23,7 @@ internal sealed class ClientRequests(
     private const int ReadsOfPart = 32;
 
     private static readonly TimeSpan SizeRetryAfter = TimeSpan.FromMilliseconds(20);
+    private static readonly ReadRejected Late = new(RejectionReason.Overloaded, "it waited longer here than its caller did");
 
     private ReplicaPump? Pump => activation.Running?.Pump;
 
@@ -171,18 +172,16 @@ internal sealed class ClientRequests(
             : first;
     }
 
-    public Task<ReadResult> ReadAsync(Grains.ReadRequest request) => DescribeOtherShard(request.Key.Span) is { } other
-        ? Task.FromResult<ReadResult>(other)
-        : ReadAsync(
-            (held, state) => GetAsync(held, state, request),
-            static rejected => rejected,
-            (held, result, left) => WaitIfHeldAsync(held, request, result, left),
-            request.Timeout,
-            request.HasPriority,
-            [request]);
+    public async Task<ReadResult> ReadAsync(Grains.ReadRequest request) =>
+        DescribeOtherShard(request.Key.Span) ?? (await ReadPartAsync([request], mayWait: true).ConfigureAwait(false))[0];
 
     public async Task<ReadManyReply> ReadManyAsync(ReadManyRequest request)
     {
+        if (request.Reads.Length is > 0 and <= ReadsOfPart)
+        {
+            return new(await ReadPartAsync(request.Reads, request.MayWait));
+        }
+
         var parts = request.Reads.Take(MaxReadsOfCall).Chunk(ReadsOfPart)
             .Select(reads => (reads.Length, Reading: ReadPartAsync(reads, request.MayWait))).ToArray();
         var results = new List<ReadResult>(request.Reads.Length);
@@ -204,42 +203,40 @@ internal sealed class ClientRequests(
     private Task<ReadResult[]> ReadPartAsync(Grains.ReadRequest[] reads, bool mayWait)
     {
         var misplaced = Array.ConvertAll(reads, read => DescribeOtherShard(read.Key.Span));
+        var isUnconfirmed = Array.TrueForAll(reads, static read => read.MayBeStale) && Pump is { MayReadUnconfirmed: true };
+        var staleness = isUnconfirmed ? (TimeSpan?)null : TimeSpan.Zero;
         return ReadAsync<ReadResult[]>(
             async (held, state) =>
             {
-                var results = new List<ReadResult>(reads.Length);
-                var bytes = 0L;
-                for (var i = 0; i < reads.Length && bytes < MaxReplyBytesOfPart; i++)
+                var (results, bytes, count) = (new ReadResult[reads.Length], 0L, 0);
+                for (; count < reads.Length && bytes < MaxReplyBytesOfPart; count++)
                 {
-                    var result = misplaced[i] ?? await GetAsync(held, state, reads[i]);
-                    results.Add(result);
-                    bytes += BytesOf(result);
+                    results[count] = misplaced[count]
+                        ?? await held.GetAsync(state, reads[count].Key, staleness, address.Datacenter, ReadLevelKind.Linearizable);
+                    bytes += BytesOf(results[count]);
                 }
 
-                return [.. results];
+                return count == results.Length ? results : results[..count];
             },
             rejected => [.. Enumerable.Repeat(rejected, reads.Length)],
-            mayWait ? (held, results, left) => WaitIfHeldAsync(held, reads, results, left) : null,
+            mayWait ? (held, results, left) => WaitIfHeldAsync(held, reads, results, staleness, left) : null,
             reads.Max(static read => read.Timeout),
             Array.TrueForAll(reads, static read => read.HasPriority),
-            reads);
+            reads,
+            isUnconfirmed);
     }
 
     private static long BytesOf(ReadResult result) =>
         (result as ReadServed)?.Entry is { } entry ? entry.Key.Length + entry.Value.Length : 0;
 
-    private ValueTask<ReadResult> GetAsync(HeldReads held, IReplicaState state, Grains.ReadRequest request) =>
-        held.GetAsync(state, request.Key, TimeSpan.Zero, address.Datacenter, ReadLevelKind.Linearizable);
-
-    private ValueTask<ReadResult> WaitIfHeldAsync(HeldReads held, Grains.ReadRequest request, ReadResult result, TimeSpan left) =>
-        held.WaitIfHeldAsync(result, request.Key, TimeSpan.Zero, address.Datacenter, ReadLevelKind.Linearizable, left);
-
-    private async ValueTask<ReadResult[]> WaitIfHeldAsync(HeldReads held, Grains.ReadRequest[] reads, ReadResult[] results, TimeSpan left)
+    private async ValueTask<ReadResult[]> WaitIfHeldAsync(
+        HeldReads held, Grains.ReadRequest[] reads, ReadResult[] results, TimeSpan? staleness, TimeSpan left)
     {
         var (limit, bytes, count) = (new TimeLimit(time, left), 0L, 0);
         for (; count < results.Length && bytes < MaxReplyBytesOfPart; count++)
         {
-            results[count] = await WaitIfHeldAsync(held, reads[count], results[count], limit.Left);
+            results[count] = await held.WaitIfHeldAsync(
+                results[count], reads[count].Key, staleness, address.Datacenter, ReadLevelKind.Linearizable, limit.Left);
             bytes += BytesOf(results[count]);
         }
 
@@ -286,7 +283,8 @@ internal sealed class ClientRequests(
     // "wait" completes a reply that has met a transaction, and returns any other as it is.
     private async Task<TReply> ReadAsync<TReply>(
         Func<HeldReads, IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse,
-        Func<HeldReads, TReply, TimeSpan, ValueTask<TReply>>? wait, TimeSpan timeout, bool hasPriority, Grains.ReadRequest[]? gets = null)
+        Func<HeldReads, TReply, TimeSpan, ValueTask<TReply>>? wait, TimeSpan timeout, bool hasPriority, Grains.ReadRequest[]? gets = null,
+        bool isUnconfirmed = false)
     {
         var (startedAt, isRefused) = (time.GetTimestamp(), false);
         var left = await WaitForLeaderAsync(timeout, isWrite: false);
@@ -309,7 +307,10 @@ internal sealed class ClientRequests(
                 }
             }
 
-            var reply = await target.ReadAsync(state => read(held, state), Refuse, left, hasPriority).WaitAsync(left, time);
+            var reply = await (isUnconfirmed
+                ? target.ReadOwnStateAsync(
+                    state => time.GetElapsedTime(startedAt) < timeout ? read(held, state) : new(refuse(Late)), Refuse, mayBeRewound: true)
+                : target.ReadAsync(state => read(held, state), Refuse, left, hasPriority)).WaitAsync(left, time);
             return wait is null ? reply : await wait(held, reply, timeout - time.GetElapsedTime(startedAt));
         }
         catch (TimeoutException)
@@ -379,9 +380,12 @@ internal sealed class ClientRequests(
 
         // Each shard checks its own part.
         var own = operation is BatchOperation { SpansShards: true } batch
-            ? batch with { Then = batch.Then.RemoveAll(step => !leader.Range.Contains(step.Key.Span)) }
+            ? PartIn(leader.Range, batch)
             : operation;
         return DescribeOverQuota(address.Shard, own, used, max) is { } full ? new(RejectionReason.QuotaExceeded, full) : null;
+
+        static BatchOperation PartIn(MultiDc.Ring.KeyRange range, BatchOperation batch) =>
+            batch with { Then = batch.Then.RemoveAll(step => !range.Contains(step.Key.Span)) };
     }
 
     /// <summary>Why a shard that has this many bytes refuses the operation. Null if it does not.</summary>

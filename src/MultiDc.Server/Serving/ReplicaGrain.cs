@@ -179,7 +179,10 @@ internal sealed class ReplicaGrain(
     /// Runs before every call from another grain or a client, so it also protects methods that are added later. It also runs for the parts
     /// of bundles, on any thread.
     /// </summary>
-    public async Task Invoke(IIncomingGrainCallContext context)
+    public Task Invoke(IIncomingGrainCallContext context) =>
+        systemGate is null && clientAccess is null ? ServeAsync(context) : CheckAndServeAsync(context);
+
+    private async Task CheckAndServeAsync(IIncomingGrainCallContext context)
     {
         if (systemGate is { } system)
         {
@@ -198,7 +201,11 @@ internal sealed class ReplicaGrain(
         }
     }
 
-    private async Task ServeAsync(IIncomingGrainCallContext context)
+    // Nearly every call is served here, and needs no further state machine.
+    private Task ServeAsync(IIncomingGrainCallContext context) =>
+        occupant is null && Answering is { Successor: null, Running.IsMember: true } ? context.Invoke() : ServeOrPassOnAsync(context);
+
+    private async Task ServeOrPassOnAsync(IIncomingGrainCallContext context)
     {
         var answering = Answering;
         if (answering?.Successor is { } successor && SeatForwarder.NeedsLeader(context))
@@ -234,6 +241,13 @@ internal sealed class ReplicaGrain(
         RequireSiloForSteps(request.Writes);
         return requests.WriteManyAsync(request);
     }
+
+    /// <summary>Takes a step from this silo's own router, on any thread. Null unless this replica leads and stays.</summary>
+    public Task<WriteResult>? TryStep(WriteRequest request) =>
+        (occupant is { } member ? door.Find(member) : this) is
+        { lifecycle.Activation: { Successor: null, Running: { IsMember: true, Pump.Status.Role: RaftRole.Leader } }, requests: { } served }
+            ? served.WriteAsync(request)
+            : null;
 
     // Also if rights are off: who can finish an intent can tear a transaction.
     private void RequireSiloForSteps(ReadOnlySpan<WriteRequest> writes)

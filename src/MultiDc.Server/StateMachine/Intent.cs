@@ -7,20 +7,51 @@ namespace MultiDc.Server.StateMachine;
 internal readonly record struct KeyUse(ReadOnlyMemory<byte> Key, bool IsWrite)
 {
     /// <summary>The keys of an operation, some of them several times. A key that only names the shard is left out.</summary>
-    public static IEnumerable<KeyUse> Of(WriteOperation operation) => operation.Content switch
+    public static KeyUse[] Of(WriteOperation operation)
     {
-        BatchOperation batch =>
-            batch.If.Select(static compare => new KeyUse(compare.Key, false)).Concat(batch.Then.Concat(batch.Else).SelectMany(Of)),
-        GetOperation get => [new(get.Key, false)],
-        PutOperation or DeleteOperation or CompareAndSetOperation or AddOperation or AppendOperation or MaxOperation =>
-            [new(operation.Key, true)],
-        _ => [],
-    };
+        if (operation.Content is not BatchOperation batch)
+        {
+            return OfOne(operation) is { } only ? [only] : [];
+        }
 
-    /// <summary>The same, with each key once.</summary>
-    public static IEnumerable<KeyUse> DistinctOf(WriteOperation operation) => Of(operation)
-        .GroupBy(static use => use.Key, ByteMemoryComparer.Instance)
-        .Select(static uses => new KeyUse(uses.Key, uses.Any(static use => use.IsWrite)));
+        var (uses, count) = (new KeyUse[batch.KeyCount], 0);
+        for (var at = 0; at < uses.Length; at++)
+        {
+            if ((at < batch.If.Length ? new(batch.If[at].Key, false) : OfOne(batch.StepAt(at - batch.If.Length))) is { } use)
+            {
+                uses[count++] = use;
+            }
+        }
+
+        return count == uses.Length ? uses : uses[..count];
+    }
+
+    /// <summary>The same, with each key once. A batch has few keys, so it searches.</summary>
+    public static KeyUse[] DistinctOf(WriteOperation operation)
+    {
+        var (uses, count) = (Of(operation), 0);
+        foreach (var use in uses)
+        {
+            var at = 0;
+            while (at < count && !uses[at].Key.Span.SequenceEqual(use.Key.Span))
+            {
+                at++;
+            }
+
+            uses[at] = new(use.Key, use.IsWrite || (at < count && uses[at].IsWrite));
+            count = Math.Max(count, at + 1);
+        }
+
+        return uses[..count];
+    }
+
+    private static KeyUse? OfOne(WriteOperation operation) => operation switch
+    {
+        GetOperation => new(operation.Key, false),
+        PutOperation or DeleteOperation or CompareAndSetOperation or AddOperation or AppendOperation or MaxOperation =>
+            new(operation.Key, true),
+        _ => null,
+    };
 }
 
 /// <summary>A prepared part of a transaction, as far as memory knows it. The values are only in its row.</summary>
@@ -35,9 +66,9 @@ internal sealed class Intent(AttemptId attempt, LogIndex preparedAt, BatchOperat
     /// <summary>
     /// The keys that it holds: alone if it writes them, otherwise shared. They are copies, so they keep no log entry alive.
     /// </summary>
-    public ImmutableArray<KeyUse> Keys { get; } = [.. KeyUse.DistinctOf(part).Select(static use => use with { Key = use.Key.ToArray() })];
+    public KeyUse[] Keys { get; } = Array.ConvertAll(KeyUse.DistinctOf(part), static use => use with { Key = use.Key.ToArray() });
 
-    public int KeyBytes => Keys.Sum(static use => use.Key.Length);
+    public int KeyBytes => field > 0 ? field : field = Keys.Sum(static use => use.Key.Length);
 
     /// <summary>Completes when it is applied or dropped here, or when a snapshot replaces the state.</summary>
     public Task Ended => ended.Task;

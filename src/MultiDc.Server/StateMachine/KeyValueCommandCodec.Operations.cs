@@ -177,13 +177,13 @@ internal static partial class KeyValueCommandCodec
 
     private static ImmutableArray<LeaseId> ReadLeases(ref ReadOnlyMemory<byte> rest)
     {
-        var leases = ImmutableArray.CreateBuilder<LeaseId>();
-        for (var left = FieldBytes.ReadCount(ref rest); left > 0; left--)
+        var leases = ImmutableArray.CreateBuilder<LeaseId>(FieldBytes.ReadCount(ref rest));
+        while (leases.Count < leases.Capacity)
         {
             leases.Add(new(FieldBytes.ReadUInt64(ref rest)));
         }
 
-        return leases.ToImmutable();
+        return leases.MoveToImmutable();
     }
 
     private static void WriteExpiry(ArrayBufferWriter<byte> writer, ExpireLeasesCommand expire)
@@ -200,19 +200,19 @@ internal static partial class KeyValueCommandCodec
 
     private static ExpireLeasesCommand ReadExpiry(ref ReadOnlyMemory<byte> rest)
     {
-        var leases = ImmutableArray.CreateBuilder<(LeaseId, LogIndex)>();
-        for (var left = FieldBytes.ReadCount(ref rest); left > 0; left--)
+        var leases = ImmutableArray.CreateBuilder<(LeaseId, LogIndex)>(FieldBytes.ReadCount(ref rest));
+        while (leases.Count < leases.Capacity)
         {
             leases.Add((new(FieldBytes.ReadUInt64(ref rest)), new(FieldBytes.ReadUInt64(ref rest))));
         }
 
-        return rest.IsEmpty ? new(leases.ToImmutable()) : throw new FormatException($"{rest.Length} bytes after a command");
+        return rest.IsEmpty ? new(leases.MoveToImmutable()) : throw new FormatException($"{rest.Length} bytes after a command");
     }
 
     private static ImmutableArray<Compare> ReadCompares(ref ReadOnlyMemory<byte> rest)
     {
-        var compares = ImmutableArray.CreateBuilder<Compare>();
-        for (var left = FieldBytes.ReadCount(ref rest); left > 0; left--)
+        var compares = ImmutableArray.CreateBuilder<Compare>(FieldBytes.ReadCount(ref rest));
+        while (compares.Count < compares.Capacity)
         {
             var key = FieldBytes.ReadPresentBytes(ref rest, "the key of a comparison");
             var (target, relation) = ((CompareTarget)FieldBytes.ReadByte(ref rest), (CompareRelation)FieldBytes.ReadByte(ref rest));
@@ -220,13 +220,13 @@ internal static partial class KeyValueCommandCodec
             compares.Add(Enum.IsDefined(target) && Enum.IsDefined(relation) ? compare : throw new FormatException($"a comparison of {target} as {relation}"));
         }
 
-        return compares.ToImmutable();
+        return compares.MoveToImmutable();
     }
 
     private static ImmutableArray<WriteOperation> ReadSteps(ref ReadOnlyMemory<byte> rest)
     {
-        var steps = ImmutableArray.CreateBuilder<WriteOperation>();
-        for (var left = FieldBytes.ReadCount(ref rest); left > 0; left--)
+        var steps = ImmutableArray.CreateBuilder<WriteOperation>(FieldBytes.ReadCount(ref rest));
+        while (steps.Count < steps.Capacity)
         {
             var kind = (Kind)FieldBytes.ReadByte(ref rest);
             steps.Add(kind is Kind.Put or Kind.PutWithLease or Kind.Delete or Kind.Add or Kind.Append or Kind.Max or Kind.Get or Kind.Fence
@@ -234,6 +234,6 @@ internal static partial class KeyValueCommandCodec
                 : throw new FormatException($"an operation of kind {(byte)kind} in a batch"));
         }
 
-        return steps.ToImmutable();
+        return steps.MoveToImmutable();
     }
 }

@@ -44,13 +44,13 @@ internal static partial class KeyValueCommandCodec
 
     public static ImmutableArray<int> ReadShards(ref ReadOnlyMemory<byte> rest)
     {
-        var shards = ImmutableArray.CreateBuilder<int>();
-        for (var left = FieldBytes.ReadCount(ref rest); left > 0; left--)
+        var shards = ImmutableArray.CreateBuilder<int>(FieldBytes.ReadCount(ref rest));
+        while (shards.Count < shards.Capacity)
         {
             shards.Add(FieldBytes.ReadInt32(ref rest));
         }
 
-        return shards.ToImmutable();
+        return shards.MoveToImmutable();
     }
 
     private static int LengthOfStep(TransactionStep step) => AttemptBytes + step switch
@@ -117,12 +117,12 @@ internal static partial class KeyValueCommandCodec
 
     private static ForgetDecisionsCommand ReadForgetting(ref ReadOnlyMemory<byte> rest)
     {
-        var attempts = ImmutableArray.CreateBuilder<AttemptId>();
-        for (var left = FieldBytes.ReadCount(ref rest); left > 0; left--)
+        var attempts = ImmutableArray.CreateBuilder<AttemptId>(FieldBytes.ReadCount(ref rest));
+        while (attempts.Count < attempts.Capacity)
         {
             attempts.Add(ReadAttempt(ref rest));
         }
 
-        return rest.IsEmpty ? new(attempts.ToImmutable()) : throw new FormatException($"{rest.Length} bytes after a command");
+        return rest.IsEmpty ? new(attempts.MoveToImmutable()) : throw new FormatException($"{rest.Length} bytes after a command");
     }
 }

@@ -60,7 +60,15 @@ internal sealed partial class KeyValueStateMachine
             return false;
         }
 
-        return operation is not BatchOperation several || several.Keys.All(key => range.Contains(key.Span));
+        for (var at = 0; operation is BatchOperation several && at < several.KeyCount; at++)
+        {
+            if (!range.Contains(several.KeyAt(at).Span))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     // A trial changes nothing. What is carried comes after the batch's own results.

@@ -67,7 +67,7 @@ internal sealed partial class KeyValueStateMachine
     }
 
     private Intent[] FindHolders(IEnumerable<ReadOnlyMemory<byte>> bound) =>
-        Open.FindHolders(bound.Select(static row => new KeyUse(StateRows.BoundKeyOfRow(row).Key, true)));
+        Open.FindHolders([.. bound.Select(static row => new KeyUse(StateRows.BoundKeyOfRow(row).Key, true))]);
 
     private bool SkipsHeldKey(ReadOnlyMemory<byte> bound)
     {
@@ -118,7 +118,7 @@ internal sealed partial class KeyValueStateMachine
             return Meet(SessionOutcome.TooManyTransactions, Open.HasRoomForIntent ? LimitTexts.HeldKeys : LimitTexts.Intents);
         }
 
-        changed[StateRows.IntentKey(prepare.Attempt)] = StateRows.EncodeIntent(index, prepare.Part);
+        PutShortLived(StateRows.IntentKey(prepare.Attempt), StateRows.EncodeIntent(index, prepare.Part), isAbsent: true);
         return verdict;
     }
 
@@ -160,7 +160,7 @@ internal sealed partial class KeyValueStateMachine
         if (verdict.Answer is { Succeeded: true })
         {
             var decision = new Decision(decide.Attempt, decide.Participants);
-            changed[StateRows.DecisionKey(decide.Attempt)] = StateRows.Encode(decision);
+            PutShortLived(StateRows.DecisionKey(decide.Attempt), StateRows.Encode(decision), Open.FindDecision(decide.Attempt) is null);
             Open.Add(decision);
         }
 
@@ -190,6 +190,17 @@ internal sealed partial class KeyValueStateMachine
         {
             (hasSkippedKeys, FirstDeadline) = (false, 0);
         }
+    }
+
+    private void PutShortLived(ReadOnlyMemory<byte> row, ReadOnlyMemory<byte> value, bool isAbsent)
+    {
+        // If this batch has deleted the row, the store may still have it.
+        if (isAbsent && !changed.ContainsKey(row))
+        {
+            rows.ShortLived.Add(row);
+        }
+
+        changed[row] = value;
     }
 
     private void Forget(ForgetDecisionsCommand forget)

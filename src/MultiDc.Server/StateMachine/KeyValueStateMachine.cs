@@ -78,6 +78,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         changed.Clear();
         changes.Clear();
         rows.FreedBytes = 0;
+        rows.ShortLived.Clear();
         var rowsBefore = RowsRead;
         for (var i = 0; i < results.Length; i++)
         {

@@ -47,10 +47,10 @@ internal sealed class OpenTransactions
     }
 
     /// <summary>The intent that writes the key. Null if none does.</summary>
-    public Intent? FindWriter(ReadOnlyMemory<byte> key) => HasIntents ? FindHolders([new(key, false)]).FirstOrDefault() : null;
+    public Intent? FindWriter(ReadOnlyMemory<byte> key) => FindHolders([new(key, false)]) is [var writer, ..] ? writer : null;
 
     /// <summary>The intents that are in the way of these uses.</summary>
-    public Intent[] FindHolders(IEnumerable<KeyUse> uses)
+    public Intent[] FindHolders(ReadOnlySpan<KeyUse> uses)
     {
         if (!HasIntents)
         {
@@ -59,11 +59,16 @@ internal sealed class OpenTransactions
 
         lock (access)
         {
-            return
-            [
-                .. uses.SelectMany(use => byKey.TryGetValue(use.Key, out var held) && (held.IsWrite || use.IsWrite) ? held.Intents : [])
-                    .Distinct(),
-            ];
+            List<Intent>? found = null;
+            foreach (var use in uses)
+            {
+                if (byKey.TryGetValue(use.Key, out var held) && (held.IsWrite || use.IsWrite))
+                {
+                    (found ??= []).AddRange(held.Intents);
+                }
+            }
+
+            return found is null ? [] : [.. found.Distinct()];
         }
     }
 

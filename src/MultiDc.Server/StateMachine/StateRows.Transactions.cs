@@ -18,6 +18,10 @@ internal static partial class StateRows
     private const byte IntentPrefix = 0x50;
     private const byte DecisionPrefix = 0x51;
     private const byte MarkVersion = 3;
+    private const int MaxScratchBytes = 4096;
+
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? scratch;
 
     /// <summary>The row that says that the shard has taken part in a transaction. No session has the number 0.</summary>
     public static readonly ReadOnlyMemory<byte> TransactionMarkKey = SessionKey(default);
@@ -38,10 +42,10 @@ internal static partial class StateRows
     public static bool IsDecisionRow(ReadOnlySpan<byte> row) => row is [DecisionPrefix, ..];
 
     public static ReadOnlyMemory<byte> IntentKey(AttemptId attempt) =>
-        Written(IntentPrefix, writer => KeyValueCommandCodec.WriteAttempt(writer, attempt));
+        Written(IntentPrefix, attempt, KeyValueCommandCodec.WriteAttempt);
 
     public static ReadOnlyMemory<byte> DecisionKey(AttemptId attempt) =>
-        Written(DecisionPrefix, writer => KeyValueCommandCodec.WriteAttempt(writer, attempt));
+        Written(DecisionPrefix, attempt, KeyValueCommandCodec.WriteAttempt);
 
     public static AttemptId AttemptOfRow(ReadOnlyMemory<byte> row)
     {
@@ -49,11 +53,12 @@ internal static partial class StateRows
         return Whole(KeyValueCommandCodec.ReadAttempt(ref rest), rest);
     }
 
-    public static ReadOnlyMemory<byte> EncodeIntent(LogIndex preparedAt, BatchOperation part) => Written(Version, writer =>
-    {
-        writer.WriteUInt64(preparedAt.Value);
-        KeyValueCommandCodec.WritePart(writer, part);
-    });
+    public static ReadOnlyMemory<byte> EncodeIntent(LogIndex preparedAt, BatchOperation part) =>
+        Written(Version, (preparedAt, part), static (writer, intent) =>
+        {
+            writer.WriteUInt64(intent.preparedAt.Value);
+            KeyValueCommandCodec.WritePart(writer, intent.part);
+        });
 
     public static (LogIndex PreparedAt, BatchOperation Part) DecodeIntent(ReadOnlyMemory<byte> row)
     {
@@ -63,7 +68,7 @@ internal static partial class StateRows
     }
 
     public static ReadOnlyMemory<byte> Encode(Decision decision) =>
-        Written(Version, writer => KeyValueCommandCodec.WriteShards(writer, decision.Participants));
+        Written(Version, decision.Participants, KeyValueCommandCodec.WriteShards);
 
     public static Decision DecodeDecision(StateRow row)
     {
@@ -76,11 +81,13 @@ internal static partial class StateRows
         rest.IsEmpty ? read : throw new FormatException($"{rest.Length} bytes after a row of a transaction");
 
     // Stores keep the array, so it has the exact length.
-    private static byte[] Written(byte first, Action<ArrayBufferWriter<byte>> write)
+    private static byte[] Written<T>(byte first, T content, Action<ArrayBufferWriter<byte>, T> write)
     {
-        var writer = new ArrayBufferWriter<byte>(64);
+        var writer = scratch ?? new(MaxScratchBytes);
+        writer.ResetWrittenCount();
         writer.WriteByte(first);
-        write(writer);
+        write(writer, content);
+        scratch = writer.Capacity <= MaxScratchBytes ? writer : null;
         return writer.WrittenSpan.ToArray();
     }
 }

@@ -46,7 +46,7 @@ internal sealed record WriteAnswer(bool? Succeeded, ImmutableArray<StepResult> R
 
     public ReadOnlyMemory<byte> Encode()
     {
-        var writer = new ArrayBufferWriter<byte>(16);
+        var writer = new ArrayBufferWriter<byte>(5 + (9 * Results.Length));
         writer.WriteByte((byte)(IsKeepAlive ? Form.KeepAlive : Succeeded switch { null => Form.One, true => Form.Then, false => Form.Else }));
         writer.WriteInt32(Results.Length);
         foreach (var result in Results)
@@ -76,8 +76,8 @@ internal sealed record WriteAnswer(bool? Succeeded, ImmutableArray<StepResult> R
     {
         var rest = bytes;
         var form = (Form)FieldBytes.ReadByte(ref rest);
-        var results = ImmutableArray.CreateBuilder<StepResult>();
-        for (var left = FieldBytes.ReadCount(ref rest); left > 0; left--)
+        var results = ImmutableArray.CreateBuilder<StepResult>(FieldBytes.ReadCount(ref rest));
+        while (results.Count < results.Capacity)
         {
             results.Add((Tag)FieldBytes.ReadByte(ref rest) switch
             {
@@ -91,7 +91,7 @@ internal sealed record WriteAnswer(bool? Succeeded, ImmutableArray<StepResult> R
         var isOne = form == Form.One && results.Count == 1 && results[0].Number is not null;
         var isKeepAlive = form == Form.KeepAlive && results.All(static result => result.Number is not null);
         return rest.IsEmpty && (isOne || isKeepAlive || form is Form.Then or Form.Else)
-            ? new(isOne || isKeepAlive ? null : form == Form.Then, results.ToImmutable(), isKeepAlive)
+            ? new(isOne || isKeepAlive ? null : form == Form.Then, results.MoveToImmutable(), isKeepAlive)
             : throw new FormatException($"an answer of form {(byte)form} with {results.Count} results and {rest.Length} bytes behind it");
     }
 }

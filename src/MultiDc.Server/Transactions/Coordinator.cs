@@ -160,7 +160,11 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Key
             votes = await Resolver.AllAsync(plan.Participants.Select(shard => setup.Calls.WriteAsync(
                 shard, plan.PrepareOf(attempt, shard) with { BegunAtTicks = reservation.BegunAtTicks, ReservesFor = reservation.Length },
                 patience)));
-            progress.NoteVotes(plan.Participants.Zip(votes), patience);
+            if (!Array.TrueForAll(votes, static vote => vote is Applied))
+            {
+                progress.NoteVotes(plan.Participants.Zip(votes), patience);
+            }
+
             deciding = plan.Decide(attempt, votes) is { } decide ? Propose(command, decide, limit, trace) : null;
         }
         finally

@@ -39,7 +39,7 @@ internal sealed class KeyReservations(TimeProvider time)
     {
         lock (access)
         {
-            Remove(static _ => false);
+            Remove(null, null);
             foreach (var (key, isWrite) in uses)
             {
                 if (byKey.TryGetValue(key, out var other) ? begunAtTicks <= other.BegunAtTicks : byKey.Count < MaxKeys)
@@ -51,19 +51,19 @@ internal sealed class KeyReservations(TimeProvider time)
     }
 
     /// <summary>The batch has had its turn.</summary>
-    public void End(long begunAtTicks) => Remove(one => one.BegunAtTicks == begunAtTicks);
+    public void End(long begunAtTicks) => Remove(begunAtTicks, null);
 
     /// <summary>The attempt is committed.</summary>
-    public void End(AttemptId attempt) => Remove(one => one.Attempt == attempt);
+    public void End(AttemptId attempt) => Remove(null, attempt);
 
     // Also those that are over.
-    private void Remove(Func<Reservation, bool> isMeant)
+    private void Remove(long? begunAtTicks, AttemptId? attempt)
     {
         lock (access)
         {
             foreach (var (key, reservation) in byKey)
             {
-                if (isMeant(reservation) || IsOver(reservation))
+                if (reservation.BegunAtTicks == begunAtTicks || (attempt is not null && reservation.Attempt == attempt) || IsOver(reservation))
                 {
                     byKey.Remove(key);
                 }

@@ -170,8 +170,9 @@ internal sealed class ShardTransactions
             return true;
         }
 
-        var isFree = !waiting.WouldPass(prepare.Part) && !reservations.IsInTheWayOf(KeyUse.Of(prepare), prepare.BegunAtTicks)
-            && pump.Open.FindHolders(KeyUse.Of(prepare)).Length == 0;
+        var uses = KeyUse.Of(prepare);
+        var isFree = !waiting.WouldPass(prepare.Part) && !reservations.IsInTheWayOf(uses, prepare.BegunAtTicks)
+            && pump.Open.FindHolders(uses).Length == 0;
         if (prepare.ReservesFor > TimeSpan.Zero)
         {
             // Also if they are free: the attempt may fail in another shard.

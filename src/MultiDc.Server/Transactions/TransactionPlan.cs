@@ -20,7 +20,15 @@ internal sealed class TransactionPlan
     {
         (this.keyspace, this.batch) = (keyspace, batch);
         Decider = ShardOf(batch.Key);
-        Participants = [.. batch.Keys.Select(ShardOf).Where(shard => shard != Decider).Distinct().Order()];
+        Participants = [];
+        for (var at = 0; at < batch.KeyCount; at++)
+        {
+            if (ShardOf(batch.KeyAt(at)) is var shard && shard != Decider && Participants.BinarySearch(shard) is < 0 and var place)
+            {
+                Participants = Participants.Insert(~place, shard);
+            }
+        }
+
         Own = PartOf(Decider) with { Key = batch.Key };
     }
 
@@ -39,8 +47,7 @@ internal sealed class TransactionPlan
     public bool IsWide => batch.Then.Length >= MinStepsOfWide;
 
     /// <summary>The participants' keys that it writes without a condition on them. Waiting for these cannot spoil the batch.</summary>
-    public IEnumerable<ReadOnlyMemory<byte>> BlindWrites => KeyUse.Of(batch).Where(use => use.IsWrite && ShardOf(use.Key) != Decider)
-        .Select(static use => use.Key).Except(batch.If.Select(static compare => compare.Key), ByteMemoryComparer.Instance);
+    public ReadOnlyMemory<byte>[] BlindWrites => Array.ConvertAll(Array.FindAll(KeyUse.Of(batch), IsBlindWrite), static use => use.Key);
 
     /// <summary>True if a participant has said yes, or may still do so.</summary>
     public static bool MayHold(WriteResult vote) => vote is Unknown or AppliedBatch { Succeeded: true };
@@ -49,8 +56,12 @@ internal sealed class TransactionPlan
     public static Rejected? FindRefusal(WriteResult[] votes) => votes.OfType<Rejected>().FirstOrDefault(static vote =>
         vote.Reason is RejectionReason.QuotaExceeded or RejectionReason.InvalidArgument or RejectionReason.UnknownKeyspace);
 
-    public BatchOperation PartOf(int shard) =>
-        BatchOperation.Of(batch.If.Where(compare => ShardOf(compare.Key) == shard), batch.Then.Where(step => ShardOf(step.Key) == shard));
+    public BatchOperation PartOf(int shard)
+    {
+        var compares = batch.If.RemoveAll(compare => ShardOf(compare.Key) != shard);
+        var steps = batch.Then.RemoveAll(step => ShardOf(step.Key) != shard);
+        return new(compares.FirstOrDefault()?.Key ?? steps.FirstOrDefault()?.Key ?? default, compares, steps, []);
+    }
 
     /// <summary>What a participant gets. Each shard knows other tokens, so each checks the guard.</summary>
     public PrepareOperation PrepareOf(AttemptId attempt, int shard) => new(attempt, HoldingLock(shard)) { Guard = batch.Guard };
@@ -62,8 +73,8 @@ internal sealed class TransactionPlan
     /// <param name="votes">The results of the prepares, in the order of <see cref="Participants"/>.</param>
     public DecideOperation? Decide(AttemptId attempt, WriteResult[] votes)
     {
-        var revisions = RevisionsOf(votes);
-        var refusals = votes.Select(RefusalOf).OfType<SessionOutcome>().ToArray();
+        var areAllApplied = Array.TrueForAll(votes, static vote => vote is AppliedBatch);
+        var refusals = areAllApplied ? [] : votes.Select(RefusalOf).OfType<SessionOutcome>().ToArray();
 
         // As in one shard, the guard comes before the conditions.
         if (Array.Find(refusals, static one => one is SessionOutcome.FencingTokenStale or SessionOutcome.LimitReached)
@@ -74,7 +85,7 @@ internal sealed class TransactionPlan
 
         if (votes.Any(static vote => vote is AppliedBatch { Succeeded: false }))
         {
-            return Refuse(attempt, SessionOutcome.PreconditionFailed) with { Carried = revisions };
+            return Refuse(attempt, SessionOutcome.PreconditionFailed) with { Carried = RevisionsOf(votes) };
         }
 
         if (refusals.Contains(SessionOutcome.TooManyTransactions))
@@ -82,16 +93,16 @@ internal sealed class TransactionPlan
             return Refuse(attempt, SessionOutcome.TooManyTransactions);
         }
 
-        if (refusals.Length + votes.OfType<AppliedBatch>().Count() < votes.Length)
+        if (!areAllApplied && refusals.Length + votes.OfType<AppliedBatch>().Count() < votes.Length)
         {
             return null;
         }
 
         // A step that cannot run counts only if all conditions hold, also the decider's.
         var carried = ResultsOf(votes);
-        var refusal = Refuse(attempt, refusals.FirstOrDefault(SessionOutcome.OutOfRange));
         return refusals.Length > 0 || AreTooLarge(carried)
-            ? refusal with { Part = Own with { Then = [] }, Carried = revisions }
+            ? Refuse(attempt, refusals.FirstOrDefault(SessionOutcome.OutOfRange))
+                with { Part = Own with { Then = [] }, Carried = RevisionsOf(votes) }
             : new(attempt, Own, Participants, SessionOutcome.Applied, carried) { Guard = batch.Guard };
     }
 
@@ -121,15 +132,22 @@ internal sealed class TransactionPlan
         }
 
         // The stored results are sorted by shard, with the decider first. The revisions are last.
-        var revisions = Participants
-            .Zip(applied.Results.TakeLast(Participants.Length).Select(static result => new Revision((ulong)(result.Number ?? 0))))
-            .ToDictionary();
-        var places = Enumerable.Range(0, results.Length).OrderBy(at => Participants.IndexOf(ShardOf(batch.Then[at].Key)));
-        foreach (var (at, result) in places.Zip(applied.Results))
+        var (revisions, next) = (new Dictionary<int, Revision>(Participants.Length), 0);
+        for (var place = -1; place < Participants.Length; place++)
         {
-            results[at] = result.Entry is { } entry && revisions.TryGetValue(ShardOf(entry.Key), out var prepared)
-                ? new(WithoutRevision(entry, prepared))
-                : result;
+            var shard = place < 0 ? Decider : Participants[place];
+            if (place >= 0)
+            {
+                revisions[shard] = new((ulong)(applied.Results[^(Participants.Length - place)].Number ?? 0));
+            }
+
+            for (var at = 0; at < results.Length; at++)
+            {
+                if (ShardOf(batch.Then[at].Key) == shard && applied.Results[next++] is var result)
+                {
+                    results[at] = place >= 0 && result.Entry is { } entry ? new(WithoutRevision(entry, revisions[shard])) : result;
+                }
+            }
         }
 
         return applied with { Results = [.. results], OtherShards = revisions };
@@ -143,10 +161,11 @@ internal sealed class TransactionPlan
     };
 
     private static ImmutableArray<StepResult> RevisionsOf(WriteResult[] votes) =>
-        [.. votes.Select(static vote => new StepResult(Number: (long)((vote as Applied)?.Revision.Value ?? 0)))];
+        [.. Array.ConvertAll(votes, static vote => new StepResult(Number: (long)((vote as Applied)?.Revision.Value ?? 0)))];
 
     private static ImmutableArray<StepResult> ResultsOf(WriteResult[] votes) =>
-        [.. votes.OfType<AppliedBatch>().SelectMany(static vote => vote.Results), .. RevisionsOf(votes)];
+        votes.Aggregate(ImmutableArray<StepResult>.Empty, static (all, vote) => all.AddRange((vote as AppliedBatch)?.Results ?? []))
+            .AddRange(RevisionsOf(votes));
 
     private static bool AreTooLarge(ImmutableArray<StepResult> results) =>
         new WriteAnswer(true, results).Encode().Length > BatchOperation.MaxResultBytes;
@@ -172,6 +191,9 @@ internal sealed class TransactionPlan
         RejectionReason.LeaseNotFound => SessionOutcome.LeaseNotFound,
         _ => null,
     };
+
+    private bool IsBlindWrite(KeyUse use) =>
+        use.IsWrite && ShardOf(use.Key) != Decider && !batch.If.Any(compare => compare.Key.Span.SequenceEqual(use.Key.Span));
 
     private int ShardOf(ReadOnlyMemory<byte> key) => keyspace.ShardOf(key.Span).Number;
 }

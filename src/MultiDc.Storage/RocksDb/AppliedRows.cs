@@ -27,6 +27,9 @@ internal sealed class AppliedRows(AppliedRowsBudget budget)
     private const int RowsMovedTogether = 256;
 
     private readonly Lock gate = new();
+
+    // Short-lived rows that were created since the last freeze. RocksDB has never had them, so it needs no deletion either.
+    private readonly HashSet<ReadOnlyMemory<byte>> onlyHere = new(ByContent.Instance);
     private Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>?> rows = new(ByContent.Instance);
     private Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>?>? frozen;
     private Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>?>? spare;
@@ -65,8 +68,23 @@ internal sealed class AppliedRows(AppliedRowsBudget budget)
         var added = 0L;
         lock (gate)
         {
+            foreach (var key in batch.ShortLived)
+            {
+                // A deletion in this table may hide an older row.
+                if (!rows.ContainsKey(key))
+                {
+                    onlyHere.Add(key);
+                }
+            }
+
             foreach (var (key, value) in batch.Changes)
             {
+                if (value is null && onlyHere.Remove(key))
+                {
+                    added -= rows.Remove(key, out var last) ? OverheadBytes + key.Length + (last?.Length ?? 0) : 0;
+                    continue;
+                }
+
                 ref var row = ref CollectionsMarshal.GetValueRefOrAddDefault(rows, key, out var isKnown);
                 added += (value?.Length ?? 0) - (row?.Length ?? 0) + (isKnown ? 0 : OverheadBytes + key.Length);
                 row = value;
@@ -87,6 +105,7 @@ internal sealed class AppliedRows(AppliedRowsBudget budget)
         lock (gate)
         {
             (frozen, rows, spare) = (rows, spare ?? new(ByContent.Instance), null);
+            onlyHere.Clear();
             frozenBytes = bytes;
             Volatile.Write(ref bytes, 0);
         }
@@ -176,6 +195,7 @@ internal sealed class AppliedRows(AppliedRowsBudget budget)
         lock (gate)
         {
             rows.Clear();
+            onlyHere.Clear();
             forgotten = bytes + frozenBytes;
             (frozen, frozenBytes) = (null, 0);
             Volatile.Write(ref bytes, 0);

@@ -21,10 +21,11 @@ internal sealed class FaultyShardAccess(IShardAccess real, ClientFaults faults) 
         real.ConfirmAsync(keyspace, timeout, cancellationToken);
 
     public Task<ReadResult[]> ReadAsync(
-        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, TimeSpan timeout, CancellationToken cancellationToken) =>
+        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, bool mayBeStale, TimeSpan timeout,
+        CancellationToken cancellationToken) =>
         keys.Select(key => faults.RejectRead(keyspace.Name, key)).FirstOrDefault(static found => found is not null) is { } rejected
             ? Task.FromResult<ReadResult[]>([rejected])
-            : real.ReadAsync(keyspace, keys, timeout, cancellationToken);
+            : real.ReadAsync(keyspace, keys, mayBeStale, timeout, cancellationToken);
 
     public Task<bool> ProveUnwrittenAsync(
         KeyspaceDescriptor keyspace, KeyRead read, Revision upTo, TimeSpan timeout, CancellationToken cancellationToken) =>

@@ -13,7 +13,7 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
     private const string AllFile = "All.proj";
 
     // In each of these projects, under its own namespace; the others see the first.
-    private static readonly string[] Homes = ["MultiDc.Raft", "MultiDc.Client"];
+    private static readonly string[] Homes = ["MultiDc.Raft", "MultiDc.Client", "MultiDc.Routing"];
 
     private static string KnownBugClassOf(string home) => $$"""
         namespace {{home}};

@@ -20,6 +20,23 @@ public sealed class PumpPreferredLeaderTests
     }
 
     [Fact]
+    public void A_leader_follows_the_load_only_without_an_operators_order_and_to_a_replica_that_is_ready()
+    {
+        IReadOnlyList<MultiDc.Raft.DatacenterTag> order = [];
+        using var group = new PumpGroup(preferredLeaders: () => order);
+        var leader = group.ElectLeader();
+        var (ready, away) = (group.Followers[0].Address.Datacenter, group.Followers[1].Address.Datacenter);
+        group.Network.CutOff.Add(away);
+        group.Tick(80);
+        Assert.False(group.Settled(leader.Pump!.MoveLeaderAsync(away)));
+        order = [GroupMembers.TagOf(leader.Address.Datacenter)];
+        Assert.False(group.Settled(leader.Pump.MoveLeaderAsync(ready)));
+        order = [];
+        Assert.True(group.Settled(leader.Pump.MoveLeaderAsync(ready)));
+        Assert.Equal(ready, group.Leader.Address.Datacenter);
+    }
+
+    [Fact]
     public void The_leadership_moves_although_the_leader_writes_all_the_time()
     {
         IReadOnlyList<MultiDc.Raft.DatacenterTag> order = [];

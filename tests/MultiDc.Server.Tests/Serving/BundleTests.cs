@@ -48,6 +48,17 @@ public sealed class BundleTests : IDisposable
     }
 
     [Fact]
+    public async Task A_write_keeps_its_session_and_sequence_when_a_call_follows_an_attempt_within_the_process()
+    {
+        WriteRequest? first = null;
+        world.Leading = 3;
+        world.WriteHere = write => ReferenceEquals(first ??= write, write) ? Task.FromResult<WriteResult>(new Unknown("deposed")) : null;
+        Assert.IsType<Applied>(await world.PutAsync(1));
+        var again = Assert.Single(world.Writes).Request;
+        Assert.Equal((first!.Session, first.Sequence), (again.Session, again.Sequence));
+    }
+
+    [Fact]
     public async Task A_stopped_shard_delays_the_others_once_by_the_grace_and_its_writes_are_not_sent_again()
     {
         var (puts, resume) = await StopAShardAsync();
@@ -189,9 +200,9 @@ public sealed class BundleTests : IDisposable
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var serializer = services.GetRequiredService<Serializer>();
 
-        // Since release 0.4.0 each write and read ends with its priority.
-        var today = BundleHex.Replace("C101C101C101E0", "C101C101C1010101E0", StringComparison.Ordinal)
-            .Replace("0000C101E0", "0000C1010101E0", StringComparison.Ordinal);
+        // Since release 0.4.0 each request ends with its priority and origin. A read also says whether it may be stale.
+        var today = BundleHex.Replace("C101C101C101E0E0C101E0", "C101C101C10101010101E0E0C101E0", StringComparison.Ordinal)
+            .Replace("0000C101E0E0E0", "0000C101010101010101E0E0E0", StringComparison.Ordinal);
         Assert.True((today, ReplyHex) == (Hex(bundle), Hex(reply)), $"{Hex(bundle)}\n{Hex(reply)}");
         Assert.Equal(today, Hex(serializer.Deserialize<Bundle>(Convert.FromHexString(BundleHex))));
         Assert.Equal(ReplyHex, Hex(serializer.Deserialize<BundleReply>(Convert.FromHexString(ReplyHex))));

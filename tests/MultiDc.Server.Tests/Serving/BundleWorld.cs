@@ -29,7 +29,10 @@ internal sealed class BundleWorld : IDatacenterLinks, IDisposable
     public BundleWorld()
     {
         replies = new(Time, null);
-        router = new(this, new(), Time, static () => 0.5, NullLogger<ShardRouter>.Instance, metrics);
+        router = new(this, new(), Time, static () => 0.5, NullLogger<ShardRouter>.Instance, metrics)
+        {
+            WriteHere = (_, write) => WriteHere?.Invoke(write),
+        };
         calls = new(metrics.Calls);
     }
 
@@ -43,6 +46,9 @@ internal sealed class BundleWorld : IDatacenterLinks, IDisposable
     public int Leading { get; set; } = 1;
 
     public bool TakesBundles { get; set; } = true;
+
+    /// <summary>Answers an attempt without a call, unless it returns null.</summary>
+    public Func<WriteRequest, Task<WriteResult>?>? WriteHere { get; set; }
 
     /// <summary>The metric.</summary>
     public long Calls => (long)calls.Sum;

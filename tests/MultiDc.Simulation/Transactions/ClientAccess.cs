@@ -29,8 +29,18 @@ internal sealed class ClientAccess(TransactionWorld world, SimulatedRouter route
         Task.FromResult<Rejected?>(null);
 
     public async Task<ReadResult[]> ReadAsync(
-        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, TimeSpan timeout, CancellationToken cancellationToken) =>
-        [await GetAsync(world.Ledger[keys[0]], timeout) ?? (ReadResult)new ReadRejected(RejectionReason.Unavailable, "not read in time")];
+        KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>[] keys, bool mayBeStale, TimeSpan timeout,
+        CancellationToken cancellationToken)
+    {
+        var key = world.Ledger[keys[0]];
+        var latest = key.Latest;
+        var result = await router.ReadAsync(key.Shard, key.Name, (to, left) => to.GetAsync(key.Bytes, left, mayBeStale), timeout);
+        return
+        [
+            Check(key, mayBeStale && result is ReadServed { Staleness: null } ? 0 : latest, result, "a get")
+                ?? (ReadResult)new ReadRejected(RejectionReason.Unavailable, "not read in time"),
+        ];
+    }
 
     // The other simulation proves the history of changes. So the ledger answers for it.
     public Task<bool> ProveUnwrittenAsync(

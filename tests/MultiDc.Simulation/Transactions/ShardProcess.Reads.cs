@@ -13,12 +13,17 @@ internal sealed partial class ShardProcess
 
     private HeldReads Held => transactions!.Reads;
 
-    public async Task<ReadResult> GetAsync(ReadOnlyMemory<byte> key, TimeSpan timeout)
+    public async Task<ReadResult> GetAsync(ReadOnlyMemory<byte> key, TimeSpan timeout, bool mayBeStale = false)
     {
         var limit = new TimeLimit(Replica.Clock, timeout);
-        var result = await Pump.ReadAsync(
-            state => Held.GetAsync(state, key, null, Replica.Datacenter, ReadLevelKind.Linearizable), static no => no, timeout);
-        return await Held.WaitIfHeldAsync(result, key, null, Replica.Datacenter, ReadLevelKind.Linearizable, limit.Left);
+        var staleness = mayBeStale && Pump.MayReadUnconfirmed ? (TimeSpan?)null : TimeSpan.Zero;
+        var result = await (staleness is null
+            ? Pump.ReadOwnStateAsync(ReadAsync, static no => no, mayBeRewound: true)
+            : Pump.ReadAsync(ReadAsync, static no => no, timeout));
+        return await Held.WaitIfHeldAsync(result, key, staleness, Replica.Datacenter, ReadLevelKind.Linearizable, limit.Left);
+
+        ValueTask<ReadResult> ReadAsync(Storage.IReplicaState state) =>
+            Held.GetAsync(state, key, staleness, Replica.Datacenter, ReadLevelKind.Linearizable);
     }
 
     public async Task<ReadResult> GetByFollowerAsync(ReadOnlyMemory<byte> key, TimeSpan timeout)

@@ -99,7 +99,11 @@ internal sealed class TransactionClient
     private async Task TransactAsync(KeyRecord[] keys, WriteOperation[] writes)
     {
         var (begunAt, guard) = (Now, writes is [AppendOperation, ..] && random.OneIn(4) ? SomeGuard() : null);
-        var attempt = new Attempt(access, world.Keyspace, new(world.Clock, 2 * Timeout), CancellationToken.None) { Guard = guard };
+        var attempt = new Attempt(access, world.Keyspace, new(world.Clock, 2 * Timeout), CancellationToken.None)
+        {
+            Guard = guard,
+            MayReadStale = !random.OneIn(4),
+        };
         if (random.OneIn(6))
         {
             await attempt.HoldAsync([.. keys.Select(key => new KeyRead(key.Bytes, world.Keyspace.ShardAt(key.Shard), null, default))]);

@@ -461,6 +461,31 @@ public sealed class AppliedRowsTests : IDisposable
             told.Select(static row => Encoding.UTF8.GetString(row.Key.Span) + Encoding.UTF8.GetString(row.Value!.Value.Span));
     }
 
+    [Theory]
+    [InlineData("put, delete", false)]
+    [InlineData("put, freeze, delete", true)]
+    [InlineData("put, freeze, delete, put, delete", true)]
+    public void A_short_lived_row_leaves_a_deletion_only_if_the_disk_may_have_it(string steps, bool leavesDeletion)
+    {
+        var budget = new AppliedRowsBudget(long.MaxValue);
+        var (rows, put) = (new AppliedRows(budget), RocksDbTestStore.Put("a", "1"));
+        put.ShortLived.Add(put.Changes[0].Key);
+        foreach (var step in steps.Split(", "))
+        {
+            if (step == "freeze")
+            {
+                rows.Freeze(1);
+                rows.HandOver();
+                continue;
+            }
+
+            rows.Add(step == "put" ? put : new() { Changes = { (put.Changes[0].Key, null) } });
+        }
+
+        Assert.Equal(leavesDeletion ? [false] : [], rows.InOrder().Select(static row => row.Value.HasValue));
+        Assert.Equal(leavesDeletion, budget.HeldBytes != 0);
+    }
+
     // Values of 4 KiB that begin with the text.
     private static StateBatch Many(long bytes, string prefix, string text)
     {

@@ -21,9 +21,9 @@ internal sealed record OutboxOptions
     public int MaxParcelBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// The greatest number of unconfirmed parcels, rounded down to a multiple of <see cref="ConfirmEvery"/>. Default: 32.
+    /// The greatest number of unconfirmed parcels, rounded down to a multiple of <see cref="ConfirmEvery"/>. Default: 256.
     /// </summary>
-    public int MaxParcelsInFlight { get; init; } = 32;
+    public int MaxParcelsInFlight { get; init; } = 256;
 
     /// <summary>The receiver confirms one parcel in this many, and with it all earlier ones. Default: 8.</summary>
     public int ConfirmEvery { get; init; } = 8;

@@ -1,0 +1,77 @@
+using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Client;
+using MultiDc.Grains;
+using MultiDc.Ring;
+using MultiDc.Server.Control;
+using MultiDc.Server.Leaders;
+using MultiDc.Server.Serving;
+using MultiDc.Testing.Cluster;
+using static MultiDc.Server.Tests.Leaders.GatheredCluster;
+using static MultiDc.TestingHost.MultiDcTestCluster;
+
+namespace MultiDc.Server.Tests.Leaders;
+
+/// <summary>Real silos, whose rounds the test begins.</summary>
+[Collection(nameof(GatheredCluster)), Trait("Tier", "cluster")]
+public sealed class LeaderMoverTests(GatheredCluster shared)
+{
+    private MultiDcTestCluster Cluster => shared.Cluster;
+
+    [Fact]
+    public async Task A_new_keyspace_follows_its_load_and_then_its_operator_and_no_request_fails()
+    {
+        const string Name = "follows";
+        await Cluster.CreateKeyspaceAsync(new KeyspaceDescriptor(Name, 6, default));
+        await Cluster.WaitUntilAllRunAsync();
+        using var stop = new CancellationTokenSource();
+        var load = Task.WhenAll(Enumerable.Range(0, 12).Select(number => CountAsync($"counter {number}")));
+        try
+        {
+            await UntilAsync(RoundAsync, static counts => counts is [0, 6, 0]);
+            await shared.AlterAsync(Name, new() { PreferredLeaders = [new("dc3")] });
+            await UntilAsync(RoundAsync, static counts => counts is [0, 0, 6]);
+            await shared.AlterAsync(Name, new() { LeaderPolicy = LeaderPolicy.Spread });
+            await UntilAsync(RoundAsync, static counts => counts is [2, 2, 2]);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+        }
+
+        await load;
+
+        async Task CountAsync(string key)
+        {
+            for (var count = 1; !stop.IsCancellationRequested; count++)
+            {
+                var added = await Cluster.ClientIn("dc2").WriteAsync(Name, Do.Add(key, 1), Patience);
+                Assert.Equal(count, Assert.IsType<AppliedNumber>(added).Number);
+                await Task.Delay(20);
+            }
+        }
+
+        async Task<int[]> RoundAsync()
+        {
+            await Task.WhenAll(Cluster.Silos.Select(
+                static silo => silo.Services.GetServices<IBackgroundJob>().OfType<LeaderMover>().Single().RunAsync(default)));
+            return await shared.CountLeadersAsync(Name);
+        }
+    }
+
+    [Fact]
+    public async Task Only_the_requests_of_clients_count_and_not_the_steps_of_their_transactions()
+    {
+        Take();
+        var batch = BatchOperation.Of(null, Enumerable.Range(0, 16).Select(static number => Do.Put($"counted {number}", "v")));
+        Assert.IsType<AppliedBatch>(await Cluster.ClientIn("dc3").WriteAsync(Default, batch, Patience));
+        Assert.IsType<ReadServed>(await Cluster.ClientIn("dc2").GetAsync(Default, "counted", Patience));
+        Assert.IsType<ReadServed>(await Cluster.ClientIn("dc1").WithPriority().GetAsync(Default, "counted", Patience));
+        Assert.Equal([RequestOrigin.Of(new("dc2")), RequestOrigin.Of(new("dc3"))], Take());
+
+        HashSet<uint> Take() =>
+        [
+            .. Cluster.Silos.SelectMany(static silo => silo.Services.GetRequiredService<SiloMetrics>().Origins.Take())
+                .Select(static count => count.Origin),
+        ];
+    }
+}
