@@ -6,9 +6,8 @@ using MultiDc.Grains;
 namespace MultiDc.Client;
 
 /// <summary>
-/// What the function of a transaction reads and writes with. A run counts only if its reads were up to date. They return the same each time,
-/// and see the transaction's own writes.
-/// Writes stay in the client until the function returns. Safe for concurrent use, but only until then.
+/// What the function of a transaction reads and writes with. A run counts only if its reads were up to date. They return the same each
+/// time, and see the transaction's own writes. Writes stay in the client until the function returns. Safe for concurrent use until then.
 /// </summary>
 /// <remarks>
 /// A read that is not served, and a key past a limit, throw <see cref="MultiDcRejectedException"/>. The transaction then ends as

@@ -65,7 +65,7 @@ internal sealed class BundleBatcher<TRequest, TReply>
         ? kind.ReplyOf(answer, asked.Position)
         : null;
 
-    private List<Part> Split(Asked[] all)
+    private static List<Part> Split(Asked[] all)
     {
         var (parts, byReplica) = (new List<Part>(), new Dictionary<ReplicaBatchers, Part>());
         foreach (var asked in all)

@@ -14,7 +14,7 @@ internal sealed record Periods
         FirstMoveSweep = TimeSpan.FromSeconds(3),
 
         // Tests put leaders where they need them.
-        LeaderRound = null,
+        LeaderCheck = null,
     };
 
     /// <summary>Of jobs that only compare numbers in memory while nothing has changed.</summary>
@@ -36,7 +36,7 @@ internal sealed record Periods
     public TimeSpan LongestMoveSweep { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>Between two looks at where leaders and their callers are. Null: never.</summary>
-    public TimeSpan? LeaderRound { get; init; } = TimeSpan.FromSeconds(15);
+    public TimeSpan? LeaderCheck { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>Before another attempt to erase the replicas of dropped keyspaces.</summary>
     public TimeSpan DropSweepRetry { get; init; } = TimeSpan.FromSeconds(5);

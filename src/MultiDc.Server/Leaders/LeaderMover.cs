@@ -21,7 +21,7 @@ internal sealed partial class LeaderMover(
     private Dictionary<DatacenterId, DatacenterReport> reports = [];
     private LeaderPlan plan = new();
 
-    public TimeSpan? NextPause(Periods periods) => periods.LeaderRound;
+    public TimeSpan? NextPause(Periods periods) => periods.LeaderCheck;
 
     public async Task RunAsync(CancellationToken stoppingToken)
     {

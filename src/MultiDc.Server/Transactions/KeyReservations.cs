@@ -63,7 +63,8 @@ internal sealed class KeyReservations(TimeProvider time)
         {
             foreach (var (key, reservation) in byKey)
             {
-                if (reservation.BegunAtTicks == begunAtTicks || (attempt is not null && reservation.Attempt == attempt) || IsOver(reservation))
+                if (reservation.BegunAtTicks == begunAtTicks || (attempt is not null && reservation.Attempt == attempt)
+                    || IsOver(reservation))
                 {
                     byKey.Remove(key);
                 }

@@ -34,10 +34,11 @@ public sealed class CallGoldenTests : IDisposable
         + "74686572206C6561647321E8C027E0C1010309E03803E8E8E8C00121E8003DE081000000000000000021E8C027E009030DE0D8052B3803E8E8E820E8400501"
         + "02410121E80029E021E8002BE0010521E80001E0E021E8003FE0C10121E8C027E0090301E0E0E0";
 
-    // After release 0.3.0, each write and read ends with its priority. It is false here.
+    // After release 0.3.0, each write and read ends with its priority and origin, and a read says whether it may be stale.
     private const string ReadsHex =
-        "20E820000521E84005010281002D310100000000C1010101E020E840050102818096980000000000C1010101E0E0C1010101E0";
-    private static readonly string WritesHex = WritesOf030Hex.Replace("C101C101C101E0", "C101C101C1010101E0", StringComparison.Ordinal);
+        "20E820000521E84005010281002D310100000000C101010101010101E020E840050102818096980000000000C101010101010101E0E0C1010101E0";
+    private static readonly string WritesHex =
+        WritesOf030Hex.Replace("C101C101C101E0", "C101C101C10101010101E0", StringComparison.Ordinal);
 
     private readonly ServiceProvider services = new ServiceCollection().AddSerializer().BuildServiceProvider();
 

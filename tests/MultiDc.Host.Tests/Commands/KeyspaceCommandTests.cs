@@ -57,6 +57,18 @@ public sealed class KeyspaceCommandTests
         Assert.Empty(command.Client.Altered);
     }
 
+    [Theory]
+    [InlineData("auto", LeaderPolicy.Auto)]
+    [InlineData("spread", LeaderPolicy.Spread)]
+    [InlineData("stay", LeaderPolicy.Stay)]
+    [InlineData("auto,dc1", null)]
+    public async Task A_single_word_can_name_a_policy_for_leaders(string leaders, LeaderPolicy? policy)
+    {
+        await command.RunAsync("keyspace", "alter", "a", "--leaders", leaders);
+        var change = command.Client.Altered[0].Change;
+        Assert.Equal((policy, policy is not null), (change.LeaderPolicy, change.PreferredLeaders.IsDefault));
+    }
+
     [Fact]
     public async Task Only_what_is_named_is_altered()
     {

@@ -74,7 +74,7 @@ public sealed partial class ExaminationTests
             Healthy.LedFrom(North, "north/silo-2").WithBalance(North, static one => one with { IsOn = true }),
             "Warning leaders", "Silo north/silo-2 leads all 6 shards", "multidc balance north    # shows what moves"),
         ["many shards with leaders everywhere"] = (Of(new("orders", 8, [East, North, West])),
-            "Note leaders", "The 8 shards of keyspace orders are led from several datacenters", "MultiDc:PreferredLeaderDatacenters"),
+            "Note leaders", "The 8 shards of keyspace orders are led from several datacenters", "alter orders --leaders auto"),
         ["leader elsewhere"] = (Of(new("orders", 6, [East, North, West]) { PreferredLeaders = [West, East] }),
             "Warning leaders", "4 of 6 shards of keyspace orders are led from east and north, and should be led from west",
             "multidc status"),

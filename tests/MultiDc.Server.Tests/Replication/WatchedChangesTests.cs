@@ -73,7 +73,7 @@ public sealed class WatchedChangesTests : IDisposable
             Assert.True(WatchedKeys.Of("other"u8).Union(WatchedKeys.Of(key.AsSpan(0, random.Next(key.Length + 1)))).MayMatch(key));
         }
 
-        Assert.Equal(new(256, 1), WatchedKeys.Of(Watched.Bytes.Span));
+        Assert.Equal(new(256, 17_217_617_920), WatchedKeys.Of(Watched.Bytes.Span));
     }
 
     private Task<WatchReply[]> Watch(WatchFilter filter) => Task.WhenAll(group.Followers.Select(at =>

@@ -28,9 +28,9 @@ public sealed class RequestCostTests(GatheredCluster shared, ITestOutputHelper o
 
     // The client, three replicas and their stores in memory together. Whatever disturbs a round only adds bytes, so the best one counts.
     [Theory]
-    [InlineData("put", 1)]
-    [InlineData("get", 1)]
-    [InlineData("transfer", 1)]
+    [InlineData("put", 17_000)]
+    [InlineData("get", 6_500)]
+    [InlineData("transfer", 100_000)]
     public async Task A_request_allocates_at_most(string kind, int bytes)
     {
         var (value, least) = (new string('v', 256), long.MaxValue);

@@ -38,8 +38,8 @@ public sealed class StepGoldenTests
             new ScanReply(Array.Empty<KeyValueEntry>(), false, null, new(8)) { UnchangedSince = new(7) },
         ];
 
-        // Since release 0.4.0 a scan ends with its priority and whether it counts, and its reply with the keys that are left out.
-        var today = Hex.Replace("090309E0", "09030901010101E0", StringComparison.Ordinal)
+        // Since release 0.4.0 a scan ends with its priority, whether it counts and its origin, and its reply with the keys that are left out.
+        var today = Hex.Replace("090309E0", "090309010101010101E0", StringComparison.Ordinal)
             .Replace("21E8000FE0E0E0", "21E8000FE00101E0E0", StringComparison.Ordinal);
         Assert.Equal(today, Convert.ToHexString(serializer.SerializeToArray(all)));
         Assert.Equal(today, Convert.ToHexString(serializer.SerializeToArray(serializer.Deserialize(Convert.FromHexString(Hex)))));
