@@ -34,7 +34,11 @@ internal sealed class ClientAccess(TransactionWorld world, SimulatedRouter route
     {
         var key = world.Ledger[keys[0]];
         var latest = key.Latest;
-        var result = await router.ReadAsync(key.Shard, key.Name, (to, left) => to.GetAsync(key.Bytes, left, mayBeStale), timeout);
+        Task<ReadResult> ReadAtAsync(ShardProcess to, TimeSpan left) => to.GetAsync(key.Bytes, left, mayBeStale);
+
+        // Other clients still believe in other leaders.
+        var result = (mayBeStale ? await AskAnyAsync(key, ReadAtAsync) as ReadServed : null)
+            ?? await router.ReadAsync(key.Shard, key.Name, ReadAtAsync, timeout);
         return
         [
             Check(key, mayBeStale && result is ReadServed { Staleness: null } ? 0 : latest, result, "a get")

@@ -45,7 +45,7 @@ internal sealed class TransactionClient
         {
             var rests = world.Plan.HasRest && Now > 0.45 * Length && Now < 0.7 * Length;
             await world.DelayAsync(rests ? (0.7 * Length) - Now : random.Around(world.Plan.MeanThinkTime));
-            await (random.Next(43) switch
+            await (random.Next(46) switch
             {
                 < 10 => TransactAsync(Some(lists, 1, 3), [.. Some(lists, 0, 3).Select(Append)]),
                 < 14 => WriteAsync(BatchOperation.Of([], [Append(random.Pick(lists)), .. Some(lists, 1, 3).Select(AppendOrGet)]), Timeout),
@@ -61,6 +61,7 @@ internal sealed class TransactionClient
                 < 35 => scanner.ScanAsync(KeyToRead().Shard, Timeout),
                 < 39 => UseLeaseAsync(),
                 < 42 => UseLockAsync(),
+                < 45 => ReadAgainAndAgainAsync(random.Pick(lists)),
                 _ => scanner.CutAsync(pauses: random.OneIn(3), Timeout),
             });
         }
@@ -94,6 +95,15 @@ internal sealed class TransactionClient
 
     private static long[] NumbersOf(ReadOnlyMemory<byte> value) => Array.ConvertAll(
         Text(value).Split(' ', StringSplitOptions.RemoveEmptyEntries), static text => long.Parse(text, CultureInfo.InvariantCulture));
+
+    // A leader is outdated only for a moment, before it steps down or after its election.
+    private async Task ReadAgainAndAgainAsync(KeyRecord key)
+    {
+        for (var left = 6; left > 0 && Now < Length; left--)
+        {
+            await TransactAsync([key], []);
+        }
+    }
 
     // One attempt of the product's client. Without writes it validates the reads.
     private async Task TransactAsync(KeyRecord[] keys, WriteOperation[] writes)
