@@ -88,6 +88,7 @@ internal sealed partial class ConsulGateway : IDisposable
             var (route, name) = routes.Find(context);
             Door.RefuseBrowsers(context.Request, route.Changes);
             var request = new ConsulRequest(context, name, await door.AdmitAsync(context), share);
+            request.RequireOwnScope();
             if (request.Text("dc") != Datacenters.Any)
             {
                 datacenters.Require(request.Text("dc"));

@@ -52,7 +52,7 @@ public static class MultiDcConsulExtensions
 
         // Providers are asked in this order, and the last of the usual ones always has an answer.
         services.Insert(0, ServiceDescriptor.Singleton<IServiceEndpointProviderFactory>(provider =>
-            new EndpointProviders(StoreOf(provider, options), provider.GetRequiredService<ILogger<EndpointProviders>>())));
+            ActivatorUtilities.CreateInstance<EndpointProviders>(provider, StoreOf(provider, options))));
         return services.TryAddMultiDcClient().AddServiceDiscovery();
     }
 

@@ -71,6 +71,11 @@ internal readonly struct JsonFields
         : Text(name) is not { Length: > 0 } text ? null
         : GoDuration.Parse(text) ?? throw Wrong($"{name} \"{text}\" is no duration, such as \"30s\" or \"1m30s\"");
 
+    /// <summary>The same, but a number below 1,000 means seconds. Consul reads a session's lock delay so.</summary>
+    public TimeSpan? DurationOrSeconds(string name) => Find(name).ValueKind == JsonValueKind.Number && Number(name) is < 1000 and var small
+        ? TimeSpan.FromSeconds((long)small)
+        : Duration(name);
+
     private static JsonElement Root(ReadOnlyMemory<byte> body)
     {
         var text = body.Span.StartsWith("\uFEFF"u8) ? body.Span[3..] : body.Span;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
 using MultiDc.Consul.Following;
 using MultiDc.Consul.Services;
@@ -12,8 +13,8 @@ namespace MultiDc.Consul.Discovery;
 /// Gives <c>Microsoft.Extensions.ServiceDiscovery</c> the endpoints of services. That drops a provider after some idle seconds. The copies
 /// stay here, so that an application still finds its services while MultiDc has no majority.
 /// </summary>
-internal sealed partial class EndpointProviders(Store store, ILogger<EndpointProviders> logger) : IServiceEndpointProviderFactory,
-IDisposable
+internal sealed partial class EndpointProviders(Store store, IOptions<ServiceDiscoveryOptions> options, ILogger<EndpointProviders> logger)
+    : IServiceEndpointProviderFactory, IDisposable
 {
     // Each has a watch.
     private const int MaxServices = 1024;
@@ -36,7 +37,13 @@ IDisposable
             return false;
         }
 
-        provider = new Provider(query, copies.GetOrAdd(name, _ => new(() => Follow(name))).Value, store.Datacenter);
+        var schemes = options.Value.ApplyAllowedSchemes(query.IncludedSchemes);
+        if (schemes.Count == 0 && !options.Value.AllowAllSchemes)
+        {
+            return false;
+        }
+
+        provider = new Provider(query, [.. schemes], copies.GetOrAdd(name, _ => new(() => Follow(name))).Value, store.Datacenter);
         return true;
     }
 
@@ -53,7 +60,8 @@ IDisposable
         7107, LogLevel.Warning, "Service {Name} is not looked up in MultiDc, because this process follows {Most} others already")]
     private static partial void LogTooMany(ILogger logger, string name, int most);
 
-    private sealed class Provider(ServiceEndpointQuery query, ServiceCopy copy, string datacenter) : IServiceEndpointProvider
+    private sealed class Provider(ServiceEndpointQuery query, string[] schemes, ServiceCopy copy, string datacenter)
+        : IServiceEndpointProvider
     {
         public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
         {
@@ -63,16 +71,18 @@ IDisposable
 
             // A name such as _admin.orders asks for the instances with that tag. An instance with a warning serves only if no other does.
             // Those whose results have only expired are the last resort: after an outage of MultiDc, all are.
+            // Of https+http://orders, the first scheme with instances wins, and an instance that names none gets the last one.
             var best = (from instance in all
-                        let scheme = instance.Registration.Meta.GetValueOrDefault("scheme")
+                        let scheme = instance.Registration.Meta.GetValueOrDefault("scheme") ?? schemes.LastOrDefault("http")
+                        let rank = Array.FindIndex(schemes, one => one.Equals(scheme, StringComparison.OrdinalIgnoreCase))
                         where instance.Registration.Port > 0
                             && instance.Checks().All(static check => check.Result?.Status != CheckStatus.Critical)
-                            && (scheme is null || query.IncludedSchemes.Count == 0 || query.IncludedSchemes.Contains(scheme))
+                            && (schemes.Length == 0 || rank >= 0)
                             && (string.IsNullOrEmpty(query.EndpointName) || instance.Registration.Tags.Contains(query.EndpointName))
                         let endpoint = EndpointOf(new(instance, null), scheme)
                         where endpoint is not null
                         let isSilent = instance.Status == CheckStatus.Critical
-                        group endpoint by (isSilent, instance.Registration.Datacenter != datacenter, instance.Status))
+                        group endpoint by (isSilent, rank, instance.Registration.Datacenter != datacenter, instance.Status))
                 .MinBy(static same => same.Key);
             foreach (var endpoint in best?.AsEnumerable() ?? [])
             {
@@ -86,13 +96,9 @@ IDisposable
 
         public override string ToString() => "MultiDc";
 
-        // Of https+http://orders, an instance that names no scheme gets the last one.
-        private EndPoint? EndpointOf(PlacedInstance placed, string? scheme)
-        {
-            var used = scheme ?? (query.IncludedSchemes is [.., var last] ? last : "http");
-            return Uri.CheckHostName(placed.Address) != UriHostNameType.Unknown && Uri.CheckSchemeName(used)
-                && ServiceEndpoint.TryParse(new UriBuilder(used, placed.Address, placed.Service.Port).Uri.ToString(), out var parsed)
+        private static EndPoint? EndpointOf(PlacedInstance placed, string scheme) =>
+            Uri.CheckHostName(placed.Address) != UriHostNameType.Unknown && Uri.CheckSchemeName(scheme)
+                && ServiceEndpoint.TryParse(new UriBuilder(scheme, placed.Address, placed.Service.Port).Uri.ToString(), out var parsed)
                 ? parsed.EndPoint : null;
-        }
     }
 }

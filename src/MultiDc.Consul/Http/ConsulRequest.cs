@@ -15,6 +15,8 @@ internal sealed class ConsulRequest(HttpContext context, string name, Rights rig
 {
     public const int MaxBodyBytes = 512 * 1024;
 
+    private const int MaxDiscardedBytes = 64 * 1024 * 1024;
+
     public HttpContext Context => context;
 
     public string Name => name;
@@ -56,6 +58,19 @@ internal sealed class ConsulRequest(HttpContext context, string name, Rights rig
         var other => throw RefusedException.BadRequest($"Invalid value for ?{parameter}: \"{other}\" is neither true nor false"),
     };
 
+    /// <summary>There is one namespace, and no peer. A request for another must not get this one's data.</summary>
+    public void RequireOwnScope()
+    {
+        foreach (var parameter in (ReadOnlySpan<string>)["ns", "partition", "peer", "sameness-group"])
+        {
+            if (Text(parameter) is not "" and var value && (parameter, value) is not ("ns" or "partition", "default"))
+            {
+                throw RefusedException.BadRequest(
+                    $"Invalid query parameter: \"{parameter}\". MultiDc has no namespaces, partitions or peers");
+            }
+        }
+    }
+
     public string RequireName(string what) => name.Length > 0 ? name : throw RefusedException.BadRequest($"Missing {what}");
 
     public async Task<JsonFields> ReadJsonAsync() => JsonFields.Parse(await ReadBodyAsync());
@@ -63,11 +78,10 @@ internal sealed class ConsulRequest(HttpContext context, string name, Rights rig
     /// <summary>The body as bytes, whatever its content type says.</summary>
     public async Task<ReadOnlyMemory<byte>> ReadBodyAsync()
     {
-        // The server discards the rest of a body that is a little too long, so that the client can read the refusal. A longer one is cut
-        // off.
+        // The server discards the rest of a body that is too long, because many clients send all before they read the refusal.
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
         {
-            limit.MaxRequestBodySize = 4 * MaxBodyBytes;
+            limit.MaxRequestBodySize = MaxDiscardedBytes;
         }
 
         RequireSmall(context.Request.ContentLength ?? 0);

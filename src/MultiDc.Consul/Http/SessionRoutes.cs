@@ -11,12 +11,7 @@ internal sealed class SessionRoutes(Store store, Mirror mirror, BlockingQueries 
 {
     public async Task<Reply> CreateAsync(ConsulRequest request)
     {
-        if (!request.Rights.HasSome(AccessRight.Write))
-        {
-            throw RefusedException.Denied(
-                $"user '{request.Rights.User}' may write nothing in keyspace '{store.Keyspace}', so he needs no session");
-        }
-
+        RequireWriter(request);
         var (id, session) = (Guid.NewGuid(), Session.Of(await request.ReadJsonAsync(), datacenters.Local, request.Rights.User));
         if (!datacenters.All.Contains(session.Node))
         {
@@ -38,6 +33,7 @@ internal sealed class SessionRoutes(Store store, Mirror mirror, BlockingQueries 
 
     public async Task<Reply> RenewAsync(ConsulRequest request)
     {
+        RequireWriter(request);
         if (await FindOwnAsync(request) is { } live)
         {
             var put = live.Session.Put(live.Id);
@@ -78,6 +74,15 @@ internal sealed class SessionRoutes(Store store, Mirror mirror, BlockingQueries 
     {
         var node = request.RequireName("node name");
         return ServeAsync(request, () => mirror.Sessions.All().Where(live => live.Session.Node == node));
+    }
+
+    private void RequireWriter(ConsulRequest request)
+    {
+        if (!request.Rights.HasSome(AccessRight.Write))
+        {
+            throw RefusedException.Denied(
+                $"user '{request.Rights.User}' may write nothing in keyspace '{store.Keyspace}', so he needs no session");
+        }
     }
 
     private Task<Reply> ServeAsync(ConsulRequest request, Func<IEnumerable<LiveSession>> find) =>

@@ -33,7 +33,7 @@ internal sealed record Session(string Name, string Node, string User, bool Delet
             : body.Has("ServiceChecks") || body.Texts("Checks").Concat(body.Texts("NodeChecks")).Any(static id => id != "serfHealth")
                 ? "a session cannot depend on checks here. Give it a TTL"
             : null;
-        var delay = body.Duration("LockDelay") ?? TimeSpan.FromSeconds(15);
+        var delay = body.DurationOrSeconds("LockDelay") ?? TimeSpan.FromSeconds(15);
         return problem is not null ? throw RefusedException.BadRequest(problem) : new(
             name, body.Text("Node") is { Length: > 0 } node ? node : defaultNode, user, behavior == "delete",
             delay < MaxLockDelay ? delay : MaxLockDelay, length == TimeSpan.Zero ? "" : ttl);

@@ -4,12 +4,15 @@ using MultiDc.Consul.Services;
 namespace MultiDc.Consul.Upkeep;
 
 /// <summary>
-/// Removes instances that have been critical for their <c>DeregisterCriticalServiceAfter</c>. Every gateway does it for all datacenters, so
-/// the instances of a lost one go too. Each counts by its own clock from when it first saw the status: late, never early.
+/// Removes instances that have been critical for their <c>DeregisterCriticalServiceAfter</c>. Every gateway does it for all datacenters.
+/// Each counts by its own clock from when it first saw the status: late, never early.
 /// </summary>
 internal sealed partial class Reaper(Store store, Mirror mirror, TimeProvider time, ILogger logger)
 {
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
+
+    // An instance that nobody can hear or check may be healthy. After this time its datacenter is probably lost for good.
+    private static readonly TimeSpan UnheardPatience = TimeSpan.FromHours(72);
 
     private Dictionary<(string Key, ulong StatusIndex), long> criticalSince = [];
 
@@ -18,7 +21,10 @@ internal sealed partial class Reaper(Store store, Mirror mirror, TimeProvider ti
         if (FindOverdue().Length > 0)
         {
             // This process may have been cut off for all that time. Its own write shows that the mirror has everything before it.
+            // If it fails, instances could not report either, so their time begins anew.
+            (var counted, criticalSince) = (criticalSince, []);
             await mirror.ReachAsync((await store.CommitAsync([], [StoredKeys.RaiseVersion])).Revision.Value);
+            criticalSince = counted;
             foreach (var check in FindOverdue().DistinctBy(static check => check.Owner.Key))
             {
                 var (owner, key) = (check.Owner, StoredKeys.Bytes(StoredKeys.OfResult(check.Owner.Key, check.Definition.Id)));
@@ -26,7 +32,7 @@ internal sealed partial class Reaper(Store store, Mirror mirror, TimeProvider ti
                 if ((await store.CommitAsync(
                     [owner.Unchanged, isStillCritical], owner.Deletions().Append(StoredKeys.RaiseVersion))).Succeeded)
                 {
-                    LogRemoved(logger, owner.Key, check.Definition.DeregisterAfter);
+                    LogRemoved(logger, owner.Key, PatienceWith(check));
                 }
             }
         }
@@ -40,28 +46,25 @@ internal sealed partial class Reaper(Store store, Mirror mirror, TimeProvider ti
 
     private CheckState[] FindOverdue()
     {
-        CheckState[] checks =
-            [.. mirror.Registry.All().Where(static one => !one.Registration.IsNode).SelectMany(static one => one.Checks())];
-
-        // If most checks of a datacenter fail at once, the fault is probably in the network of its gateways.
-        var doubted = checks.Where(static check => check is { Definition.Probe: not null, Result: not null })
-            .GroupBy(static check => check.Owner.Registration.Datacenter)
-            .Where(static all => all.Count(static check => check.Status == CheckStatus.Critical) is var failed and > 2
-                && 2 * failed > all.Count())
-            .Select(static all => all.Key).ToHashSet();
         CheckState[] critical =
         [
-            .. checks.Where(check => check is { Status: CheckStatus.Critical, Definition.DeregisterAfter.Ticks: > 0 }
-                && !(check.Definition.Probe is not null && doubted.Contains(check.Owner.Registration.Datacenter))),
+            .. mirror.Registry.All().Where(static one => !one.Registration.IsNode).SelectMany(static one => one.Checks())
+                .Where(static check => check is { Status: CheckStatus.Critical, Definition.DeregisterAfter.Ticks: > 0 }),
         ];
         var now = time.GetTimestamp();
         criticalSince = critical.Select(NameOf).Distinct()
             .ToDictionary(static name => name, name => criticalSince.GetValueOrDefault(name, now));
-        return [.. critical.Where(check => time.GetElapsedTime(criticalSince[NameOf(check)], now) >= check.Definition.DeregisterAfter)];
+        return [.. critical.Where(check => time.GetElapsedTime(criticalSince[NameOf(check)], now) >= PatienceWith(check))];
     }
+
+    // A missing result shows a failure only if the instance could have reported to this very gateway.
+    private TimeSpan PatienceWith(CheckState check) => check.Result is not null || check.Definition.DeregisterAfter > UnheardPatience
+        || (check.Definition.Kind == CheckKind.Ttl && check.Owner.Registration.Datacenter == store.Datacenter)
+            ? check.Definition.DeregisterAfter
+            : UnheardPatience;
 
     private static (string, ulong) NameOf(CheckState check) => (check.Owner.Key, check.Owner.StatusIndex);
 
-    [LoggerMessage(7103, LogLevel.Information, "Instance {Instance} is deregistered, because it was critical for {Time}")]
+    [LoggerMessage(7103, LogLevel.Warning, "Instance {Instance} is deregistered, because it was critical for {Time}")]
     private static partial void LogRemoved(ILogger logger, string instance, TimeSpan time);
 }

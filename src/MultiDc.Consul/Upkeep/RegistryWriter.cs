@@ -36,9 +36,9 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
     /// <summary>Adds a check to an instance of a node, or to the node itself if the id is empty.</summary>
     public Task<ulong> AddCheckAsync(Registration node, string serviceId, NewCheck check, Rights rights) => ChangeAsync(registry =>
     {
-        var owner = Find(registry, node, serviceId, isOfCheck: false, rights).FirstOrDefault()?.Registration
-            ?? (serviceId.Length == 0 ? node
-            : throw RefusedException.BadRequest($"ServiceID \"{serviceId}\" does not exist"));
+        var owner = Find(registry, node, serviceId, isOfCheck: false, rights) is [var found, ..] ? Own(found, rights).Registration
+            : serviceId.Length == 0 ? node
+            : throw RefusedException.BadRequest($"ServiceID \"{serviceId}\" does not exist");
         rights.Require(AccessRight.Write, owner.Key);
         return Put(registry, owner, [check], rights, static _ => true);
     });

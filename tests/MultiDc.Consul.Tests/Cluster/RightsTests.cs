@@ -136,6 +136,21 @@ public sealed class RightsTests(ThreeDatacenters at)
         (await bob.GetAsync("/v1/kv/both/l")).Pick("0.Session").Is("200 -");
     }
 
+    [Fact]
+    public async Task Who_has_lost_his_rights_cannot_keep_his_lock_and_learns_no_name_of_a_service()
+    {
+        var user = await UserAsync("former", "kv/former/", AccessRight.Write);
+        var session = await user.CreateSessionAsync();
+        await at.OperateAsync<IAccessGrain>(async grain => (await grain.RevokeAsync("former", null, null)).Failure);
+        await user.UntilAsync("/v1/kv/former/k", "", "403 *");
+        await Admin.RegisterAsync("""{"Name":"hidden","ID":"guessed"}""");
+        var renewal = await user.PutAsync($"/v1/session/renew/{session}");
+        var check = await user.PutAsync("/v1/agent/check/register", """{"Name":"c","TTL":"1h","ServiceID":"guessed"}""");
+        await Admin.GivenAsync("/v1/agent/service/deregister/guessed");
+        await user.GivenAsync($"/v1/session/destroy/{session}");
+        Assert.Equal((403, 403, false), (renewal.Status, check.Status, check.Text.Contains("hidden")));
+    }
+
     [Theory]
     [InlineData("right")]
     [InlineData("token")]

@@ -14,6 +14,9 @@ internal sealed partial class Table
         Row(50, "names in lower case", await InfoAsync(id, "0.Name 0.Behavior 0.TTL 0.LockDelay"), "200 n delete 15.0s 1000000");
         var number = await api.CreateSessionAsync("""{"LockDelay":15000000000}""");
         Row(51, "LockDelay as a number", await InfoAsync(number, "0.LockDelay"), "200 15000000000");
+        var small = await api.CreateSessionAsync("""{"LockDelay":15}""");
+        Row(51, "a small number is seconds", await InfoAsync(small, "0.LockDelay"), "200 15000000000");
+        await api.GivenAsync($"/v1/session/destroy/{small}");
         Differs(52, "a TTL of 7.5 s", await api.PutAsync(Create, """{"ttl":"7.5s"}"""), "200 *", "500 Invalid Session TTL*",
             "the least TTL is 1 s instead of 10 s, because Patroni demotes its primary when it is refused");
         Row(52, "a TTL below the least", await api.PutAsync(Create, """{"ttl":"0.5s"}"""), "500 Invalid Session TTL*");

@@ -108,6 +108,34 @@ public sealed class DiscoveryTests : IDisposable
             $"{Assert.Single((await resolver.GetEndpointsAsync(name, default)).Endpoints).EndPoint}";
     }
 
+    [Theory]
+    [InlineData("https+http", null, "https:1")]
+    [InlineData("http+https", null, "http:2")]
+    [InlineData("https+http", "http", "http:2")]
+    [InlineData("http+https", "https", "https:1")]
+    [InlineData("http", "https", "")]
+    public async Task The_first_scheme_that_is_allowed_and_has_instances_is_used(string asked, string? allowed, string found)
+    {
+        await store.Client.CreateKeyspaceAsync("consul", 1);
+        foreach (var (at, scheme) in ((string[])["https", "http"]).Index())
+        {
+            var one = new Services.Registration("dc1", "dc1", "orders", scheme)
+            {
+                Address = "127.0.0.1", Port = at + 1, Meta = { ["scheme"] = scheme },
+            };
+            await store.Client.WriteAsync("consul", Do.PutBytes(one.Key, one.ToBytes()));
+        }
+
+        ServiceEndpointResolver resolver = null!;
+        await using var caller = await WebApp.StartAsync(
+            store.Client,
+            builder => builder.Services.AddMultiDcServiceDiscovery().Configure<ServiceDiscoveryOptions>(
+                options => (options.AllowAllSchemes, options.AllowedSchemes) = (allowed is null, [allowed ?? ""])),
+            app => resolver = app.Services.GetRequiredService<ServiceEndpointResolver>());
+        var endpoints = (await resolver.GetEndpointsAsync($"{asked}://orders", default)).Endpoints.Select(static one => $"{one.EndPoint}");
+        Assert.Equal(found, string.Concat(endpoints.Where(static one => one.Contains("127"))).Replace("//127.0.0.1:", "").TrimEnd('/'));
+    }
+
     [Fact]
     public void Wrong_options_are_named_at_once()
     {

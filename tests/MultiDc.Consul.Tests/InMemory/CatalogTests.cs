@@ -4,6 +4,15 @@ public sealed class CatalogTests : MemoryTests
 {
     private const string Ids = "*.Service.ID";
 
+    [Theory]
+    [InlineData("PUT", "kv/a?ns=team", "400 *\"ns\"*")]
+    [InlineData("PUT", "kv/a?partition=team", "400 *\"partition\"*")]
+    [InlineData("GET", "health/service/w?peer=other", "400 *\"peer\"*")]
+    [InlineData("GET", "health/service/w?sameness-group=all", "400 *\"sameness-group\"*")]
+    [InlineData("PUT", "kv/a?ns=default&partition=default&peer=", "200 true")]
+    public async Task A_request_for_another_namespace_or_peer_is_refused_by_name(string method, string route, string answer) =>
+        (await Api.SendAsync(method, $"/v1/{route}")).Is(answer);
+
     [Fact]
     public async Task A_service_that_is_critical_too_long_goes_but_never_early()
     {

@@ -9,7 +9,17 @@ namespace MultiDc.Consul.Tests.InMemory;
 public sealed class LargeBodyTests
 {
     private const int PieceBytes = 100_000;
-    private const int Pieces = 100;
+    private const int Pieces = 1000;
+
+    // OpenTofu sends its whole state before it reads the answer, and splits the state only after a 413.
+    [Theory]
+    [InlineData(5_000_000)]
+    [InlineData(40_000_000)]
+    public async Task A_client_that_sends_all_first_gets_its_refusal(int bytes)
+    {
+        await using var memory = await MemoryGateway.StartAsync();
+        (await memory.Api.SendContentAsync("PUT", "/v1/txn", new ByteArrayContent(new byte[bytes]))).Is("413 *too large*");
+    }
 
     [Theory]
     [InlineData("kv/big", false)]
@@ -17,7 +27,7 @@ public sealed class LargeBodyTests
     [InlineData("txn", false)]
     [InlineData("txn", true)]
     [InlineData("agent/service/register", true)]
-    public async Task A_body_of_10_MB_is_refused_without_being_read_whole(string route, bool isChunked)
+    public async Task A_body_of_100_MB_is_refused_without_being_read_whole(string route, bool isChunked)
     {
         var taken = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var memory = await MemoryGateway.StartAsync(listen: listen => listen.Use(next => async connection =>
@@ -47,7 +57,7 @@ public sealed class LargeBodyTests
         });
         Assert.True(cut is null or IOException, $"{cut}");
         (await status)!.Is("HTTP/1.1 413 *");
-        Assert.InRange(await taken.Task.WaitAsync(Wait.Patience), 1, 3_000_000);
+        Assert.InRange(await taken.Task.WaitAsync(Wait.Patience), 1, 70_000_000);
 
         async Task SendAsync(string text) => await socket.GetStream().WriteAsync(Encoding.ASCII.GetBytes(text));
     }
