@@ -38,7 +38,7 @@ public sealed class StepGoldenTests
             new ScanReply(Array.Empty<KeyValueEntry>(), false, null, new(8)) { UnchangedSince = new(7) },
         ];
 
-        // Since release 0.4.0 a scan ends with its priority, whether it counts and its origin, and its reply with the keys that are left out.
+        // Since release 0.4.0 a scan ends with its priority, whether it counts and its origin, and its reply with the keys left out.
         var today = Hex.Replace("090309E0", "090309010101010101E0", StringComparison.Ordinal)
             .Replace("21E8000FE0E0E0", "21E8000FE00101E0E0", StringComparison.Ordinal);
         Assert.Equal(today, Convert.ToHexString(serializer.SerializeToArray(all)));
