@@ -235,6 +235,23 @@ public sealed class RelayTests(World world) : WorldTests(world)
     }
 
     [Fact]
+    public async Task A_call_for_which_Orleans_finds_no_silo_is_refused_but_not_one_from_inside_a_method()
+    {
+        await Tally("us").GoOnAsync();
+        await Tally("us").WaitAsync(default);
+
+        // Orleans answers for an unknown type as it does when the last silo of a cluster stops.
+        var (target, type) = (GrainId.Create("nowhere", Key), ((GrainReference)Tally("us")).InterfaceType);
+        var call = new RelayedCall { Target = target, Interface = type, Request = World.LastWait! }.Begin(TimeSpan.FromMinutes(1), default);
+        var attempt = await Service<ClusterDelivery>("us").DeliverAsync(call);
+        Assert.Null(attempt.Response);
+
+        var nested = new OrleansException(attempt.Refusal.Replace("nowhere", "tally"));
+        await Assert.ThrowsAsync<GlobalGrainOutcomeUnknownException>(() => Tally("eu").ThrowAsync(nested));
+        Assert.Equal(1, World.Notes[Key, "throws"]);
+    }
+
+    [Fact]
     public async Task The_relay_reaches_no_other_grain_and_a_client_without_it_is_told()
     {
         IInvokable? request = null;

@@ -61,7 +61,8 @@ internal sealed partial class ActivationGuard(
         {
             throw Withhold(ownership);
         }
-        catch (GlobalGrainException nested) when (nested is not GlobalGrainOutcomeUnknownException && nested.Grain == ownership.Grain)
+        catch (Exception nested) when (IsOfPlacement(nested, ownership.Grain)
+            || (nested is GlobalGrainException refusal and not GlobalGrainOutcomeUnknownException && refusal.Grain == ownership.Grain))
         {
             // The caller would take it for a refusal of this call, and repeat that.
             throw new GlobalGrainOutcomeUnknownException(ownership.Grain, nested.Message);
@@ -72,6 +73,12 @@ internal sealed partial class ActivationGuard(
             throw Withhold(ownership);
         }
     }
+
+    /// <summary>True if Orleans has found no silo for a call, as when its cluster stops. Only the message says so.</summary>
+    public static bool IsOfPlacement(Exception exception, GrainId grain) => exception is SiloUnavailableException
+        ? exception.Message.EndsWith("' is shutting down.", StringComparison.Ordinal)
+        : exception is OrleansException
+            && exception.Message.StartsWith($"No active nodes are compatible with grain {grain.Type} ", StringComparison.Ordinal);
 
     private static bool IsMigrating(Ownership ownership) => OrleansTypes.Get(ownership.Context, "DehydrationContext") is not null;
 

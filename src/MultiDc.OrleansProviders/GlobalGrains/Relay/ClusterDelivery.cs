@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using Orleans.CodeGeneration;
 using Orleans.Serialization.Invocation;
 
@@ -43,6 +44,10 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
         catch (NotOwnerException refusal) when (refusal.Grain == call.Target)
         {
             return Attempt.Refused(refusal.Reason);
+        }
+        catch (OrleansException unplaced) when (!isPlain && ActivationGuard.IsOfPlacement(unplaced, call.Target))
+        {
+            return Attempt.Refused(unplaced.Message);
         }
         catch (Exception exception)
         {
