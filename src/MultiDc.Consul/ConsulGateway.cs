@@ -87,7 +87,7 @@ internal sealed partial class ConsulGateway : IDisposable
         {
             var (route, name) = routes.Find(context);
             Door.RefuseBrowsers(context.Request, route.Changes);
-            var request = new ConsulRequest(context, name, await door.AdmitAsync(context), share);
+            var request = new ConsulRequest(context, name, await door.AdmitAsync(context, route.IsOpen), share);
             request.RequireOwnScope();
             if (request.Text("dc") != Datacenters.Any)
             {

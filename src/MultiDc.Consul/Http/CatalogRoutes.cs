@@ -145,7 +145,18 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
             (Filter.Parse(request.Text("filter"), () => jsonOf(PlacedInstance.Sample)), request.Texts("tag"), request.IsOn("passing"));
         return placed => (!mustPass || placed.Status == CheckStatus.Passing)
             && tags.All(tag => placed.Service.Tags.Contains(tag, StringComparer.OrdinalIgnoreCase))
-            && (!request.Has("filter") || filter(jsonOf(placed)));
+            && (!request.Has("filter") || filter(WithSomeCheck(jsonOf(placed))));
+    }
+
+    // In Consul, every instance has the check of its agent. Filters on Checks rely on that.
+    private static JsonObject WithSomeCheck(JsonObject item)
+    {
+        if (item["Checks"] is JsonArray { Count: 0 } checks)
+        {
+            checks.Add(new JsonObject { ["CheckID"] = "serfHealth", ["Status"] = "passing" });
+        }
+
+        return item;
     }
 
     private static Func<Registration, bool> NodeMetaOf(ConsulRequest request)

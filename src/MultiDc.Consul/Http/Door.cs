@@ -36,7 +36,7 @@ internal sealed class Door(Store store)
         }
     }
 
-    public async ValueTask<Rights> AdmitAsync(HttpContext context)
+    public async ValueTask<Rights> AdmitAsync(HttpContext context, bool isOpen = false)
     {
         var visitor = await IdentifyAsync(context);
         var isLoopback = context.Connection is { RemoteIpAddress: { } from, LocalIpAddress: { } to } && IsLoopback(from) && IsLoopback(to);
@@ -50,6 +50,7 @@ internal sealed class Door(Store store)
         }
 
         var problem = !isLoopback && !context.Request.IsHttps ? "other machines must use HTTPS"
+            : isOpen ? null
             : visitor.Problem ?? (visitor.Rights.User.Length == 0 ? "send a token in X-Consul-Token, or a client certificate" : null);
         return problem is null ? visitor.Rights : throw RefusedException.Denied(problem);
     }

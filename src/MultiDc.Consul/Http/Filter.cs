@@ -94,7 +94,7 @@ internal sealed partial class Filter
         var value = ValueOf(operation == "in" ? left : right);
         return operation switch
         {
-            "==" or "!=" when !isNegated => Match(left, operation == "!=", node => TextOf(node) == value),
+            "==" or "!=" when !isNegated => Match(left, operation == "!=", node => IsEqual(node, value)),
             "in" or "contains" => Match(operation == "in" ? right : left, isNegated, node => Contains(node, value)),
             "matches" when PatternOf(value) is var pattern => Match(left, isNegated, node => pattern.IsMatch(TextOf(node))),
             _ => throw Wrong($"{operation} is no operator here. There are ==, !=, in, contains, matches and is empty"),
@@ -123,6 +123,13 @@ internal sealed partial class Filter
     private static string TextOf(JsonNode? node) =>
         node?.GetValueKind() == JsonValueKind.String ? node.GetValue<string>() : node?.ToJsonString() ?? "";
 
+    private static bool IsEqual(JsonNode? node, string value) => node?.GetValueKind() switch
+    {
+        JsonValueKind.True => value is "1" or "t" or "T" or "true" or "True" or "TRUE",
+        JsonValueKind.False => value is "0" or "f" or "F" or "false" or "False" or "FALSE",
+        _ => TextOf(node) == value,
+    };
+
     private static bool IsEmpty(JsonNode? node) => node is JsonArray { Count: 0 } or JsonObject { Count: 0 } || TextOf(node).Length == 0;
 
     private static bool Contains(JsonNode? node, string value) => node switch
@@ -136,7 +143,8 @@ internal sealed partial class Filter
     {
         try
         {
-            return ++patterns <= MaxPatterns ? new(pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant)
+            var plain = PosixClass().Replace(pattern, static found => RangesOf(found.Value[2..^2]));
+            return ++patterns <= MaxPatterns ? new(plain, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant)
                 : throw Wrong($"it has more than {MaxPatterns} regular expressions");
         }
         catch (Exception exception) when (exception is ArgumentException or NotSupportedException)
@@ -144,6 +152,21 @@ internal sealed partial class Filter
             throw Wrong($"the regular expression cannot be used: {exception.Message}");
         }
     }
+
+    // Go knows classes such as [:digit:]. .NET would take their letters.
+    private static string RangesOf(string name) => name switch
+    {
+        "alnum" => "0-9A-Za-z",
+        "alpha" => "A-Za-z",
+        "digit" => "0-9",
+        "lower" => "a-z",
+        "upper" => "A-Z",
+        "space" => @" \t-\r",
+        "punct" => @"!-/:-@\[-`{-~",
+        "word" => "_0-9A-Za-z",
+        "xdigit" => "0-9A-Fa-f",
+        _ => throw Wrong($"the class [:{name}:] is not served"),
+    };
 
     private static string ValueOf(string token)
     {
@@ -172,6 +195,9 @@ internal sealed partial class Filter
 
     [GeneratedRegex("""[\w-]+(\.[\w-]+|\[("([^"\\]|\\.)*"|`[^`]*`)\])*|"([^"\\]|\\.)*"|`[^`]*`|[=!]=|\S""", RegexOptions.ExplicitCapture)]
     private static partial Regex Token();
+
+    [GeneratedRegex(@"(?<!\\)\[:\^?[a-z]+:\]")]
+    private static partial Regex PosixClass();
 
     [GeneratedRegex("""^(?<part>[\w-]+)(\.(?<part>[\w-]+)|\[(?<part>"([^"\\]|\\.)*"|`[^`]*`)\])*\z""", RegexOptions.ExplicitCapture)]
     private static partial Regex Selector();

@@ -118,7 +118,8 @@ internal sealed class KvRoutes(Store store, Mirror mirror, BlockingQueries queri
 
             var newest = entries.Select(static entry => entry.ModifyIndex).Append(change?.Revision ?? 0).Max();
             return new(revision, IndexOf(request, topics, revision, newest), TimeSpan.Zero, () =>
-                entries.Count == 0 ? Absent : hasValues ? Entries(entries) : Keys(request, entries));
+                entries.Count == 0 && (hasValues || request.Name.Length > 0) ? Absent
+                : hasValues ? Entries(entries) : Keys(request, entries));
         });
     }
 

@@ -70,6 +70,11 @@ internal sealed class RegistrationRoutes(RegistryWriter writer, Datacenters data
             .ToLookup(static check => check.Text("ServiceID"), RegistrationParser.ExternalCheckOf);
         request.Rights.Require(AccessRight.Write, (service ?? node).Key);
         _ = (service ?? node).ToBytes();
+        foreach (var others in checks.Where(all => all.Key != service?.Id))
+        {
+            await writer.RequireOwnerAsync(node, others.Key, request.Rights);
+        }
+
         var revision = writesNode ? await writer.RegisterAsync(node, [], replacesChecks: false, request.Rights) : 0;
         revision = service is null
             ? revision : await writer.RegisterAsync(service, [.. checks[service.Id]], replacesChecks: false, request.Rights);

@@ -14,6 +14,9 @@ namespace MultiDc.Consul.Http;
 /// <param name="Changes">False if it only reads.</param>
 internal sealed record Route(string Method, string Path, Func<ConsulRequest, Task<Reply>> Serve, bool Changes)
 {
+    /// <summary>True if it needs no token. Load balancers ask such routes whether an agent is up.</summary>
+    public bool IsOpen { get; init; }
+
     public bool Matches(string path) =>
         Path[^1] == '/' ? path.StartsWith(Path, StringComparison.Ordinal) || path == Path[..^1] : path == Path;
 }
@@ -62,8 +65,8 @@ internal sealed class RouteTable(
         .. PutOrGet("agent/check/warn/", request => registrations.ReportAsync(request, CheckStatus.Warning)),
         .. PutOrGet("agent/check/fail/", request => registrations.ReportAsync(request, CheckStatus.Critical)),
         Put("agent/check/update/", registrations.UpdateCheckAsync),
-        Get("status/leader", status.LeaderAsync),
-        Get("status/peers", status.PeersAsync),
+        Get("status/leader", status.LeaderAsync) with { IsOpen = true },
+        Get("status/peers", status.PeersAsync) with { IsOpen = true },
         Get("prometheus/targets", catalog.TargetsAsync),
     ];
 

@@ -49,7 +49,7 @@ internal sealed class KvWriter(Store store)
                 Compare[] conditions = isGuess && !needsResults && operations is [{ Verb: KvVerb.Set or KvVerb.Delete } only]
                     && !transaction.TouchesLock
                     ? [Compare.Absent(StoredKeys.Bytes(StoredKeys.Lock + only.Key))]
-                    : [.. transaction.Conditions()];
+                    : ConditionsOf(transaction, attempt);
                 RequireFew(writes.Length);
                 if (await store.CommitAsync(conditions, writes) is not { Succeeded: true } committed)
                 {
@@ -111,6 +111,11 @@ internal sealed class KvWriter(Store store)
 
         return (read, revision);
     }
+
+    // They take turns, because the loose ones never hold after a native client has written over a lock.
+    private static Compare[] ConditionsOf(Transaction transaction, int attempt) =>
+        attempt % 2 == 0 && transaction.LooseConditions().ToArray() is { Length: <= BatchOperation.MaxCompares } loose
+            ? loose : [.. transaction.Conditions()];
 
     private static void RequireFew(int keys)
     {

@@ -17,6 +17,7 @@ internal sealed record KvResult(KvEntry Entry, bool HasValue);
 /// </summary>
 internal sealed class Transaction
 {
+    private readonly IReadOnlyList<KvOperation> operations;
     private readonly IReadOnlyDictionary<string, KeyValueEntry?> read;
     private readonly Rights rights;
     private readonly Dictionary<string, KvEntry?> before;
@@ -28,7 +29,7 @@ internal sealed class Transaction
     /// <param name="rights">The visitor's rights, for sessions.</param>
     public Transaction(IReadOnlyList<KvOperation> operations, IReadOnlyDictionary<string, KeyValueEntry?> read, Rights rights)
     {
-        (this.read, this.rights) = (read, rights);
+        (this.operations, this.read, this.rights) = (operations, read, rights);
         before = read.Where(static one => one.Key.StartsWith(StoredKeys.Kv, StringComparison.Ordinal)).ToDictionary(
             static one => one.Key[StoredKeys.Kv.Length..], static one => one.Value is { } entry ? KvEntry.Of(one.Key, entry) : null);
         entries = new(before);
@@ -63,8 +64,16 @@ internal sealed class Transaction
 
     /// <summary>That nothing which was read has changed. A session may have been renewed.</summary>
     public IEnumerable<Compare> Conditions() => read.Select(static one => one.Key.StartsWith(StoredKeys.Session, StringComparison.Ordinal)
-        ? Compare.CreateRevision(StoredKeys.Bytes(one.Key), CompareRelation.Equal, one.Value?.CreateRevision ?? default)
+        ? CreatedAsRead(one.Key, one.Value)
         : Store.Unchanged(one.Key, one.Value));
+
+    /// <summary>
+    /// The same, but others may have set a key that is only written over. It must be unlocked, and its result needs its CreateIndex.
+    /// </summary>
+    public IEnumerable<Compare> LooseConditions() => read.Zip(Conditions(), (one, strict) =>
+        one.Key.StartsWith(StoredKeys.Kv, StringComparison.Ordinal) && one.Key[StoredKeys.Kv.Length..] is var key && IsWrittenOver(key)
+            ? [Compare.Absent(StoredKeys.Bytes(StoredKeys.Lock + key)), CreatedAsRead(one.Key, one.Value)]
+            : (Compare[])[strict]).SelectMany(static conditions => conditions);
 
     public IEnumerable<WriteOperation> Writes()
     {
@@ -86,6 +95,12 @@ internal sealed class Transaction
             }
         }
     }
+
+    private static Compare CreatedAsRead(string key, KeyValueEntry? entry) =>
+        Compare.CreateRevision(StoredKeys.Bytes(key), CompareRelation.Equal, entry?.CreateRevision ?? default);
+
+    private bool IsWrittenOver(string key) => !ReferenceEquals(entries[key], before[key]) && before[key] is not { Value.LockIndex: > 0 }
+        && operations.Where(one => one.IsOfTree || one.Key == key).ToArray() is [{ Verb: KvVerb.Set or KvVerb.Delete }];
 
     // Returns why it fails.
     private string? Run(KvOperation operation)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
 namespace MultiDc.Consul.Services;
@@ -58,7 +59,8 @@ internal sealed class Prober(CheckNetworks networks, TimeProvider time)
             // Other messages may quote the answer.
             var reason = timeout.IsCancellationRequested ? $"no answer within {GoDuration.Format(check.Timeout)}"
                 : exception.GetBaseException() is SocketException or UnauthorizedAccessException ? exception.GetBaseException().Message
-                : exception is HttpRequestException failed ? failed.HttpRequestError.ToString()
+                : (exception.InnerException as HttpRequestException ?? exception) is HttpRequestException failed
+                    ? failed.HttpRequestError.ToString()
                 : exception.GetType().Name;
             return (CheckStatus.Critical, $"{what}: {reason}");
         }
@@ -72,26 +74,22 @@ internal sealed class Prober(CheckNetworks networks, TimeProvider time)
             UseProxy = false,
             UseCookies = false,
             MaxResponseDrainSize = 0,
-            ConnectCallback = async (_, stop) => await ConnectAsync(target, stop),
-            SslOptions = new()
-            {
-                TargetHost = probe.TlsServerName.Length > 0 ? probe.TlsServerName : null,
-                RemoteCertificateValidationCallback = (_, _, _, errors) => probe.TlsSkipVerify || errors == SslPolicyErrors.None,
-
-                // Otherwise .NET would fetch what the certificate names, from any address.
-                CertificateChainPolicy = new()
-                {
-                    DisableCertificateDownloads = true,
-                    RevocationMode = System.Security.Cryptography.X509Certificates.X509RevocationMode.NoCheck,
-                },
-            },
+            ConnectCallback = (_, stop) => OpenAsync(target, probe, stop),
         });
-        using var request = new HttpRequestMessage(new(probe.Method), target);
+
+        // .NET would take the name for TLS from the header Host. So it gets a stream that is encrypted already.
+        using var request = new HttpRequestMessage(new(probe.Method), new UriBuilder(target) { Scheme = "http" }.Uri);
         request.Content = probe.Body.Length > 0 ? new ByteArrayContent(Encoding.UTF8.GetBytes(probe.Body)) : null;
         foreach (var (name, values) in probe.Header.Where(static header => !IsOfFraming(header.Key)))
         {
             _ = request.Headers.TryAddWithoutValidation(name, values)
                 || request.Content?.Headers.TryAddWithoutValidation(name, values) == true;
+        }
+
+        if (!request.Headers.Contains("Host"))
+        {
+            var host = target.HostNameType == UriHostNameType.IPv6 ? target.Host : target.IdnHost;
+            request.Headers.TryAddWithoutValidation("Host", target.IsDefaultPort ? host : $"{host}:{target.Port}");
         }
 
         if (target.UserInfo.Length > 0 && !request.Headers.Contains("Authorization"))
@@ -109,6 +107,37 @@ internal sealed class Prober(CheckNetworks networks, TimeProvider time)
         request.Headers.TryAddWithoutValidation("Via", "1.1 multidc-check");
         using var response = await client.SendAsync(request, cancellationToken);
         return (int)response.StatusCode;
+    }
+
+    private async ValueTask<Stream> OpenAsync(Uri target, Probe probe, CancellationToken cancellationToken)
+    {
+        var plain = await ConnectAsync(target, cancellationToken);
+        if (target.Scheme == "http")
+        {
+            return plain;
+        }
+
+        var host = probe.Header.FirstOrDefault(static one => one.Key.Equals("Host", StringComparison.OrdinalIgnoreCase)).Value;
+        var named = host is [var first, ..] && Uri.TryCreate($"https://{first}", UriKind.Absolute, out var uri) ? uri : target;
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = probe.TlsServerName.Length > 0 ? probe.TlsServerName : named.IdnHost,
+            RemoteCertificateValidationCallback = (_, _, _, errors) => probe.TlsSkipVerify || errors == SslPolicyErrors.None,
+
+            // Otherwise .NET would fetch what the certificate names, from any address.
+            CertificateChainPolicy = new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck },
+        };
+        var secure = new SslStream(plain);
+        try
+        {
+            await secure.AuthenticateAsClientAsync(options, cancellationToken);
+            return secure;
+        }
+        catch (Exception exception)
+        {
+            await secure.DisposeAsync();
+            throw new HttpRequestException(HttpRequestError.SecureConnectionError, inner: exception);
+        }
     }
 
     // The address is tested after its name is resolved, and that same address is used.

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace MultiDc.Consul.Services;
 
 /// <summary>An instance of a service with its checks, as it is stored. Without a name it is a node, with the checks of that node.</summary>
@@ -135,6 +137,16 @@ internal sealed record Probe(string Target)
     public int SuccessBeforePassing { get; init; }
 
     public int FailuresBeforeCritical { get; init; }
+
+    /// <summary>Zero: failures are never a warning.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int FailuresBeforeWarning { get; init; }
+
+    /// <summary>The status after the same outcome so many times in a row. Null: it stays as it is.</summary>
+    public CheckStatus? StatusAfter(CheckStatus outcome, int times) =>
+        times >= (outcome == CheckStatus.Critical ? FailuresBeforeCritical : SuccessBeforePassing) ? outcome
+        : outcome == CheckStatus.Critical && FailuresBeforeWarning > 0 && times >= FailuresBeforeWarning ? CheckStatus.Warning
+        : null;
 }
 
 /// <summary>The status of a check, from best to worst.</summary>

@@ -36,6 +36,7 @@ internal static class RegistrationParser
         Require(name.Length > 0, $"Missing service name: the body needs the member {nameMember}");
         Require(
             body.Text("Kind") is "" or "typical" && !body.Has("Connect") && !body.Has("Proxy"), "Connect and its proxies are not served");
+        Require(!body.Has("Ports"), "Ports is not served. Register an instance for each Port");
         Require(body.Text("Address") is not ("0.0.0.0" or "::" or "[::]"), "Invalid service address: clients cannot connect to it");
         return new(node.Datacenter, node.Node, name, body.Text("ID") is { Length: > 0 } id ? id : name)
         {
@@ -128,6 +129,7 @@ internal static class RegistrationParser
             TlsServerName = body.Text("TLSServerName"),
             SuccessBeforePassing = (int)body.Number("SuccessBeforePassing", int.MaxValue),
             FailuresBeforeCritical = (int)body.Number("FailuresBeforeCritical", int.MaxValue),
+            FailuresBeforeWarning = (int)body.Number("FailuresBeforeWarning", int.MaxValue),
         };
         Require(
             Prober.DescribeProblem(kind, probe) is null && !body.Has("TCPUseTLS"),

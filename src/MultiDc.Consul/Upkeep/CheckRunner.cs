@@ -82,9 +82,8 @@ internal sealed partial class CheckRunner(
             var (status, output) = await prober.RunAsync(definition, cancellationToken);
             metrics.CountCheck(CheckResult.NameOf(status));
             schedule.Streak = (status, schedule.Streak.Status == status ? Math.Min(schedule.Streak.Times, int.MaxValue - 1) + 1 : 1);
-            var needed = status == CheckStatus.Critical ? definition.Probe!.FailuresBeforeCritical : definition.Probe!.SuccessBeforePassing;
-            var result = status == check.Status || schedule.Streak.Times >= needed
-                ? CheckResult.Of(status, output, self) : CheckResult.Of(check.Status, check.Output, self);
+            var result = (status == check.Status ? status : definition.Probe!.StatusAfter(status, schedule.Streak.Times)) is { } next
+                ? CheckResult.Of(next, output, self) : CheckResult.Of(check.Status, check.Output, self);
             await store.CommitAsync([owner.Unchanged], [result.Put(owner.Key, definition.Id, definition.Lifetime)]);
         }
         catch (Exception exception)

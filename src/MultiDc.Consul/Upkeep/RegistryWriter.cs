@@ -35,13 +35,14 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
 
     /// <summary>Adds a check to an instance of a node, or to the node itself if the id is empty.</summary>
     public Task<ulong> AddCheckAsync(Registration node, string serviceId, NewCheck check, Rights rights) => ChangeAsync(registry =>
+        Put(registry, OwnerOf(registry, node, serviceId, rights), [check], rights, static _ => true));
+
+    /// <summary>Refuses now if <see cref="AddCheckAsync"/> would refuse this owner.</summary>
+    public async Task RequireOwnerAsync(Registration node, string serviceId, Rights rights)
     {
-        var owner = Find(registry, node, serviceId, isOfCheck: false, rights) is [var found, ..] ? Own(found, rights).Registration
-            : serviceId.Length == 0 ? node
-            : throw RefusedException.BadRequest($"ServiceID \"{serviceId}\" does not exist");
-        rights.Require(AccessRight.Write, owner.Key);
-        return Put(registry, owner, [check], rights, static _ => true);
-    });
+        await mirror.CatchUpAsync();
+        OwnerOf(mirror.Registry, node, serviceId, rights);
+    }
 
     public Task<ulong> RemoveCheckAsync(Registration node, string checkId, Rights rights) => ChangeAsync(registry =>
         Find(registry, node, checkId, isOfCheck: true, rights) is [var owner, ..]
@@ -127,8 +128,17 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
                     let check = one.Definition
                     where check.Kind == CheckKind.External || !before.Any(old => (old.Id, old.Kind) == (check.Id, check.Kind))
                     select one.First?.Put(key, check.Id, check.Lifetime) ?? DeleteResult(key, check.Id);
-        return new([stored is null ? Compare.Absent(StoredKeys.Bytes(key)) : Compare.ValueEquals(stored.Key, stored.Value)],
-            [.. put, .. removed, .. begun]);
+
+        // A TTL begins anew with each registration, and keeps its status.
+        var renewed = (from check in checks.Select(static one => one.Definition)
+                       let result = registry.Find(key)?.Results.GetValueOrDefault(check.Id)
+                       where check.Kind == CheckKind.Ttl && result is not null
+                           && before.Any(old => (old.Id, old.Kind) == (check.Id, check.Kind))
+                       select (Put: result.Put(key, check.Id, check.Lifetime), Bytes: StoredJson.Write(result))).ToArray();
+        var unchanged = stored is null ? Compare.Absent(StoredKeys.Bytes(key)) : Compare.ValueEquals(stored.Key, stored.Value);
+        return new(
+            [unchanged, .. renewed.Select(static one => Compare.ValueEquals(one.Put.Key, one.Bytes))],
+            [.. put, .. removed, .. begun, .. renewed.Select(static one => one.Put)]);
     }
 
     private async Task<ulong> ChangeAsync(Func<Registry, Plan> decide, bool isKnown = false)
@@ -158,6 +168,15 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
         }
 
         throw RefusedException.Failed($"others have changed this service {MaxAttempts} times in a row. Nothing was written. Try again");
+    }
+
+    private static Registration OwnerOf(Registry registry, Registration node, string serviceId, Rights rights)
+    {
+        var owner = Find(registry, node, serviceId, isOfCheck: false, rights) is [var found, ..] ? Own(found, rights).Registration
+            : serviceId.Length == 0 ? node
+            : throw RefusedException.BadRequest($"ServiceID \"{serviceId}\" does not exist");
+        rights.Require(AccessRight.Write, owner.Key);
+        return owner;
     }
 
     // A native client can give his own service the id of another. That must not keep its owner from it.

@@ -34,9 +34,9 @@ public sealed class RightsTests(ThreeDatacenters at)
         .. ChangesOf("web", "t"), .. ChangesOf("db", ""),
         ("", "PUT agent/service/register", "{'Name':'web','ID':'db'}"),
         ("", "PUT agent/check/register", "{'Name':'of-node','TTL':'1h'}"),
+        ("", "PUT catalog/register", "{'Node':'far','SkipNodeUpdate':true,'Service':{'Service':'web','Port':7},'Check':{'Name':'c'}}"),
         ("", "PUT catalog/register", "{'Node':'far','Address':'192.0.2.1'}"), ("", "PUT catalog/deregister", "{'Node':'far'}"),
-        ("rwst", "GET agent/self", null), ("rwst", "GET agent/members", null), ("rwst", "GET status/leader", null),
-        ("rwst", "GET status/peers", null), ("rwst", "GET catalog/datacenters", null),
+        ("rwst", "GET agent/self", null), ("rwst", "GET agent/members", null), ("rwst", "GET catalog/datacenters", null),
     ];
 
     private static readonly string[] Watched = ["kv/app", "kv/other", "service/web/", "service/db/", "node/"];
@@ -86,6 +86,13 @@ public sealed class RightsTests(ThreeDatacenters at)
                 }
             }
         }
+    }
+
+    [Fact]
+    public async Task The_status_needs_no_token()
+    {
+        Assert.Equal(200, (await Anybody.GetAsync("/v1/status/leader")).Status);
+        (await Anybody.GetAsync("/v1/status/peers")).Pick("0").Is("200 dc1:8300");
     }
 
     [Fact]

@@ -65,6 +65,12 @@ internal sealed partial class Table
         await api.RegisterAsync("""{"Name":"v","ID":"v2","Tags":["a"]}""");
         Row(96, "one tag", await SyncedAsync("/v1/health/service/v?tag=a", "*.Service.ID", "200 [v1,v2]"));
         Row(96, "all tags must be there", await PickAsync("/v1/health/service/v?tag=a&tag=b", "*.Service.ID"), "200 [v1]");
+        string[] filters = ["Checks.Status != critical", "Service.ID matches `^v[[:digit:]]$`", "Service.EnableTagOverride == False"];
+        foreach (var filter in filters)
+        {
+            Row(96, filter, await PickAsync($"/v1/health/service/v?filter={Uri.EscapeDataString(filter)}", "*.Service.ID"), "200 [v1,v2]");
+        }
+
         Row(97, "the health of an unknown service", await PickAsync("/v1/health/service/none", "#"), "200 0");
         Row(97, "an unknown service", await PickAsync("/v1/catalog/service/none", "#"), "200 0");
         Row(98, "an unknown node", await ReadAsync("/v1/catalog/node/none"), "200 null");

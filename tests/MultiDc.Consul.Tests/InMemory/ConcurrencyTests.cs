@@ -1,4 +1,5 @@
 using System.Text.Json;
+using MultiDc.Grains;
 
 namespace MultiDc.Consul.Tests.InMemory;
 
@@ -13,6 +14,24 @@ public sealed class ConcurrencyTests : MemoryTests
         await Api.GivenAsync(isLocked ? $"/v1/kv/a?acquire={holder}" : "/v1/kv/a");
         Assert.All(await RaceAsync(64, (api, i) => api.PutAsync("/v1/kv/a", $"{i}")), static answer => answer.Is("200 true"));
         (await Api.GetAsync("/v1/kv/a")).Pick("0.Session").Is($"200 {holder}");
+    }
+
+    [Fact]
+    public async Task A_set_in_a_transaction_succeeds_although_another_writer_always_comes_first()
+    {
+        var (created, other) = ((await Api.GivenAsync("/v1/kv/hot", "0")).Index, Memory.Store.CreateClient(new()));
+        Memory.Store.Faults.OnWrite = (_, write) => write is not BatchOperation ? null : WriteFault.Custom(async send =>
+        {
+            await other.PutAsync("consul", "kv/hot", "other");
+            return await send();
+        });
+        const string set = """{"KV":{"Verb":"set","Key":"hot","Value":"eA=="}}""";
+        (await Api.PutAsync("/v1/txn", $"[{set}]")).Pick("Results.0.KV.CreateIndex").Is($"200 {created}");
+        (await Api.GetAsync("/v1/kv/hot?raw")).Is("200 x");
+
+        // What it has read must still hold.
+        await Api.GivenAsync("/v1/kv/hot", "0");
+        (await Api.PutAsync("/v1/txn", $$$"""[{"KV":{"Verb":"get","Key":"hot"}},{{{set}}}]""")).Is("500 others have changed*");
     }
 
     [Fact]
@@ -78,7 +97,7 @@ public sealed class ConcurrencyTests : MemoryTests
 
         (await Api.GetAsync("/v1/kv/t/?recurse")).Pick("# 0.Key 599.Key").Is("200 600 t/000 t/599");
         (await Api.DeleteAsync("/v1/kv/t/?recurse")).Is("200 true");
-        (await Api.GetAsync("/v1/kv/?keys")).Is("404");
+        (await Api.GetAsync("/v1/kv/?keys")).Is("200 []");
     }
 
     // Over two gateways. Each write takes a moment, as on a network, so that the callers really overlap.

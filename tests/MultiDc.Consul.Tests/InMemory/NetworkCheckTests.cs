@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 
 namespace MultiDc.Consul.Tests.InMemory;
 
@@ -72,6 +74,33 @@ public sealed class NetworkCheckTests : IAsyncLifetime
 
         Assert.Equal(["POST /health p hello"], server.Requests.Distinct());
         (await memory.Api.PutAsync("/v1/agent/check/pass/service:w")).Is("400 *TTL");
+    }
+
+    [Fact]
+    public async Task Failures_are_a_warning_before_they_are_critical()
+    {
+        server.Status = 503;
+        const string members = ""","Status":"passing","FailuresBeforeWarning":1,"FailuresBeforeCritical":100000""";
+
+        // With this interval, no result ends while the test moves the clock.
+        await memory.Api.RegisterAsync(Service("HTTP", server.Url, members).Replace("5s", "24h"));
+        await UntilAsync(memory.Api, "warning *");
+    }
+
+    [Theory]
+    [InlineData(""","TLSSkipVerify":true,"TLSServerName":"db.test" """, "passing *", "db.test 127.0.0.1")]
+    [InlineData(""","TLSSkipVerify":true,"Header":{"host":["web.test:1"]}""", "passing *", "web.test web.test")]
+    [InlineData(""","TLSSkipVerify":true,"Header":{"Host":["web.test"]},"TLSServerName":"db.test" """, "passing *", "db.test web.test")]
+    [InlineData(""","TLSServerName":"db.test" """, "critical *SecureConnectionError", null)]
+    public async Task An_HTTPS_check_names_its_server(string members, string result, string? names)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var certificate = new CertificateRequest("CN=db.test", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        await using var secure = await CheckedServer.StartAsync(certificate);
+        await memory.Api.RegisterAsync(Service("HTTP", $"https://127.0.0.1:{secure.Port}/", members));
+        await UntilAsync(memory.Api, result);
+        Assert.Equal(names, secure.Names);
     }
 
     [Fact]

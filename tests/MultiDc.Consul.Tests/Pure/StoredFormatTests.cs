@@ -46,6 +46,7 @@ public sealed class StoredFormatTests
             StoredKeys.OfResult(Service.Key, "service:till#3"),
             Both(new CheckResult(CheckStatus.Warning, "slow", "0123456789ab")),
             Registration.OfAgent("east").Key,
+            Both(Service with { Checks = [Service.Checks[1] with { Probe = new("http://till-3/") { FailuresBeforeWarning = 2 } }] }),
         ];
         Assert.Equal(File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Pure", "Format1.txt")), lines);
     }
