@@ -47,6 +47,17 @@ public sealed class WatchedChangesTests : IDisposable
     }
 
     [Fact]
+    public void A_watch_from_the_end_of_a_period_stays_for_the_next_one()
+    {
+        var (recent, time, keys) = (new RecentWatches(), group.Leader.Time, WatchedKeys.Of(Watched.Bytes.Span));
+        recent.Add(keys, time);
+        time.Advance(RecentWatches.Period);
+        recent.Add(keys, time);
+        recent.ForgetOld(time);
+        Assert.Equal(keys, recent.Keys);
+    }
+
+    [Fact]
     public void Other_keys_and_watches_that_may_lag_or_have_ended_cost_no_frame()
     {
         Assert.Equal(UsualFrames, Put("watched/1"));
