@@ -22,7 +22,6 @@ internal sealed class BundleBatcher<TRequest, TReply>
         (this.kind, this.way, this.time) = (kind, way, time);
         batcher = new((grain, asked) => kind.AskOneAsync(grain, asked.Request), AskManyAsync, asked => kind.BytesOf(asked.Request), time)
         {
-            RepliesAtOnce = kind.RepliesAtOnce,
             LateReplyOf = asked => asked.Part is { } part ? TakeAsync(part, asked) : AskApartAsync(asked),
         };
     }

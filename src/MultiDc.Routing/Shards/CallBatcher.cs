@@ -64,11 +64,6 @@ internal sealed class CallBatcher<TRequest, TReply> : IThreadPoolWorkItem
     /// <summary>Finds the reply to a request for which a call of several has returned null, because it is still to come.</summary>
     public Func<TRequest, Task<TReply>>? LateReplyOf { get; init; }
 
-    /// <summary>
-    /// How many callers get their replies before other work runs. Their next requests then leave early, and the replica is not idle.
-    /// </summary>
-    public int RepliesAtOnce { get; init; } = int.MaxValue;
-
     /// <summary>Sends a request to the replica, alone or with others.</summary>
     /// <param name="grain">The current reference to the replica.</param>
     /// <param name="request">The request.</param>
@@ -228,11 +223,6 @@ internal sealed class CallBatcher<TRequest, TReply> : IThreadPoolWorkItem
                 else
                 {
                     _ = batch[i].FollowAsync(LateReplyOf!(batch[i].Request));
-                }
-
-                if ((i + 1) % RepliesAtOnce == 0 && i + 1 < answered)
-                {
-                    await Task.Yield();
                 }
             }
         }

@@ -20,8 +20,7 @@ internal sealed class ReplicaBatchers(ReplicaAddress replica, BundleWay way, Wri
     public CallBatcher<WriteRequest, WriteResult> Writes { get; } = new(writes.AskOneAsync, writes.AskManyAsync, writes.BytesOf, time);
 
     /// <summary>Linearizable reads that go to this replica alone.</summary>
-    public CallBatcher<ReadRequest, ReadResult> Reads { get; } =
-        new(reads.AskOneAsync, reads.AskManyAsync, reads.BytesOf, time) { RepliesAtOnce = reads.RepliesAtOnce };
+    public CallBatcher<ReadRequest, ReadResult> Reads { get; } = new(reads.AskOneAsync, reads.AskManyAsync, reads.BytesOf, time);
 
     public Task<WriteResult> WriteAloneAsync(IReplicaGrain grain, WriteRequest request) => writes.AskOneAsync(grain, request);
 

@@ -7,9 +7,6 @@ namespace MultiDc.Routing.Shards;
 internal abstract class RequestKind<TRequest, TReply>(ShardRouterMetrics? metrics)
     where TReply : class
 {
-    /// <inheritdoc cref="CallBatcher{TRequest, TReply}.RepliesAtOnce"/>
-    public virtual int RepliesAtOnce => int.MaxValue;
-
     public abstract Task<TReply> AskOneAsync(IReplicaGrain grain, TRequest request);
 
     /// <summary>The replies to the first requests, in their order. It is safe to send the others again.</summary>
@@ -60,9 +57,6 @@ internal sealed class WriteKind(ShardRouterMetrics? metrics) : RequestKind<Write
 /// <summary>Linearizable reads of single keys.</summary>
 internal sealed class ReadKind(ShardRouterMetrics? metrics) : RequestKind<ReadRequest, ReadResult>(metrics)
 {
-    // Writes gain nothing from this, because smaller batches share fewer flushes.
-    public override int RepliesAtOnce => 32;
-
     public override Task<ReadResult> AskOneAsync(IReplicaGrain grain, ReadRequest request)
     {
         CountCall();
