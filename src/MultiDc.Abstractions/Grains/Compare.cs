@@ -14,6 +14,9 @@ public enum CompareTarget
 
     /// <summary>The key's version: the number of revisions that have written it since it was created. 0 if it is absent.</summary>
     Version = 4,
+
+    /// <summary>The number of keys that begin with the key. See <see cref="Compare.KeyCount"/>.</summary>
+    KeyCount = 5,
 }
 
 /// <summary>How the key's part must relate to the given value. The numbers are in the log.</summary>
@@ -68,12 +71,22 @@ public sealed record Compare(
     /// <summary>The key's version must relate to the given number in this way. It is 0 if the key is absent.</summary>
     public static Compare Version(ReadOnlyMemory<byte> key, CompareRelation relation, ulong version) => new(key, CompareTarget.Version, relation, default, version);
 
-    /// <summary>True if the condition holds for the key's entry. Null: the key is absent.</summary>
+    /// <summary>
+    /// Exactly so many keys begin with the prefix. Together with a condition on each known key, it shows that no other was created. It
+    /// needs a keyspace with one shard. Silos up to release 0.3.0 cannot read a log that has it.
+    /// </summary>
+    /// <param name="prefix">The prefix. It is not empty.</param>
+    /// <param name="count">At most <see cref="BatchOperation.MaxCompares"/>.</param>
+    public static Compare KeyCount(ReadOnlyMemory<byte> prefix, int count) =>
+        new(prefix, CompareTarget.KeyCount, CompareRelation.Equal, default, (ulong)count);
+
+    /// <summary>True if the condition holds for the key's entry. Null: the key is absent. One entry never meets a count.</summary>
     public bool HoldsOf(KeyValueEntry? present) => Target switch
     {
         CompareTarget.Value => present is not null && present.Value.Span.SequenceEqual(Value.Span),
         CompareTarget.CreateRevision => Relates(present?.CreateRevision.Value ?? 0),
         CompareTarget.ModifyRevision => Relates(present?.ModifyRevision.Value ?? 0),
+        CompareTarget.KeyCount => false,
         _ => Relates(present?.Version ?? 0),
     };
 
@@ -82,6 +95,8 @@ public sealed record Compare(
         !Enum.IsDefined(Target) ? $"unknown comparison target {Target}"
         : !Enum.IsDefined(Relation) ? $"unknown comparison relation {Relation}"
         : Target == CompareTarget.Value && Relation != CompareRelation.Equal ? "values can only be compared for equality"
+        : Target == CompareTarget.KeyCount && (Relation != CompareRelation.Equal || Number > BatchOperation.MaxCompares)
+            ? $"a count of keys can only be compared for equality with 0 to {BatchOperation.MaxCompares}"
         : KeyLimits.DescribeKeyProblem(Key.Span) ?? KeyLimits.DescribeValueProblem(Value.Span);
 
     private bool Relates(ulong number) => Relation switch

@@ -11,6 +11,9 @@ public abstract record WriteOperation([property: Id(0)] ReadOnlyMemory<byte> Key
 
     /// <summary>The operation that has the keys and values. The silos' steps of a transaction wrap one.</summary>
     internal virtual WriteOperation Content => this;
+
+    internal bool CountsKeys =>
+        this is BatchOperation { If.IsDefault: false } batch && batch.If.Any(static one => one?.Target == CompareTarget.KeyCount);
 }
 
 /// <summary>Sets the value.</summary>

@@ -78,7 +78,8 @@ internal sealed partial class KeyValueStateMachine
         var succeeded = true;
         foreach (var compare in operation.If)
         {
-            succeeded = succeeded && compare.HoldsOf(await EntryAsync(compare.Key));
+            succeeded = succeeded && (compare.Target == CompareTarget.KeyCount
+                ? await HasKeyCountAsync(compare.Key, (int)compare.Number) : compare.HoldsOf(await EntryAsync(compare.Key)));
         }
 
         try
@@ -125,6 +126,24 @@ internal sealed partial class KeyValueStateMachine
             batch.Clear();
             newGuards = 0;
         }
+    }
+
+    // The state does not have the changes of the entries that are applied together with this one.
+    private async ValueTask<bool> HasKeyCountAsync(ReadOnlyMemory<byte> prefix, int wanted)
+    {
+        var first = StateRows.EntryKey(prefix.Span);
+        var count = changed.Count(row => row.Value is not null && row.Key.Span.StartsWith(first.Span));
+        using var view = state.OpenView();
+        await foreach (var row in view.ScanFirstAsync(first, StateRows.AfterPrefix(prefix.Span), isBackwards: false, wanted + 1))
+        {
+            RowsRead = unchecked(RowsRead + 1);
+            if (!changed.ContainsKey(row.Key) && ++count > wanted)
+            {
+                break;
+            }
+        }
+
+        return count == wanted;
     }
 
     private async ValueTask<(SessionOutcome Outcome, StepResult Result)> ApplyOneAsync(

@@ -28,6 +28,9 @@ public sealed class OperationGoldenTests
         ["fence"] = (
             BatchOperation.Of(null, [new FenceOperation(Bytes("key"), "lock")]),
             "0208" + Session + NoGuard + Key + "00000000" + "01000000" + ("0F" + Key + "04000000" + "6C6F636B") + "00000000"),
+        ["key count"] = (
+            BatchOperation.Of([Compare.KeyCount(Bytes("key"), 2)], null),
+            "0208" + Session + NoGuard + Key + "01000000" + (Key + "0501" + "00000000" + "0200000000000000") + "00000000" + "00000000"),
         ["batch"] = (
             BatchOperation.Of(
                 [Compare.ValueEquals(Bytes("key"), Bytes("v")), Compare.ModifyRevision(Bytes("key"), CompareRelation.Less, new(5))],
