@@ -12,7 +12,6 @@ namespace MultiDc.Consul;
 internal sealed partial class ConsulGateway : IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan AuditPause = TimeSpan.FromSeconds(10);
 
     private readonly MemoryBudget memory = MemoryBudget.OfProcess();
     private readonly Store store;
@@ -25,33 +24,34 @@ internal sealed partial class ConsulGateway : IDisposable
     private readonly ConsulMetrics metrics;
     private readonly TimeProvider time;
     private readonly ILogger logger;
-    private readonly ILogger audit;
+    private readonly RefusalLog refusals;
+    private readonly Agent agent;
     private readonly CancellationToken stopping;
-    private long deniedCount;
-    private long auditedAt;
 
     public ConsulGateway(
         IMultiDcClient client, MultiDcConsulOptions options, TimeProvider time, ILoggerFactory loggers, IMeterFactory? meters,
         CancellationToken stopping)
     {
-        (this.time, this.stopping, logger, audit) =
-            (time, stopping, loggers.CreateLogger("MultiDc.Consul"), loggers.CreateLogger("MultiDc.Audit"));
+        (this.time, this.stopping, logger, refusals) = (time, stopping, loggers.CreateLogger("MultiDc.Consul"), new(loggers, time));
         store = new(client, options.Keyspace, options.RequestTimeout);
         (mirror, door, datacenters, releaser) = (new(store), new(store), new(store), new(store, time));
         networks = new([.. options.CheckNetworks.Select(static network => System.Net.IPNetwork.Parse(network))]);
+        agent = new(datacenters, options);
         var queries = new BlockingQueries(mirror, door, time, stopping);
         routes = new(
-            new(store, mirror, queries), new(store, mirror, queries, releaser, datacenters), new(mirror, queries, datacenters),
-            new(new(store, mirror, networks), datacenters), new(store, datacenters));
+            new(store, mirror, queries, new(store, mirror, memory)), new(store, mirror, queries, releaser, datacenters),
+            new(mirror, queries, datacenters, agent), new(new(store, mirror, networks), datacenters, agent), new(store, datacenters));
         metrics = new(meters, () => queries.Waiting, () => memory.TakenBytes, () => mirror.Registry.Bytes);
     }
 
     /// <summary>Starts the work in the background. It ends when the application stops.</summary>
-    public void Start()
+    /// <param name="url">Where the server listens.</param>
+    public void Start(string? url)
     {
+        agent.Name = $"{Environment.MachineName} {url}";
         _ = Task.Run(() => Follower.RunAsync(store, "", mirror, logger, stopping));
         _ = Task.Run(ReleaseLocksAsync);
-        _ = RepeatAsync(Reaper.Period, new Reaper(store, mirror, time, logger).RunOnceAsync);
+        _ = RepeatAsync(Reaper.Period, new Reaper(store, mirror, agent.Name, time, logger).RunOnceAsync);
         if (!networks.IsEmpty)
         {
             var checks = new CheckRunner(store, mirror, new(networks, time), datacenters.Local, metrics, time, logger);
@@ -83,9 +83,10 @@ internal sealed partial class ConsulGateway : IDisposable
 
     private async Task<Reply> AnswerAsync(HttpContext context, MemoryShare share)
     {
+        Route? route = null;
         try
         {
-            var (route, name) = routes.Find(context);
+            (route, var name) = routes.Find(context);
             Door.RefuseBrowsers(context.Request, route.Changes);
             var request = new ConsulRequest(context, name, await door.AdmitAsync(context, route.IsOpen), share);
             request.RequireOwnScope();
@@ -99,7 +100,7 @@ internal sealed partial class ConsulGateway : IDisposable
         }
         catch (RefusedException refusal)
         {
-            Audit(context, refusal);
+            refusals.Add(context, route, refusal);
             return Reply.Text(refusal.Status, refusal.Message);
         }
         catch (BadHttpRequestException exception)
@@ -109,22 +110,6 @@ internal sealed partial class ConsulGateway : IDisposable
         catch (ObjectDisposedException)
         {
             return Reply.Text(500, "No cluster leader: this process stops");
-        }
-    }
-
-    // Visitors must not fill the log. It has neither keys nor tokens.
-    private void Audit(HttpContext context, RefusedException refusal)
-    {
-        if (refusal.Status != StatusCodes.Status403Forbidden)
-        {
-            return;
-        }
-
-        var (count, last) = (Interlocked.Increment(ref deniedCount), Volatile.Read(ref auditedAt));
-        if ((count == 1 || time.GetElapsedTime(last) >= AuditPause)
-            && Interlocked.CompareExchange(ref auditedAt, time.GetTimestamp(), last) == last)
-        {
-            LogDenied(audit, context.Connection.RemoteIpAddress, count);
         }
     }
 
@@ -167,10 +152,6 @@ internal sealed partial class ConsulGateway : IDisposable
 
     [LoggerMessage(EventId = 7104, Message = "Consul's API tries its work in the background again: {Reason}")]
     private static partial void LogPostponed(ILogger logger, LogLevel level, string reason);
-
-    [LoggerMessage(7105, LogLevel.Information,
-        "Consul's API has denied a request from {Address}, and {Count} since its start. At most one line in 10 s")]
-    private static partial void LogDenied(ILogger logger, System.Net.IPAddress? address, long count);
 
     [LoggerMessage(7106, LogLevel.Trace, "A client of Consul's API has gone before its answer")]
     private static partial void LogGone(ILogger logger);

@@ -1,5 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -32,7 +34,8 @@ public static class MultiDcConsulExtensions
         var gateway = new ConsulGateway(
             client, options, TimeOf(services), services.GetRequiredService<ILoggerFactory>(), services.GetService<IMeterFactory>(),
             lifetime.ApplicationStopping);
-        lifetime.ApplicationStarted.Register(gateway.Start);
+        lifetime.ApplicationStarted.Register(() =>
+            gateway.Start(services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses.FirstOrDefault()));
         lifetime.ApplicationStopped.Register(gateway.Dispose);
         return endpoints.Map("/v1/{**path}", gateway.ServeAsync).WithDisplayName("Consul's HTTP API");
     }

@@ -50,15 +50,29 @@ public sealed class MultiDcConsulOptions : MultiDcRegistryOptions
     /// </summary>
     public IList<string> CheckNetworks { get; } = [];
 
+    /// <summary>
+    /// The address at which other machines reach this one. A service that registers over loopback without an address gets it. Null: all
+    /// datacenters are on this machine.
+    /// </summary>
+    public string? HostAddress { get; set; }
+
+    /// <summary>
+    /// True if the ID of a service or check means the same on all hosts of a datacenter, so any host can replace or remove it. Default:
+    /// each host has its own IDs.
+    /// </summary>
+    public bool IdsSpanDatacenter { get; set; }
+
     internal override IEnumerable<string> Problems() => base.Problems().Concat(CheckNetworks
         .Where(static network => !IPNetwork.TryParse(network, out _))
-        .Select(static network => $"CheckNetworks: '{network}' is no network, such as 10.1.0.0/16"));
+        .Select(static network => $"CheckNetworks: '{network}' is no network, such as 10.1.0.0/16"))
+        .Concat(HostAddress is null || Uri.CheckHostName(HostAddress) != UriHostNameType.Unknown
+            ? [] : [$"HostAddress '{HostAddress}' is neither a name nor an address"]);
 }
 
 /// <summary>How an application registers itself as an instance of a service.</summary>
 public sealed class MultiDcServiceOptions : MultiDcRegistryOptions
 {
-    /// <summary>Unique in the datacenter. Null: the service's name, the address and the port.</summary>
+    /// <summary>Unique on its host. Null: the service's name, the address and the port.</summary>
     public string? Id { get; set; }
 
     /// <summary>
@@ -72,7 +86,10 @@ public sealed class MultiDcServiceOptions : MultiDcRegistryOptions
     /// <summary>Its tags, such as those that Traefik reads.</summary>
     public IList<string> Tags { get; } = [];
 
-    /// <summary>Further facts. <c>scheme</c> is <c>http</c> or <c>https</c>, and is filled in if the port is the server's.</summary>
+    /// <summary>
+    /// Further facts. <c>scheme</c> is <c>http</c> or <c>https</c>, and is filled in if the port is the server's. So is
+    /// <c>https_port</c>, if the server listens for both.
+    /// </summary>
     public IDictionary<string, string> Meta { get; } = new Dictionary<string, string>();
 
     /// <summary>

@@ -19,7 +19,20 @@ public sealed record ServiceInstance(
         IMultiDcClient client, string? name, string keyspace, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         var registry = new Registry(0, new());
-        await LoadAsync(name is null ? StoredKeys.Service : StoredKeys.OfService(name)).ConfigureAwait(false);
+        var (asked, rights) = (name is null ? StoredKeys.Service : StoredKeys.OfService(name), Rights.OfAnybody);
+
+        // This also waits for the connection.
+        var loading = LoadAsync(asked);
+        await loading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (name is not null && (loading.IsCompletedSuccessfully
+            || loading.Exception?.InnerException is MultiDcUnavailableException { Reason: RejectionReason.AccessDenied }))
+        {
+            var store = new Store(client, keyspace, timeout ?? new MultiDcClientOptions().DefaultTimeout);
+            (var groups, rights) = await Spellings.FindAsync(store, name, cancellationToken).ConfigureAwait(false);
+            loading = groups.Length > 0 ? Task.WhenAll(groups.Except([asked]).Select(LoadAsync)) : loading;
+        }
+
+        await loading.ConfigureAwait(false);
         try
         {
             await (registry.All().All(static one => one.Registration.IsOfAgent) ? Task.CompletedTask : LoadAsync(StoredKeys.Node))
@@ -32,7 +45,7 @@ public sealed record ServiceInstance(
 
         return
         [
-            .. from instance in registry.All()
+            .. from instance in name is null ? registry.All() : Spellings.Choose(registry.In(asked), name, rights)
                where !instance.Registration.IsNode
                let placed = PlacedInstance.Of(instance, registry)
                let one = instance.Registration

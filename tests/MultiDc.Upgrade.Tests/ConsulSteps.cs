@@ -27,6 +27,10 @@ internal static class ConsulSteps
 
         Assert.Equal("true", await AskAsync(api, $"kv/round?flags={round}", $"round-{round}"));
         Assert.Equal("true", await AskAsync(api, $"kv/locks/{round}?acquire={session}", ""));
+
+        // A silo of 0.3.0 could not apply the condition that guards this tree.
+        await AskAsync(api, "txn", $$$"""[{"KV":{"Verb":"delete-tree","Key":"t/"}},{"KV":{"Verb":"set","Key":"t/{{{round}}}"}}]""");
+        Assert.Equal($"t/{round}", $"{await OnlyAsync(api, "kv/t/?keys")}");
         await AskAsync(api, "agent/service/register", $$"""{"Name": "orders", "Check": {"TTL": "1h"}, "Port": {{5000 + round}} }""");
         await AskAsync(api, "agent/check/pass/service:orders", "");
     }

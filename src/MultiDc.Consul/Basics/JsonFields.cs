@@ -9,6 +9,8 @@ namespace MultiDc.Consul.Basics;
 /// </summary>
 internal readonly struct JsonFields
 {
+    private static readonly JsonDocumentOptions Plain = new() { AllowDuplicateProperties = false, MaxDepth = 8 };
+
     private readonly JsonElement element;
 
     private JsonFields(JsonElement element) => this.element = element;
@@ -36,6 +38,37 @@ internal readonly struct JsonFields
             {
                 throw Wrong($"unknown field \"{member.Name}\"");
             }
+        }
+    }
+
+    /// <summary>There is one namespace, and no peer. What is meant for another must not change this one.</summary>
+    public JsonFields RequireOwnScope()
+    {
+        foreach (var name in (ReadOnlySpan<string>)["Namespace", "Partition", "PeerName"])
+        {
+            if (Text(name) is not "" and var value && (name, value) is not ("Namespace" or "Partition", "default"))
+            {
+                throw RefusedException.BadRequest($"{name} is not served. MultiDc has no namespaces, partitions or peers");
+            }
+        }
+
+        return this;
+    }
+
+    /// <summary>An object as it was sent. Null if it has no value.</summary>
+    public JsonElement? Raw(string name) => Object(name) is not { IsEmpty: false, element: var raw } ? null
+        : IsPlainObject(raw) ? raw : throw Wrong($"{name} has a member twice, broken text, or more than {Plain.MaxDepth} levels");
+
+    /// <summary>True if it can be stored, filtered and sent again.</summary>
+    public static bool IsPlainObject(JsonElement raw)
+    {
+        try
+        {
+            return JsonSerializer.Serialize(JsonElement.Parse(raw.GetRawText(), Plain)) is ['{', ..];
+        }
+        catch (Exception exception) when (exception is JsonException or InvalidOperationException or ArgumentException)
+        {
+            return false;
         }
     }
 

@@ -31,12 +31,19 @@ internal sealed class MemoryShare(MemoryBudget budget)
 {
     private const int EntryOverheadBytes = 256;
 
+    private Action? release;
+
     public long TakenBytes { get; private set; }
+
+    public static long BytesOf(KeyValueEntry entry) => entry.Key.Length + entry.Value.Length + EntryOverheadBytes;
+
+    /// <summary>Notes how to let go of what the request shares with others. <see cref="KeepOnly"/> does that.</summary>
+    public void Hold(Action release) => this.release += release;
 
     /// <summary>Pays for an entry, and returns it.</summary>
     public KeyValueEntry Take(KeyValueEntry entry)
     {
-        Take(entry.Key.Length + entry.Value.Length + EntryOverheadBytes);
+        Take(BytesOf(entry));
         return entry;
     }
 
@@ -56,5 +63,6 @@ internal sealed class MemoryShare(MemoryBudget budget)
     {
         budget.Return(TakenBytes - bytes);
         TakenBytes = bytes;
+        Interlocked.Exchange(ref release, null)?.Invoke();
     }
 }

@@ -11,6 +11,10 @@ internal sealed class Rights(string user, IReadOnlyList<(string Prefix, AccessRi
 
     public string User => user;
 
+    public bool AreEnforced => user.Length > 0;
+
+    public IEnumerable<string> Prefixes => roles.Select(static role => role.Prefix);
+
     public static Rights Of(CallerReport report, string keyspace) => new(report.User, report.IsAdministrator ? [("", AccessRight.Admin)] :
     [
         .. report.Roles.Where(role => role.Keyspace == keyspace || role.Keyspace == AccessRole.AllKeyspaces)
@@ -36,13 +40,16 @@ internal sealed class Rights(string user, IReadOnlyList<(string Prefix, AccessRi
     public string[] Narrow(string prefix)
     {
         string[] within = Has(AccessRight.Read, prefix) ? [prefix]
-            : [.. roles.Select(static role => role.Prefix).Where(one => one.StartsWith(prefix, StringComparison.Ordinal)).Distinct()];
-        return within.Length == 0 ? throw Lacks(AccessRight.Read, prefix) :
-        [
-            .. within.Where(one => !within.Any(other => other.Length < one.Length && one.StartsWith(other, StringComparison.Ordinal)))
-                .OrderBy(static one => Convert.ToHexString(StoredKeys.Bytes(one)), StringComparer.Ordinal),
-        ];
+            : [.. Prefixes.Where(one => one.StartsWith(prefix, StringComparison.Ordinal))];
+        return within.Length == 0 ? throw Lacks(AccessRight.Read, prefix) : Outermost(within);
     }
+
+    /// <summary>The prefixes that lie within no other, in the order of their bytes.</summary>
+    public static string[] Outermost(string[] all) => all.Length < 2 ? all :
+    [
+        .. all.Distinct().Where(one => !all.Any(other => other.Length < one.Length && one.StartsWith(other, StringComparison.Ordinal)))
+            .OrderBy(static one => Convert.ToHexString(StoredKeys.Bytes(one)), StringComparer.Ordinal),
+    ];
 
     private RefusedException Lacks(AccessRight right, string key) =>
         RefusedException.Denied($"user '{user}' may not {(right == AccessRight.Read ? "read" : "write")} '{key}'");

@@ -1,5 +1,7 @@
 using System.Text;
 using System.Text.Unicode;
+using MultiDc.Access;
+using MultiDc.Client.Hosting;
 
 namespace MultiDc.Consul.Basics;
 
@@ -51,20 +53,64 @@ internal sealed class Store(IMultiDcClient client, string keyspace, TimeSpan tim
         cancellationToken);
 
     /// <inheritdoc cref="ScanAsync(string, Action{string, KeyValueEntry}, CancellationToken)"/>
-    public async Task ScanAsync(string prefix, Func<string, KeyValueEntry, Task> take, CancellationToken cancellationToken)
+    public Task ScanAsync(string prefix, Func<string, KeyValueEntry, Task> take, CancellationToken cancellationToken) => ScanAsync(
+        prefix, hasValues: true, entry => TextOf(entry.Key) is { } key ? take(key, entry) : Task.CompletedTask, cancellationToken);
+
+    /// <summary>The same, also for keys that are no text.</summary>
+    public async Task ScanAsync(string prefix, bool hasValues, Func<KeyValueEntry, Task> take, CancellationToken cancellationToken)
     {
         using var turn = await TakeTurnAsync(scans);
         try
         {
-            await foreach (var entry in client.ScanAsync(keyspace, StoredKeys.Bytes(prefix), timeout, cancellationToken))
+            await foreach (var entry in hasValues ? client.ScanAsync(keyspace, StoredKeys.Bytes(prefix), timeout, cancellationToken)
+                : client.ScanWithoutValuesAsync(keyspace, KeyInterval.OfPrefix(prefix), cancellationToken))
             {
-                await (TextOf(entry.Key) is { } key ? take(key, entry) : Task.CompletedTask);
+                await take(entry);
             }
         }
         catch (MultiDcUnavailableException exception)
         {
             throw RefusedException.Of(exception.Reason, exception.Message);
         }
+    }
+
+    /// <summary>The first key with a prefix. Null if there is none.</summary>
+    /// <exception cref="MultiDcUnavailableException">The read was not served.</exception>
+    public async Task<string?> FindFirstKeyAsync(string prefix, CancellationToken cancellationToken) =>
+        await client.ScanPageAsync(keyspace, StoredKeys.Bytes(prefix), 1, null, timeout, cancellationToken).ConfigureAwait(false) switch
+        {
+            { Rejection: { } rejected } => throw new MultiDcUnavailableException(rejected.Reason, rejected.Detail),
+            var page => page.Entries is [var first, ..] ? Encoding.UTF8.GetString(first.Key.Span) : null,
+        };
+
+    /// <summary>The rights of the client itself.</summary>
+    /// <exception cref="MultiDcUnavailableException">No silo tells them.</exception>
+    public async Task<Rights> FindOwnRightsAsync()
+    {
+        if (client.Links is not { } links)
+        {
+            return Rights.OfAnybody;
+        }
+
+        var problem = "none is connected";
+        foreach (var datacenter in links.Datacenters.OrderBy(one => one != links.Local))
+        {
+            try
+            {
+                if (links.TryGetLink(datacenter, out var link) && link.IsUp
+                    && link.TryGetGrain<IAccessGrain>(datacenter.Value, out var silo))
+                {
+                    var report = await silo.DescribeCallerAsync().WaitAsync(timeout).ConfigureAwait(false);
+                    return report.Mode == AccessMode.Enforce ? Rights.Of(report, keyspace) : Rights.OfAnybody;
+                }
+            }
+            catch (Exception exception) when (exception is not ObjectDisposedException)
+            {
+                problem = exception.Message;
+            }
+        }
+
+        throw new MultiDcUnavailableException(RejectionReason.Unavailable, $"no silo tells what this client may read: {problem}");
     }
 
     public async Task<AppliedBatch> CommitAsync(

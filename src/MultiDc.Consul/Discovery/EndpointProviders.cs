@@ -4,7 +4,6 @@ using System.Net;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
-using MultiDc.Consul.Following;
 using MultiDc.Consul.Services;
 
 namespace MultiDc.Consul.Discovery;
@@ -19,7 +18,7 @@ internal sealed partial class EndpointProviders(Store store, IOptions<ServiceDis
     // Each has a watch.
     private const int MaxServices = 1024;
 
-    private readonly ConcurrentDictionary<string, Lazy<ServiceCopy>> copies = new();
+    private readonly ConcurrentDictionary<string, Lazy<FollowedService>> copies = new();
     private readonly CancellationTokenSource stopping = new();
 
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
@@ -49,10 +48,10 @@ internal sealed partial class EndpointProviders(Store store, IOptions<ServiceDis
 
     public void Dispose() => stopping.Cancel();
 
-    private ServiceCopy Follow(string name)
+    private FollowedService Follow(string name)
     {
-        var copy = new ServiceCopy(store, name);
-        _ = Task.Run(() => Follower.RunAsync(store, copy.Prefix, copy, logger, stopping.Token));
+        var copy = new FollowedService(store, name, logger, stopping.Token);
+        _ = Task.Run(copy.RunAsync);
         return copy;
     }
 
@@ -60,26 +59,27 @@ internal sealed partial class EndpointProviders(Store store, IOptions<ServiceDis
         7107, LogLevel.Warning, "Service {Name} is not looked up in MultiDc, because this process follows {Most} others already")]
     private static partial void LogTooMany(ILogger logger, string name, int most);
 
-    private sealed class Provider(ServiceEndpointQuery query, string[] schemes, ServiceCopy copy, string datacenter)
+    private sealed class Provider(ServiceEndpointQuery query, string[] schemes, FollowedService copy, string datacenter)
         : IServiceEndpointProvider
     {
         public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
         {
             await copy.Tried.WaitAsync(cancellationToken).ConfigureAwait(false);
             var (all, changed) = copy.Read();
-            endpoints.AddChangeToken(changed);
+            Array.ForEach(changed, endpoints.AddChangeToken);
 
             // A name such as _admin.orders asks for the instances with that tag. An instance with a warning serves only if no other does.
             // Those whose results have only expired are the last resort: after an outage of MultiDc, all are.
             // Of https+http://orders, the first scheme with instances wins, and an instance that names none gets the last one.
             var best = (from instance in all
-                        let scheme = instance.Registration.Meta.GetValueOrDefault("scheme") ?? schemes.LastOrDefault("http")
-                        let rank = Array.FindIndex(schemes, one => one.Equals(scheme, StringComparison.OrdinalIgnoreCase))
-                        where instance.Registration.Port > 0
+                        from offer in OffersOf(instance.Registration)
+                        let rank = Array.FindIndex(schemes, one => one.Equals(offer.Scheme, StringComparison.OrdinalIgnoreCase))
+                        where offer.Port > 0
                             && instance.Checks().All(static check => check.Result?.Status != CheckStatus.Critical)
                             && (schemes.Length == 0 || rank >= 0)
-                            && (string.IsNullOrEmpty(query.EndpointName) || instance.Registration.Tags.Contains(query.EndpointName))
-                        let endpoint = EndpointOf(new(instance, null), scheme)
+                            && (string.IsNullOrEmpty(query.EndpointName)
+                                || instance.Registration.Tags.Contains(query.EndpointName, StringComparer.OrdinalIgnoreCase))
+                        let endpoint = EndpointOf(new(instance, null), offer.Scheme, offer.Port)
                         where endpoint is not null
                         let isSilent = instance.Status == CheckStatus.Critical
                         group endpoint by (isSilent, rank, instance.Registration.Datacenter != datacenter, instance.Status))
@@ -96,9 +96,18 @@ internal sealed partial class EndpointProviders(Store store, IOptions<ServiceDis
 
         public override string ToString() => "MultiDc";
 
-        private static EndPoint? EndpointOf(PlacedInstance placed, string scheme) =>
+        private IEnumerable<(string Scheme, int Port)> OffersOf(Registration instance)
+        {
+            yield return (instance.Meta.GetValueOrDefault("scheme") ?? schemes.LastOrDefault("http"), instance.Port);
+            if (schemes.Length > 0 && ushort.TryParse(instance.Meta.GetValueOrDefault(SelfRegistration.HttpsPort), out var port))
+            {
+                yield return ("https", port);
+            }
+        }
+
+        private static EndPoint? EndpointOf(PlacedInstance placed, string scheme, int port) =>
             Uri.CheckHostName(placed.Address) != UriHostNameType.Unknown && Uri.CheckSchemeName(scheme)
-                && ServiceEndpoint.TryParse(new UriBuilder(scheme, placed.Address, placed.Service.Port).Uri.ToString(), out var parsed)
+                && ServiceEndpoint.TryParse(new UriBuilder(scheme, placed.Address, port).Uri.ToString(), out var parsed)
                 ? parsed.EndPoint : null;
     }
 }

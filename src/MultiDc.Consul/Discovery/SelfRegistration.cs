@@ -18,6 +18,8 @@ internal sealed partial class SelfRegistration(
     string name, MultiDcServiceOptions options, Store store, TimeProvider time, IServiceProvider services, HealthCheckService health,
     ILogger<SelfRegistration> logger) : IHostedLifecycleService, IDisposable
 {
+    public const string HttpsPort = "https_port";
+
     // How long a dead instance is still listed, as critical.
     private static readonly TimeSpan ListedAfterDeath = TimeSpan.FromMinutes(1);
 
@@ -34,17 +36,16 @@ internal sealed partial class SelfRegistration(
     public Task StartedAsync(CancellationToken cancellationToken)
     {
         registration = Describe();
-        byte[] bytes;
         try
         {
-            bytes = registration.ToBytes();
+            _ = registration.ToBytes();
         }
         catch (RefusedException refusal)
         {
             throw new InvalidOperationException($"service '{name}' cannot be registered: {refusal.Message}", refusal);
         }
 
-        beating = Task.Run(() => BeatAsync(registration, bytes), CancellationToken.None);
+        beating = Task.Run(() => BeatAsync(registration), CancellationToken.None);
         return Task.CompletedTask;
     }
 
@@ -72,11 +73,10 @@ internal sealed partial class SelfRegistration(
 
     public void Dispose() => stopping.Cancel();
 
-    private async Task BeatAsync(Registration own, byte[] bytes)
+    private async Task BeatAsync(Registration own)
     {
         using var timer = new PeriodicTimer(options.TimeToLive / 3, time);
         await using var stop = stopping.Token.Register(timer.Dispose);
-        var put = new ExpiringPutOperation(StoredKeys.Bytes(own.Key), bytes, new(options.TimeToLive + ListedAfterDeath));
         bool? isRegistered = null;
         do
         {
@@ -85,8 +85,10 @@ internal sealed partial class SelfRegistration(
                 if (isRegistered != true)
                 {
                     await keyspace.RequireAsync(stopping.Token);
+                    registration = own = await WithWritableKeyAsync(own);
                 }
 
+                var put = new ExpiringPutOperation(StoredKeys.Bytes(own.Key), own.ToBytes(), new(options.TimeToLive + ListedAfterDeath));
                 await store.CommitAsync([], [put, (await CheckAsync()).Put(own.Key, own.Checks[0].Id, options.TimeToLive)]);
                 if (isRegistered != true)
                 {
@@ -104,6 +106,13 @@ internal sealed partial class SelfRegistration(
             }
         }
         while (await timer.WaitForNextTickAsync(CancellationToken.None));
+    }
+
+    // A right may be on just the key that 0.3.0 has used.
+    private async Task<Registration> WithWritableKeyAsync(Registration own)
+    {
+        var (former, rights) = (own with { Node = own.Datacenter }, own.IsOfHost ? await store.FindOwnRightsAsync() : Rights.OfAnybody);
+        return !rights.Has(Access.AccessRight.Write, own.Key) && rights.Has(Access.AccessRight.Write, former.Key) ? former : own;
     }
 
     // Only the names of checks: their descriptions may have secrets, or change all the time.
@@ -128,10 +137,10 @@ internal sealed partial class SelfRegistration(
 
     private Registration Describe()
     {
-        var listening = (services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [])
+        var addresses = (services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [])
             .Select(BindingAddress.Parse)
-            .Where(one => one is { IsUnixPipe: false, IsNamedPipe: false } && one.Port == (options.Port ?? one.Port))
-            .MinBy(static one => one.Scheme == "http" ? 0 : 1);
+            .Where(one => one is { IsUnixPipe: false, IsNamedPipe: false } && one.Port == (options.Port ?? one.Port)).ToArray();
+        var listening = addresses.MinBy(static one => one.Scheme == "http" ? 0 : 1);
         var port = options.Port ?? listening?.Port
             ?? throw new InvalidOperationException($"service '{name}' has no port: no server listens. Set Port");
         var host = listening?.Host.Trim('[', ']');
@@ -142,8 +151,15 @@ internal sealed partial class SelfRegistration(
             meta.TryAdd("scheme", listening.Scheme);
         }
 
-        return new(datacenter, datacenter, name, id)
+        if (listening?.Scheme == "http" && Array.Find(addresses, static one => one.Scheme == "https") is { } secure)
         {
+            meta.TryAdd(HttpsPort, $"{secure.Port}");
+        }
+
+        // The usual id has the address. Another one may be the same on all hosts.
+        return new(datacenter, options.Id is null ? datacenter : address, name, id)
+        {
+            IsOfHost = options.Id is not null,
             NodeAddress = address,
             Address = address,
             Port = port,

@@ -1,34 +1,33 @@
-using Microsoft.Extensions.Primitives;
 using MultiDc.Consul.Following;
 using MultiDc.Consul.Services;
 
 namespace MultiDc.Consul.Discovery;
 
 /// <summary>
-/// The instances of one service, in an application's memory. It needs only the right to read that service. While MultiDc does not answer,
-/// the last ones stay.
+/// The registrations with a prefix, in memory. It needs only the right to read that prefix. While MultiDc does not answer, the last ones
+/// stay.
 /// </summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "A source without a timer holds nothing.")]
-internal sealed class ServiceCopy(Store store, string name) : ICopy
+internal sealed class ServiceCopy(Store store, string prefix) : ICopy
 {
     private readonly Lock gate = new();
     private readonly TaskCompletionSource tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Registry? registry;
     private CancellationTokenSource changed = new();
 
-    public string Prefix { get; } = StoredKeys.OfService(name);
+    public string Prefix => prefix;
+
+    /// <summary>Null until it is loaded.</summary>
+    public Registry? Registry => Volatile.Read(ref registry);
+
+    /// <summary>Cancelled at the next change. Take it before you read.</summary>
+    public CancellationToken Changed => Volatile.Read(ref changed).Token;
+
+    /// <summary>Why it is not kept up to date. Null if it is.</summary>
+    public RefusedException? Problem { get; private set; }
 
     /// <summary>Completes when the first attempt to read has ended.</summary>
     public Task Tried => tried.Task;
-
-    /// <summary>The instances, and a token that tells when they have changed.</summary>
-    public (Instance[] Instances, IChangeToken Changed) Read()
-    {
-        lock (gate)
-        {
-            return (registry?.All() ?? [], new CancellationChangeToken(changed.Token));
-        }
-    }
 
     public async Task<Revision> LoadAsync(CancellationToken cancellationToken)
     {
@@ -37,7 +36,7 @@ internal sealed class ServiceCopy(Store store, string name) : ICopy
         await store.ScanAsync(Prefix, (key, entry) => loaded.Set(key, entry, 0), cancellationToken);
         lock (gate)
         {
-            registry = loaded;
+            (registry, Problem) = (loaded, null);
             Tell();
         }
 
@@ -62,7 +61,11 @@ internal sealed class ServiceCopy(Store store, string name) : ICopy
         }
     }
 
-    public void Fail(RefusedException problem) => tried.TrySetResult();
+    public void Fail(RefusedException problem)
+    {
+        Problem = problem;
+        tried.TrySetResult();
+    }
 
     private void Tell()
     {

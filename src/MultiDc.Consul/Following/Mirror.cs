@@ -11,9 +11,12 @@ internal sealed class Mirror : ICopy
 {
     private static readonly string[] Loaded = [StoredKeys.Service, StoredKeys.Node, StoredKeys.Session, StoredKeys.Lock];
 
+    private static readonly TimeSpan UsualLag = TimeSpan.FromMilliseconds(25);
+
     private readonly Store store;
     private readonly KeyspaceCheck keyspace;
     private readonly Lock gate = new();
+    private readonly HashSet<ChangeRecorder> recorders = [];
     private RecentDeletions deletions = new(ulong.MaxValue);
     private TaskCompletionSource? advanced;
     private RefusedException? problem;
@@ -47,6 +50,46 @@ internal sealed class Mirror : ICopy
         return version;
     }
 
+    /// <summary>Reaches a revision that may have changed no key. A watch tells of such ones late, so a write hurries it.</summary>
+    public async Task PassAsync(ulong wanted)
+    {
+        var reached = ReachAsync(wanted);
+        await reached.WaitAsync(UsualLag).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!reached.IsCompleted)
+        {
+            // Its outcome does not matter. If a full keyspace refuses it, the watch's own progress must do.
+            _ = store.Client.WriteAsync(store.Keyspace, StoredKeys.RaiseVersion, store.Timeout);
+        }
+
+        await reached;
+    }
+
+    public void Attach(ChangeRecorder recorder)
+    {
+        lock (gate)
+        {
+            recorders.Add(recorder);
+        }
+    }
+
+    public void Detach(ChangeRecorder recorder)
+    {
+        lock (gate)
+        {
+            recorders.Remove(recorder);
+            recorder.Lose();
+        }
+    }
+
+    /// <summary>The changes that a recorder has, and the revision up to which it has them.</summary>
+    public (ulong Revision, Dictionary<string, Change>? Changes) TakeChanges(ChangeRecorder recorder)
+    {
+        lock (gate)
+        {
+            return (revision, recorder.Take());
+        }
+    }
+
     /// <inheritdoc cref="RecentDeletions.MayHave"/>
     public bool MayHaveDeleted(Topic[] topics, ulong after)
     {
@@ -64,7 +107,14 @@ internal sealed class Mirror : ICopy
         var (registry, sessions) = (new Registry(from.Value, gate), new SessionTable(from.Value, gate));
         await Task.WhenAll(Loaded.Select(prefix =>
             store.ScanAsync(prefix, (key, entry) => Set(registry, sessions, key, entry, from.Value), cancellationToken)));
-        Update(() => (Registry, Sessions, deletions, revision) = (registry, sessions, new(from.Value), Math.Max(1, from.Value)));
+        Update(() =>
+        {
+            (Registry, Sessions, deletions, revision) = (registry, sessions, new(from.Value), Math.Max(1, from.Value));
+            foreach (var recorder in recorders)
+            {
+                recorder.Lose();
+            }
+        });
         Waiters.WakeAll();
         return from;
     }
@@ -83,10 +133,16 @@ internal sealed class Mirror : ICopy
                 deletions.Add(key, batch.Revision.Value);
             }
 
+            var news = new Change(batch.Revision.Value, change.Entry);
+            foreach (var recorder in recorders)
+            {
+                recorder.Add(key, news);
+            }
+
             // Whoever is woken here waits for the lock, and then sees the whole revision.
             foreach (var topic in Set(Registry, Sessions, key, change.Entry, batch.Revision.Value))
             {
-                Waiters.Wake(topic, new(batch.Revision.Value, change.Entry));
+                Waiters.Wake(topic, news);
             }
         }
 

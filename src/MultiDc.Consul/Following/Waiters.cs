@@ -10,7 +10,7 @@ internal readonly record struct Topic(string Name, bool IsPrefix = false)
 
     public static Topic Registrations => new("#registrations");
 
-    public static Topic OfGroup(string group) => new($"#{group}");
+    public static Topic OfGroup(string group) => new($"#{group.ToLowerInvariant()}");
 
     public bool Covers(string name) => IsPrefix ? name.StartsWith(Name, StringComparison.Ordinal) : name == Name;
 }

@@ -27,15 +27,15 @@ internal sealed class BlockingQueries(Mirror mirror, Door door, TimeProvider tim
     /// <param name="request">The request.</param>
     /// <param name="topics">What can change its answer.</param>
     /// <param name="read">Reads. It gets the change that has woken the query, if that is newer than the last read.</param>
-    public async Task<Reply> ServeAsync(ConsulRequest request, Topic[] topics, Func<Change?, Task<Reading>> read)
+    /// <param name="hash">It also waits while the answer has this <see cref="Reply.ContentHash"/>.</param>
+    public async Task<Reply> ServeAsync(ConsulRequest request, Topic[] topics, Func<Change?, Task<Reading>> read, string hash = "")
     {
         var (asked, wait, begunAt) = (IndexOf(request), WaitOf(request), time.GetTimestamp());
         for (Change? change = null; ;)
         {
-            using var waiter = asked == 0 ? null : mirror.Waiters.Add(topics);
-            var (reply, revision) =
-                Decide(await read(change), asked, time.GetElapsedTime(begunAt) >= wait || stopping.IsCancellationRequested);
-            if (reply is not null)
+            using var waiter = asked == 0 && hash.Length == 0 ? null : mirror.Waiters.Add(topics);
+            var (reply, revision) = Decide(await read(change), asked, IsOver());
+            if (reply is not null && (reply.ContentHash != hash || IsOver()))
             {
                 return reply;
             }
@@ -46,6 +46,8 @@ internal sealed class BlockingQueries(Mirror mirror, Door door, TimeProvider tim
             request.Rights = await door.AdmitAsync(request.Context);
             await mirror.RequireKeyspaceAsync();
         }
+
+        bool IsOver() => time.GetElapsedTime(begunAt) >= wait || stopping.IsCancellationRequested;
     }
 
     /// <summary>Serves a read of services or sessions, from the mirror.</summary>
@@ -53,8 +55,9 @@ internal sealed class BlockingQueries(Mirror mirror, Door door, TimeProvider tim
     /// <param name="topics">What can change its answer.</param>
     /// <param name="index">The revision of the last such change. It is read before the answer, so the answer is never older.</param>
     /// <param name="answer">Makes the answer.</param>
-    public Task<Reply> ServeAsync(ConsulRequest request, Topic[] topics, Func<ulong> index, Func<Reply> answer) =>
-        ServeAsync(request, topics, async change =>
+    /// <param name="hash">It also waits while the answer has this <see cref="Reply.ContentHash"/>.</param>
+    public Task<Reply> ServeAsync(ConsulRequest request, Topic[] topics, Func<ulong> index, Func<Reply> answer, string hash = "") =>
+        ServeAsync(request, topics, hash: hash, read: async change =>
         {
             var served = change is null ? await mirror.CatchUpAsync(request.Level) : null;
             var (last, revision, asked) = (index(), Math.Max(served?.Revision.Value ?? 0, mirror.Revision), IndexOf(request));

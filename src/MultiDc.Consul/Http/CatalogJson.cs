@@ -7,10 +7,10 @@ namespace MultiDc.Consul.Http;
 /// <summary>Nodes, services and checks in Consul's JSON. Lists and maps are never null.</summary>
 internal static class CatalogJson
 {
-    public static JsonObject Node(Registration node, Instance? stored) => WithIndexes(stored, new()
+    public static JsonObject Node(Registration node, Instance? stored) => Complete(stored, node, new()
     {
         // Traefik tells instances apart by this and their own id.
-        ["ID"] = new Guid(SHA256.HashData(StoredKeys.Bytes(node.Key)).AsSpan(0, 16)).ToString(),
+        ["ID"] = (node.NodeId ?? new Guid(SHA256.HashData(StoredKeys.Bytes(node.Key)).AsSpan(0, 16))).ToString(),
         ["Node"] = node.Node,
         ["Address"] = node.NodeAddress,
         ["Datacenter"] = node.Datacenter,
@@ -18,7 +18,7 @@ internal static class CatalogJson
         ["Meta"] = Map(node.Meta, static text => text),
     });
 
-    public static JsonObject Service(Instance instance) => WithIndexes(instance, new()
+    public static JsonObject Service(Instance instance) => Complete(instance, instance.Registration, new()
     {
         ["ID"] = instance.Registration.Id,
         ["Service"] = instance.Registration.Name,
@@ -35,9 +35,12 @@ internal static class CatalogJson
         ["Datacenter"] = instance.Registration.Datacenter,
     });
 
+    public static string ContentHashOf(Instance instance) => Convert.ToHexStringLower(
+        SHA256.HashData(StoredJson.Write(instance.Registration with { Checks = [], SharesId = false })).AsSpan(0, 8));
+
     public static JsonObject Check(CheckState check) => new()
     {
-        ["Node"] = check.Owner.Registration.Node,
+        ["Node"] = check.Owner.Registration.NodeName,
         ["CheckID"] = check.Definition.Id,
         ["Name"] = check.Definition.Name,
         ["Status"] = CheckResult.NameOf(check.Status),
@@ -46,8 +49,9 @@ internal static class CatalogJson
         ["ServiceID"] = check.Owner.Registration.Id,
         ["ServiceName"] = check.Owner.Registration.Name,
         ["ServiceTags"] = Texts(check.Owner.Registration.Tags),
-        ["Type"] = check.Definition.Kind == CheckKind.External ? "" : check.Definition.Kind.ToString().ToLowerInvariant(),
-        ["Definition"] = new JsonObject(),
+        ["Type"] = check.Definition.Kind == CheckKind.External
+            ? check.Definition.ExternalType ?? "" : check.Definition.Kind.ToString().ToLowerInvariant(),
+        ["Definition"] = check.Definition.ExternalDefinition is { } given ? JsonObject.Create(given) : [],
         ["CreateIndex"] = check.Owner.Stored.CreateRevision.Value,
         ["ModifyIndex"] = check.Owner.StatusIndex,
     };
@@ -82,7 +86,7 @@ internal static class CatalogJson
         (string Name, string Value)[] labels =
         [
             ("address", node.NodeAddress), ("dc", service.Datacenter), ("health", CheckResult.NameOf(placed.Status)),
-            ("node", service.Node),
+            ("node", service.NodeName),
             ("service", service.Name), ("service_address", service.Address), ("service_id", service.Id),
             ("service_port", $"{service.Port}"),
             ("tags", $",{string.Join(',', service.Tags)},"),
@@ -106,8 +110,13 @@ internal static class CatalogJson
     public static JsonObject Map<T>(IEnumerable<KeyValuePair<string, T>> members, Func<T, JsonNode> valueOf) =>
         new(members.DistinctBy(static one => one.Key).Select(one => KeyValuePair.Create(one.Key, (JsonNode?)valueOf(one.Value))));
 
-    private static JsonObject WithIndexes(Instance? stored, JsonObject json)
+    private static JsonObject Complete(Instance? stored, Registration registration, JsonObject json)
     {
+        if (registration.Locality is { } locality)
+        {
+            json["Locality"] = JsonObject.Create(locality);
+        }
+
         (json["CreateIndex"], json["ModifyIndex"]) = (stored?.Stored.CreateRevision.Value ?? 1, stored?.Stored.ModifyRevision.Value ?? 1);
         return json;
     }

@@ -6,7 +6,7 @@ using MultiDc.Consul.Services;
 namespace MultiDc.Consul.Http;
 
 /// <summary>The reads of <c>/v1/catalog</c> and <c>/v1/health</c>. Each shows only what the visitor may read.</summary>
-internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Datacenters datacenters)
+internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Datacenters datacenters, Agent agent)
 {
     private static CheckState SampleCheck => PlacedInstance.Sample.Instance.Checks().First();
 
@@ -22,7 +22,7 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     {
         var filter = Filter.Parse(request.Text("filter"), static () => CatalogJson.Flat(PlacedInstance.Sample));
         return ServeRegistrationsAsync(request, () => Reply.Json(CatalogJson.Map(
-            Visible(request, mirror.Registry.All(), request.Text("dc"))
+            Visible(request, mirror.Registry.All(), SourceOf(request))
                 .Where(placed => !placed.Service.IsNode && (!request.Has("filter") || filter(CatalogJson.Flat(placed))))
                 .GroupBy(static placed => placed.Service.Name).Select(static all => KeyValuePair.Create(all.Key, all)),
             static all => CatalogJson.Texts(all.SelectMany(static placed => placed.Service.Tags).Distinct()))));
@@ -38,14 +38,15 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     public Task<Reply> NodesAsync(ConsulRequest request)
     {
         var filter = Filter.Parse(request.Text("filter"), static () => CatalogJson.Node(Registration.OfAgent("dc"), null));
-        return ServeRegistrationsAsync(request, () => Reply.Array(Nodes(request).Where(filter)));
+        return ServeRegistrationsAsync(
+            request, () => Reply.Array(Nodes(request).Where(filter).OrderBy(node => !IsNear(request, (string)node["Node"]!))));
     }
 
     public Task<Reply> NodeAsync(ConsulRequest request)
     {
         var name = request.RequireName("node name");
         return ServeRegistrationsAsync(
-            request, () => Reply.Json(Nodes(request).FirstOrDefault(node => (string?)node["Node"] == name) is { } found
+            request, () => Reply.Json(Nodes(request).FirstOrDefault(node => IsSame((string)node["Node"]!, name)) is { } found
             ? new JsonObject { ["Node"] = found, ["Services"] = ServicesById(request, OnNode(request, (string)found["Datacenter"]!, name)) }
             : null));
     }
@@ -60,16 +61,32 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     public Task<Reply> ChecksInStateAsync(ConsulRequest request)
     {
         CheckStatus? status = request.RequireName("check state") == "any" ? null : CheckResult.Parse(request.Name);
-        return ServeAllAsync(request, () => Checks(request, Visible(request, mirror.Registry.All(), DatacenterOf(request))
+
+        // Load balancers ask for these two states. Those who look for failures want only their own.
+        var datacenter = status is null or CheckStatus.Passing ? SourceOf(request) : DatacenterOf(request);
+        return ServeAllAsync(request, () => Checks(request, Visible(request, mirror.Registry.All(), datacenter)
+            .Where(placed => datacenter.Length > 0 || !placed.Service.IsNode || placed.Service.Datacenter == datacenters.Local)
+            .GroupBy(static placed => placed.Service.Name, StringComparer.OrdinalIgnoreCase).SelectMany(all => Nearest(request, all))
             .SelectMany(static placed => placed.Instance.Checks()).Where(check => check.Status == (status ?? check.Status))));
     }
 
     public Task<Reply> ServicesOfAgentAsync(ConsulRequest request) =>
         ServeRegistrationsAsync(request, () => Reply.Json(ServicesById(request, OnAgent(request))));
 
-    public Task<Reply> ServiceOfAgentAsync(ConsulRequest request) => ServeRegistrationsAsync(request, () => Reply.Json(CatalogJson.Service(
-        OnAgent(request).FirstOrDefault(one => one.Registration.Id == request.RequireName("service ID"))
-            ?? throw RefusedException.NotFound($"unknown service ID: {request.Name}"))));
+    public Task<Reply> ServiceOfAgentAsync(ConsulRequest request)
+    {
+        var id = request.RequireName("service ID");
+        return queries.ServeAsync(request, [Topic.Registrations], () => mirror.Registry.RegistrationIndex, Answer, request.Text("hash"));
+
+        Reply Answer()
+        {
+            var instance = OnAgent(request).FirstOrDefault(one => one.Registration.Id == id)
+                ?? throw RefusedException.NotFound($"unknown service ID: {id}");
+            var (json, hash) = (CatalogJson.Service(instance), CatalogJson.ContentHashOf(instance));
+            json["ContentHash"] = hash;
+            return Reply.Json(json) with { ContentHash = hash };
+        }
+    }
 
     public Task<Reply> ChecksOfAgentAsync(ConsulRequest request) => ServeAllAsync(request, () => Reply.Json(CatalogJson.Map(
         Filtered(request, OnAgent(request).SelectMany(static one => one.Checks()), CatalogJson.Check, SampleCheck)
@@ -85,15 +102,16 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     private Task<Reply> ServeGroupAsync(ConsulRequest request, Func<IEnumerable<PlacedInstance>, Reply> answer)
     {
         var group = StoredKeys.OfService(request.RequireName("service name"));
-        request.Rights.Narrow(group);
+        Spellings.RequireReader(group, request.Rights);
         return queries.ServeAsync(
             request, [Topic.OfGroup(group), Topic.OfGroup(StoredKeys.Node)],
             () => Math.Max(mirror.Registry.IndexOf(group), mirror.Registry.IndexOf(StoredKeys.Node)),
             () =>
             {
                 // An empty list would make a load balancer drop all instances.
-                request.Rights.Narrow(group);
-                return answer(Visible(request, mirror.Registry.In(group), request.Text("dc")));
+                Spellings.RequireReader(group, request.Rights);
+                var instances = Spellings.Choose(mirror.Registry.In(group), request.Name, request.Rights);
+                return answer(Visible(request, instances, SourceOf(request)));
             });
     }
 
@@ -106,9 +124,11 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     // Without dc: the instances of this datacenter, and those of the others only if none of these is healthy.
     private IEnumerable<PlacedInstance> Nearest(ConsulRequest request, IEnumerable<PlacedInstance> instances)
     {
-        var byLocality = instances.ToLookup(placed => placed.Service.Datacenter == datacenters.Local);
-        return request.Text("dc").Length == 0 && byLocality[true].Any(static placed => placed.Status != CheckStatus.Critical)
-            ? byLocality[true] : byLocality[true].Concat(byLocality[false]);
+        var byLocality = instances.OrderBy(placed => !IsNear(request, placed.Service.NodeName))
+            .ToLookup(placed => placed.Service.Datacenter == datacenters.Local);
+        return byLocality[true].Concat(request.Text("dc").Length > 0 ? byLocality[false]
+            : byLocality[true].Any(static placed => placed.Status != CheckStatus.Critical) ? []
+            : byLocality[false].Where(agent.CanFillIn));
     }
 
     private IEnumerable<PlacedInstance> Visible(ConsulRequest request, IEnumerable<Instance> instances, string datacenter)
@@ -117,13 +137,18 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
         return instances
             .Where(one => (datacenter is "" or Datacenters.Any || one.Registration.Datacenter == datacenter)
                 && request.Rights.Has(AccessRight.Read, one.Key))
-            .Select(one => PlacedInstance.Of(one, registry)).Where(placed => hasMeta(placed.NodeRegistration));
+            .Select(one => PlacedInstance.Of(one, registry).SeenWith(request.Rights)).Where(placed => hasMeta(placed.NodeRegistration));
     }
 
-    private IEnumerable<Instance> OnAgent(ConsulRequest request) => OnNode(request, datacenters.Local, datacenters.Local);
+    // Of several with one id, the first is shown.
+    private IEnumerable<Instance> OnAgent(ConsulRequest request)
+    {
+        var scope = agent.ScopeOf(request);
+        return OnNode(request, datacenters.Local, datacenters.Local).OrderBy(one => !scope.IsHostOf(one.Registration));
+    }
 
     private IEnumerable<Instance> OnNode(ConsulRequest request, string datacenter, string node) =>
-        Visible(request, mirror.Registry.All().Where(one => one.Registration.Node == node), datacenter)
+        Visible(request, mirror.Registry.All().Where(one => one.Registration.IsOn(one.Registration.Datacenter, node)), datacenter)
             .Select(static placed => placed.Instance);
 
     private IEnumerable<JsonObject> Nodes(ConsulRequest request)
@@ -131,11 +156,22 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
         var datacenter = DatacenterOf(request);
         var agents = (datacenter == Datacenters.Any ? datacenters.All : [datacenter])
             .Select(name => Registration.OfAgent(name) with { NodeAddress = name == datacenters.Local ? request.LocalAddress : "" });
-        return agents.Where(NodeMetaOf(request)).Select(static agent => CatalogJson.Node(agent, null)).Concat(
-            Paid(request, Visible(request, mirror.Registry.In(StoredKeys.Node), datacenter))
-                .Where(static placed => !placed.Service.IsOfAgent)
-                .Select(static placed => CatalogJson.Node(placed.Service, placed.Instance)));
+        var others = Visible(request, mirror.Registry.All(), datacenter)
+            .Where(static one => one.Service.NodeName != one.Service.Datacenter && (one.Service.IsNode || one.Service.IsOfAgent))
+            .DistinctBy(static one => (one.Service.Datacenter, one.Service.NodeName));
+        return agents.Where(NodeMetaOf(request)).Select(static node => CatalogJson.Node(node, null))
+            .Concat(Paid(request, others).Select(static placed => CatalogJson.Node(placed.NodeRegistration, placed.Instance)));
     }
+
+    // There are no coordinates. So only the node itself is known to be near.
+    private bool IsNear(ConsulRequest request, string node) =>
+        request.Text("near") is { Length: > 0 } near && IsSame(node, near is "_agent" or "_ip" ? agent.AddressOf(request) : near);
+
+    private static bool IsSame(string node, string other) => node.Equals(other, StringComparison.OrdinalIgnoreCase);
+
+    // Empty: all datacenters. Prometheus would label their instances with its own one. Its requests have this wait, which is no setting.
+    private string SourceOf(ConsulRequest request) =>
+        request.Text("wait") == "120000ms" && !request.Has("passing") ? DatacenterOf(request) : request.Text("dc");
 
     private string DatacenterOf(ConsulRequest request) => request.Text("dc") is { Length: > 0 } named ? named : datacenters.Local;
 

@@ -21,6 +21,8 @@ internal sealed class ConsulRequest(HttpContext context, string name, Rights rig
 
     public string Name => name;
 
+    public CancellationToken Aborted => context.RequestAborted;
+
     /// <summary>They are read again when a blocking query ends.</summary>
     public Rights Rights { get; set; } = rights;
 
@@ -69,11 +71,16 @@ internal sealed class ConsulRequest(HttpContext context, string name, Rights rig
                     $"Invalid query parameter: \"{parameter}\". MultiDc has no namespaces, partitions or peers");
             }
         }
+
+        if ((IsOn("connect") ? "connect" : IsOn("ingress") ? "ingress" : Text("segment") is "" or "_all" ? null : "segment") is { } other)
+        {
+            throw RefusedException.BadRequest($"Invalid query parameter: \"{other}\". MultiDc has no service mesh and no segments");
+        }
     }
 
     public string RequireName(string what) => name.Length > 0 ? name : throw RefusedException.BadRequest($"Missing {what}");
 
-    public async Task<JsonFields> ReadJsonAsync() => JsonFields.Parse(await ReadBodyAsync());
+    public async Task<JsonFields> ReadJsonAsync() => JsonFields.Parse(await ReadBodyAsync()).RequireOwnScope();
 
     /// <summary>The body as bytes, whatever its content type says.</summary>
     public async Task<ReadOnlyMemory<byte>> ReadBodyAsync()

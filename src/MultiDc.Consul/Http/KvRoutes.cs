@@ -6,7 +6,7 @@ using MultiDc.Consul.Kv;
 namespace MultiDc.Consul.Http;
 
 /// <summary><c>/v1/kv</c> and <c>/v1/txn</c></summary>
-internal sealed class KvRoutes(Store store, Mirror mirror, BlockingQueries queries)
+internal sealed class KvRoutes(Store store, Mirror mirror, BlockingQueries queries, SharedLists lists)
 {
     private static readonly Reply Absent = new(404, null);
 
@@ -51,7 +51,9 @@ internal sealed class KvRoutes(Store store, Mirror mirror, BlockingQueries queri
             throw RefusedException.TooLarge($"Transaction contains too many operations ({items.Length} > {KvWriter.MaxOperations})");
         }
 
-        var outcome = await writer.RunAsync([.. items.Select(KvOperation.Of)], request.Rights, request.Memory, needsResults: true);
+        KvOperation[] operations = [.. items.Select(KvOperation.Of)];
+        var outcome = operations is [{ Verb: KvVerb.GetTree } tree] ? await GetTreeAsync(request, tree.Key)
+            : await writer.RunAsync(operations, request.Rights, request.Memory, needsResults: true, request.Aborted);
         var hasFailed = outcome.Errors.Count > 0;
 
         // Several operations may return the same large value.
@@ -72,6 +74,13 @@ internal sealed class KvRoutes(Store store, Mirror mirror, BlockingQueries queri
             json.WriteEndObject();
         })
         { Index = outcome.Revision };
+    }
+
+    private async Task<KvOutcome> GetTreeAsync(ConsulRequest request, string prefix)
+    {
+        var listing = await lists.ReadAsync(request.Rights.Narrow(StoredKeys.Kv + prefix), hasValues: true, request.Memory);
+        request.Memory.Take(listing.Entries.Sum(static entry => 256L + entry.Key.Length));
+        return new([.. EntriesOf(listing).Select(static entry => new KvResult(entry, HasValue: true))], [], listing.Revision);
     }
 
     // The index of a key is its own last change. With that of the shard, a standby of Patroni would ask all the time.
@@ -105,21 +114,13 @@ internal sealed class KvRoutes(Store store, Mirror mirror, BlockingQueries queri
         Topic[] topics = [.. request.Rights.Narrow(prefix).Select(static part => new Topic(part, IsPrefix: true))];
         return queries.ServeAsync(request, topics, async change =>
         {
-            // From before the first page, so that a change of an earlier page is after this index.
-            var revision = (await store.GetAsync(StoredKeys.Version, ReadLevel.Linearizable)).Revision.Value;
-            var (entries, hasValues) = (new List<KvEntry>(), !request.Has("keys"));
-            foreach (var part in request.Rights.Narrow(prefix))
-            {
-                await store.ScanAsync(
-                    part,
-                    (key, entry) => entries.Add(KvEntry.Of(key, request.Memory.Take(hasValues ? entry : entry with { Value = default }))),
-                    request.Context.RequestAborted);
-            }
-
-            var newest = entries.Select(static entry => entry.ModifyIndex).Append(change?.Revision ?? 0).Max();
-            return new(revision, IndexOf(request, topics, revision, newest), TimeSpan.Zero, () =>
-                entries.Count == 0 && (hasValues || request.Name.Length > 0) ? Absent
-                : hasValues ? Entries(entries) : Keys(request, entries));
+            var hasValues = !request.Has("keys");
+            var listing = await lists.ReadAsync(request.Rights.Narrow(prefix), hasValues, request.Memory);
+            var newest = listing.Entries.Select(static entry => entry.ModifyRevision.Value).Append(change?.Revision ?? 0).Max();
+            return new(listing.Revision, IndexOf(request, topics, listing.Revision, newest), TimeSpan.Zero, () =>
+                listing.Entries.IsEmpty && (hasValues || request.Name.Length > 0) ? Absent
+                : hasValues ? Entries(EntriesOf(listing))
+                : Reply.Stream(KeysOf(request, listing), static (json, key) => json.WriteStringValue(key)));
         });
     }
 
@@ -131,7 +132,7 @@ internal sealed class KvRoutes(Store store, Mirror mirror, BlockingQueries queri
 
     private async Task<Reply> RunOneAsync(ConsulRequest request, KvOperation operation)
     {
-        var outcome = await writer.RunAsync([operation], request.Rights, request.Memory, needsResults: false);
+        var outcome = await writer.RunAsync([operation], request.Rights, request.Memory, needsResults: false, request.Aborted);
         return outcome.Errors is [{ IsOfSession: true } error] ? throw RefusedException.Failed(error.What)
             : Reply.Written(outcome.Results is [var written] ? written.Entry.ModifyIndex : outcome.Revision, outcome.Errors.Count == 0);
     }
@@ -143,20 +144,26 @@ internal sealed class KvRoutes(Store store, Mirror mirror, BlockingQueries queri
         var several => throw RefusedException.BadRequest($"Conflicting flags: {string.Join(" and ", several)}"),
     };
 
-    private static Reply Keys(ConsulRequest request, List<KvEntry> entries)
+    private static IEnumerable<KvEntry> EntriesOf(Listing listing) =>
+        listing.Entries.Select(static entry => KvEntry.Of(Store.TextOf(entry.Key)!, entry));
+
+    // The keys of a folder follow each other.
+    private static IEnumerable<string> KeysOf(ConsulRequest request, Listing listing)
     {
-        var separator = request.Text("separator");
-        return Reply.Array(entries.Select(entry =>
-            separator.Length > 0 && entry.Key.IndexOf(separator, request.Name.Length, StringComparison.Ordinal) is >= 0 and var at
-                ? entry.Key[..(at + separator.Length)] : entry.Key).Distinct().Select(static key => (System.Text.Json.Nodes.JsonNode)key));
+        var (separator, last) = (request.Text("separator"), default(string));
+        foreach (var key in listing.Entries.Select(static entry => Store.TextOf(entry.Key[StoredKeys.Kv.Length..])!))
+        {
+            var shown = separator.Length > 0 && key.IndexOf(separator, request.Name.Length, StringComparison.Ordinal) is >= 0 and var at
+                ? key[..(at + separator.Length)] : key;
+            if (shown != last)
+            {
+                yield return last = shown;
+            }
+        }
     }
 
-    private static Reply Entries(List<KvEntry> entries) => new(200, json =>
-    {
-        json.WriteStartArray();
-        entries.ForEach(entry => Write(json, entry, hasValue: true));
-        json.WriteEndArray();
-    });
+    private static Reply Entries(IEnumerable<KvEntry> entries) =>
+        Reply.Stream(entries, static (json, entry) => Write(json, entry, hasValue: true));
 
     private static void Write(Utf8JsonWriter json, KvEntry entry, bool hasValue)
     {

@@ -4,23 +4,21 @@ using MultiDc.Consul.Upkeep;
 
 namespace MultiDc.Consul.Http;
 
-/// <summary>
-/// The writes of <c>/v1/agent</c> and <c>/v1/catalog</c>. The agent is the datacenter, so any of its gateways serves an instance.
-/// </summary>
-internal sealed class RegistrationRoutes(RegistryWriter writer, Datacenters datacenters)
+/// <summary>The writes of <c>/v1/agent</c> and <c>/v1/catalog</c>. Any gateway of its datacenter serves an instance.</summary>
+internal sealed class RegistrationRoutes(RegistryWriter writer, Datacenters datacenters, Agent agent)
 {
-    private Registration Agent => Registration.OfAgent(datacenters.Local);
-
     public async Task<Reply> RegisterServiceAsync(ConsulRequest request)
     {
         var body = await request.ReadJsonAsync();
-        var service = RegistrationParser.ServiceOf(body, "Name", Agent with { NodeAddress = request.RemoteAddress });
+        var scope = agent.ScopeOf(request, body.Text("Address"));
+        var service = RegistrationParser.ServiceOf(body, "Name", scope.Node with { NodeAddress = agent.AddressOf(request) });
         return Reply.Written(await writer.RegisterAsync(
-            service, RegistrationParser.ChecksOf(body, service), request.IsOn("replace-existing-checks"), request.Rights));
+            service with { IsOfHost = true }, [.. RegistrationParser.ChecksOf(body, service).Select(HeardHere)],
+            request.IsOn("replace-existing-checks"), scope));
     }
 
     public async Task<Reply> DeregisterServiceAsync(ConsulRequest request) =>
-        Reply.Written(await writer.DeregisterAsync(Agent, request.RequireName("service ID"), request.Rights));
+        Reply.Written(await writer.DeregisterAsync(agent.ScopeOf(request), request.RequireName("service ID")));
 
     public async Task<Reply> MaintainAsync(ConsulRequest request)
     {
@@ -28,17 +26,18 @@ internal sealed class RegistrationRoutes(RegistryWriter writer, Datacenters data
             : !request.IsOn("enable") ? null
             : request.Text("reason") is { Length: > 0 } given
                 ? given : "Maintenance mode is enabled for this service, but no reason was provided";
-        return Reply.Written(await writer.SetMaintenanceAsync(Agent, request.RequireName("service ID"), reason, request.Rights));
+        return Reply.Written(await writer.SetMaintenanceAsync(agent.ScopeOf(request), request.RequireName("service ID"), reason));
     }
 
     public async Task<Reply> RegisterCheckAsync(ConsulRequest request)
     {
         var body = await request.ReadJsonAsync();
-        return Reply.Written(await writer.AddCheckAsync(Agent, body.Text("ServiceID"), RegistrationParser.CheckOf(body), request.Rights));
+        var check = HeardHere(RegistrationParser.CheckOf(body));
+        return Reply.Written(await writer.AddCheckAsync(agent.ScopeOf(request), body.Text("ServiceID"), check));
     }
 
     public async Task<Reply> DeregisterCheckAsync(ConsulRequest request) =>
-        Reply.Written(await writer.RemoveCheckAsync(Agent, request.RequireName("check ID"), request.Rights));
+        Reply.Written(await writer.RemoveCheckAsync(agent.ScopeOf(request), request.RequireName("check ID")));
 
     public Task<Reply> ReportAsync(ConsulRequest request, CheckStatus status) => ReportAsync(request, status, request.Text("note"));
 
@@ -55,14 +54,23 @@ internal sealed class RegistrationRoutes(RegistryWriter writer, Datacenters data
         var node = NodeOf(body, datacenters.Require(DatacenterOf(request, body))) with
         {
             NodeAddress = body.Text("Address"),
+            NodeId = !body.Has("ID") ? null : Guid.TryParseExact(body.Text("ID"), "D", out var id) ? id
+                : throw RefusedException.BadRequest("Bad node ID: it must be a UUID"),
+            Locality = body.Raw("Locality"),
             Meta = body.TextMap("NodeMeta"),
             TaggedAddresses = body.TextMap("TaggedAddresses")
                 .ToDictionary(static one => one.Key, static one => new TaggedAddress(one.Value, 0)),
         };
+        var scope = new NodeScope(node, request.Rights);
         var writesNode = !body.Flag("SkipNodeUpdate");
         if (writesNode && node.NodeAddress.Length == 0)
         {
             throw RefusedException.BadRequest("Must provide address if SkipNodeUpdate is not set");
+        }
+
+        if (RegistrationParser.ChecksIn(body).Any(check => check.Has("Node") && !node.IsOn(node.Datacenter, check.Text("Node"))))
+        {
+            throw RefusedException.BadRequest("the Node of a check must be that of the registration");
         }
 
         var service = body.Has("Service") ? RegistrationParser.ServiceOf(body.Object("Service"), "Service", node) : null;
@@ -72,16 +80,16 @@ internal sealed class RegistrationRoutes(RegistryWriter writer, Datacenters data
         _ = (service ?? node).ToBytes();
         foreach (var others in checks.Where(all => all.Key != service?.Id))
         {
-            await writer.RequireOwnerAsync(node, others.Key, request.Rights);
+            await writer.RequireOwnerAsync(scope, others.Key);
         }
 
-        var revision = writesNode ? await writer.RegisterAsync(node, [], replacesChecks: false, request.Rights) : 0;
+        var revision = writesNode ? await writer.RegisterAsync(node, [], replacesChecks: false, scope) : 0;
         revision = service is null
-            ? revision : await writer.RegisterAsync(service, [.. checks[service.Id]], replacesChecks: false, request.Rights);
+            ? revision : await writer.RegisterAsync(service, [.. checks[service.Id]], replacesChecks: false, scope);
         foreach (var (serviceId, check) in checks.Where(all => all.Key != service?.Id)
             .SelectMany(static all => all.Select(check => (all.Key, check))))
         {
-            revision = await writer.AddCheckAsync(node, serviceId, check, request.Rights);
+            revision = await writer.AddCheckAsync(scope, serviceId, check);
         }
 
         return Reply.Written(revision, true);
@@ -92,15 +100,19 @@ internal sealed class RegistrationRoutes(RegistryWriter writer, Datacenters data
     {
         var body = await request.ReadJsonAsync();
         var node = NodeOf(body, DatacenterOf(request, body) is { Length: > 0 } named ? named : datacenters.Local);
+        var scope = new NodeScope(node, request.Rights);
         return Reply.Written(
-            await (body.Has("ServiceID") ? writer.DeregisterAsync(node, body.Text("ServiceID"), request.Rights)
-                : body.Has("CheckID") ? writer.RemoveCheckAsync(node, body.Text("CheckID"), request.Rights)
-                : writer.DeregisterNodeAsync(node, request.Rights)),
+            await (body.Has("ServiceID") ? writer.DeregisterAsync(scope, body.Text("ServiceID"))
+                : body.Has("CheckID") ? writer.RemoveCheckAsync(scope, body.Text("CheckID"))
+                : writer.DeregisterNodeAsync(scope)),
             true);
     }
 
     private async Task<Reply> ReportAsync(ConsulRequest request, CheckStatus status, string output) =>
-        Reply.Written(await writer.ReportAsync(Agent, request.RequireName("check ID"), CheckResult.Of(status, output), request.Rights));
+        Reply.Written(await writer.ReportAsync(agent.ScopeOf(request), request.RequireName("check ID"), CheckResult.Of(status, output)));
+
+    private NewCheck HeardHere(NewCheck check) => check.Definition is { Kind: CheckKind.Ttl, DeregisterAfter.Ticks: > 0 }
+        ? check with { Definition = check.Definition with { Gateway = agent.Name } } : check;
 
     private static string DatacenterOf(ConsulRequest request, JsonFields body) =>
         body.Has("Datacenter") ? body.Text("Datacenter") : request.Text("dc");

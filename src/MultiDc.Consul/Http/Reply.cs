@@ -11,6 +11,8 @@ namespace MultiDc.Consul.Http;
 /// <summary>An answer: JSON, or plain bytes.</summary>
 internal sealed record Reply(int Status, Action<Utf8JsonWriter>? WriteJson, ReadOnlyMemory<byte> Bytes = default)
 {
+    private const int ChunkBytes = 64 * 1024;
+
     // A replica that nobody asks proves its freshness only every few seconds.
     private static readonly TimeSpan LongestWithLeader = TimeSpan.FromSeconds(15);
 
@@ -22,6 +24,17 @@ internal sealed record Reply(int Status, Action<Utf8JsonWriter>? WriteJson, Read
 
     /// <summary>How old the state may be. Null if that is not known.</summary>
     public TimeSpan? Staleness { get; init; } = TimeSpan.Zero;
+
+    public string? ContentHash { get; init; }
+
+    // What follows WriteJson. The answer may be sent in chunks between these.
+    private IEnumerable<Action<Utf8JsonWriter>> Rest { get; init; } = [];
+
+    /// <summary>An array that is sent while it is written, so a long one needs little memory.</summary>
+    public static Reply Stream<T>(IEnumerable<T> items, Action<Utf8JsonWriter, T> write) => new(200, static json => json.WriteStartArray())
+    {
+        Rest = items.Select<T, Action<Utf8JsonWriter>>(item => json => write(json, item)).Append(static json => json.WriteEndArray()),
+    };
 
     public static Reply Json(JsonNode? node) => new(200, json =>
     {
@@ -45,24 +58,47 @@ internal sealed record Reply(int Status, Action<Utf8JsonWriter>? WriteJson, Read
     public async Task SendAsync(HttpContext context)
     {
         var (response, body) = (context.Response, Bytes);
+        WriteHeaders(response);
         if (WriteJson is not null)
         {
             var (buffer, isPretty) = (new ArrayBufferWriter<byte>(), context.Request.Query.ContainsKey("pretty"));
             using (var json = new Utf8JsonWriter(buffer, Writing with { Indented = isPretty }))
             {
                 WriteJson(json);
+                foreach (var write in Rest)
+                {
+                    if (buffer.WrittenCount + json.BytesPending >= ChunkBytes)
+                    {
+                        json.Flush();
+                        await response.Body.WriteAsync(buffer.WrittenMemory, context.RequestAborted);
+                        buffer.ResetWrittenCount();
+                    }
+
+                    write(json);
+                }
             }
 
             buffer.Write(isPretty ? "\n"u8 : []);
             body = buffer.WrittenMemory;
         }
 
-        (response.StatusCode, response.ContentLength) = (Status, body.Length);
+        if (!response.HasStarted)
+        {
+            response.ContentLength = body.Length;
+        }
+
+        await response.Body.WriteAsync(body, context.RequestAborted);
+    }
+
+    private void WriteHeaders(HttpResponse response)
+    {
+        response.StatusCode = Status;
         response.ContentType = WriteJson is not null ? "application/json" : "text/plain; charset=utf-8";
 
         // A value may be HTML. No browser may take it for a page, and no cache may keep it.
         (response.Headers.XContentTypeOptions, response.Headers.ContentSecurityPolicy, response.Headers.CacheControl) =
             ("nosniff", "sandbox", "no-store");
+        response.Headers["X-Consul-ContentHash"] = ContentHash;
         if (Index is { } index)
         {
             response.Headers["X-Consul-Index"] = Math.Max(1, index).ToString(CultureInfo.InvariantCulture);
@@ -70,7 +106,5 @@ internal sealed record Reply(int Status, Action<Utf8JsonWriter>? WriteJson, Read
             response.Headers["X-Consul-LastContact"] = Math.Ceiling(Staleness?.TotalMilliseconds ?? int.MaxValue)
                 .ToString(CultureInfo.InvariantCulture);
         }
-
-        await response.Body.WriteAsync(body, context.RequestAborted);
     }
 }

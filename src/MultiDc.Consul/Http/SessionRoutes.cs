@@ -13,11 +13,11 @@ internal sealed class SessionRoutes(Store store, Mirror mirror, BlockingQueries 
     {
         RequireWriter(request);
         var (id, session) = (Guid.NewGuid(), Session.Of(await request.ReadJsonAsync(), datacenters.Local, request.Rights.User));
-        if (!datacenters.All.Contains(session.Node))
+        if (!datacenters.All.Contains(session.Node, StringComparer.OrdinalIgnoreCase))
         {
             await mirror.CatchUpAsync();
-            _ = mirror.Registry.Find(StoredKeys.OfNode(datacenters.Local, session.Node)) ?? throw RefusedException.Failed(
-                $"Missing node registration: there is no node \"{session.Node}\". Leave Node out");
+            _ = Array.Find(mirror.Registry.All(), one => one.Registration.IsOn(datacenters.Local, session.Node))
+                ?? throw RefusedException.Failed($"Missing node registration: there is no node \"{session.Node}\". Leave Node out");
         }
 
         await mirror.ReachAsync(0);
@@ -73,7 +73,8 @@ internal sealed class SessionRoutes(Store store, Mirror mirror, BlockingQueries 
     public Task<Reply> ListOfNodeAsync(ConsulRequest request)
     {
         var node = request.RequireName("node name");
-        return ServeAsync(request, () => mirror.Sessions.All().Where(live => live.Session.Node == node));
+        return ServeAsync(
+            request, () => mirror.Sessions.All().Where(live => live.Session.Node.Equals(node, StringComparison.OrdinalIgnoreCase)));
     }
 
     private void RequireWriter(ConsulRequest request)

@@ -23,8 +23,9 @@ internal sealed class StatusRoutes(Store store, Datacenters datacenters)
 
     public Task<Reply> DatacentersAsync(ConsulRequest request) => Done(CatalogJson.Texts(datacenters.All));
 
-    public Task<Reply> MembersAsync(ConsulRequest request) =>
-        Done(new JsonArray([.. (request.IsOn("wan") ? datacenters.All : [datacenters.Local]).Select(name => Member(request, name))]));
+    public Task<Reply> MembersAsync(ConsulRequest request) => Task.FromResult(Reply.Array(
+        (request.IsOn("wan") ? datacenters.All : [datacenters.Local]).Select(name => Member(request, name))
+            .Where(Filter.Parse(request.Text("filter"), () => Member(request, datacenters.Local)))));
 
     // Clients read it as an object of objects.
     public Task<Reply> SelfAsync(ConsulRequest request) => Done(new JsonObject

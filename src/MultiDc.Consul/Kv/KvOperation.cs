@@ -43,7 +43,7 @@ internal sealed record KvOperation(KvVerb Verb, string Key)
     /// <summary>Reads an item of the body of <c>txn</c>.</summary>
     public static KvOperation Of(JsonFields item)
     {
-        var kv = item.Has("KV") ? item.Object("KV")
+        var kv = item.Has("KV") ? item.Object("KV").RequireOwnScope()
             : throw RefusedException.BadRequest(
                 "each operation of a transaction needs the member KV. Nodes, services and checks are not served");
         var verb = Verbs.TryGetValue(kv.Text("Verb"), out var known) ? known

@@ -16,11 +16,18 @@ internal sealed class KvWriter(Store store)
     // Each lost attempt means that another writer has won.
     private const int MaxAttempts = 100;
 
+    private const int FreeAttempts = 3;
+
+    // Those who keep losing take turns by their first key. Then only one of each gateway competes. The connections bound how many wait.
+    private readonly SemaphoreSlim[] turns = [.. Enumerable.Range(0, 256).Select(static _ => new SemaphoreSlim(1))];
+
     /// <param name="operations">The operations.</param>
     /// <param name="rights">The visitor's rights.</param>
     /// <param name="memory">Pays for what is read.</param>
     /// <param name="needsResults">False if only success matters. Then writers of one key do not disturb each other.</param>
-    public async Task<KvOutcome> RunAsync(IReadOnlyList<KvOperation> operations, Rights rights, MemoryShare memory, bool needsResults)
+    /// <param name="aborted">Ends the wait for a turn.</param>
+    public async Task<KvOutcome> RunAsync(
+        IReadOnlyList<KvOperation> operations, Rights rights, MemoryShare memory, bool needsResults, CancellationToken aborted)
     {
         foreach (var operation in operations.Where(static one => one.Verb != KvVerb.GetTree))
         {
@@ -28,42 +35,35 @@ internal sealed class KvWriter(Store store)
         }
 
         var bodyBytes = memory.TakenBytes;
-        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        if (await TryAsync(0, FreeAttempts) is { } outcome)
         {
-            // The first attempt reads in this datacenter, which saves a round trip. Only the conditions of a write can confirm that.
-            var isGuess = attempt == 0 && operations.Any(static one => one.Right == AccessRight.Write);
-            memory.KeepOnly(bodyBytes);
-            var (read, revision) = await ReadAsync(operations, isGuess ? ReadLevel.Local : ReadLevel.Linearizable, rights, memory);
-            var isList = operations is [{ Verb: KvVerb.GetTree }];
-            RequireFew(isList ? 0 : read.Count);
-            var transaction = new Transaction(operations, read, rights);
-            WriteOperation[] writes = [.. transaction.Writes()];
-            if (writes.Length == 0 && isGuess)
-            {
-                continue;
-            }
-
-            // One read is one moment. Several are if none has changed. A tree alone is as much of one as a list is.
-            if (writes.Length > 0 || (read.Count > 1 && !isList))
-            {
-                Compare[] conditions = isGuess && !needsResults && operations is [{ Verb: KvVerb.Set or KvVerb.Delete } only]
-                    && !transaction.TouchesLock
-                    ? [Compare.Absent(StoredKeys.Bytes(StoredKeys.Lock + only.Key))]
-                    : ConditionsOf(transaction, attempt);
-                RequireFew(writes.Length);
-                if (await store.CommitAsync(conditions, writes) is not { Succeeded: true } committed)
-                {
-                    continue;
-                }
-
-                revision = committed.Revision.Value;
-            }
-
-            return new(
-                [.. transaction.Results.Select(one => one with { Entry = one.Entry.CommittedAt(revision) })], transaction.Errors, revision);
+            return outcome;
         }
 
-        throw RefusedException.Failed($"others have changed these keys {MaxAttempts} times in a row. Nothing was written. Try again");
+        memory.KeepOnly(bodyBytes);
+        var turn = turns[(uint)operations.Select(static one => one.Key).Min(StringComparer.Ordinal)!.GetHashCode() % turns.Length];
+        await turn.WaitAsync(aborted);
+        try
+        {
+            return await TryAsync(FreeAttempts, MaxAttempts) ?? throw RefusedException.Failed(
+                $"others have changed these keys {MaxAttempts} times in a row. Nothing was written. Try again");
+        }
+        finally
+        {
+            turn.Release();
+        }
+
+        async Task<KvOutcome?> TryAsync(int first, int end)
+        {
+            KvOutcome? done = null;
+            for (var attempt = first; done is null && attempt < end; attempt++)
+            {
+                memory.KeepOnly(bodyBytes);
+                done = await AttemptAsync(operations, rights, memory, needsResults, attempt);
+            }
+
+            return done;
+        }
     }
 
     /// <summary>Deletes all keys with a prefix. That is one moment only for as many keys as fit into a batch.</summary>
@@ -90,18 +90,74 @@ internal sealed class KvWriter(Store store)
         }
     }
 
-    private async Task<(Dictionary<string, KeyValueEntry?> Read, ulong Revision)> ReadAsync(
-        IReadOnlyList<KvOperation> operations, ReadLevel level, Rights rights, MemoryShare memory)
+    // Null if something has changed between the read and the write.
+    private async Task<KvOutcome?> AttemptAsync(
+        IReadOnlyList<KvOperation> operations, Rights rights, MemoryShare memory, bool needsResults, int attempt)
     {
+        // The first attempt reads in this datacenter, which saves a round trip. Only the conditions of a write can confirm that.
+        var isGuess = attempt == 0 && operations.Any(static one => one.Right == AccessRight.Write);
         var read = new Dictionary<string, KeyValueEntry?>();
-        foreach (var prefix in operations.Where(static one => one.IsOfTree)
-            .SelectMany(one => rights.Narrow(StoredKeys.Kv + one.Key)).Distinct())
+        var counts = await ReadTreesAsync(operations, read, rights, memory);
+        var revision = await ReadKeysAsync(operations, read, isGuess ? ReadLevel.Local : ReadLevel.Linearizable, memory);
+        RequireFew(read.Count + counts.Count);
+        var transaction = new Transaction(operations, read, rights);
+        WriteOperation[] writes = [.. transaction.Writes()];
+        if (writes.Length == 0 && isGuess)
         {
-            await store.ScanAsync(prefix, (key, entry) => read[key] = memory.Take(entry), CancellationToken.None);
+            return null;
         }
 
+        // One read is one moment. Several are if none has changed.
+        if (writes.Length > 0 || read.Count + counts.Count > 1)
+        {
+            Compare[] conditions = isGuess && !needsResults && operations is [{ Verb: KvVerb.Set or KvVerb.Delete } only]
+                && !transaction.TouchesLock
+                ? [Compare.Absent(StoredKeys.Bytes(StoredKeys.Lock + only.Key))]
+                : [.. ConditionsOf(transaction, attempt), .. counts];
+            RequireFew(writes.Length);
+            if (await store.CommitAsync(conditions, writes) is not { Succeeded: true } committed)
+            {
+                return null;
+            }
+
+            revision = committed.Revision.Value;
+        }
+
+        return new(
+            [.. transaction.Results.Select(one => one with { Entry = one.Entry.CommittedAt(revision) })], transaction.Errors, revision);
+    }
+
+    // Returns the conditions that the trees have no further keys. There are none while a silo of 0.3.0 is in the system.
+    private async Task<List<Compare>> ReadTreesAsync(
+        IReadOnlyList<KvOperation> operations, Dictionary<string, KeyValueEntry?> read, Rights rights, MemoryShare memory)
+    {
+        string[] all = [.. operations.Where(static one => one.IsOfTree).SelectMany(one => rights.Narrow(StoredKeys.Kv + one.Key))];
+        var canCount = all.Length > 0 && ReleaseGate.KeyCounts.Ask(await store.Client.GetRingAsync()).Earlier is null;
+        var counts = new List<Compare>();
+        foreach (var prefix in Rights.Outermost(all))
+        {
+            var count = 0;
+            await store.ScanAsync(
+                prefix,
+                hasValues: true,
+                entry =>
+                {
+                    RequireFew(++count);
+                    _ = Store.TextOf(entry.Key) is { } key && read.TryAdd(key, memory.Take(entry));
+                    return Task.CompletedTask;
+                },
+                CancellationToken.None);
+            counts.Add(Compare.KeyCount(StoredKeys.Bytes(prefix), count));
+        }
+
+        return canCount ? counts : [];
+    }
+
+    private async Task<ulong> ReadKeysAsync(
+        IReadOnlyList<KvOperation> operations, Dictionary<string, KeyValueEntry?> read, ReadLevel level, MemoryShare memory)
+    {
         var revision = 0UL;
-        foreach (var keys in operations.SelectMany(Transaction.KeysOf).Distinct().Chunk(ReadsAtOnce))
+        foreach (var keys in operations.SelectMany(Transaction.KeysOf).Except(read.Keys).Chunk(ReadsAtOnce))
         {
             foreach (var (key, served) in keys.Zip(await Task.WhenAll(keys.Select(key => store.GetAsync(key, level)))))
             {
@@ -109,7 +165,7 @@ internal sealed class KvWriter(Store store)
             }
         }
 
-        return (read, revision);
+        return revision;
     }
 
     // They take turns, because the loose ones never hold after a native client has written over a lock.
@@ -121,8 +177,8 @@ internal sealed class KvWriter(Store store)
     {
         if (keys > MaxOperations)
         {
-            throw RefusedException.TooLarge($"the transaction touches {keys} keys; at most {MaxOperations} are allowed. "
-                + "Each key of a tree counts, and a lock up to three times");
+            throw RefusedException.TooLarge($"the transaction touches {keys} keys or more; at most {MaxOperations} are allowed. "
+                + "A tree and each of its keys count, and a lock up to three times");
         }
     }
 }

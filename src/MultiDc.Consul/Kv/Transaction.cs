@@ -68,11 +68,11 @@ internal sealed class Transaction
         : Store.Unchanged(one.Key, one.Value));
 
     /// <summary>
-    /// The same, but others may have set a key that is only written over. It must be unlocked, and its result needs its CreateIndex.
+    /// The same, but others may have set a key that is only written over. Its lock must be as read, and its result needs its CreateIndex.
     /// </summary>
     public IEnumerable<Compare> LooseConditions() => read.Zip(Conditions(), (one, strict) =>
         one.Key.StartsWith(StoredKeys.Kv, StringComparison.Ordinal) && one.Key[StoredKeys.Kv.Length..] is var key && IsWrittenOver(key)
-            ? [Compare.Absent(StoredKeys.Bytes(StoredKeys.Lock + key)), CreatedAsRead(one.Key, one.Value)]
+            ? [.. LockedAsRead(StoredKeys.Bytes(StoredKeys.Lock + key), before[key]), CreatedAsRead(one.Key, one.Value)]
             : (Compare[])[strict]).SelectMany(static conditions => conditions);
 
     public IEnumerable<WriteOperation> Writes()
@@ -99,7 +99,12 @@ internal sealed class Transaction
     private static Compare CreatedAsRead(string key, KeyValueEntry? entry) =>
         Compare.CreateRevision(StoredKeys.Bytes(key), CompareRelation.Equal, entry?.CreateRevision ?? default);
 
-    private bool IsWrittenOver(string key) => !ReferenceEquals(entries[key], before[key]) && before[key] is not { Value.LockIndex: > 0 }
+    // Each change of a lock writes both its keys.
+    private static Compare[] LockedAsRead(byte[] lockKey, KvEntry? entry) => entry is { Value.LockIndex: > 0 }
+        ? [Compare.Exists(lockKey), Compare.ModifyRevision(lockKey, CompareRelation.Less, new(entry.ModifyIndex + 1))]
+        : [Compare.Absent(lockKey)];
+
+    private bool IsWrittenOver(string key) => !ReferenceEquals(entries[key], before[key])
         && operations.Where(one => one.IsOfTree || one.Key == key).ToArray() is [{ Verb: KvVerb.Set or KvVerb.Delete }];
 
     // Returns why it fails.

@@ -10,7 +10,7 @@ internal sealed record CheckState(Instance Owner, CheckDefinition Definition, Ch
 {
     public CheckStatus Status => Result?.Status ?? CheckStatus.Critical;
 
-    public string Output => Result?.Output ?? Definition.Kind switch
+    public string Output => Result is not null ? CheckResult.Cut(Result.Output, Definition.MaxOutputLength) : Definition.Kind switch
     {
         CheckKind.Ttl => "TTL expired, or never began",
         CheckKind.External => "",

@@ -6,9 +6,11 @@ using System.Text;
 
 namespace MultiDc.Consul.Services;
 
-/// <summary>Runs one HTTP or TCP check. It follows no redirect, uses no proxy, and tells nothing of an answer but its status.</summary>
+/// <summary>Runs one HTTP or TCP check. It stays within its networks, uses no proxy, and tells only the status of an answer.</summary>
 internal sealed class Prober(CheckNetworks networks, TimeProvider time)
 {
+    private const int MaxRedirects = 10;
+
     /// <summary>Where the check connects. Null if its target is not well formed.</summary>
     public static Uri? TargetOf(CheckKind kind, Probe probe) =>
         Uri.TryCreate(kind == CheckKind.Tcp ? $"tcp://{probe.Target}" : probe.Target, UriKind.Absolute, out var uri)
@@ -48,7 +50,7 @@ internal sealed class Prober(CheckNetworks networks, TimeProvider time)
                 return (CheckStatus.Passing, $"{what}: Success");
             }
 
-            var status = await SendAsync(target, probe, ended.Token);
+            var status = await FollowAsync(target, probe, ended.Token);
             return (status is >= 200 and < 300 ? CheckStatus.Passing : status == 429
                 ? CheckStatus.Warning : CheckStatus.Critical, $"{what}: {status}");
         }
@@ -66,7 +68,24 @@ internal sealed class Prober(CheckNetworks networks, TimeProvider time)
         }
     }
 
-    private async Task<int> SendAsync(Uri target, Probe probe, CancellationToken cancellationToken)
+    private async Task<int> FollowAsync(Uri target, Probe probe, CancellationToken cancellationToken)
+    {
+        for (var redirects = 0; ; redirects++)
+        {
+            var (status, location) = await SendAsync(target, probe, cancellationToken);
+            if (!probe.FollowsRedirects || redirects == MaxRedirects || status is not (301 or 302 or 303 or 307 or 308)
+                || !Uri.TryCreate(target, location, out var next) || next.Scheme is not ("http" or "https"))
+            {
+                return status;
+            }
+
+            // Headers may have secrets for the first host.
+            probe = next.Host == target.Host ? probe : probe with { Header = [] };
+            (target, probe) = (next, status >= 307 || probe.Method == "HEAD" ? probe : probe with { Method = "GET", Body = "" });
+        }
+    }
+
+    private async Task<(int Status, Uri? Location)> SendAsync(Uri target, Probe probe, CancellationToken cancellationToken)
     {
         using var client = new HttpMessageInvoker(new SocketsHttpHandler
         {
@@ -106,7 +125,7 @@ internal sealed class Prober(CheckNetworks networks, TimeProvider time)
         // The console and this API trust requests from their own machine, unless they have this header.
         request.Headers.TryAddWithoutValidation("Via", "1.1 multidc-check");
         using var response = await client.SendAsync(request, cancellationToken);
-        return (int)response.StatusCode;
+        return ((int)response.StatusCode, response.Headers.Location);
     }
 
     private async ValueTask<Stream> OpenAsync(Uri target, Probe probe, CancellationToken cancellationToken)

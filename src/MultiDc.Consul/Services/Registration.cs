@@ -1,10 +1,11 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace MultiDc.Consul.Services;
 
 /// <summary>An instance of a service with its checks, as it is stored. Without a name it is a node, with the checks of that node.</summary>
 /// <param name="Datacenter">Where it was registered.</param>
-/// <param name="Node">The node. For the routes of the agent, that is the datacenter.</param>
+/// <param name="Node">The node in its key. For the agent's routes: the datacenter, or the host if that key is taken.</param>
 /// <param name="Name">The service. Empty for a node.</param>
 /// <param name="Id">Unique on its node. Empty for a node.</param>
 internal sealed record Registration(string Datacenter, string Node, string Name, string Id) : StoredRecord
@@ -33,15 +34,38 @@ internal sealed record Registration(string Datacenter, string Node, string Name,
 
     public CheckDefinition[] Checks { get; init; } = [];
 
+    /// <summary>True if it belongs to the host at <see cref="NodeAddress"/>. What 0.3.0 has written belongs to its datacenter.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOfHost { get; init; }
+
+    /// <summary>True once another host has used its id. From then on, only its own host can report for it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SharesId { get; init; }
+
+    /// <summary>Of a node: the ID that was registered.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public Guid? NodeId { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public JsonElement? Locality { get; init; }
+
     public bool IsNode => Name.Length == 0;
 
-    /// <summary>True if it is on the node that stands for its whole datacenter.</summary>
-    public bool IsOfAgent => Node == Datacenter;
+    /// <summary>False if it is on a node that was registered in the catalog.</summary>
+    public bool IsOfAgent => IsOfHost || Node == Datacenter;
+
+    /// <summary>The node as clients see it. A host is named by its address, because some clients connect to that name.</summary>
+    public string NodeName => !IsOfAgent || IsNode ? Node : Address.Length > 0 ? Address : NodeAddress.Length > 0 ? NodeAddress : Node;
 
     public string Key => IsNode ? StoredKeys.OfNode(Datacenter, Node) : StoredKeys.OfInstance(Name, Datacenter, Node, Id);
 
     /// <summary>The node that stands for a datacenter.</summary>
     public static Registration OfAgent(string datacenter) => new(datacenter, datacenter, "", "");
+
+    /// <summary>The node with a datacenter's name has the instances of all its hosts.</summary>
+    public bool IsOn(string datacenter, string node) => Datacenter == datacenter
+        && (NodeName.Equals(node, StringComparison.OrdinalIgnoreCase)
+            || (IsOfAgent && Datacenter.Equals(node, StringComparison.OrdinalIgnoreCase)));
 
     /// <summary>The bytes to store.</summary>
     /// <exception cref="RefusedException">It exceeds a limit.</exception>
@@ -60,7 +84,10 @@ internal sealed record Registration(string Datacenter, string Node, string Name,
 
     public override bool IsWellFormed() => Port is >= 0 and <= ushort.MaxValue && Checks.Length <= MaxChecks
         && Tags.Concat<object?>(Meta.Values).Concat(TaggedAddresses.Values).Concat(Checks).All(static part => part is not null)
+        && Checks.Select(static check => check.ExternalDefinition).Append(Locality).All(IsObject)
         && Checks.All(static check => check.IsWellFormed()) && LongestKeyBytes() <= KeyLimits.MaxKeyBytes;
+
+    private static bool IsObject(JsonElement? raw) => raw is null || JsonFields.IsPlainObject(raw.Value);
 
     private int LongestKeyBytes() => Checks.Select(static check => check.Id).Append(Instance.MaintenanceId(this))
         .Max(id => StoredKeys.Bytes(StoredKeys.OfResult(Key, id)).Length);
@@ -105,6 +132,22 @@ internal sealed record CheckDefinition(string Id, string Name, CheckKind Kind)
 
     public Probe? Probe { get; init; }
 
+    /// <summary>The gateway to which its instance reports. Only that one can tell silence from its own outage. Null: any.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Gateway { get; init; }
+
+    /// <summary>Zero: <see cref="CheckResult.MaxOutputLength"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int MaxOutputLength { get; init; }
+
+    /// <summary>Of an external check: its type, for whoever runs it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? ExternalType { get; init; }
+
+    /// <summary>Of an external check: how to run it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public JsonElement? ExternalDefinition { get; init; }
+
     /// <summary>How long a result counts. Then the check is critical, so the services of a lost datacenter are. Null: for ever.</summary>
     public TimeSpan? Lifetime => Kind switch
     {
@@ -142,6 +185,9 @@ internal sealed record Probe(string Target)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int FailuresBeforeWarning { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool FollowsRedirects { get; init; }
+
     /// <summary>The status after the same outcome so many times in a row. Null: it stays as it is.</summary>
     public CheckStatus? StatusAfter(CheckStatus outcome, int times) =>
         times >= (outcome == CheckStatus.Critical ? FailuresBeforeCritical : SuccessBeforePassing) ? outcome
@@ -165,10 +211,11 @@ internal sealed record CheckResult(CheckStatus Status, string Output, string Che
 {
     public const int MaxOutputLength = 4096;
 
-    public static CheckResult Of(CheckStatus status, string output, string checker = "") => new(
-        status,
-        output.Length <= MaxOutputLength ? output : output[..(MaxOutputLength - (char.IsLowSurrogate(output[MaxOutputLength]) ? 1 : 0))],
-        checker);
+    public static CheckResult Of(CheckStatus status, string output, string checker = "") =>
+        new(status, Cut(output, MaxOutputLength), checker);
+
+    public static string Cut(string output, int length) =>
+        length <= 0 || output.Length <= length ? output : output[..(length - (char.IsLowSurrogate(output[length]) ? 1 : 0))];
 
     public static string NameOf(CheckStatus status) => status.ToString().ToLowerInvariant();
 

@@ -11,7 +11,7 @@ internal static class RegistrationParser
     private static readonly string[] OtherKinds =
         ["Script", "Args", "ScriptArgs", "DockerContainerID", "GRPC", "H2PING", "UDP", "AliasNode", "AliasService", "OSService"];
 
-    // Some have no effect here, but clients send them.
+    // Consul does not read a Token in a body either.
     private static readonly string[] MembersOfService =
     [
         "Name", "ID", "Address", "Port", "Tags", "Meta", "TaggedAddresses", "Weights", "EnableTagOverride", "Kind", "Check", "Checks",
@@ -33,10 +33,12 @@ internal static class RegistrationParser
     public static Registration ServiceOf(JsonFields body, string nameMember, Registration node)
     {
         var (name, weights) = (body.Text(nameMember), body.Object("Weights"));
+        body.RequireOwnScope();
         Require(name.Length > 0, $"Missing service name: the body needs the member {nameMember}");
         Require(
             body.Text("Kind") is "" or "typical" && !body.Has("Connect") && !body.Has("Proxy"), "Connect and its proxies are not served");
         Require(!body.Has("Ports"), "Ports is not served. Register an instance for each Port");
+        Require(!body.Has("SocketPath"), "SocketPath is not served. Give the instance an Address and a Port");
         Require(body.Text("Address") is not ("0.0.0.0" or "::" or "[::]"), "Invalid service address: clients cannot connect to it");
         return new(node.Datacenter, node.Node, name, body.Text("ID") is { Length: > 0 } id ? id : name)
         {
@@ -50,6 +52,7 @@ internal static class RegistrationParser
             PassingWeight = weights.IsEmpty ? 1 : (int)weights.Number("Passing", ushort.MaxValue),
             WarningWeight = weights.IsEmpty ? 1 : (int)weights.Number("Warning", ushort.MaxValue),
             EnableTagOverride = body.Flag("EnableTagOverride"),
+            Locality = body.Raw("Locality"),
         };
     }
 
@@ -83,8 +86,14 @@ internal static class RegistrationParser
     {
         var id = Or(body.Text("CheckID"), body.Text("Name"));
         Require(id.Length > 0, "Missing check name: a check needs CheckID or Name");
+        body.RequireOwnScope();
         return new(
-            new(id, body.Text("Name"), CheckKind.External) { Notes = body.Text("Notes") },
+            new(id, body.Text("Name"), CheckKind.External)
+            {
+                Notes = body.Text("Notes"),
+                ExternalType = body.Has("Type") ? body.Text("Type") : null,
+                ExternalDefinition = body.Raw("Definition"),
+            },
             CheckResult.Of(CheckResult.Parse(Or(body.Text("Status"), "critical")), body.Text("Output")));
     }
 
@@ -92,7 +101,7 @@ internal static class RegistrationParser
     {
         var other = OtherKinds.FirstOrDefault(body.Has);
         Require(other is null, $"Invalid check: {other} is not served, because no agent runs beside the service. Use TTL, HTTP or TCP");
-        body.RequireOnly(MembersOfCheck);
+        body.RequireOwnScope().RequireOnly(MembersOfCheck);
         var ttl = body.Duration("TTL") ?? TimeSpan.Zero;
         CheckKind[] kinds =
         [
@@ -112,6 +121,7 @@ internal static class RegistrationParser
             Notes = body.Text("Notes"),
             Interval = Max(interval, CheckDefinition.MinTime),
             Timeout = timeout,
+            MaxOutputLength = (int)body.Number("OutputMaxSize", int.MaxValue),
             DeregisterAfter = deregisterAfter == TimeSpan.Zero ? deregisterAfter : Max(deregisterAfter, CheckDefinition.MinDeregisterAfter),
             Probe = kinds[0] == CheckKind.Ttl ? null : ProbeOf(body, kinds[0]),
         };
@@ -125,6 +135,7 @@ internal static class RegistrationParser
             Method = Or(body.Text("Method"), "GET"),
             Header = body.TextsMap("Header"),
             Body = body.Text("Body"),
+            FollowsRedirects = kind == CheckKind.Http && !body.Flag("DisableRedirects"),
             TlsSkipVerify = body.Flag("TLSSkipVerify"),
             TlsServerName = body.Text("TLSServerName"),
             SuccessBeforePassing = (int)body.Number("SuccessBeforePassing", int.MaxValue),

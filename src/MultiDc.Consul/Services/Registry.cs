@@ -19,8 +19,8 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
     public static readonly long MaxBytesOfGroup = MaxBytes / 4;
 
     private readonly Dictionary<string, Slot> slots = [];
-    private readonly SortedDictionary<string, Group> groups = new(StringComparer.Ordinal);
-    private readonly Dictionary<Name, ImmutableList<string>> keysOfNames = [];
+    private readonly SortedDictionary<string, Group> groups = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<Name, ImmutableSortedSet<string>> keysOfNames = [];
     private readonly Dictionary<string, long> bytesOfGroups = [];
     private ulong lastIndex = loadedAt;
     private ulong registrationIndex = loadedAt;
@@ -45,7 +45,7 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
         public ulong Index { get; set; }
     }
 
-    private readonly record struct Name(string Datacenter, string Node, string Id, bool IsOfCheck);
+    private readonly record struct Name(string Datacenter, string Id, bool IsOfCheck);
 
     public long Bytes => Locked(() => bytes);
 
@@ -65,6 +65,7 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
 
     public Instance[] All() => Locked(() => groups.Values.SelectMany(static group => group.Instances.Values).ToArray());
 
+    /// <summary>The instances of a service in all spellings of its name, or the nodes.</summary>
     public Instance[] In(string group) => Locked(() => groups.GetValueOrDefault(group)?.Instances.Values.ToArray() ?? []);
 
     public Instance? Find(string key) => Locked(() => groups.GetValueOrDefault(GroupOf(key))?.Instances.GetValueOrDefault(key));
@@ -72,9 +73,9 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
     /// <summary>The entry of a registration's key, even if it is not readable.</summary>
     public KeyValueEntry? FindStored(string key) => Locked(() => slots.GetValueOrDefault(key)?.Stored);
 
-    /// <summary>The instances that have this id, or a check with this id. Two registrations at the same time can make several.</summary>
-    public Instance[] FindById(string datacenter, string node, string id, bool isOfCheck) => Locked(() =>
-        keysOfNames.GetValueOrDefault(new(datacenter, node, id, isOfCheck))?.Select(
+    /// <summary>The instances of all nodes that have this id, or a check with this id.</summary>
+    public Instance[] FindById(string datacenter, string id, bool isOfCheck) => Locked(() =>
+        keysOfNames.GetValueOrDefault(new(datacenter, id, isOfCheck))?.Select(
             key => groups[GroupOf(key)].Instances[key]).ToArray() ?? []);
 
     /// <summary>The results whose registrations are gone.</summary>
@@ -179,13 +180,13 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
 
         foreach (var name in NamesOf(now))
         {
-            keysOfNames[name] = keysOfNames.GetValueOrDefault(name, []).Add(key);
+            keysOfNames[name] = (keysOfNames.GetValueOrDefault(name) ?? ImmutableSortedSet.Create<string>(StringComparer.Ordinal)).Add(key);
         }
     }
 
     private static IEnumerable<Name> NamesOf(Registration? one) => one is null ? [] : one.Checks
-        .Select(check => new Name(one.Datacenter, one.Node, check.Id, true))
-        .Append(new(one.Datacenter, one.Node, one.Id, false)).Distinct();
+        .Select(check => new Name(one.Datacenter, check.Id, true))
+        .Append(new(one.Datacenter, one.Id, false)).Distinct();
 
     // Rights are by key. So a registration must not claim to be of another service than its key says.
     private static Registration? Read(string key, KeyValueEntry? entry) =>

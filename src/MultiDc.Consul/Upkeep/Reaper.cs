@@ -7,7 +7,7 @@ namespace MultiDc.Consul.Upkeep;
 /// Removes instances that have been critical for their <c>DeregisterCriticalServiceAfter</c>. Every gateway does it for all datacenters.
 /// Each counts by its own clock from when it first saw the status: late, never early.
 /// </summary>
-internal sealed partial class Reaper(Store store, Mirror mirror, TimeProvider time, ILogger logger)
+internal sealed partial class Reaper(Store store, Mirror mirror, string? gateway, TimeProvider time, ILogger logger)
 {
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
@@ -59,7 +59,8 @@ internal sealed partial class Reaper(Store store, Mirror mirror, TimeProvider ti
 
     // A missing result shows a failure only if the instance could have reported to this very gateway.
     private TimeSpan PatienceWith(CheckState check) => check.Result is not null || check.Definition.DeregisterAfter > UnheardPatience
-        || (check.Definition.Kind == CheckKind.Ttl && check.Owner.Registration.Datacenter == store.Datacenter)
+        || (check.Definition.Kind == CheckKind.Ttl && check.Owner.Registration.Datacenter == store.Datacenter
+            && (check.Definition.Gateway ?? gateway) == gateway)
             ? check.Definition.DeregisterAfter
             : UnheardPatience;
 

@@ -12,58 +12,72 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
     /// <param name="Conditions">What the mirror has said.</param>
     /// <param name="Writes">The change. Empty: there is nothing to do.</param>
     /// <param name="IsNews">False if no reader can notice it. Then none must wait for it.</param>
-    private sealed record Plan(Compare[] Conditions, WriteOperation[] Writes, bool IsNews = true);
+    private sealed record Plan(Compare[] Conditions, WriteOperation[] Writes, bool IsNews = true)
+    {
+        public Plan And(Instance read, IEnumerable<WriteOperation> more) => new([.. Conditions, read.Unchanged], [.. Writes, .. more]);
+    }
 
     /// <summary>Registers an instance or a node. Checks that it has already keep their results.</summary>
     /// <param name="registration">The registration, without checks.</param>
     /// <param name="checks">Its checks.</param>
     /// <param name="replacesChecks">True to remove its other checks.</param>
-    /// <param name="rights">The visitor's rights.</param>
-    public Task<ulong> RegisterAsync(Registration registration, NewCheck[] checks, bool replacesChecks, Rights rights)
-    {
-        rights.Require(AccessRight.Write, registration.Key);
-        return ChangeAsync(registry =>
+    /// <param name="scope">Its node or host.</param>
+    public Task<ulong> RegisterAsync(Registration registration, NewCheck[] checks, bool replacesChecks, NodeScope scope) =>
+        ChangeAsync(registry =>
         {
-            var plan = Put(registry, registration, checks, rights, _ => !replacesChecks);
+            var (placed, former) = Place(registry, registration, scope);
+            scope.Rights.Require(AccessRight.Write, placed.Key);
+            Instance[] namesakes =
+            [
+                .. scope.FindOnNode(registry, placed.Id, isOfCheck: false)
+                    .Where(one => scope.Host is not null && one.Key != former?.Key && one.Key != placed.Key).Where(scope.MayWrite),
+            ];
+            var sharesId = namesakes.Length > 0 || former?.Registration.SharesId == true;
+            var plan = Put(registry, placed with { SharesId = sharesId }, checks, scope, _ => !replacesChecks);
+
+            // An application writes its own registration, with a time to live.
+            if (Array.Find(namesakes, static one => !one.Registration.SharesId && one.Stored.Lease.IsNone) is { } first)
+            {
+                plan = plan.And(first, [new PutOperation(first.Stored.Key, (first.Registration with { SharesId = true }).ToBytes())]);
+            }
 
             // The id may have belonged to another service.
-            return Find(registry, registration, registration.Id, isOfCheck: false, rights)
-                .FirstOrDefault(one => one.Key != registration.Key) is { } former
-                ? new([.. plan.Conditions, Own(former, rights).Unchanged], [.. plan.Writes, .. former.Deletions()]) : plan;
+            return former is null || former.Key == placed.Key ? plan : plan.And(scope.Own(former), former.Deletions());
         });
-    }
 
     /// <summary>Adds a check to an instance of a node, or to the node itself if the id is empty.</summary>
-    public Task<ulong> AddCheckAsync(Registration node, string serviceId, NewCheck check, Rights rights) => ChangeAsync(registry =>
-        Put(registry, OwnerOf(registry, node, serviceId, rights), [check], rights, static _ => true));
+    public Task<ulong> AddCheckAsync(NodeScope scope, string serviceId, NewCheck check) =>
+        ChangeAsync(registry => Put(registry, OwnerOf(registry, scope, serviceId), [check], scope, static _ => true));
 
     /// <summary>Refuses now if <see cref="AddCheckAsync"/> would refuse this owner.</summary>
-    public async Task RequireOwnerAsync(Registration node, string serviceId, Rights rights)
+    public async Task RequireOwnerAsync(NodeScope scope, string serviceId)
     {
         await mirror.CatchUpAsync();
-        OwnerOf(mirror.Registry, node, serviceId, rights);
+        OwnerOf(mirror.Registry, scope, serviceId);
     }
 
-    public Task<ulong> RemoveCheckAsync(Registration node, string checkId, Rights rights) => ChangeAsync(registry =>
-        Find(registry, node, checkId, isOfCheck: true, rights) is [var owner, ..]
-            ? Put(registry, Own(owner, rights).Registration, [], rights, check => check.Id != checkId) : new([], []));
+    public Task<ulong> RemoveCheckAsync(NodeScope scope, string checkId) => ChangeAsync(registry =>
+        scope.FindToRemove(registry, checkId, isOfCheck: true) is [var owner, ..]
+            ? Put(registry, scope.Own(owner).Registration, [], scope, check => check.Id != checkId) : new([], []));
 
     /// <summary>Removes an instance of a node, with its checks.</summary>
-    public Task<ulong> DeregisterAsync(Registration node, string serviceId, Rights rights) => ChangeAsync(registry =>
+    public Task<ulong> DeregisterAsync(NodeScope scope, string serviceId) => ChangeAsync(registry =>
     {
-        Instance[] found = [.. Find(registry, node, serviceId, isOfCheck: false, rights).Take(3).Select(one => Own(one, rights))];
-        return new([.. found.Select(static one => one.Unchanged)], [.. found.SelectMany(static one => one.Deletions())]);
+        Instance[] found = [.. scope.FindToRemove(registry, serviceId, isOfCheck: false).Take(3).Select(scope.Own)];
+        return found.DistinctBy(static one => one.Registration.NodeName).Count() > 1 && scope.Host is null
+            && Array.TrueForAll(found, static one => one.Registration.SharesId)
+            ? throw RefusedException.BadRequest($"several hosts have the ID \"{serviceId}\". Name the Node of one")
+            : new([.. found.Select(static one => one.Unchanged)], [.. found.SelectMany(static one => one.Deletions())]);
     });
 
     /// <summary>Removes a node with all its instances, one after the other.</summary>
-    public async Task<ulong> DeregisterNodeAsync(Registration node, Rights rights)
+    public async Task<ulong> DeregisterNodeAsync(NodeScope scope)
     {
-        rights.Require(AccessRight.Write, node.Key);
+        scope.Rights.Require(AccessRight.Write, scope.Node.Key);
         await mirror.CatchUpAsync();
-        Instance[] all =
-            [.. mirror.Registry.All().Where(one => (one.Registration.Datacenter, one.Registration.Node) == (node.Datacenter, node.Node))];
+        var all = Array.FindAll(mirror.Registry.All(), one => one.Registration.IsOn(scope.Node.Datacenter, scope.Node.Node));
         var revision = 0UL;
-        foreach (var instance in Array.ConvertAll(all, one => Own(one, rights)))
+        foreach (var instance in Array.ConvertAll(all, scope.Own))
         {
             revision = (await store.CommitAsync([], instance.Deletions().Append(StoredKeys.RaiseVersion))).Revision.Value;
         }
@@ -72,11 +86,11 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
     }
 
     /// <summary>Sets the status of a TTL check, for its TTL.</summary>
-    public Task<ulong> ReportAsync(Registration node, string checkId, CheckResult result, Rights rights) => ChangeAsync(
+    public Task<ulong> ReportAsync(NodeScope scope, string checkId, CheckResult result) => ChangeAsync(
         registry =>
         {
-            var owner = Own(Find(registry, node, checkId, isOfCheck: true, rights).FirstOrDefault()
-                ?? throw RefusedException.NotFound($"Unknown check ID \"{checkId}\" in datacenter {node.Datacenter}"), rights);
+            var owner = scope.Own(scope.Find(registry, checkId, isOfCheck: true).FirstOrDefault()
+                ?? throw RefusedException.NotFound($"Unknown check ID \"{checkId}\" of this host, in {scope.Node.Datacenter}"));
             var check = owner.Registration.Checks.First(one => one.Id == checkId);
             var put = check.Kind == CheckKind.Ttl ? result.Put(owner.Key, checkId, check.Lifetime)
                 : throw RefusedException.BadRequest($"CheckID \"{checkId}\" does not have associated TTL");
@@ -84,26 +98,26 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
                 ? new([owner.Unchanged, Compare.ValueEquals(put.Key, StoredJson.Write(result))], [put], IsNews: false)
                 : new([owner.Unchanged], [put]);
         },
-        isKnown: Find(mirror.Registry, node, checkId, isOfCheck: true, rights).Length > 0);
+        isKnown: scope.FindOnHost(mirror.Registry, checkId, isOfCheck: true).Length > 0);
 
     /// <summary>Begins the maintenance of an instance, or ends it if the reason is null.</summary>
-    public Task<ulong> SetMaintenanceAsync(Registration node, string serviceId, string? reason, Rights rights) => ChangeAsync(registry =>
+    public Task<ulong> SetMaintenanceAsync(NodeScope scope, string serviceId, string? reason) => ChangeAsync(registry =>
     {
-        var owner = Own(Find(registry, node, serviceId, isOfCheck: false, rights).FirstOrDefault()
-            ?? throw RefusedException.NotFound($"Unknown service ID \"{serviceId}\" in datacenter {node.Datacenter}"), rights);
+        var owner = scope.Own(scope.Find(registry, serviceId, isOfCheck: false).FirstOrDefault()
+            ?? throw RefusedException.NotFound($"Unknown service ID \"{serviceId}\" of this host, in {scope.Node.Datacenter}"));
         var id = Instance.MaintenanceId(owner.Registration);
         return new([owner.Unchanged],
             [reason is null ? DeleteResult(owner.Key, id) : CheckResult.Of(CheckStatus.Critical, reason).Put(owner.Key, id, null)]);
     });
 
-    private Plan Put(Registry registry, Registration registration, NewCheck[] checks, Rights rights, Func<CheckDefinition, bool> stays)
+    private Plan Put(Registry registry, Registration registration, NewCheck[] checks, NodeScope scope, Func<CheckDefinition, bool> stays)
     {
         var key = registration.Key;
         foreach (var check in checks.Select(static one => one.Definition))
         {
             networks.Require(check);
             if (checks.Count(one => one.Definition.Id == check.Id) > 1 || check.Id == Instance.MaintenanceId(registration)
-                || Find(registry, registration, check.Id, isOfCheck: true, rights).Any(one => one.Registration.Id != registration.Id))
+                || scope.FindOnHost(registry, check.Id, isOfCheck: true).Any(one => one.Registration.Id != registration.Id))
             {
                 throw RefusedException.BadRequest($"another check of this node has the ID \"{check.Id}\"");
             }
@@ -170,25 +184,33 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
         throw RefusedException.Failed($"others have changed this service {MaxAttempts} times in a row. Nothing was written. Try again");
     }
 
-    private static Registration OwnerOf(Registry registry, Registration node, string serviceId, Rights rights)
+    // Chooses the key, and finds what the registration replaces.
+    private static (Registration Placed, Instance? Former) Place(Registry registry, Registration wanted, NodeScope scope)
     {
-        var owner = Find(registry, node, serviceId, isOfCheck: false, rights) is [var found, ..] ? Own(found, rights).Registration
-            : serviceId.Length == 0 ? node
+        var own = scope.FindOnHost(registry, wanted.Id, isOfCheck: false);
+        var former = Array.Find(own, one => one.Key == wanted.Key) ?? own.FirstOrDefault();
+        if (former?.Registration is { } was && was.Name == wanted.Name && scope.MayWrite(former))
+        {
+            // The catalog changes an instance of a host without taking it over.
+            wanted = was.IsOfAgent && !wanted.IsOfAgent ? wanted with { IsOfHost = was.IsOfHost, NodeAddress = was.NodeAddress } : wanted;
+            return (wanted with { Node = was.Node, NodeId = wanted.NodeId ?? was.NodeId }, former);
+        }
+
+        // The first host of an id gets the key that gateways of 0.3.0 know. A node keeps the spelling that it has.
+        var node = scope.Host is not null ? registry.Find(wanted.Key) is null ? null : wanted.NodeAddress
+            : scope.FindOnNode(registry, "", isOfCheck: false) is [var known] ? known.Registration.Node : null;
+        var other = wanted with { Node = node ?? wanted.Node };
+        return (scope.Rights.Has(AccessRight.Write, other.Key) ? other : wanted, wanted.IsNode ? null : former);
+    }
+
+    private static Registration OwnerOf(Registry registry, NodeScope scope, string serviceId)
+    {
+        var owner = scope.Find(registry, serviceId, isOfCheck: false) is [var found, ..] ? scope.Own(found).Registration
+            : serviceId.Length == 0 ? scope.Node
             : throw RefusedException.BadRequest($"ServiceID \"{serviceId}\" does not exist");
-        rights.Require(AccessRight.Write, owner.Key);
+        scope.Rights.Require(AccessRight.Write, owner.Key);
         return owner;
     }
-
-    // A native client can give his own service the id of another. That must not keep its owner from it.
-    private static Instance[] Find(Registry registry, Registration node, string id, bool isOfCheck, Rights rights)
-    {
-        var all = registry.FindById(node.Datacenter, node.Node, id, isOfCheck);
-        return Array.FindAll(all, one => rights.Has(AccessRight.Write, one.Key)) is { Length: > 0 } own ? own : all;
-    }
-
-    // The message must not name a service that he may not read.
-    private static Instance Own(Instance instance, Rights rights) => rights.Has(AccessRight.Write, instance.Key) ? instance
-        : throw RefusedException.Denied($"user '{rights.User}' may not write the service or node that has this ID");
 
     private static WriteOperation DeleteResult(string key, string checkId) => StoredKeys.Delete(StoredKeys.OfResult(key, checkId));
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Access;
 using MultiDc.Grains;
 
@@ -105,7 +106,7 @@ public sealed class RightsTests(ThreeDatacenters at)
         (await user.GetAsync("/v1/kv/?keys&separator=/")).Pick("*").Is("200 [app/]");
         (await user.GetAsync("/v1/kv/?recurse")).Pick("*.Key").Is("200 [app/k]");
         (await user.PutAsync("/v1/txn", Txn("get-tree", "").Replace('\'', '"'))).Pick("Results.*.KV.Key").Is("200 [app/k]");
-        (await user.GetAsync("/v1/catalog/nodes")).Pick("*.Node").Is("200 [dc1]");
+        (await user.GetAsync("/v1/catalog/nodes")).Pick("*.Node").Is("200 [dc1,127.0.0.1]");
         (await user.GetAsync("/v1/catalog/node/far")).Is("200 null");
         (await Admin.GetAsync("/v1/catalog/node/far")).Pick("Services.#").Is("200 2");
         var stranger = await UserAsync("stranger", "kv/", AccessRight.Write);
@@ -115,6 +116,44 @@ public sealed class RightsTests(ThreeDatacenters at)
             Assert.True(all.Contains("\"db\"") && own.Contains("\"web\"") && !own.Contains("\"db\""), $"{route}: {own}");
             Assert.DoesNotMatch("\"(db|web)\"", (await stranger.GetAsync($"/v1/{route}")).Text);
         }
+    }
+
+    [Fact]
+    public async Task Nobody_reads_or_joins_the_service_of_another_by_its_case_or_id()
+    {
+        var native = await at.Cluster.AddUserAsync("upper", "consul", "service/Pay/", AccessRight.Write);
+        var upper = Anybody.WithToken(await at.CreateTokenAsync("upper"));
+        var lower = await UserAsync("lower", "service/pay/", AccessRight.Write);
+        await upper.From(2).RegisterAsync("""{"Name":"Pay","ID":"pay-1"}""");
+        (await NamesAsync(Admin, "pay")).Is("[Pay]");
+        (await NamesAsync(lower, "Pay")).Is("[]");
+        (await upper.PutAsync("/v1/agent/service/register", """{"Name":"pay"}""")).Is("403 *");
+        await lower.From(3).RegisterAsync("""{"Name":"pay","ID":"pay-1"}""");
+        $"{await NamesAsync(Admin, "pay")} {await NamesAsync(upper, "pay")} {await NamesAsync(Admin, "PAY")}".Is("[pay] [Pay] []");
+        await using var services = new ServiceCollection().AddLogging().AddSingleton(at.Cluster.SettingsFor("dc1", native))
+            .AddMultiDcServiceDiscovery().BuildServiceProvider();
+        var listed = await services.GetRequiredService<IMultiDcClient>().ListServicesAsync("pay", timeout: Wait.Patience);
+        Assert.Equal("Pay", Assert.Single(listed).Name);
+        Assert.Equal("pay", Assert.Single(await at.Cluster.Client.ListServicesAsync("pay")).Name);
+
+        static async Task<string> NamesAsync(Api api, string name) => (await api.GetAsync($"/v1/catalog/service/{name}"))["*.ServiceName"];
+    }
+
+    [Fact]
+    public async Task Without_the_right_on_nodes_only_the_status_of_a_node_shows()
+    {
+        await Admin.GivenAsync("/v1/catalog/register", """
+            {"Node":"vault","Address":"secret","NodeMeta":{"k":"secret"},"TaggedAddresses":{"wan":"secret"},
+             "Service":{"Service":"safe","Address":"192.0.2.9"},"Check":{"Name":"secret","Output":"secret"}}
+            """);
+        var user = await UserAsync("safe", "service/safe/", AccessRight.Read);
+        foreach (var route in new[] { "health/service/safe", "catalog/service/safe", "prometheus/targets" })
+        {
+            Assert.Matches("^(?!.*secret).*192.0.2.9", (await user.GetAsync($"/v1/{route}")).Text);
+        }
+
+        (await user.GetAsync("/v1/health/service/safe?passing")).Is("200 []");
+        (await user.GetAsync("/v1/health/service/safe?node-meta=k:secret")).Is("200 []");
     }
 
     [Fact]

@@ -26,7 +26,6 @@ public sealed class RealConsulTests(RealConsul consul) : IClassFixture<RealConsu
             ("*TaggedAddresses.*: absent here*", "only the addresses that were registered are there"),
             ("*Connect: absent here*", "Connect is not served"),
             ("*Proxy: absent here*", "Connect is not served"),
-            ("agent/service/shape .ContentHash: absent here*", "this route does not block"),
             ("*.Datacenter: String here, absent in Consul", "a list may have instances of several datacenters"),
             ("*.Kind: String here, absent in Consul", "Consul leaves it out when it is empty"),
             ("agent/service*Index: Number here, absent in Consul", "the agent and the catalog are one registry"),

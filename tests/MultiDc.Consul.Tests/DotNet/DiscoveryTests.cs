@@ -1,4 +1,7 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
@@ -137,6 +140,22 @@ public sealed class DiscoveryTests : IDisposable
     }
 
     [Fact]
+    public async Task Hosts_with_one_id_and_both_schemes_are_found_in_any_case()
+    {
+        await using var first = await StartAsync("192.0.2.1");
+        await using var second = await StartAsync("192.0.2.2");
+        await StatusesAsync("passing passing");
+        ServiceEndpointResolver resolver = null!;
+        await using var caller = await WebApp.StartAsync(
+            store.Client, PageExamples.Discover, app => resolver = app.Services.GetRequiredService<ServiceEndpointResolver>());
+        var found = (await resolver.GetEndpointsAsync("https://orders", default)).Endpoints.Select(static one => one.EndPoint);
+        Assert.Equal("https://192.0.2.1:7/ https://192.0.2.2:7/", string.Join(' ', found));
+
+        Task<WebApp> StartAsync(string address) => WebApp.StartAsync(store.Client, builder => builder.Services
+            .AddSingleton<IServer, BothSchemes>().AddMultiDcService("OrDers", options => (options.Id, options.Address) = ("o", address)));
+    }
+
+    [Fact]
     public void Wrong_options_are_named_at_once()
     {
         var wrong =
@@ -165,5 +184,22 @@ public sealed class DiscoveryTests : IDisposable
                 return string.Join(' ', (await store.Client.ListServicesAsync("orders")).Select(static one => one.Status));
             },
             now => now == statuses);
+    }
+
+    private sealed class BothSchemes : IServer
+    {
+        public IFeatureCollection Features { get; } = new FeatureCollection
+        {
+            [typeof(IServerAddressesFeature)] = new ServerAddressesFeature { Addresses = { "https://*:7", "http://*:8" } },
+        };
+
+        public Task StartAsync<TContext>(IHttpApplication<TContext> application, CancellationToken cancellationToken)
+            where TContext : notnull => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public void Dispose()
+        {
+        }
     }
 }

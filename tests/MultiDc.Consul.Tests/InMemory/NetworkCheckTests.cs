@@ -62,10 +62,10 @@ public sealed class NetworkCheckTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_HTTP_check_follows_the_status_but_no_redirect()
+    public async Task An_HTTP_check_follows_the_status()
     {
         await memory.Api.RegisterAsync(Service("HTTP", server.Url, ""","Method":"POST","Header":{"X-Probe":["p"]},"Body":"hello" """));
-        (int, string)[] cases = [(200, "passing"), (429, "warning"), (302, "critical"), (204, "passing"), (503, "critical")];
+        (int, string)[] cases = [(200, "passing"), (429, "warning"), (204, "passing"), (503, "critical")];
         foreach (var (status, result) in cases)
         {
             server.Status = status;
@@ -74,6 +74,16 @@ public sealed class NetworkCheckTests : IAsyncLifetime
 
         Assert.Equal(["POST /health p hello"], server.Requests.Distinct());
         (await memory.Api.PutAsync("/v1/agent/check/pass/service:w")).Is("400 *TTL");
+    }
+
+    [Theory]
+    [InlineData("false", "passing *: 200")]
+    [InlineData("true", "critical *: 302")]
+    public async Task A_check_follows_a_redirect_unless_that_is_disabled(string isDisabled, string result)
+    {
+        server.Status = 302;
+        await memory.Api.RegisterAsync(Service("HTTP", server.Url, $",\"DisableRedirects\":{isDisabled}"));
+        await UntilAsync(memory.Api, result);
     }
 
     [Fact]

@@ -34,6 +34,19 @@ public sealed class ReaperTests : MemoryTests
         Assert.Equal("alive", left);
     }
 
+    [Fact]
+    public async Task An_instance_outlives_its_silo_beside_a_running_one()
+    {
+        const string check = """ "Check":{"TTL":"10s","DeregisterCriticalServiceAfter":"1m"} """;
+        await using (var stopped = await Gateway.StartAsync(Memory.Store.Client, Memory.Time))
+        {
+            await stopped.Api.RegisterAsync($$"""{"Name":"w","ID":"orphan",{{check}}}""");
+        }
+
+        await Api.RegisterAsync($$"""{"Name":"w","ID":"silent",{{check}}}""");
+        Assert.Equal("orphan", await LeftAsync(Minute / 6, 1));
+    }
+
     private Task<string> LeftAsync(TimeSpan step, int most) => Memory.AdvanceUntilAsync(
         $"{most} are left", step, IdsAsync, ids => ids.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length <= most);
 

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using MultiDc.Consul.Basics;
 using MultiDc.Consul.Kv;
 using MultiDc.Consul.Services;
@@ -47,6 +48,18 @@ public sealed class StoredFormatTests
             Both(new CheckResult(CheckStatus.Warning, "slow", "0123456789ab")),
             Registration.OfAgent("east").Key,
             Both(Service with { Checks = [Service.Checks[1] with { Probe = new("http://till-3/") { FailuresBeforeWarning = 2 } }] }),
+            Both(new Registration("east", "10.1.0.31", "till", "1")
+            {
+                IsOfHost = true,
+                SharesId = true,
+                NodeId = Id,
+                Locality = JsonElement.Parse("""{"Zone":"a"}"""),
+                Checks =
+                [
+                    Service.Checks[1] with { Gateway = "g", MaxOutputLength = 9, Probe = new("http://t/") { FollowsRedirects = true } },
+                    new("c", "", CheckKind.External) { ExternalType = "tcp", ExternalDefinition = JsonElement.Parse("""{"TCP":"t:1"}""") },
+                ],
+            }),
         ];
         Assert.Equal(File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Pure", "Format1.txt")), lines);
     }

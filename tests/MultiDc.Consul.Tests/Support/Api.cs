@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 
 namespace MultiDc.Consul.Tests.Support;
@@ -21,6 +22,22 @@ internal sealed record Api(string Address)
         DefaultRequestVersion = HttpVersion.Version20,
         DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         Timeout = Timeout.InfiniteTimeSpan,
+    };
+
+    /// <summary>As another host: its connections come from <c>127.0.0.NUMBER</c>.</summary>
+    public Api From(byte number) => this with
+    {
+        Http = new(new SocketsHttpHandler
+        {
+            UseProxy = false,
+            ConnectCallback = async (context, stop) =>
+            {
+                var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+                socket.Bind(new IPEndPoint(new IPAddress([127, 0, 0, number]), 0));
+                await socket.ConnectAsync(IPAddress.Loopback, context.DnsEndPoint.Port, stop);
+                return new NetworkStream(socket, ownsSocket: true);
+            },
+        }),
     };
 
     public Api With(string header, string value) => this with { Headers = [.. Headers, (header, value)] };
