@@ -6,16 +6,17 @@ folder=$(realpath -m "${MULTIDC_LOCAL:-$here/.run}")
 
 # As local.sh has them.
 readonly wrong_usage=64 missing=69 broken=70 interrupted=130
-readonly keys=10000 value_bytes=256 workloads=(put get get-consistent)
+readonly keys=10000 value_bytes=256
 
 # shellcheck source=infra/functions.sh
 source "$here/../functions.sh"
 
 usage() {
     cat <<'END'
-usage: consul.sh [OPTION...]       measures puts, gets and watchers of three Consul servers and three MultiDc datacenters, by turns
+usage: consul.sh [OPTION...]       measures puts, gets, DNS and watchers of three Consul servers and three MultiDc datacenters, by turns
 
   --systems "multidc consul"       default: both
+  --dns-only                       only queries of DNS for a service with three instances
   --rounds N                       turns of each system; default: 3
   --seconds N                      of each turn of puts or gets; default: 3
   --warm-up N                      seconds of puts to MultiDc before the first turn, and half as many of gets; default: 15
@@ -23,7 +24,7 @@ usage: consul.sh [OPTION...]       measures puts, gets and watchers of three Con
   --set SECTION:KEY=VALUE          a setting of MultiDc's silos, such as MultiDc:LeaderLeases=true; repeatable
   --no-build                       use what is built
 
-It installs what is missing: Debian's wrk, curl and python3, and what infra/local/local.sh and infra/consul/tools.sh install.
+It installs what is missing: Debian's wrk, dnsperf, curl and python3, and what infra/local/local.sh and infra/consul/tools.sh install.
 Each turn is printed on standard error. Nothing else should run on the machine.
 
 exit codes: 0 measured; 64 wrong option; 69 a program or package is missing; 70 something did not start, or a request failed;
@@ -31,10 +32,11 @@ exit codes: 0 measured; 64 wrong option; 69 a program or package is missing; 70 
 END
 }
 
-systems=(multidc consul) rounds=3 seconds=3 warm_up=15 connections=64 silo_options=()
+systems=(multidc consul) rounds=3 seconds=3 warm_up=15 connections=64 workloads=(put get get-consistent dns) silo_options=()
 while [ $# -gt 0 ]; do
     case $1 in
         --help | -h) usage && exit 0 ;;
+        --dns-only) workloads=(dns) && shift && continue ;;
         --no-build) silo_options+=("$1") && shift && continue ;;
         --rounds | --seconds | --warm-up | --connections)
             [[ ${2:-} =~ ^[1-9][0-9]{0,2}$ ]] || die $wrong_usage "$1 needs a whole number from 1 to 999"
@@ -62,7 +64,7 @@ source "$here/consul/systems.sh"
 source "$here/consul/turns.sh"
 
 wanted=()
-for program in wrk curl python3; do command -v $program >/dev/null || wanted+=("$program"); done
+for program in wrk dnsperf curl python3; do command -v $program >/dev/null || wanted+=("$program"); done
 [ ${#wanted[@]} -eq 0 ] || install_packages "${wanted[@]}"
 
 [ ! -e "$folder" ] || die $wrong_usage "$folder exists: end the trial that uses it, or name another folder in MULTIDC_LOCAL"
@@ -71,7 +73,10 @@ trap 'take_down $?' EXIT
 mkdir -p "$folder/turns"
 
 for system in "${systems[@]}"; do "start_$system"; done
-for system in "${systems[@]}"; do prepare; done
+for system in "${systems[@]}"; do
+    prepare_dns
+    is_dns_only || prepare
+done
 
 order=("${systems[@]}")
 for round in $(seq "$rounds"); do
@@ -79,7 +84,7 @@ for round in $(seq "$rounds"); do
         for system in "${order[@]}"; do load_turn "$workload"; done
     done
 
-    for system in "${order[@]}"; do watch_turn; done
+    for system in "${order[@]}"; do is_dns_only || watch_turn; done
     order=("${order[@]:1}" "${order[0]}")
 done
 

@@ -4,16 +4,17 @@ set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 
 readonly wrong_usage=64 missing=69
-declare -rA versions=([consul]=1.7.3 [traefik]=3.7.1 [prometheus]=2.34.0)
+declare -rA versions=([consul]=1.7.3 [traefik]=3.7.1 [prometheus]=2.34.0 [opentofu]=1.11.5)
 
 usage() {
     cat <<'END'
-usage: tools.sh [consul] [traefik] [prometheus] [npm-consul]
+usage: tools.sh [consul] [traefik] [prometheus] [npm-consul] [opentofu]
 
-Installs these tools, or all four, unless they are there. Then it prints their folder: $MULTIDC_CONSUL_TOOLS, or by default
+Installs these tools, or the first four, unless they are there. Then it prints their folder: $MULTIDC_CONSUL_TOOLS, or by default
 ~/.cache/multidc/consul-tools. You may delete that folder at any time.
 
   consul, traefik, prometheus   from conda-forge, with micromamba, as FOLDER/bin/NAME. Debian's Prometheus lacks consul_sd_configs
+  opentofu                      from conda-forge, as FOLDER/bin/tofu
   npm-consul                    npm's package consul, as FOLDER/npm/node_modules/consul
 
 exit codes: 0 done; 64 wrong usage; 69 a tool could not be installed. The last line of the error output says why.
@@ -24,13 +25,13 @@ say() { echo "tools.sh: $*" >&2; }
 
 # The link comes last, so an installation that was interrupted does not count.
 install_program() {
-    local name=$1 prefix=$1-${versions[$1]}
+    local name=${1/opentofu/tofu} package=$1=${versions[$1]} prefix=$1-${versions[$1]}
     if [ -x "$folder/bin/$name" ] && [ "$(readlink "$folder/bin/$name")" = "../$prefix/bin/$name" ]; then return 0; fi
     command -v micromamba >/dev/null || { say "$name is missing, and so is micromamba, which installs it from conda-forge"; return 1; }
-    say "installing $name ${versions[$name]} from conda-forge"
+    say "installing $package from conda-forge"
     rm -rf "${folder:?}/$prefix"
-    micromamba create --yes --quiet --prefix "$folder/$prefix" --override-channels -c conda-forge "$name=${versions[$name]}" >&2 9>&- ||
-        { say "$name ${versions[$name]} could not be installed from conda-forge"; return 1; }
+    micromamba create --yes --quiet --prefix "$folder/$prefix" --override-channels -c conda-forge "$package" >&2 9>&- ||
+        { say "$package could not be installed from conda-forge"; return 1; }
     ln -sfn "../$prefix/bin/$name" "$folder/bin/$name"
 }
 
@@ -48,7 +49,7 @@ install_npm_consul() {
 [ $# -gt 0 ] || set -- consul traefik prometheus npm-consul
 for tool in "$@"; do
     case $tool in
-        consul | traefik | prometheus | npm-consul) ;;
+        consul | traefik | prometheus | npm-consul | opentofu) ;;
         help | -h | --help) usage && exit ;;
         *) usage >&2 && exit $wrong_usage ;;
     esac

@@ -15,7 +15,7 @@ wanted=()
 find_postgres || wanted+=(postgresql)
 for each in gcc=gcc shellcheck=shellcheck redis-server=redis-server redis-cli=redis-tools ip=iproute2 \
     promtool=prometheus amtool=prometheus-alertmanager chromium=chromium node=nodejs npm=npm \
-    curl=curl jq=jq patroni=patroni; do
+    curl=curl jq=jq patroni=patroni dig=bind9-dnsutils haproxy=haproxy nginx=nginx dnsmasq=dnsmasq-base; do
     command -v "${each%=*}" >/dev/null || wanted+=("${each#*=}")
 done
 /usr/bin/python3 -c 'import consul' 2>/dev/null || wanted+=(python3-consul)

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # it shares variables with consul.sh and turns.sh
 # The two systems of consul.sh. For each, "urls" has the addresses of its three nodes, and "pids" their processes.
 
-declare -A urls=() pids=()
+declare -A urls=() pids=() dns_port_of_url=()
 readonly patience_seconds=90
 
 # As .NET has them: see infra/local/runtime.sh.
@@ -27,6 +27,7 @@ takes_puts() { http --request PUT --data ready "$1/v1/kv/bench/ready" >/dev/null
 start_multidc() {
     say "multidc: starting three datacenters"
     local_sh -q up --loopback --silos 1 --shards 1 --set MultiDc:PreferredLeaderDatacenters:0=dc1 \
+        --set Dns:Address=127.0.0.1:0 --set Dns:MaxQueriesPerSecond=1000000 \
         --set ConsulApi:Address=127.0.0.1:0 --set ConsulApi:Keyspace=default "${silo_options[@]}" >&2 ||
         die "$broken" "MultiDc did not come up"
     local silo url
@@ -34,6 +35,8 @@ start_multidc() {
         wait_until "$silo serves Consul's API" url_of_silo $silo >/dev/null
         url=$(url_of_silo $silo)
         wait_until "$silo takes puts" takes_puts "$url"
+        wait_until "$silo serves DNS" dns_port_of_silo $silo >/dev/null
+        dns_port_of_url[$url]=$(dns_port_of_silo $silo)
         urls[multidc]+=" $url"
         pids[multidc]+=" $(cut -d' ' -f1 "$folder/multidc/$silo.pid")"
     done
@@ -42,6 +45,8 @@ start_multidc() {
 }
 
 url_of_silo() { sed -n "s|.*Consul's API is at \(http://127.0.0.1:[0-9]*\).*|\1|p" "$folder/multidc/$1/silo.log" | tail -n 1 | grep .; }
+
+dns_port_of_silo() { sed -n 's/.*DNS is at 127.0.0.1://p' "$folder/multidc/$1/silo.log" | tail -n 1 | grep .; }
 
 dc1_leads() {
     [ "$(local_sh multidc dc1 status --json --timeout 30 | grep '"replica":"default/' | grep -c '"leader":"dc1"')" -eq 3 ]
@@ -65,15 +70,16 @@ start_consul() {
     local program ports n url
     program=$("$here/../consul/tools.sh" consul)/bin/consul || die "$missing" "Consul could not be installed"
     say "consul: starting three servers of $("$program" version | sed -n 1p)"
-    # Three for HTTP, three for Raft, three for gossip.
-    read -ra ports < <(free_ports 9)
+    # Three for HTTP, three for Raft, three for gossip, three for DNS.
+    read -ra ports < <(free_ports 12)
     for n in 0 1 2; do
         mkdir "$folder/consul-$n"
         cat >"$folder/consul-$n/config.json" <<END
 {
   "node_name": "server-$n", "server": true, "bootstrap_expect": 3, "data_dir": "$folder/consul-$n/data",
   "bind_addr": "127.0.0.1", "client_addr": "127.0.0.1",
-  "ports": { "http": ${ports[n]}, "server": ${ports[n + 3]}, "serf_lan": ${ports[n + 6]}, "serf_wan": -1, "dns": -1, "grpc": -1 },
+  "ports": { "http": ${ports[n]}, "server": ${ports[n + 3]}, "serf_lan": ${ports[n + 6]}, "serf_wan": -1,
+    "dns": ${ports[n + 9]}, "grpc": -1 },
   "retry_join": ["127.0.0.1:${ports[6]}", "127.0.0.1:${ports[7]}", "127.0.0.1:${ports[8]}"], "retry_interval": "1s",
   "performance": { "raft_multiplier": 1 }, "limits": { "http_max_conns_per_client": 10000 },
   "disable_update_check": true, "log_level": "warn"
@@ -84,6 +90,7 @@ END
         # Its end is no news.
         disown $!
         urls[consul]+=" http://127.0.0.1:${ports[n]}"
+        dns_port_of_url[http://127.0.0.1:${ports[n]}]=${ports[n + 9]}
         url_of_raft_address[127.0.0.1:${ports[n + 3]}]=http://127.0.0.1:${ports[n]}
     done
 

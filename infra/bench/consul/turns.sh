@@ -11,18 +11,45 @@ server_ticks() {
     for pid in ${pids[$system]}; do cat "/proc/$pid/stat"; done | awk '{ sub(/^.*\) /, ""); ticks += $12 + $13 } END { print ticks }'
 }
 
+is_dns_only() { [ "${workloads[*]}" = dns ]; }
+
+# generate WORKLOAD SECONDS: prints "figures OPERATIONS SECONDS P50-MS P99-MS".
+generate() {
+    if [ "$1" != dns ]; then
+        wrk --threads 1 --connections "$connections" --duration "$2s" --timeout 10s --script "$here/consul/load.lua" "$leader" \
+            -- "$1" "$keys" "$value_bytes" $load_number
+        return
+    fi
+
+    echo "bench.service.consul A" >"$folder/queries"
+    dnsperf -v -s 127.0.0.1 -p "${dns_port_of_url[$leader]}" -d "$folder/queries" -q "$connections" -l "$2" >"$folder/answers" &&
+        awk '$1 == ">" { if ($2 != "NOERROR") exit 1; print 1000 * $NF }' "$folder/answers" >"$folder/turns/dns" &&
+        echo "figures $(wc -l <"$folder/turns/dns") $2 $(percentile 50 1 dns) $(percentile 99 1 dns)"
+}
+
+# Without EDNS, Consul sends at most three records.
+prepare_dns() {
+    local n
+    find_leader
+    for n in 1 2 3; do
+        http --request PUT --data '{"Name": "bench", "ID": "'$n'", "Address": "192.0.2.'$n'"}' "$leader/v1/agent/service/register" ||
+            die "$broken" "$system: the service could not be registered"
+    done
+
+    wait_until "$system answers by DNS" generate dns 5 >/dev/null
+}
+
 # load WORKLOAD SECONDS: sets "figures" to operations/s, p50 ms, p99 ms and server µs/op.
 load() {
     local ticks report
     find_leader
     load_number=$((load_number + 1))
     ticks=$(server_ticks)
-    report=$(wrk --threads 1 --connections "$connections" --duration "$2s" --timeout 10s --script "$here/consul/load.lua" "$leader" \
-        -- "$1" "$keys" "$value_bytes" $load_number) || die "$broken" "$system, $1: wrk has failed: $report"
+    report=$(generate "$1" "$2") || die "$broken" "$system, $1: the load has failed: $report"
     ticks=$(($(server_ticks) - ticks))
     figures=$(awk -v server_us=$((ticks * 1000000 / $(getconf CLK_TCK))) \
         '$1 == "figures" { printf "%.0f %.2f %.2f %.1f", $2 / $3, $4, $5, server_us / $2 }' <<<"$report")
-    [ -n "$figures" ] || die "$broken" "$system, $1: wrk has printed no figures: $report"
+    [ -n "$figures" ] || die "$broken" "$system, $1: the load has printed no figures: $report"
 }
 
 # watch_keys MEAN-PAUSE-MS SEED: prints "leader MS" or "follower MS" for each watcher.
@@ -94,6 +121,7 @@ print_tables() {
         done
     done
 
+    ! is_dns_only || return 0
     printf '\n%s\n%s\n' "| from a put until its watcher wakes, at the | system | watchers | p50 ms | p99 ms |" "|---|---|---|---|---|"
     for kind in leader follower; do
         for system in "${systems[@]}"; do

@@ -29,6 +29,12 @@ internal sealed class ConsulApiOptions
     public IList<string> CheckNetworks { get; set; } = [];
 
     /// <summary>
+    /// True if the ID of a service or check means the same on all hosts of a datacenter, so any host can replace or remove it. Default:
+    /// each host has its own IDs.
+    /// </summary>
+    public bool IdsSpanDatacenter { get; set; }
+
+    /// <summary>
     /// The certificate for HTTPS in PEM format, then the CAs between it and the root, and the private key. Default: plain HTTP on the
     /// loopback address, and elsewhere the certificate of the silo (<c>MultiDc:Tls</c>).
     /// </summary>

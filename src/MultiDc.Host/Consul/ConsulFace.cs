@@ -34,7 +34,7 @@ internal static class ConsulFace
     /// <summary>Serves from when the silo knows a ring until it is told to stop. The caller stops the silo afterwards.</summary>
     /// <exception cref="CommandException">The port cannot be opened.</exception>
     public static async Task RunAsync(
-        ConsulSettings settings, IServiceProvider silo, TextWriter output, CancellationToken cancellationToken)
+        ConsulSettings settings, IServiceProvider silo, IPAddress siloAddress, TextWriter output, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(
             cancellationToken, silo.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
@@ -49,7 +49,7 @@ internal static class ConsulFace
             return;
         }
 
-        var application = Build(settings, silo);
+        var application = Build(settings, silo, siloAddress);
         await using var disposing = application.ConfigureAwait(false);
         try
         {
@@ -67,7 +67,7 @@ internal static class ConsulFace
         }
     }
 
-    private static WebApplication Build(ConsulSettings settings, IServiceProvider silo)
+    private static WebApplication Build(ConsulSettings settings, IServiceProvider silo, IPAddress siloAddress)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.Services.AddRoutingCore()
@@ -94,6 +94,7 @@ internal static class ConsulFace
         application.MapMultiDcConsul(options =>
         {
             options.Keyspace = settings.Options.Keyspace;
+            (options.HostAddress, options.IdsSpanDatacenter) = ($"{siloAddress}", settings.Options.IdsSpanDatacenter);
             foreach (var network in settings.Options.CheckNetworks)
             {
                 options.CheckNetworks.Add(network);

@@ -13,7 +13,7 @@ internal sealed class Greeting(PlaygroundPorts ports, bool isFound, bool isWindo
     // With these, the commands below would go to another system, or fail.
     private static readonly string[] OfOtherSystems = [.. Addresses, "MULTIDC_CONFIG", "MULTIDC_CA", "MULTIDC_IDENTITY"];
 
-    public string Write(string folder)
+    public string Write(string folder, bool hasDns = true)
     {
         var (console, consul) = (PlaygroundPorts.UrlOf(ports.Console), PlaygroundPorts.UrlOf(ports.Consul));
         string[] commands =
@@ -30,6 +30,7 @@ internal sealed class Greeting(PlaygroundPorts ports, bool isFound, bool isWindo
 
             console            {console}
             Consul's API       {consul}
+            DNS                {(hasDns ? $"{PlaygroundPorts.At(ports.Dns)}" : "off")}
             connection string  {ports.ConnectionString}
             data and logs      {folder}
 

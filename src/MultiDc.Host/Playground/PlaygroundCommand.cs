@@ -20,8 +20,8 @@ internal static class PlaygroundCommand
         var usual = PlaygroundPorts.Usual;
         var port = new Option<int?>("--port")
         {
-            Description = $"Use the {PlaygroundPorts.Count} ports that begin with this one. Default: those from {usual.First} for the "
-                + $"silos, {usual.Console} for the console, and {usual.Consul} for Consul's API",
+            Description = $"Use the {PlaygroundPorts.Count} ports that begin with this one, and the next for DNS. Default: those from "
+                + $"{usual.First} for the silos, {usual.Console} for the console, {usual.Consul} for Consul's API, and {usual.Dns} for DNS",
             HelpName = "first",
         };
         port.RequireRange(1, IPEndPoint.MaxPort - PlaygroundPorts.Count + 1);
@@ -43,7 +43,8 @@ internal static class PlaygroundCommand
         try
         {
             var greeting = new Greeting(ports, announcement is not null, OperatingSystem.IsWindows(), Environment.GetEnvironmentVariable);
-            await new PlaygroundRun(ports, surroundings).RunAsync(folder => surroundings.Out.WriteLine(greeting.Write(folder)), stop);
+            await new PlaygroundRun(ports, surroundings)
+                .RunAsync((folder, hasDns) => surroundings.Out.WriteLine(greeting.Write(folder, hasDns)), stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

@@ -18,6 +18,9 @@ internal sealed record PlaygroundPorts(int First, int Console, int Consul)
 
     public static readonly IReadOnlyList<string> Datacenters = ["dc1", "dc2", "dc3"];
 
+    /// <summary>The playground's own port for DNS. If it is taken, the playground runs without.</summary>
+    public int Dns => this == Usual ? 8600 : Math.Min(First + Count, IPEndPoint.MaxPort);
+
     public IEnumerable<int> All => [.. Enumerable.Range(First, OfSilos), Console, Consul];
 
     public string ConnectionString => $"Gateways={string.Join(',', Datacenters.Select((name, i) => $"{name}={At(GatewayOf(i))}"))}";

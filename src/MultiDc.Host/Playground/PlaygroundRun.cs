@@ -4,6 +4,7 @@ using MultiDc.Client.Hosting;
 using MultiDc.Client.Identity;
 using MultiDc.Client.Locks;
 using MultiDc.CommandLine;
+using MultiDc.Host.NameServer;
 using MultiDc.Trials.Bench;
 
 namespace MultiDc.Host.Playground;
@@ -18,9 +19,9 @@ internal sealed class PlaygroundRun(PlaygroundPorts ports, Surroundings surround
     private TimeProvider Time => surroundings.Time;
 
     /// <summary>Ends only by an exception.</summary>
-    /// <param name="greet">Called with the temporary folder when all is ready.</param>
+    /// <param name="greet">Called when all is ready, with the temporary folder and whether DNS is served.</param>
     /// <param name="cancellationToken">Ends it.</param>
-    public async Task RunAsync(Action<string> greet, CancellationToken cancellationToken)
+    public async Task RunAsync(Action<string, bool> greet, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var stop = ending.Token;
@@ -41,6 +42,7 @@ internal sealed class PlaygroundRun(PlaygroundPorts ports, Surroundings surround
             await UntilAsync(cluster, () => Task.FromResult(cluster.Describe().All(static one => one.State == SiloState.Running)), stop);
             await UntilAsync(cluster, () => samples.TryCreateAsync(stop), stop);
             jobs.AddRange(samples.KeepAsync(stop), load.RunAsync(stop));
+            var hasDns = TryStartDns(own.Client, jobs, stop);
             await SpreadLeadersAsync(own, stop);
 
             var (routes, relay) = (new PlaygroundRoutes(cluster, load, ports), new ConsoleRelay(cluster, ports, http, stop));
@@ -48,13 +50,27 @@ internal sealed class PlaygroundRun(PlaygroundPorts ports, Surroundings surround
             using var consul = new ConsulRelay(cluster, ports);
             jobs.Add(consul.RunAsync(stop));
             surroundings.HasStarted();
-            greet(sweeper.Folder);
+            greet(sweeper.Folder, hasDns);
             await await Task.WhenAny(jobs);
         }
         finally
         {
             await ending.CancelAsync();
             await Task.WhenAll(jobs).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private bool TryStartDns(IMultiDcClient client, List<Task> jobs, CancellationToken stop)
+    {
+        try
+        {
+            jobs.Add(DnsFace.RunAsync(PlaygroundPorts.At(ports.Dns), client, stop));
+            return true;
+        }
+        catch (CommandException exception)
+        {
+            Warn(exception.Message);
+            return false;
         }
     }
 

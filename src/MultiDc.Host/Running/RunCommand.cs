@@ -5,6 +5,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using MultiDc.CommandLine;
 using MultiDc.Host.Consul;
+using MultiDc.Host.NameServer;
 using MultiDc.Host.Silo;
 using MultiDc.Host.Web;
 using MultiDc.Server.Hosting;
@@ -25,7 +26,7 @@ internal static class RunCommand
           2. the file of --config
           3. environment variables that begin with MULTIDC_, such as MULTIDC_MultiDc__Datacenter=dc1
           4. --set
-          5. the address after --web or --consul
+          5. the address after --web, --consul or --dns
 
         The silo waits for its address, its PostgreSQL and its Redis, and until its certificate is valid.
         """;
@@ -33,7 +34,7 @@ internal static class RunCommand
     public static Command Create(Surroundings surroundings)
     {
         var config = new Option<FileInfo?>("--config", "-c") { Description = "A JSON file with the sections MultiDc, Silo and Logging.", HelpName = "file" };
-        var set = SetOption("A setting, such as Silo:GatewayPort=30001. An empty Web:Address or ConsulApi:Address closes that port.");
+        var set = SetOption("A setting, such as Silo:GatewayPort=30001. An empty Address of Web, ConsulApi or Dns closes that port.");
         var web = new Option<string?>("--web")
         {
             Description = "Serve the console, metrics and health over HTTP. "
@@ -48,13 +49,21 @@ internal static class RunCommand
             HelpName = "address:port",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var command = new Command("run", Description) { config, set, web, consul };
+        var dns = new Option<string?>("--dns")
+        {
+            Description = "Tell by DNS where services are, under names such as web.service.consul. "
+                + $"Without an address: on {DnsOptions.AddressName}, or else on {DnsOptions.DefaultAddress}.",
+            HelpName = "address:port",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var command = new Command("run", Description) { config, set, web, consul, dns };
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var settings = (parsed.GetValue(set) ?? []).Select(ParseSetting).ToList();
             var configuration = RunConfiguration.Read(surroundings.WorkingFolder, parsed.GetValue(config)?.FullName, settings);
             OpenPort(web, "Web:Address", WebOptions.DefaultAddress);
             OpenPort(consul, ConsulSettings.AddressName, ConsulApiOptions.DefaultAddress);
+            OpenPort(dns, DnsOptions.AddressName, DnsOptions.DefaultAddress);
             await surroundings.Out.WriteLineAsync($"configuration: {string.Join(", then ", configuration.Sources)}").ConfigureAwait(false);
             foreach (var warning in IdleSettings.FindUnprefixedVariables())
             {
@@ -111,6 +120,7 @@ internal static class RunCommand
         var output = surroundings.Out;
         var web = WebFace.ReadOptions(configuration.Values, multiDc, configuration.IsForDevelopment);
         var consul = ConsulSettings.Read(configuration.Values, multiDc);
+        var dns = DnsOptions.Read(configuration.Values, multiDc);
         var wait = new StartWait(output, surroundings.Time);
         await wait.UntilClockAsync(multiDc, surroundings.Time, cancellationToken).ConfigureAwait(false);
         var host = await SiloHost.BuildAsync(configuration.Values, wait, cancellationToken).ConfigureAwait(false);
@@ -136,6 +146,12 @@ internal static class RunCommand
             ListeningPorts.Require(consul.Endpoint, $"--consul or {ConsulSettings.AddressName}");
         }
 
+        if (dns is not null)
+        {
+            await wait.UntilAddressAsync(dns.Endpoint.Address, DnsOptions.AddressName, cancellationToken).ConfigureAwait(false);
+            ListeningPorts.Require(dns.Endpoint, $"--dns or {DnsOptions.AddressName}");
+        }
+
         if (silo.Clustering == SiloClustering.Redis)
         {
             await wait.UntilRedisAsync(silo.Redis, cancellationToken).ConfigureAwait(false);
@@ -152,18 +168,22 @@ internal static class RunCommand
         }
 
         await output.FlushAsync(cancellationToken).ConfigureAwait(false);
-        if (consul is not null)
+        var (own, shared) = (IPAddress.Parse(silo.Address), TextWriter.Synchronized(output));
+        Task[] faces =
+        [
+            consul is null ? Task.CompletedTask : ConsulFace.RunAsync(consul, host.Services, own, shared, cancellationToken),
+            dns is null ? Task.CompletedTask : DnsFace.RunAsync(dns, host.Services, own, shared, cancellationToken),
+        ];
+        try
         {
-            try
-            {
-                await ConsulFace.RunAsync(consul, host.Services, output, cancellationToken).ConfigureAwait(false);
-            }
-            catch (CommandException)
-            {
-                // The port was taken while the silo started. The silo leaves its cluster as usual.
-                await host.StopAsync(CancellationToken.None).ConfigureAwait(false);
-                throw;
-            }
+            await await Task.WhenAny(faces).ConfigureAwait(false);
+            await Task.WhenAll(faces).ConfigureAwait(false);
+        }
+        catch (CommandException)
+        {
+            // A port was taken while the silo started. The silo leaves its cluster as usual.
+            await host.StopAsync(CancellationToken.None).ConfigureAwait(false);
+            throw;
         }
 
         await host.WaitForShutdownAsync(cancellationToken).ConfigureAwait(false);

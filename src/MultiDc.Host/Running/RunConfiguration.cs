@@ -92,7 +92,8 @@ internal sealed record RunConfiguration(IConfiguration Values, IReadOnlyList<str
 
         // AddConfiguration takes an empty value for none, so a script's unset variable cannot turn security off. It may close a port.
         return files.AddConfiguration(overrides)
-            .AddInMemoryCollection(last.Where(static one => one.Key.ToUpperInvariant() is "WEB:ADDRESS" or "CONSULAPI:ADDRESS"))
+            .AddInMemoryCollection(
+                last.Where(static one => one.Key.ToUpperInvariant() is "WEB:ADDRESS" or "CONSULAPI:ADDRESS" or "DNS:ADDRESS"))
             .Build();
     }
 

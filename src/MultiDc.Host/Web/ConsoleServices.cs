@@ -145,7 +145,7 @@ internal sealed class ConsoleServices(string keyspace) : IServiceCatalog
     }
 
     private static ShownInstance Show(PlacedInstance one) => new(
-        one.Service.Id, one.Service.Datacenter, one.Service.Node, Cut(one.Address), one.Service.Port,
+        one.Service.Id, one.Service.Datacenter, Cut(one.Service.NodeName), Cut(one.Address), one.Service.Port,
         [.. one.Service.Tags.Take(MaxListed).Select(Cut)], CheckResult.NameOf(one.Status),
         [
             .. one.Instance.Checks().Concat(one.Node?.Checks() ?? [])

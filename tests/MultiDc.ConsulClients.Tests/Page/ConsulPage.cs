@@ -15,24 +15,25 @@ internal sealed record Command(string Text, string? Answer) : Step
     public bool Stays => Text.StartsWith("multidc run", StringComparison.Ordinal) && !Text.EndsWith('&');
 }
 
-/// <summary>Reads docs/consul.md word for word. Its C# is tested with the code that it shows.</summary>
+/// <summary>Reads docs/consul.md and docs/dns.md word for word. Their C# is tested with the code that it shows.</summary>
 internal static partial class ConsulPage
 {
-    private static readonly string[] Sections = File.ReadAllText(Repository.PathOf("docs/consul.md")).Split("\n## ")[1..];
+    public static IEnumerable<string> Headings => SectionsOf("consul").Select(static section => section[..section.IndexOf('\n')]);
 
-    public static IEnumerable<string> Headings => Sections.Select(static section => section[..section.IndexOf('\n')]);
-
-    public static IReadOnlyList<Step> StepsOf(string heading)
+    public static IReadOnlyList<Step> StepsOf(string heading, string page = "consul")
     {
-        var section = Sections.Single(section => section.StartsWith($"{heading}\n", StringComparison.Ordinal));
+        var section = SectionsOf(page).Single(section => section.StartsWith($"{heading}\n", StringComparison.Ordinal));
         return [.. Block().Matches(section).SelectMany(block => block.Groups["language"].Value switch
         {
             "sh" => CommandsOf(block.Groups["text"].Value),
-            "yaml" or "json" => [new SavedFile(FileName().Matches(section[..block.Index])[^1].Groups[1].Value, block.Groups["text"].Value)],
+            "yaml" or "json" or "conf" =>
+                [new SavedFile(FileName().Matches(section[..block.Index])[^1].Groups[1].Value, block.Groups["text"].Value)],
             "csharp" => [],
             var other => throw new InvalidDataException($"no test runs the block of the language '{other}' in '{heading}'"),
         })];
     }
+
+    private static string[] SectionsOf(string page) => File.ReadAllText(Repository.PathOf($"docs/{page}.md")).Split("\n## ")[1..];
 
     private static IEnumerable<Step> CommandsOf(string block) => CommandStart().Split(block.TrimEnd())
         .Select(static command => Comment().Split(command))
@@ -41,7 +42,7 @@ internal static partial class ConsulPage
     [GeneratedRegex("^```(?<language>\\w*)\n(?<text>.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
     private static partial Regex Block();
 
-    [GeneratedRegex(@"`(\w+\.(?:yml|json))`")]
+    [GeneratedRegex(@"`(\w+\.(?:yml|json|conf))`")]
     private static partial Regex FileName();
 
     // Indented lines, comments and the end of a loop belong to the command before them.

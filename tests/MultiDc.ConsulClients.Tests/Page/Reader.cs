@@ -15,9 +15,9 @@ internal sealed partial class Reader(Shell shell, Dictionary<int, int> ports)
         : ports.TryGetValue(shown, out var port) ? port
         : ports[shown] = TestPorts.Next();
 
-    public async Task FollowAsync(string heading)
+    public async Task FollowAsync(string heading, string page = "consul")
     {
-        foreach (var step in ConsulPage.StepsOf(heading))
+        foreach (var step in ConsulPage.StepsOf(heading, page))
         {
             switch (step)
             {

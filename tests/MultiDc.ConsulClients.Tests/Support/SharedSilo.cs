@@ -25,7 +25,7 @@ internal sealed partial record SharedSilo(Shell Shell, int ApiPort, int GatewayP
         multidc() {
             case $1 in
                 run) set -- "$@" --set Silo:GatewayPort={{gatewayPort}} --set Silo:SiloPort={{TestPorts.Next()}} ;;
-                certs) ;;
+                certs | playground) ;;
                 *) set -- "$@" --gateway dc1=127.0.0.1:{{gatewayPort}} ;;
             esac
             dotnet '{{HostAssembly}}' "$@"

@@ -46,7 +46,7 @@ internal sealed class Shell : IAsyncDisposable
         }
 
         start.Environment["HOME"] = start.Environment["CURL_HOME"] = Folder;
-        start.Environment["PATH"] = $"{Tools.Folder}/bin:{Environment.GetEnvironmentVariable("PATH")}";
+        start.Environment["PATH"] = $"{Tools.Folder}/bin:{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin";
         start.Environment["LC_ALL"] = "C.UTF-8";
         start.Environment["CHECKPOINT_DISABLE"] = "1";
         bash = start.Start();

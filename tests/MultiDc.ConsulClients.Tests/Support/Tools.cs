@@ -21,13 +21,14 @@ internal static class Tools
     public static string? FindProblem(string tool) => Problems.GetOrAdd(tool, static tool => tool switch
     {
         _ when !OperatingSystem.IsLinux() => "the clients are tested only on Linux",
-        "consul" or "traefik" or "prometheus" or "npm-consul" => FailureOf("bash", Repository.PathOf("infra/consul/tools.sh"), tool),
+        "consul" or "traefik" or "prometheus" or "opentofu" or "npm-consul" =>
+            FailureOf("bash", Repository.PathOf("infra/consul/tools.sh"), tool),
         "postgresql" => Postgres is null ? InstallFromDebian(tool) : null,
         "python3-consul" => FailureOf("bash", "-c", "/usr/bin/python3 -c 'import consul'") is null ? null : InstallFromDebian(tool),
-        _ => FailureOf("bash", "-c", $"command -v {tool}") is null ? null : InstallFromDebian(tool),
+        _ => FailureOf("bash", "-c", $"PATH=$PATH:/usr/sbin command -v {tool}") is null ? null : InstallFromDebian(tool),
     });
 
-    private static string InstallFromDebian(string package) => $"{package} is missing: install Debian's package of that name";
+    private static string InstallFromDebian(string package) => $"{package} is missing: install it from Debian";
 
     private static string? FailureOf(string program, params string[] arguments)
     {

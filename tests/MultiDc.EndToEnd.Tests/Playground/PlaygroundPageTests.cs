@@ -49,14 +49,14 @@ public sealed class PlaygroundPageTests(ITestOutputHelper output)
     {
         var page = await File.ReadAllTextAsync(Page);
         Assert.All(
-            ["console", "Consul's API", "connection string"],
+            ["console", "Consul's API", "DNS", "connection string"],
             label => Assert.Contains($"{label,-17}  {playground.Said(label)}\n", page, StringComparison.Ordinal));
 
         var golden = Repository.PathOf("tests", "MultiDc.EndToEnd.Tests", "Playground", "playground.json");
         var described = Regex.Replace($"{await playground.DescribeAsync()}", "(?<=\"processId\":)\\d+", "1");
         Assert.Equal(string.Concat((await File.ReadAllTextAsync(golden)).Where(static one => !char.IsWhiteSpace(one))), described);
 
-        int[] ports = [.. Enumerable.Range(30000, 12), 8090, 8500];
+        int[] ports = [.. Enumerable.Range(30000, 12), 8090, 8500, 8600];
         var listening = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Where(one => ports.Contains(one.Port)).ToArray();
         Assert.Equal(ports.Order(), listening.Select(static one => one.Port).Order());
         Assert.All(listening, static one => Assert.Equal(IPAddress.Loopback, one.Address));

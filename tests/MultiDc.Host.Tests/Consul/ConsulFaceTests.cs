@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using MultiDc.CommandLine.Certificates;
+using MultiDc.Host.Tests.NameServer;
 using MultiDc.Host.Tests.Running;
 
 namespace MultiDc.Host.Tests.Consul;
@@ -34,15 +35,15 @@ public sealed class ConsulFaceTests : IDisposable
         var admin = certificates.IssueForClient("admin", TimeSpan.FromDays(1)).Path;
         var lost = certificates.IssueForClient("lost", TimeSpan.FromDays(1)).Path;
         using var revoked = X509Certificate2.CreateFromPemFile(lost);
-        var ports = FreePorts.Find();
+        var (ports, dns) = (FreePorts.Find(), new IPEndPoint(IPAddress.Loopback, Testing.TestPorts.Next()));
         await using var silo = RunningSilo.Begin(folder.Path, [
             .. RunningSilo.Settings(
                 ports, Data, $"MultiDc:Tls:CaFile={ca}", $"MultiDc:Tls:CertificateFile={own}",
                 $"MultiDc:Tls:RevokedFile={folder.File("revoked.txt", revoked.SerialNumber)}", "MultiDc:Access:Mode=Enforce",
                 "MultiDc:Access:Administrators:0=admin", $"MultiDc:SiloKey={new string('k', 32)}"),
-            "--consul", "0.0.0.0:0"]);
+            "--consul", "0.0.0.0:0", "--dns", $"{dns}", "--set", "Dns:User=finder"]);
         await silo.SaysAsync(Said);
-        var address = new UriBuilder(silo.Out[(silo.Out.IndexOf(Said, StringComparison.Ordinal) + Said.Length)..].Trim())
+        var address = new UriBuilder(silo.Out[(silo.Out.IndexOf(Said, StringComparison.Ordinal) + Said.Length)..].Split()[0])
         {
             Host = "127.0.0.1",
         }.Uri;
@@ -55,6 +56,13 @@ public sealed class ConsulFaceTests : IDisposable
         await ExpectAsync(HttpStatusCode.Forbidden, "shop/a", null, null);
         await ExpectAsync(HttpStatusCode.OK, "other", null, admin);
         Assert.Contains("is revoked", await ExpectAsync(HttpStatusCode.Forbidden, "other", null, lost), StringComparison.Ordinal);
+
+        using var registrar = ClientOf(address, admin);
+        await PutAsync(registrar, "v1/agent/service/register", """{"Name":"hidden"}""", patience.Token);
+        await PutAsync(registrar, "v1/agent/service/register", """{"Name":"Shown"}""", patience.Token);
+        await AccessAsync("grant", "finder", "read", "consul", "--prefix", "service/Shown/");
+        await DnsQueries.UntilAsync(dns, "shown.service.consul", "NoError 127.0.0.1");
+        Assert.Equal("NxDomain SOA", DnsQueries.Show(await DnsQueries.AskAsync(dns, DnsQueries.Of("hidden.service.consul"))));
 
         await AccessAsync("token", "revoke", (await AccessAsync("token", "list")).Split('\n')[1].Split(' ')[0]);
         while ((await PutAsAsync("shop/a", token, null)).Status == HttpStatusCode.OK)

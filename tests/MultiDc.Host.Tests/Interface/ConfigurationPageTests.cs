@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using MultiDc.Client;
 using MultiDc.Host.Consul;
+using MultiDc.Host.NameServer;
 using MultiDc.Host.Silo;
 using MultiDc.Host.Web;
 using MultiDc.Routing;
@@ -24,6 +25,7 @@ public sealed partial class ConfigurationPageTests
         ("The silo of `multidc run`", "Silo", typeof(SiloOptions)),
         ("The web port of `multidc run`", "Web", typeof(WebOptions)),
         ("Consul's API of `multidc run`", ConsulApiOptions.Section, typeof(ConsulApiOptions)),
+        ("DNS of `multidc run`", DnsOptions.Section, typeof(DnsOptions)),
     ];
 
     private readonly Dictionary<Assembly, XDocument> comments = [];
