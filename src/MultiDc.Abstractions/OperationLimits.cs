@@ -48,6 +48,13 @@ public static class OperationLimits
                 + $"at most {BatchOperation.MaxCompares}, {BatchOperation.MaxOperations} and {BatchOperation.MaxOperations} are allowed";
         }
 
+        // Each replica reads the keys that it counts.
+        if (batch.CountsKeys
+            && batch.If.Sum(static one => one?.Target == CompareTarget.KeyCount ? (double)one.Number : 0) > BatchOperation.MaxCompares)
+        {
+            return $"a count of keys, or the sum of several in a batch, is at most {BatchOperation.MaxCompares}";
+        }
+
         if (batch.If.IsEmpty && batch.Then.IsEmpty && batch.Else.IsEmpty)
         {
             return "the batch is empty";

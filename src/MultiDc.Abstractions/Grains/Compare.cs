@@ -76,7 +76,7 @@ public sealed record Compare(
     /// needs a keyspace with one shard. Silos up to release 0.3.0 cannot read a log that has it.
     /// </summary>
     /// <param name="prefix">The prefix. It is not empty.</param>
-    /// <param name="count">At most <see cref="BatchOperation.MaxCompares"/>.</param>
+    /// <param name="count">At most <see cref="BatchOperation.MaxCompares"/>, with all other counts of the batch.</param>
     public static Compare KeyCount(ReadOnlyMemory<byte> prefix, int count) =>
         new(prefix, CompareTarget.KeyCount, CompareRelation.Equal, default, (ulong)count);
 
@@ -95,8 +95,7 @@ public sealed record Compare(
         !Enum.IsDefined(Target) ? $"unknown comparison target {Target}"
         : !Enum.IsDefined(Relation) ? $"unknown comparison relation {Relation}"
         : Target == CompareTarget.Value && Relation != CompareRelation.Equal ? "values can only be compared for equality"
-        : Target == CompareTarget.KeyCount && (Relation != CompareRelation.Equal || Number > BatchOperation.MaxCompares)
-            ? $"a count of keys can only be compared for equality with 0 to {BatchOperation.MaxCompares}"
+        : Target == CompareTarget.KeyCount && Relation != CompareRelation.Equal ? "a count of keys can only be compared for equality"
         : KeyLimits.DescribeKeyProblem(Key.Span) ?? KeyLimits.DescribeValueProblem(Value.Span);
 
     private bool Relates(ulong number) => Relation switch

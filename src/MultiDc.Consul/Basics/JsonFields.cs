@@ -29,6 +29,9 @@ internal readonly struct JsonFields
     /// <summary>True if the member is there, and is not empty, zero or false.</summary>
     public bool Has(string name) => HasValue(Find(name));
 
+    /// <summary>True if the member is there, even if it is empty.</summary>
+    public bool Names(string name) => !IsAbsent(Find(name));
+
     /// <summary>Refuses a member with a value that is none of these. A misspelled check would leave its service healthy for ever.</summary>
     public void RequireOnly(string[] names)
     {

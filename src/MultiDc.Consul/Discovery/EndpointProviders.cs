@@ -82,7 +82,9 @@ internal sealed partial class EndpointProviders(Store store, IOptions<ServiceDis
                         let endpoint = EndpointOf(new(instance, null), offer.Scheme, offer.Port)
                         where endpoint is not null
                         let isSilent = instance.Status == CheckStatus.Critical
-                        group endpoint by (isSilent, rank, instance.Registration.Datacenter != datacenter, instance.Status))
+                        let isFar = instance.Registration.Datacenter != datacenter
+                        let isDoubtful = isFar && !new PlacedInstance(instance, null).CanFillIn(isOnNetwork: true)
+                        group endpoint by (isSilent, isDoubtful, rank, isFar, instance.Status))
                 .MinBy(static same => same.Key);
             foreach (var endpoint in best?.AsEnumerable() ?? [])
             {

@@ -12,6 +12,7 @@ internal sealed class Mirror : ICopy
     private static readonly string[] Loaded = [StoredKeys.Service, StoredKeys.Node, StoredKeys.Session, StoredKeys.Lock];
 
     private static readonly TimeSpan UsualLag = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan LongestSilence = new WatchSettings().PollTime;
 
     private readonly Store store;
     private readonly KeyspaceCheck keyspace;
@@ -19,6 +20,7 @@ internal sealed class Mirror : ICopy
     private readonly HashSet<ChangeRecorder> recorders = [];
     private RecentDeletions deletions = new(ulong.MaxValue);
     private TaskCompletionSource? advanced;
+    private Task hurrying = Task.CompletedTask;
     private RefusedException? problem;
     private volatile bool hasKeyspace;
 
@@ -53,12 +55,16 @@ internal sealed class Mirror : ICopy
     /// <summary>Reaches a revision that may have changed no key. A watch tells of such ones late, so a write hurries it.</summary>
     public async Task PassAsync(ulong wanted)
     {
-        var reached = ReachAsync(wanted);
-        await reached.WaitAsync(UsualLag).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!reached.IsCompleted)
+        var reached = WaitAsync(() => revision >= wanted, LongestSilence);
+        for (var pause = UsualLag; !reached.IsCompleted; pause *= 2)
         {
-            // Its outcome does not matter. If a full keyspace refuses it, the watch's own progress must do.
-            _ = store.Client.WriteAsync(store.Keyspace, StoredKeys.RaiseVersion, store.Timeout);
+            await reached.WaitAsync(pause).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            lock (gate)
+            {
+                // Its outcome does not matter. If a full keyspace refuses it, the watch's own progress must do.
+                hurrying = reached.IsCompleted || !hurrying.IsCompleted ? hurrying
+                    : Task.Run(() => store.Client.WriteAsync(store.Keyspace, StoredKeys.RaiseVersion, store.Timeout));
+            }
         }
 
         await reached;
@@ -194,13 +200,13 @@ internal sealed class Mirror : ICopy
         }
     }
 
-    private async Task WaitAsync(Func<bool> isReached)
+    private async Task WaitAsync(Func<bool> isReached, TimeSpan longer = default)
     {
         var begunAt = TimeProvider.System.GetTimestamp();
         while (true)
         {
             Task next;
-            var left = store.Timeout - TimeProvider.System.GetElapsedTime(begunAt);
+            var left = store.Timeout + longer - TimeProvider.System.GetElapsedTime(begunAt);
             lock (gate)
             {
                 if (isReached())

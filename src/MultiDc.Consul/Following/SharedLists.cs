@@ -3,7 +3,14 @@ using System.Collections.Immutable;
 namespace MultiDc.Consul.Following;
 
 /// <summary>Entries as they were at one revision, in the order of their keys' bytes.</summary>
-internal sealed record Listing(ulong Revision, ImmutableSortedSet<KeyValueEntry> Entries);
+internal sealed record Listing(ulong Revision, ImmutableSortedSet<KeyValueEntry> Entries)
+{
+    public ulong NewestRevision { get; } = Entries.Select(static entry => entry.ModifyRevision.Value).DefaultIfEmpty().Max();
+
+    public long Bytes { get; } = Entries.Sum(MemoryShare.BytesOf);
+
+    public long LargestEntryBytes { get; } = Entries.Select(MemoryShare.BytesOf).DefaultIfEmpty().Max();
+}
 
 /// <summary>
 /// Lists keys as of one moment. A scan reads its pages at different moments, so the changes that the mirror has seen meanwhile are put on
@@ -23,6 +30,9 @@ internal sealed class SharedLists(Store store, Mirror mirror, MemoryBudget budge
     {
         public int Users { get; set; }
 
+        /// <summary>Slow readers may still hold these. So they stay paid for, and a list with too many takes no further users.</summary>
+        public long ReplacedBytes { get; set; }
+
         public Task<Listing>? Latest { get; set; }
     }
 
@@ -30,12 +40,13 @@ internal sealed class SharedLists(Store store, Mirror mirror, MemoryBudget budge
     /// <param name="prefixes">Prefixes that do not overlap.</param>
     /// <param name="hasValues">False if the entries need no values.</param>
     /// <param name="request">It holds the list until it lets go of its memory.</param>
-    public async Task<Listing> ReadAsync(string[] prefixes, bool hasValues, MemoryShare request)
+    /// <param name="change">The change that has woken the request. Any list that has it will do.</param>
+    public async Task<Listing> ReadAsync(string[] prefixes, bool hasValues, MemoryShare request, Change? change = null)
     {
         await mirror.ReachAsync(0);
         var list = Join(prefixes, hasValues);
         request.Hold(() => Leave(list));
-        var wanted = await RevisionAsync();
+        var wanted = change?.Revision ?? await RevisionAsync();
         while (true)
         {
             Task<Listing> reading;
@@ -75,7 +86,7 @@ internal sealed class SharedLists(Store store, Mirror mirror, MemoryBudget budge
     {
         // The scan sees all that the mirror has seen.
         mirror.TakeChanges(list.Changes);
-        list.Memory.KeepOnly(0);
+        list.ReplacedBytes = list.Memory.TakenBytes;
         var entries = new List<KeyValueEntry>();
         foreach (var prefix in list.Prefixes)
         {
@@ -110,7 +121,7 @@ internal sealed class SharedLists(Store store, Mirror mirror, MemoryBudget budge
             if (entries.TryGetValue(new(StoredKeys.Bytes(key), default, default, default, 0), out var former))
             {
                 entries.Remove(former);
-                list.Memory.KeepOnly(list.Memory.TakenBytes - MemoryShare.BytesOf(former));
+                list.ReplacedBytes += MemoryShare.BytesOf(former);
             }
 
             if (change.Entry is { } entry)
@@ -129,7 +140,7 @@ internal sealed class SharedLists(Store store, Mirror mirror, MemoryBudget budge
         var name = $"{hasValues} {string.Join(' ', prefixes.Select(Uri.EscapeDataString))}";
         lock (gate)
         {
-            if (!lists.TryGetValue(name, out var list))
+            if (!lists.TryGetValue(name, out var list) || list.ReplacedBytes > list.Memory.TakenBytes / 2)
             {
                 lists[name] = list = new(name, prefixes, hasValues, new(prefixes, hasValues, budget), new(budget));
                 mirror.Attach(list.Changes);
@@ -146,7 +157,7 @@ internal sealed class SharedLists(Store store, Mirror mirror, MemoryBudget budge
         {
             if (--list.Users == 0)
             {
-                lists.Remove(list.Name);
+                _ = ReferenceEquals(lists.GetValueOrDefault(list.Name), list) && lists.Remove(list.Name);
                 mirror.Detach(list.Changes);
                 list.Memory.KeepOnly(0);
             }

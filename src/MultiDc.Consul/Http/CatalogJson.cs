@@ -51,6 +51,8 @@ internal static class CatalogJson
         ["ServiceTags"] = Texts(check.Owner.Registration.Tags),
         ["Type"] = check.Definition.Kind == CheckKind.External
             ? check.Definition.ExternalType ?? "" : check.Definition.Kind.ToString().ToLowerInvariant(),
+        ["Interval"] = check.Definition is { Kind: not CheckKind.Ttl, Interval.Ticks: > 0 } run ? GoDuration.Format(run.Interval) : "",
+        ["Timeout"] = check.Definition.Timeout > TimeSpan.Zero ? GoDuration.Format(check.Definition.Timeout) : "",
         ["Definition"] = check.Definition.ExternalDefinition is { } given ? JsonObject.Create(given) : [],
         ["CreateIndex"] = check.Owner.Stored.CreateRevision.Value,
         ["ModifyIndex"] = check.Owner.StatusIndex,

@@ -67,7 +67,9 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
         return ServeAllAsync(request, () => Checks(request, Visible(request, mirror.Registry.All(), datacenter)
             .Where(placed => datacenter.Length > 0 || !placed.Service.IsNode || placed.Service.Datacenter == datacenters.Local)
             .GroupBy(static placed => placed.Service.Name, StringComparer.OrdinalIgnoreCase).SelectMany(all => Nearest(request, all))
-            .SelectMany(static placed => placed.Instance.Checks()).Where(check => check.Status == (status ?? check.Status))));
+            .SelectMany(placed => datacenter.Length == 0 && placed.Service.Datacenter != datacenters.Local
+                ? placed.Instance.Checks().Concat(placed.Node?.Checks() ?? []) : placed.Instance.Checks())
+            .DistinctBy(static check => (check.Owner.Key, check.Definition.Id)).Where(check => check.Status == (status ?? check.Status))));
     }
 
     public Task<Reply> ServicesOfAgentAsync(ConsulRequest request) =>
@@ -80,7 +82,8 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
 
         Reply Answer()
         {
-            var instance = OnAgent(request).FirstOrDefault(one => one.Registration.Id == id)
+            var instance = OnAgent(request).FirstOrDefault(
+                    one => one.Registration.Id == id && (!one.Registration.IsOfHost || agent.ScopeOf(request).IsHostOf(one.Registration)))
                 ?? throw RefusedException.NotFound($"unknown service ID: {id}");
             var (json, hash) = (CatalogJson.Service(instance), CatalogJson.ContentHashOf(instance));
             json["ContentHash"] = hash;

@@ -72,6 +72,14 @@ internal sealed class ConsulRequest(HttpContext context, string name, Rights rig
             }
         }
 
+        foreach (var header in (ReadOnlySpan<string>)["X-Consul-Namespace", "X-Consul-Partition"])
+        {
+            if (context.Request.Headers[header] is [not ("" or "default"), ..])
+            {
+                throw RefusedException.BadRequest($"{header} is not served. MultiDc has no namespaces or partitions");
+            }
+        }
+
         if ((IsOn("connect") ? "connect" : IsOn("ingress") ? "ingress" : Text("segment") is "" or "_all" ? null : "segment") is { } other)
         {
             throw RefusedException.BadRequest($"Invalid query parameter: \"{other}\". MultiDc has no service mesh and no segments");

@@ -115,8 +115,9 @@ internal sealed class KvRoutes(Store store, Mirror mirror, BlockingQueries queri
         return queries.ServeAsync(request, topics, async change =>
         {
             var hasValues = !request.Has("keys");
-            var listing = await lists.ReadAsync(request.Rights.Narrow(prefix), hasValues, request.Memory);
-            var newest = listing.Entries.Select(static entry => entry.ModifyRevision.Value).Append(change?.Revision ?? 0).Max();
+            var listing = await lists.ReadAsync(request.Rights.Narrow(prefix), hasValues, request.Memory, change);
+            request.Memory.Take(Math.Min(listing.Bytes, Reply.ChunkBytes + listing.LargestEntryBytes));
+            var newest = Math.Max(listing.NewestRevision, change?.Revision ?? 0);
             return new(listing.Revision, IndexOf(request, topics, listing.Revision, newest), TimeSpan.Zero, () =>
                 listing.Entries.IsEmpty && (hasValues || request.Name.Length > 0) ? Absent
                 : hasValues ? Entries(EntriesOf(listing))

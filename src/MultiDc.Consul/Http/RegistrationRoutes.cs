@@ -83,6 +83,7 @@ internal sealed class RegistrationRoutes(RegistryWriter writer, Datacenters data
             await writer.RequireOwnerAsync(scope, others.Key);
         }
 
+        writesNode = writesNode || (request.Rights.Has(AccessRight.Write, node.Key) && !await writer.HasNodeAsync(scope));
         var revision = writesNode ? await writer.RegisterAsync(node, [], replacesChecks: false, scope) : 0;
         revision = service is null
             ? revision : await writer.RegisterAsync(service, [.. checks[service.Id]], replacesChecks: false, scope);

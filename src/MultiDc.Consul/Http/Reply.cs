@@ -11,7 +11,7 @@ namespace MultiDc.Consul.Http;
 /// <summary>An answer: JSON, or plain bytes.</summary>
 internal sealed record Reply(int Status, Action<Utf8JsonWriter>? WriteJson, ReadOnlyMemory<byte> Bytes = default)
 {
-    private const int ChunkBytes = 64 * 1024;
+    public const int ChunkBytes = 64 * 1024;
 
     // A replica that nobody asks proves its freshness only every few seconds.
     private static readonly TimeSpan LongestWithLeader = TimeSpan.FromSeconds(15);

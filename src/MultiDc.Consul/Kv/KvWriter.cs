@@ -18,6 +18,8 @@ internal sealed class KvWriter(Store store)
 
     private const int FreeAttempts = 3;
 
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(2);
+
     // Those who keep losing take turns by their first key. Then only one of each gateway competes. The connections bound how many wait.
     private readonly SemaphoreSlim[] turns = [.. Enumerable.Range(0, 256).Select(static _ => new SemaphoreSlim(1))];
 
@@ -25,7 +27,7 @@ internal sealed class KvWriter(Store store)
     /// <param name="rights">The visitor's rights.</param>
     /// <param name="memory">Pays for what is read.</param>
     /// <param name="needsResults">False if only success matters. Then writers of one key do not disturb each other.</param>
-    /// <param name="aborted">Ends the wait for a turn.</param>
+    /// <param name="aborted">Ends it between two attempts.</param>
     public async Task<KvOutcome> RunAsync(
         IReadOnlyList<KvOperation> operations, Rights rights, MemoryShare memory, bool needsResults, CancellationToken aborted)
     {
@@ -42,7 +44,11 @@ internal sealed class KvWriter(Store store)
 
         memory.KeepOnly(bodyBytes);
         var turn = turns[(uint)operations.Select(static one => one.Key).Min(StringComparer.Ordinal)!.GetHashCode() % turns.Length];
-        await turn.WaitAsync(aborted);
+        if (!await turn.WaitAsync(LongestWait, aborted))
+        {
+            throw RefusedException.Failed("overloaded: too many others wait to change these keys. Nothing was written. Try again");
+        }
+
         try
         {
             return await TryAsync(FreeAttempts, MaxAttempts) ?? throw RefusedException.Failed(
@@ -59,6 +65,7 @@ internal sealed class KvWriter(Store store)
             for (var attempt = first; done is null && attempt < end; attempt++)
             {
                 memory.KeepOnly(bodyBytes);
+                aborted.ThrowIfCancellationRequested();
                 done = await AttemptAsync(operations, rights, memory, needsResults, attempt);
             }
 
@@ -113,7 +120,7 @@ internal sealed class KvWriter(Store store)
             Compare[] conditions = isGuess && !needsResults && operations is [{ Verb: KvVerb.Set or KvVerb.Delete } only]
                 && !transaction.TouchesLock
                 ? [Compare.Absent(StoredKeys.Bytes(StoredKeys.Lock + only.Key))]
-                : [.. ConditionsOf(transaction, attempt), .. counts];
+                : [.. ConditionsOf(transaction, attempt, BatchOperation.MaxCompares - counts.Count), .. counts];
             RequireFew(writes.Length);
             if (await store.CommitAsync(conditions, writes) is not { Succeeded: true } committed)
             {
@@ -169,8 +176,8 @@ internal sealed class KvWriter(Store store)
     }
 
     // They take turns, because the loose ones never hold after a native client has written over a lock.
-    private static Compare[] ConditionsOf(Transaction transaction, int attempt) =>
-        attempt % 2 == 0 && transaction.LooseConditions().ToArray() is { Length: <= BatchOperation.MaxCompares } loose
+    private static Compare[] ConditionsOf(Transaction transaction, int attempt, int room) =>
+        attempt % 2 == 0 && transaction.LooseConditions().ToArray() is var loose && loose.Length <= room
             ? loose : [.. transaction.Conditions()];
 
     private static void RequireFew(int keys)

@@ -105,7 +105,8 @@ internal sealed class Transaction
         : [Compare.Absent(lockKey)];
 
     private bool IsWrittenOver(string key) => !ReferenceEquals(entries[key], before[key])
-        && operations.Where(one => one.IsOfTree || one.Key == key).ToArray() is [{ Verb: KvVerb.Set or KvVerb.Delete }];
+        && operations.Where(one => one.IsOfTree ? key.StartsWith(one.Key, StringComparison.Ordinal) : one.Key == key).ToArray()
+            is [{ Verb: KvVerb.Set }] or [{ Verb: KvVerb.Delete or KvVerb.DeleteTree }, ..];
 
     // Returns why it fails.
     private string? Run(KvOperation operation)

@@ -37,6 +37,8 @@ internal static class RegistrationParser
         Require(name.Length > 0, $"Missing service name: the body needs the member {nameMember}");
         Require(
             body.Text("Kind") is "" or "typical" && !body.Has("Connect") && !body.Has("Proxy"), "Connect and its proxies are not served");
+        Require(!body.Object("Connect").Names("SidecarService"), "SidecarService is not served");
+        Require(weights.IsEmpty || weights.Has("Passing"), "Invalid Weights: Passing must be greater than 0");
         Require(!body.Has("Ports"), "Ports is not served. Register an instance for each Port");
         Require(!body.Has("SocketPath"), "SocketPath is not served. Give the instance an Address and a Port");
         Require(body.Text("Address") is not ("0.0.0.0" or "::" or "[::]"), "Invalid service address: clients cannot connect to it");
@@ -86,11 +88,13 @@ internal static class RegistrationParser
     {
         var id = Or(body.Text("CheckID"), body.Text("Name"));
         Require(id.Length > 0, "Missing check name: a check needs CheckID or Name");
-        body.RequireOwnScope();
+        Require(!body.RequireOwnScope().Has("ExposedPort"), "ExposedPort is not served");
         return new(
             new(id, body.Text("Name"), CheckKind.External)
             {
                 Notes = body.Text("Notes"),
+                Interval = body.Duration("Interval") ?? default,
+                Timeout = body.Duration("Timeout") ?? default,
                 ExternalType = body.Has("Type") ? body.Text("Type") : null,
                 ExternalDefinition = body.Raw("Definition"),
             },

@@ -9,6 +9,7 @@ namespace MultiDc.Consul.Services;
 internal static class Spellings
 {
     private const int MaxSpellings = 16;
+    private const int MaxQuestions = 64;
 
     /// <summary>The instances that a reader gets for a name, out of those of all its spellings.</summary>
     /// <remarks>
@@ -35,28 +36,34 @@ internal static class Spellings
         }
     }
 
-    /// <summary>Finds the prefixes of the spellings that have keys, and that the client may read. It asks letter by letter.</summary>
+    /// <summary>Finds the prefixes of the spellings that have keys, and that the client may read.</summary>
     public static async Task<(string[] Groups, Rights Rights)> FindAsync(Store store, string name, CancellationToken cancellationToken)
     {
         var (group, rights) = (StoredKeys.OfService(name), await store.FindOwnRightsAsync().ConfigureAwait(false));
-        var open = new Stack<(string Prefix, string Key)>(StartsOf(group, rights).Distinct().Select(static start => (start, "")));
         var found = new HashSet<string>();
-        while (found.Count < MaxSpellings && open.TryPop(out var next))
+        for (var open = StartsOf(group, rights).Distinct().ToList(); open.Count > 0 && found.Count < MaxSpellings;)
         {
-            var key = next.Key.StartsWith(next.Prefix, StringComparison.Ordinal) ? next.Key
-                : await store.FindFirstKeyAsync(next.Prefix, cancellationToken).ConfigureAwait(false);
-            if (key is not null && next.Prefix.Length >= group.Length)
+            var keys = await Task.WhenAll(open.Select(prefix => store.FindFirstKeyAsync(prefix, cancellationToken))).ConfigureAwait(false);
+            var next = new List<string>();
+            foreach (var (prefix, key) in open.Zip(keys).Where(static one => one.Second is not null))
             {
-                found.Add(next.Prefix);
-            }
-            else if (key is not null)
-            {
-                var letter = group[next.Prefix.Length];
-                foreach (var form in $"{char.ToUpperInvariant(letter)}{char.ToLowerInvariant(letter)}".Distinct())
+                // It is the first key. So other spellings can only branch off it with a greater letter.
+                var at = prefix.Length;
+                for (; at < group.Length; at++)
                 {
-                    open.Push((next.Prefix + form, key));
+                    var (forms, taken) =
+                        ($"{char.ToUpperInvariant(group[at])}{char.ToLowerInvariant(group[at])}", key!.ElementAtOrDefault(at));
+                    next.AddRange(forms.Distinct().Where(form => form > taken).Select(form => key![..at] + form));
+                    if (!forms.Contains(taken))
+                    {
+                        break;
+                    }
                 }
+
+                _ = at >= group.Length && found.Add(key![..at]);
             }
+
+            open = [.. next.Take(MaxQuestions)];
         }
 
         return (Rights.Outermost([.. found]), rights);

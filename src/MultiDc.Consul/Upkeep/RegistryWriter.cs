@@ -27,6 +27,12 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
         {
             var (placed, former) = Place(registry, registration, scope);
             scope.Rights.Require(AccessRight.Write, placed.Key);
+            if (placed.NodeId is { } id && registry.In(StoredKeys.Node)
+                .Any(one => one.Registration.NodeId == id && one.Registration.Datacenter == placed.Datacenter && one.Key != placed.Key))
+            {
+                throw RefusedException.BadRequest("another node has this ID. Nodes are not renamed: deregister that one first");
+            }
+
             Instance[] namesakes =
             [
                 .. scope.FindOnNode(registry, placed.Id, isOfCheck: false)
@@ -44,6 +50,12 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
             // The id may have belonged to another service.
             return former is null || former.Key == placed.Key ? plan : plan.And(scope.Own(former), former.Deletions());
         });
+
+    public async Task<bool> HasNodeAsync(NodeScope scope)
+    {
+        await mirror.CatchUpAsync();
+        return scope.FindOnNode(mirror.Registry, "", isOfCheck: false).Length > 0;
+    }
 
     /// <summary>Adds a check to an instance of a node, or to the node itself if the id is empty.</summary>
     public Task<ulong> AddCheckAsync(NodeScope scope, string serviceId, NewCheck check) =>
@@ -192,7 +204,7 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
         if (former?.Registration is { } was && was.Name == wanted.Name && scope.MayWrite(former))
         {
             // The catalog changes an instance of a host without taking it over.
-            wanted = was.IsOfAgent && !wanted.IsOfAgent ? wanted with { IsOfHost = was.IsOfHost, NodeAddress = was.NodeAddress } : wanted;
+            wanted = was.IsOfHost && !wanted.IsOfHost ? wanted with { IsOfHost = was.IsOfHost, NodeAddress = was.NodeAddress } : wanted;
             return (wanted with { Node = was.Node, NodeId = wanted.NodeId ?? was.NodeId }, former);
         }
 
@@ -200,7 +212,10 @@ internal sealed class RegistryWriter(Store store, Mirror mirror, CheckNetworks n
         var node = scope.Host is not null ? registry.Find(wanted.Key) is null ? null : wanted.NodeAddress
             : scope.FindOnNode(registry, "", isOfCheck: false) is [var known] ? known.Registration.Node : null;
         var other = wanted with { Node = node ?? wanted.Node };
-        return (scope.Rights.Has(AccessRight.Write, other.Key) ? other : wanted, wanted.IsNode ? null : former);
+        return !scope.Rights.Has(AccessRight.Write, other.Key) ? (wanted, wanted.IsNode ? null : former)
+            : registry.Find(other.Key) is not { Registration: var there } || (there.IsOn(scope.Node.Datacenter, scope.Node.Node)
+                && (scope.IsHostOf(there) || node is null)) ? (other, former)
+            : throw RefusedException.BadRequest($"another instance on node \"{other.Node}\" has the ID \"{other.Id}\"");
     }
 
     private static Registration OwnerOf(Registry registry, NodeScope scope, string serviceId)

@@ -27,6 +27,8 @@ public sealed class RealConsulTests(RealConsul consul) : IClassFixture<RealConsu
             ("*Connect: absent here*", "Connect is not served"),
             ("*Proxy: absent here*", "Connect is not served"),
             ("*.Datacenter: String here, absent in Consul", "a list may have instances of several datacenters"),
+            ("*.Interval: String here, absent in Consul", "later releases have it"),
+            ("*.Timeout: String here, absent in Consul", "later releases have it"),
             ("*.Kind: String here, absent in Consul", "Consul leaves it out when it is empty"),
             ("agent/service*Index: Number here, absent in Consul", "the agent and the catalog are one registry"),
             ("session/* [].NodeChecks[]: absent here*", "a session depends on no check"),

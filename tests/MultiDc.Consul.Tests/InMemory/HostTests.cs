@@ -17,6 +17,7 @@ public sealed class HostTests : MemoryTests
     {
         await Api.From(2).RegisterAsync(Orders);
         (await Api.From(3).PutAsync(Deregister)).Is("404 *catalog/deregister");
+        (await Api.From(3).GetAsync("/v1/agent/service/o")).Is("404 *");
         await Api.From(3).RegisterAsync(Orders);
         await Api.From(failing).RegisterAsync(Orders);
         await Api.From(healthy).GivenAsync(Pass);
@@ -29,6 +30,8 @@ public sealed class HostTests : MemoryTests
         await Api.From(failing).GivenAsync(Deregister);
         await Api.From(failing).GivenAsync(Deregister);
         (await Api.From(failing).PutAsync(Pass)).Is("404 *");
+        await Api.GivenAsync("/v1/catalog/register", """{"Node":"dc1","SkipNodeUpdate":true,"Service":{"Service":"orders","ID":"o"}}""");
+        await Api.From(healthy).GivenAsync(Pass);
         (await NodesAsync("")).Is($"[127.0.0.{healthy}]");
     }
 

@@ -40,6 +40,8 @@ public sealed class RegistrationTests : MemoryTests
     [InlineData("catalog/register", """{"Node":"n","Address":"a","Check":{"Name":"c","Node":"m"}}""", "the Node")]
     [InlineData("catalog/register", """{"Node":"n","Address":"a","Locality":{"Zone":"\ud800"}}""", "*Locality")]
     [InlineData("catalog/deregister", """{"Node":"n","Partition":"team"}""", "Partition")]
+    [InlineData("agent/service/register", """{"Name":"w","Connect":{"SidecarService":{}}}""", "SidecarService")]
+    [InlineData("agent/service/register", """{"Name":"w","Weights":{"Warning":1}}""", "Invalid Weights")]
     [InlineData("session/create", """{"Namespace":"team"}""", "Namespace")]
     [InlineData("txn", """[{"KV":{"Verb":"set","Key":"a","Namespace":"team"}}]""", "Namespace")]
     [InlineData("health/service/w?connect", null, "*connect")]
@@ -55,6 +57,22 @@ public sealed class RegistrationTests : MemoryTests
             """);
         (await Api.GetAsync("/v1/health/service/w")).Pick("0.Node.ID 0.Service.Locality.Zone 0.Checks.0.Type 0.Checks.0.Definition.TCP")
             .Is("200 40e4a748-* b tcp a:80");
+    }
+
+    [Fact]
+    public async Task A_namespace_in_a_header_is_refused() =>
+        (await Api.With("X-Consul-Namespace", "team").PutAsync("/v1/kv/a")).Is("400 X-Consul-Namespace *");
+
+    [Fact]
+    public async Task All_spellings_are_found_among_similar_names()
+    {
+        var random = new Random(1);
+        string[] names = [.. Enumerable.Range(0, 150).Select(_ => random.GetString("aAbB-", random.Next(1, 5))).Distinct()];
+        await Task.WhenAll(names.Select(name => Api.RegisterAsync($$"""{"Name":"{{name}}"}""")));
+        foreach (var same in names.Order(StringComparer.Ordinal).GroupBy(static name => name.ToLowerInvariant()))
+        {
+            Assert.Equal(same, (await Memory.Store.Client.ListServicesAsync(same.Key)).Select(static one => one.Name));
+        }
     }
 
     [Fact]

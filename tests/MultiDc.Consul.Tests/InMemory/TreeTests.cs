@@ -28,6 +28,14 @@ public sealed class TreeTests : MemoryTests
     }
 
     [Fact]
+    public async Task A_tree_is_replaced_although_its_keys_keep_changing()
+    {
+        BeforeEachCommit(() => Other.BatchAsync("consul", [], [Do.Put("kv/t/a", "other"), Do.Put("kv/t/b", "other")]));
+        (await TransactAsync(("delete-tree", "t/"), ("set", "t/a"))).Is("200 *");
+        (await Api.GetAsync("/v1/kv/t/?recurse")).Pick("*.Key *.Value").Is("200 [t/a] [null]");
+    }
+
+    [Fact]
     public async Task A_put_of_a_locked_key_succeeds_although_another_always_comes_first_and_never_brings_a_lock_back()
     {
         await using var second = await Gateway.StartAsync(Other, Memory.Time);

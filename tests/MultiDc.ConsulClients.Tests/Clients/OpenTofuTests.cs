@@ -23,6 +23,6 @@ public sealed class OpenTofuTests(ITestOutputHelper output)
             await shell.RunAsync("head -c 3750000 /dev/urandom | base64 -w 0 > large.txt && tofu apply -auto-approve -input=false");
         }
 
-        Assert.Equal("same", await shell.RunAsync("tofu output -raw large | cmp - large.txt && echo same"));
+        Assert.Equal("same", await shell.RunAsync("tofu output -raw large 2> output.log | cmp - large.txt && echo same"));
     }
 }

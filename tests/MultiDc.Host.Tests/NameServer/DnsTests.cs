@@ -40,6 +40,7 @@ public sealed class DnsTests
     [InlineData("v2.web.service.consul", RecordType.Any, "NoError 10.2.0.1")]
     [InlineData("web.service.dc2.dc.consul", RecordType.A, "NoError 10.2.0.1")]
     [InlineData("_web._tcp.service.consul", RecordType.Srv, "NoError 1 1 80 0a000002.addr.dc1.consul. 1 300 80 0a000001.addr.dc1.consul.")]
+    [InlineData("_web._v2.dc2.consul", RecordType.A, "NoError 10.2.0.1")]
     [InlineData("_web._v2.service.dc1.consul", RecordType.Srv, "NxDomain SOA")]
     [InlineData("0a000002.addr.dc1.consul", RecordType.A, "NoError 10.0.0.2")]
     [InlineData("0a000002.addr.dc1.consul", RecordType.Aaaa, "NoError SOA")]
