@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using MultiDc.CommandLine;
 
@@ -63,6 +64,9 @@ internal sealed class ConsulRelay : IDisposable
                 using var ending = CancellationTokenSource.CreateLinkedTokenSource(silent, stop);
                 using var silo = new TcpClient(AddressFamily.InterNetwork) { NoDelay = true };
                 visitor.NoDelay = true;
+
+                // The silo tells hosts apart by their addresses.
+                silo.Client.Bind(new IPEndPoint(((IPEndPoint)visitor.Client.RemoteEndPoint!).Address, 0));
                 await silo.ConnectAsync(PlaygroundPorts.At(ports.ConsulOf(datacenter)), ending.Token);
                 var (outer, inner) = (visitor.GetStream(), silo.GetStream());
                 await Task.WhenAny(outer.CopyToAsync(inner, ending.Token), inner.CopyToAsync(outer, ending.Token));

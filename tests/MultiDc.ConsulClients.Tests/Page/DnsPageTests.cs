@@ -18,8 +18,7 @@ public sealed class DnsPageTests(ITestOutputHelper output)
         await shell.WaitForFileAsync("playground.log", "is ready", static log => log.Contains("is ready"));
         await shell.RunAsync($$"""
             for i in $(seq 100); do
-                curl -f --retry 9 -X PUT -d '{"Name":"many","ID":"'$i'","Address":"192.0.2.'$i'"}' \
-                    127.0.0.1:{{first + 9}}/v1/agent/service/register
+                curl -f --retry 9 -X PUT -d '{"Name":"many"}' --interface 127.0.1.$i 127.0.0.1:{{first + 13}}/v1/agent/service/register
             done
             """);
         foreach (var type in new[] { "A", "SRV" })
