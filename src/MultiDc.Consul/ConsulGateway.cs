@@ -48,7 +48,8 @@ internal sealed partial class ConsulGateway : IDisposable
     /// <param name="url">Where the server listens.</param>
     public void Start(string? url)
     {
-        agent.Name = $"{Environment.MachineName} {url}";
+        // A container may keep its name and get another address.
+        agent.Name = $"{Environment.MachineName}:{url?.Split(':')[^1]}";
         _ = Task.Run(() => Follower.RunAsync(store, "", mirror, logger, stopping));
         _ = Task.Run(ReleaseLocksAsync);
         _ = RepeatAsync(Reaper.Period, new Reaper(store, mirror, agent.Name, time, logger).RunOnceAsync);

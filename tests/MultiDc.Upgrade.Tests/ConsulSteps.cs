@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using MultiDc.Grains;
 
 namespace MultiDc.Upgrade.Tests;
 
@@ -8,10 +9,7 @@ internal static class ConsulSteps
     /// <summary>Requires what the round before has written, and writes that of this round.</summary>
     public static async Task AdvanceAsync(ThreeDatacenters system, int round)
     {
-        using var api = new HttpClient(new SocketsHttpHandler { UseProxy = false })
-        {
-            BaseAddress = new(await system.HearAsync("dc3", "Consul's API is at ")),
-        };
+        using var api = await OpenAsync(system);
         var session = JsonNode.Parse(await AskAsync(api, "session/create", $$"""{"Name": "round-{{round}}", "TTL": "1h"}"""))!["ID"];
         if (round - 1 is > 0 and var last)
         {
@@ -27,13 +25,24 @@ internal static class ConsulSteps
 
         Assert.Equal("true", await AskAsync(api, $"kv/round?flags={round}", $"round-{round}"));
         Assert.Equal("true", await AskAsync(api, $"kv/locks/{round}?acquire={session}", ""));
-
-        // A silo of 0.3.0 could not apply the condition that guards this tree.
-        await AskAsync(api, "txn", $$$"""[{"KV":{"Verb":"delete-tree","Key":"t/"}},{"KV":{"Verb":"set","Key":"t/{{{round}}}"}}]""");
-        Assert.Equal($"t/{round}", $"{await OnlyAsync(api, "kv/t/?keys")}");
         await AskAsync(api, "agent/service/register", $$"""{"Name": "orders", "Check": {"TTL": "1h"}, "Port": {{5000 + round}} }""");
         await AskAsync(api, "agent/check/pass/service:orders", "");
     }
+
+    /// <summary>A silo of 0.3.0 could not apply the condition that guards a tree. So it is refused, and the API does without.</summary>
+    public static async Task ReplaceTreeAsync(ThreeDatacenters system)
+    {
+        var client = await system.ClientAsync("dc2");
+        var count = BatchOperation.Of([Compare.KeyCount("kv/t/"u8.ToArray(), 0)], null);
+        await Until.SeenAsync(
+            () => client.WriteAsync("consul", count), static result => result is Rejected { Reason: RejectionReason.InvalidArgument });
+        using var api = await OpenAsync(system);
+        await AskAsync(api, "txn", """[{"KV":{"Verb":"delete-tree","Key":"t/"}},{"KV":{"Verb":"set","Key":"t/a"}}]""");
+        Assert.Equal("t/a", $"{await OnlyAsync(api, "kv/t/?keys")}");
+    }
+
+    private static async Task<HttpClient> OpenAsync(ThreeDatacenters system) =>
+        new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(await system.HearAsync("dc3", "Consul's API is at ")) };
 
     private static async Task<JsonNode> OnlyAsync(HttpClient api, string route, string? put = null) =>
         Assert.Single(JsonNode.Parse(await AskAsync(api, route, put))!.AsArray())!;

@@ -29,6 +29,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await programs.ReplaceAsync("dc3", Today);
         await AdvanceAsync(Today, 2);
         await programs.ReplaceAsync("dc2", Today);
+        await ConsulSteps.ReplaceTreeAsync(system);
         await programs.ReplaceAsync("dc3", earlier);
         await AdvanceAsync(earlier, 3);
         await programs.ReplaceAsync("dc1", Today);

@@ -117,6 +117,17 @@ public sealed class ConsulFaceTests : IDisposable
         Assert.False(Directory.Exists(Data));
     }
 
+    [Theory]
+    [InlineData("Address=here", "Dns:Address 'here' is no address")]
+    [InlineData("Domain=a..b", "Dns:Domain 'a..b' is no name")]
+    [InlineData("MaxQueriesPerSecond=0", "Dns:MaxQueriesPerSecond must be")]
+    public async Task A_wrong_setting_of_DNS_is_78(string setting, string message)
+    {
+        var (exitCode, _, error) = await RunningSilo.FailAsync(
+            folder.Path, RunningSilo.Settings(FreePorts.Find(), Data, "Dns:Address=127.0.0.1:0", $"Dns:{setting}"));
+        Assert.Equal((78, true), (exitCode, error.Contains(message, StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task A_port_in_use_is_69()
     {
