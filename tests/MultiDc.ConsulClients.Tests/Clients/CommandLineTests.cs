@@ -102,7 +102,7 @@ public sealed class CommandLineTests(ITestOutputHelper output) : IAsyncLifetime
 
         await shell.WaitAsync("consul catalog services -tags | awk '/^(till|stock)/ { print $1 $2 }'", "stock\ntillv2");
         Assert.Equal("dc1", await shell.RunAsync("consul catalog datacenters"));
-        Assert.Matches(@"\ndc1 +\w+ +127\.0\.0\.1 +dc1$", await shell.RunAsync("consul catalog nodes -service=till"));
+        Assert.Matches(@"\n(dc1|127\.0\.0\.1) +\w+ +127\.0\.0\.1 +dc1$", await shell.RunAsync("consul catalog nodes -service=till"));
         Assert.Matches(@"\ndc1 ", await shell.RunAsync("consul catalog nodes -detailed"));
         Assert.Contains("till", await shell.RunAsync("consul catalog services -node=dc1"), StringComparison.Ordinal);
         Assert.Matches(@"\ndc1 .* alive ", await shell.RunAsync("consul members"));

@@ -47,7 +47,7 @@ public sealed partial class MonitoringPageTests
         return $"| `{name}` | `{PrometheusName.Of(name, unit, isCounter)}` | {type} | {description.TrimEnd('.')} |";
     }
 
-    [GeneratedRegex(@"meter\.Create(?<kind>\w+?)(<\w+>)?\(\s*""(?<name>multidc\.[^""]+)""(?<rest>.*?)\);", RegexOptions.Singleline)]
+    [GeneratedRegex(@"meter\??\.Create(?<kind>\w+?)(<\w+>)?\(\s*""(?<name>multidc\.[^""]+)""(?<rest>.*?)\);", RegexOptions.Singleline)]
     private static partial Regex Creation();
 
     [GeneratedRegex(@"""([^""]*)""")]
