@@ -26,6 +26,7 @@ public sealed class ExpiryTests(ITestOutputHelper output)
         Assert.Equal(rows.Count, await client.CountAsync(Keyspace, KeyInterval.OfPrefix(rows.Prefix)));
         system.Tell("counted");
 
+        await system.PinLeadersAsync();
         var terms = await system.SumTermsAsync();
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(15));
         using var locks = new MultiDcLocks(client, TimeProvider.System, Random.Shared.NextDouble);

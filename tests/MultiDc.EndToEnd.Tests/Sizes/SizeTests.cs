@@ -51,6 +51,7 @@ public sealed class SizeTests(ITestOutputHelper output)
         await using var system = new SizedSystem(output, shards: 8, $"MULTIDC_MultiDc__MemoryLimitBytes={2 * GiB}");
         var rows = new Rows("row/", 20_000_000, 256);
         await system.FoundAsync();
+        await system.PinLeadersAsync();
         var terms = await system.SumTermsAsync();
         await system.LoadAsync(rows);
         await system.UntilSafeAsync();

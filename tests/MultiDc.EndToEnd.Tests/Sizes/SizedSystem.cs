@@ -96,6 +96,10 @@ internal sealed class SizedSystem : IAsyncDisposable
         return (await new TestProcess("dotnet", arguments) { Limit = TimeSpan.FromHours(2) }.RunAsync()).EnsureSuccess().Output;
     }
 
+    /// <summary>A leader that follows the load raises its term too, and would count as an election.</summary>
+    public async Task PinLeadersAsync() =>
+        Assert.IsAssignableFrom<Applied>(await Client.AlterKeyspaceAsync(Keyspace, new() { LeaderPolicy = Ring.LeaderPolicy.Stay }));
+
     /// <summary>The sum of the terms of all shards. Each election raises it.</summary>
     public async Task<long> SumTermsAsync() => (await Client.GetStatusAsync())
         .GroupBy(static status => status.Replica.Split('@')[0])
