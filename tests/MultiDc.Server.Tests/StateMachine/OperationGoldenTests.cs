@@ -142,6 +142,6 @@ public sealed class OperationGoldenTests
     [InlineData("0110" + "00000000")]
     [InlineData("0208" + Session + NoGuard + Key + "00000000" + "01000000" + "08" + Key + "000000000000000000000000" + "00000000")]
     [InlineData("0208" + Session + NoGuard + Key + "00000000" + "FFFFFF7F")]
-    [InlineData("0208" + Session + NoGuard + Key + "01000000" + Key + "0501" + "00000000" + "0000000000000000" + "0000000000000000")]
+    [InlineData("0208" + Session + NoGuard + Key + "01000000" + Key + "0601" + "00000000" + "0000000000000000" + "0000000000000000")]
     public void What_no_version_says_is_refused(string hex) => Assert.Throws<FormatException>(() => KeyValueCommandCodec.Decode(Convert.FromHexString(hex)));
 }
