@@ -5,6 +5,8 @@ namespace MultiDc;
 /// <summary>Checks whether operations are well formed. Clients check before they send, and replicas check again before they log.</summary>
 public static class OperationLimits
 {
+    internal const string PrefixProblem = "a count of keys, or the deletion of a prefix, needs a keyspace with a single Raft shard";
+
     /// <summary>
     /// Describes what is wrong with an operation, in a sentence for people. Null if it is well formed. Otherwise it is rejected as
     /// <see cref="RejectionReason.InvalidArgument"/>.
@@ -14,9 +16,11 @@ public static class OperationLimits
         ArgumentNullException.ThrowIfNull(operation);
         return operation.Guard?.DescribeProblem() ?? operation switch
         {
+            BatchOperation { SpansShards: true, UsesPrefixes: true } => PrefixProblem,
             BatchOperation batch => ProblemOfBatch(batch),
             GetOperation => "a get operation is allowed only in a batch; use GetAsync",
             FenceOperation => "a fence operation is allowed only in a batch",
+            DeletePrefixOperation => "the deletion of a prefix is allowed only in a batch",
             GrantLeaseOperation grant when grant.Ttl < LeaseLimits.MinTtl || grant.Ttl > LeaseLimits.MaxTtl =>
                 $"the time to live of a lease must be between {LeaseLimits.MinTtl} and {LeaseLimits.MaxTtl}, not {grant.Ttl}",
             KeepAliveOperation { Leases: var leases } when leases.IsDefaultOrEmpty || leases.Length > LeaseLimits.MaxLeasesOfCall =>
@@ -49,7 +53,7 @@ public static class OperationLimits
         }
 
         // Each replica reads the keys that it counts.
-        if (batch.CountsKeys
+        if (batch.UsesPrefixes
             && batch.If.Sum(static one => one?.Target == CompareTarget.KeyCount ? (double)one.Number : 0) > BatchOperation.MaxCompares)
         {
             return $"a count of keys, or the sum of several in a batch, is at most {BatchOperation.MaxCompares}";
@@ -76,7 +80,7 @@ public static class OperationLimits
     private static string? ProblemOfStep(WriteOperation step) => step switch
     {
         { Guard: not null } => "set the guard on the batch, not on one of its operations",
-        GetOperation => KeyLimits.DescribeKeyProblem(step.Key.Span),
+        GetOperation or DeletePrefixOperation => KeyLimits.DescribeKeyProblem(step.Key.Span),
         FenceOperation fence => KeyLimits.DescribeKeyProblem(step.Key.Span) ?? new Guard(fence.Name, 0).DescribeProblem(),
         PutOperation or DeleteOperation or AddOperation or AppendOperation or MaxOperation => ProblemOfOne(step),
         _ => $"{step?.GetType().Name ?? "null"} is not allowed in a batch",

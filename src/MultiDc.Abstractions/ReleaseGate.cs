@@ -48,8 +48,8 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>Earlier silos take no bundle from another silo.</summary>
     public static ReleaseGate ForwardedBundles => new(4);
 
-    /// <summary>Earlier silos cannot apply a condition on a count of keys.</summary>
-    public static ReleaseGate KeyCounts => new(4);
+    /// <summary>Earlier silos cannot apply a condition on a count of keys, nor the deletion of a prefix.</summary>
+    public static ReleaseGate PrefixesInBatches => new(4);
 
     /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
     public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;

@@ -20,8 +20,8 @@ namespace MultiDc.Grains;
 /// <param name="If">The conditions. An empty list always holds.</param>
 /// <param name="Then">
 /// The operations if all conditions hold: <see cref="PutOperation"/>, <see cref="DeleteOperation"/>, <see cref="AddOperation"/>,
-/// <see cref="AppendOperation"/>, <see cref="MaxOperation"/>, <see cref="GetOperation"/> or <see cref="FenceOperation"/>, without guards of
-/// their own.
+/// <see cref="AppendOperation"/>, <see cref="MaxOperation"/>, <see cref="GetOperation"/>, <see cref="FenceOperation"/> or
+/// <see cref="DeletePrefixOperation"/>, without guards of their own.
 /// </param>
 /// <param name="Else">The operations if a condition does not hold.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.BatchOperation")]

@@ -92,6 +92,13 @@ public sealed record CallerReport(
     /// <summary>Why the silo does not accept the caller's ticket. Null if it does, or if there is none.</summary>
     [Id(5)]
     public string? Problem { get; init; }
+
+    /// <summary>
+    /// Where case tells owners apart: prefixes of roles whose keys, in another case, belong to another user. It has only those that the
+    /// caller's own roles touch, and names no user. Null if the silo does not tell, as up to release 0.3.0.
+    /// </summary>
+    [Id(6)]
+    public IReadOnlyList<AccessRole>? CaseSensitiveRoles { get; init; }
 }
 
 /// <summary>The roles of all users.</summary>

@@ -12,8 +12,10 @@ public abstract record WriteOperation([property: Id(0)] ReadOnlyMemory<byte> Key
     /// <summary>The operation that has the keys and values. The silos' steps of a transaction wrap one.</summary>
     internal virtual WriteOperation Content => this;
 
-    internal bool CountsKeys =>
-        this is BatchOperation { If.IsDefault: false } batch && batch.If.Any(static one => one?.Target == CompareTarget.KeyCount);
+    /// <summary>True if it concerns keys that it does not name.</summary>
+    internal bool UsesPrefixes => this is BatchOperation { If.IsDefault: false, Then.IsDefault: false, Else.IsDefault: false } batch
+        && (batch.If.Any(static one => one?.Target == CompareTarget.KeyCount) || batch.Then.Any(static one => one is DeletePrefixOperation)
+            || batch.Else.Any(static one => one is DeletePrefixOperation));
 }
 
 /// <summary>Sets the value.</summary>
@@ -34,6 +36,21 @@ public sealed record PutOperation(ReadOnlyMemory<byte> Key, [property: Id(0)] Re
 /// <summary>Deletes the key. Applied also if it does not exist.</summary>
 [GenerateSerializer, Immutable, Alias("MultiDc.DeleteOperation")]
 public sealed record DeleteOperation(ReadOnlyMemory<byte> Key) : WriteOperation(Key);
+
+/// <summary>
+/// Deletes all keys with a prefix. Only in a batch, and in a keyspace with one shard. Silos up to release 0.3.0 cannot read a request or a
+/// log that has it.
+/// </summary>
+/// <param name="Key">The prefix. It is not empty.</param>
+[GenerateSerializer, Immutable, Alias("MultiDc.DeletePrefixOperation")]
+public sealed record DeletePrefixOperation(ReadOnlyMemory<byte> Key) : WriteOperation(Key)
+{
+    /// <summary>
+    /// A batch that would delete more keys by prefixes is rejected as <see cref="RejectionReason.OutOfRange"/>. Part of the replicated
+    /// contract.
+    /// </summary>
+    public const int MaxKeys = 1024;
+}
 
 /// <summary>
 /// Sets the value if the key has the expected value. Otherwise rejected as <see cref="RejectionReason.PreconditionFailed"/>.

@@ -375,7 +375,7 @@ public sealed record KeyspaceDescriptor(
     public string? DescribeProblem(Grains.WriteOperation operation) => operation switch
     {
         _ when HasRegisters && RegisterLimits.DescribeProblem(Name, operation) is { } lack => lack,
-        { CountsKeys: true } when HasRegisters || ShardCount != 1 => "a count of keys needs a keyspace with a single Raft shard",
+        { UsesPrefixes: true } when HasRegisters || ShardCount != 1 => OperationLimits.PrefixProblem,
         _ when MaxValueBytes is null => null,
         Grains.PutOperation put => DescribeValueProblem(put.Value.Length),
         Grains.CompareAndSetOperation set => DescribeValueProblem(set.Value.Length),

@@ -104,10 +104,14 @@ internal sealed class KvWriter(Store store)
         // The first attempt reads in this datacenter, which saves a round trip. Only the conditions of a write can confirm that.
         var isGuess = attempt == 0 && operations.Any(static one => one.Right == AccessRight.Write);
         var read = new Dictionary<string, KeyValueEntry?>();
-        var counts = await ReadTreesAsync(operations, read, rights, memory);
+
+        // Beside a silo of 0.3.0, a transaction knows only the keys that its scan has seen.
+        var hasPrefixes = operations.Any(static one => one.IsOfTree)
+            && ReleaseGate.PrefixesInBatches.Ask(await store.Client.GetRingAsync()).Earlier is null;
+        var counts = await ReadTreesAsync(operations, read, rights, memory, hasPrefixes);
         var revision = await ReadKeysAsync(operations, read, isGuess ? ReadLevel.Local : ReadLevel.Linearizable, memory);
         RequireFew(read.Count + counts.Count);
-        var transaction = new Transaction(operations, read, rights);
+        var transaction = new Transaction(operations, read, rights, hasPrefixes);
         WriteOperation[] writes = [.. transaction.Writes()];
         if (writes.Length == 0 && isGuess)
         {
@@ -122,7 +126,7 @@ internal sealed class KvWriter(Store store)
                 ? [Compare.Absent(StoredKeys.Bytes(StoredKeys.Lock + only.Key))]
                 : [.. ConditionsOf(transaction, attempt, BatchOperation.MaxCompares - counts.Count), .. counts];
             RequireFew(writes.Length);
-            if (await store.CommitAsync(conditions, writes) is not { Succeeded: true } committed)
+            if (await CommitAsync(conditions, writes) is not { Succeeded: true } committed)
             {
                 return null;
             }
@@ -134,12 +138,27 @@ internal sealed class KvWriter(Store store)
             [.. transaction.Results.Select(one => one with { Entry = one.Entry.CommittedAt(revision) })], transaction.Errors, revision);
     }
 
-    // Returns the conditions that the trees have no further keys. There are none while a silo of 0.3.0 is in the system.
-    private async Task<List<Compare>> ReadTreesAsync(
-        IReadOnlyList<KvOperation> operations, Dictionary<string, KeyValueEntry?> read, Rights rights, MemoryShare memory)
+    private async Task<AppliedBatch> CommitAsync(Compare[] conditions, WriteOperation[] writes)
     {
-        string[] all = [.. operations.Where(static one => one.IsOfTree).SelectMany(one => rights.Narrow(StoredKeys.Kv + one.Key))];
-        var canCount = all.Length > 0 && ReleaseGate.KeyCounts.Ask(await store.Client.GetRingAsync()).Earlier is null;
+        try
+        {
+            return await store.CommitAsync(conditions, writes);
+        }
+        catch (RefusedException refusal) when (refusal.Reason == RejectionReason.OutOfRange)
+        {
+            throw RefusedException.TooLarge($"{refusal.Message}. Delete a large tree with ?recurse");
+        }
+    }
+
+    // Returns the conditions that the trees have no further keys.
+    private async Task<List<Compare>> ReadTreesAsync(
+        IReadOnlyList<KvOperation> operations, Dictionary<string, KeyValueEntry?> read, Rights rights, MemoryShare memory, bool hasPrefixes)
+    {
+        string[] all =
+        [
+            .. operations.Where(one => hasPrefixes ? one.Verb == KvVerb.GetTree : one.IsOfTree)
+                .SelectMany(one => rights.Narrow(StoredKeys.Kv + one.Key)),
+        ];
         var counts = new List<Compare>();
         foreach (var prefix in Rights.Outermost(all))
         {
@@ -157,7 +176,7 @@ internal sealed class KvWriter(Store store)
             counts.Add(Compare.KeyCount(StoredKeys.Bytes(prefix), count));
         }
 
-        return canCount ? counts : [];
+        return hasPrefixes ? counts : [];
     }
 
     private async Task<ulong> ReadKeysAsync(
@@ -185,7 +204,7 @@ internal sealed class KvWriter(Store store)
         if (keys > MaxOperations)
         {
             throw RefusedException.TooLarge($"the transaction touches {keys} keys or more; at most {MaxOperations} are allowed. "
-                + "A tree and each of its keys count, and a lock up to three times");
+                + "Each key of a tree that is read counts, a tree up to twice, and a lock up to three times");
         }
     }
 }

@@ -23,12 +23,17 @@ internal sealed class Transaction
     private readonly Dictionary<string, KvEntry?> before;
     private readonly Dictionary<string, KvEntry?> entries;
     private readonly Dictionary<string, Hold> holds = [];
+    private readonly string[] cleared;
 
     /// <param name="operations">The operations.</param>
     /// <param name="read">The entries of <see cref="KeysOf"/> and those of all trees, by their stored keys.</param>
     /// <param name="rights">The visitor's rights, for sessions.</param>
-    public Transaction(IReadOnlyList<KvOperation> operations, IReadOnlyDictionary<string, KeyValueEntry?> read, Rights rights)
+    /// <param name="deletesPrefixes">True if the store deletes trees by itself, so that they need not be read.</param>
+    public Transaction(
+        IReadOnlyList<KvOperation> operations, IReadOnlyDictionary<string, KeyValueEntry?> read, Rights rights, bool deletesPrefixes)
     {
+        cleared = !deletesPrefixes ? []
+            : Rights.Outermost([.. operations.Where(static one => one.Verb == KvVerb.DeleteTree).Select(static one => one.Key)]);
         (this.operations, this.read, this.rights) = (operations, read, rights);
         before = read.Where(static one => one.Key.StartsWith(StoredKeys.Kv, StringComparison.Ordinal)).ToDictionary(
             static one => one.Key[StoredKeys.Kv.Length..], static one => one.Value is { } entry ? KvEntry.Of(one.Key, entry) : null);
@@ -72,15 +77,22 @@ internal sealed class Transaction
     /// </summary>
     public IEnumerable<Compare> LooseConditions() => read.Zip(Conditions(), (one, strict) =>
         one.Key.StartsWith(StoredKeys.Kv, StringComparison.Ordinal) && one.Key[StoredKeys.Kv.Length..] is var key && IsWrittenOver(key)
-            ? [.. LockedAsRead(StoredKeys.Bytes(StoredKeys.Lock + key), before[key]), CreatedAsRead(one.Key, one.Value)]
+            ? IsCleared(key) ? []
+                : [.. LockedAsRead(StoredKeys.Bytes(StoredKeys.Lock + key), before[key]), CreatedAsRead(one.Key, one.Value)]
             : (Compare[])[strict]).SelectMany(static conditions => conditions);
 
     public IEnumerable<WriteOperation> Writes()
     {
-        foreach (var (key, now) in entries.Where(one => Errors.Count == 0 && !ReferenceEquals(one.Value, before[one.Key])))
+        foreach (var prefix in Errors.Count == 0 ? cleared : [])
+        {
+            yield return new DeletePrefixOperation(StoredKeys.Bytes(StoredKeys.Kv + prefix));
+            yield return new DeletePrefixOperation(StoredKeys.Bytes(StoredKeys.Lock + prefix));
+        }
+
+        foreach (var (key, now) in entries.Where(one => Errors.Count == 0 && !ReferenceEquals(one.Value, Replaced(one.Key))))
         {
             var (storedKey, lockKey, was) =
-                (StoredKeys.Bytes(StoredKeys.Kv + key), StoredKeys.Bytes(StoredKeys.Lock + key), before[key]?.Value);
+                (StoredKeys.Bytes(StoredKeys.Kv + key), StoredKeys.Bytes(StoredKeys.Lock + key), Replaced(key)?.Value);
             yield return now is null ? new DeleteOperation(storedKey) : new PutOperation(storedKey, now.Value.Encode());
             if (now is not { Value.LockIndex: > 0 })
             {
@@ -104,7 +116,12 @@ internal sealed class Transaction
         ? [Compare.Exists(lockKey), Compare.ModifyRevision(lockKey, CompareRelation.Less, new(entry.ModifyIndex + 1))]
         : [Compare.Absent(lockKey)];
 
-    private bool IsWrittenOver(string key) => !ReferenceEquals(entries[key], before[key])
+    private bool IsCleared(string key) => Array.Exists(cleared, prefix => key.StartsWith(prefix, StringComparison.Ordinal));
+
+    // What the write of a key finds. The trees are deleted first.
+    private KvEntry? Replaced(string key) => IsCleared(key) ? null : before[key];
+
+    private bool IsWrittenOver(string key) => (IsCleared(key) || !ReferenceEquals(entries[key], before[key]))
         && operations.Where(one => one.IsOfTree ? key.StartsWith(one.Key, StringComparison.Ordinal) : one.Key == key).ToArray()
             is [{ Verb: KvVerb.Set }] or [{ Verb: KvVerb.Delete or KvVerb.DeleteTree }, ..];
 
@@ -177,7 +194,7 @@ internal sealed class Transaction
         var (key, value) = (operation.Key, new KvValue(operation.Value, operation.Flags, lockIndex, session));
         if (entries[key]?.Value.IsSameAs(value) != true)
         {
-            entries[key] = new(key, value, entries[key]?.CreateIndex ?? before[key]?.CreateIndex ?? KvEntry.Pending, KvEntry.Pending);
+            entries[key] = new(key, value, entries[key]?.CreateIndex ?? Replaced(key)?.CreateIndex ?? KvEntry.Pending, KvEntry.Pending);
         }
 
         return Return(entries[key]!);

@@ -12,6 +12,7 @@ internal static class StoredOperationJson
     {
         PutOperation => "put",
         DeleteOperation => "delete",
+        DeletePrefixOperation => "deletePrefix",
         CompareAndSetOperation => "cas",
         AddOperation => "add",
         AppendOperation => "append",

@@ -278,10 +278,10 @@ internal sealed class ClientRequests(
         : RefusalByQuota(operation) is { } full ? full
         : KeyExpiry.IsUsedBy(operation) && ReleaseGate.ShardClocks.Ask(policies.Ring).IsUnknown
             ? new(RejectionReason.NotReady, "this silo does not know yet whether all silos can keep a time to live")
-        : operation.CountsKeys && ReleaseGate.KeyCounts.Ask(policies.Ring) is { IsYes: false } gate
+        : operation.UsesPrefixes && ReleaseGate.PrefixesInBatches.Ask(policies.Ring) is { IsYes: false } gate
             ? gate.Earlier is { } earlier
-                ? new(RejectionReason.InvalidArgument, $"silo {earlier.Silo} cannot compare a count of keys. Upgrade it first")
-                : new(RejectionReason.NotReady, "this silo does not know yet whether all silos can compare a count of keys")
+                ? new(RejectionReason.InvalidArgument, $"silo {earlier.Silo} cannot apply a batch with a prefix. Upgrade it first")
+                : new(RejectionReason.NotReady, "this silo does not know yet whether all silos can apply a batch with a prefix")
         : null;
 
     // "wait" completes a reply that has met a transaction, and returns any other as it is.

@@ -27,6 +27,7 @@ internal static partial class KeyValueCommandCodec
     {
         PutOperation put => put.Lease.IsNone ? Kind.Put : Kind.PutWithLease,
         DeleteOperation => Kind.Delete,
+        DeletePrefixOperation => Kind.DeletePrefix,
         CompareAndSetOperation => Kind.CompareAndSet,
         AddOperation => Kind.Add,
         AppendOperation => Kind.Append,
@@ -231,6 +232,7 @@ internal static partial class KeyValueCommandCodec
             var kind = (Kind)FieldBytes.ReadByte(ref rest);
             steps.Add(kind is Kind.Put or Kind.PutWithLease or Kind.Delete or Kind.Add or Kind.Append or Kind.Max or Kind.Get or Kind.Fence
                 ? ReadOperation(kind, ref rest)
+                : kind == Kind.DeletePrefix ? new DeletePrefixOperation(FieldBytes.ReadPresentBytes(ref rest, "a prefix"))
                 : throw new FormatException($"an operation of kind {(byte)kind} in a batch"));
         }
 

@@ -62,6 +62,9 @@ internal static partial class KeyValueCommandCodec
         Ask = 22,
         Decide = 23,
         ForgetDecisions = 24,
+
+        // Since release 0.4.0. Only in a batch.
+        DeletePrefix = 25,
     }
 
     /// <summary>True if the command writes one key, and has neither a lease nor a time to live.</summary>

@@ -9,6 +9,9 @@ internal static class KeyValueReader
     // The pump waits while a page is read, so pages are small.
     private const int MaxPageBytes = 256 * 1024;
 
+    // A value that is left out still lies in its key's row. But stepping over it costs far less than sending it.
+    private const int SkipFactor = 16;
+
     /// <summary>The maximum number of entries in a page.</summary>
     public const int MaxPageEntries = 1000;
 
@@ -36,7 +39,7 @@ internal static class KeyValueReader
 
             var entry = StateRows.DecodeEntry(StateRows.KeyOfEntryRow(row.Key), row.Value);
             entries.Add(request.KeysOnly ? entry with { Value = default } : entry);
-            bytes += row.Key.Length + row.Value.Length;
+            bytes += row.Key.Length + (request is { KeysOnly: true, CountsOnly: false } ? row.Value.Length / SkipFactor : row.Value.Length);
         }
 
         return new(entries, false, null, new(view.Applied.Value)) { IsBackwards = request.Backwards };

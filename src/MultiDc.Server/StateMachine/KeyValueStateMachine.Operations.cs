@@ -79,7 +79,8 @@ internal sealed partial class KeyValueStateMachine
         foreach (var compare in operation.If)
         {
             succeeded = succeeded && (compare.Target == CompareTarget.KeyCount
-                ? await HasKeyCountAsync(compare.Key, (int)compare.Number) : compare.HoldsOf(await EntryAsync(compare.Key)));
+                ? (await FindRowsAsync(compare.Key, (int)compare.Number))?.Count == (int)compare.Number
+                : compare.HoldsOf(await EntryAsync(compare.Key)));
         }
 
         try
@@ -125,25 +126,8 @@ internal sealed partial class KeyValueStateMachine
         {
             batch.Clear();
             newGuards = 0;
+            deletedByPrefixes = 0;
         }
-    }
-
-    // The state does not have the changes of the entries that are applied together with this one.
-    private async ValueTask<bool> HasKeyCountAsync(ReadOnlyMemory<byte> prefix, int wanted)
-    {
-        var first = StateRows.EntryKey(prefix.Span);
-        var count = changed.Count(row => row.Value is not null && row.Key.Span.StartsWith(first.Span));
-        using var view = state.OpenView();
-        await foreach (var row in view.ScanFirstAsync(first, StateRows.AfterPrefix(prefix.Span), isBackwards: false, wanted + 1))
-        {
-            RowsRead = unchecked(RowsRead + 1);
-            if (!changed.ContainsKey(row.Key) && ++count > wanted)
-            {
-                break;
-            }
-        }
-
-        return count == wanted;
     }
 
     private async ValueTask<(SessionOutcome Outcome, StepResult Result)> ApplyOneAsync(
@@ -167,6 +151,9 @@ internal sealed partial class KeyValueStateMachine
                 changes[row] = null;
                 NoteWritten(operation.Key, deleted, null, default);
                 return (await BindAsync(operation.Key, deleted?.Lease ?? default, default, changes), NoResult);
+
+            case DeletePrefixOperation:
+                return (await DeletePrefixAsync(operation.Key), NoResult);
 
             case FenceOperation fence:
                 return (await FenceAsync(index, fence.Name, changes), new(Number: (long)index.Value));

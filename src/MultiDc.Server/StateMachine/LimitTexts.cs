@@ -10,6 +10,7 @@ internal static class LimitTexts
 
     public static readonly string Value = $"the value would have more than {KeyLimits.MaxValueBytes} bytes";
     public static readonly string Results = $"the batch's results would have more than {BatchOperation.MaxResultBytes} bytes";
+    public static readonly string Prefixes = $"the prefixes to delete have more than {DeletePrefixOperation.MaxKeys} keys";
     public static readonly string Guards = $"the shard has its maximum number of guards ({Guard.MaxGuardsOfShard})";
     public static readonly string Leases = $"the shard has its maximum number of leases ({LeaseLimits.MaxLeasesOfShard})";
     public static readonly string KeysOfLease = $"the lease has its maximum number of keys ({LeaseLimits.MaxKeysOfLease})";
@@ -22,6 +23,6 @@ internal static class LimitTexts
         $"a shard has its maximum of {TransactionLimits.MaxUnfinishedOfShard} transactions that other shards have not finished";
 
     // For a repeated write, if the replica has restarted since the first.
-    public static readonly string AnySize = $"{Sum}, or {Value}, or {Results}";
+    public static readonly string AnySize = $"{Sum}, or {Value}, or {Results}, or {Prefixes}";
     public static readonly string AnyCount = $"{Guards}, or {Leases}, or {KeysOfLease}, or {LeasesOfUser}";
 }

@@ -28,11 +28,24 @@ public sealed class TreeTests : MemoryTests
     }
 
     [Fact]
-    public async Task A_tree_is_replaced_although_its_keys_keep_changing()
+    public async Task A_tree_is_replaced_although_others_keep_changing_and_creating_its_keys()
     {
-        BeforeEachCommit(() => Other.BatchAsync("consul", [], [Do.Put("kv/t/a", "other"), Do.Put("kv/t/b", "other")]));
+        BeforeEachCommit(() => Other.BatchAsync("consul", [], [Do.Put("kv/t/a", "other"), Do.Put($"kv/t/{Guid.NewGuid()}", "")]));
         (await TransactAsync(("delete-tree", "t/"), ("set", "t/a"))).Is("200 *");
         (await Api.GetAsync("/v1/kv/t/?recurse")).Pick("*.Key *.Value").Is("200 [t/a] [null]");
+    }
+
+    [Fact]
+    public async Task A_deleted_tree_takes_its_locks_along_and_one_that_is_too_large_stays()
+    {
+        await FillAsync(DeletePrefixOperation.MaxKeys - 1, 1);
+        await Api.GivenAsync($"/v1/kv/t/l?acquire={await Api.CreateSessionAsync()}");
+        (await TransactAsync(("delete-tree", "t/"), ("set", "t/l"))).Is("413 *1024 keys*recurse");
+        (await Api.GetAsync("/v1/kv/t/?keys")).Pick("#").Is("200 1024");
+        await Api.DeleteAsync("/v1/kv/t/00000");
+        var created = (await TransactAsync(("delete-tree", "t/"), ("set", "t/l")))["Results.0.KV.CreateIndex"];
+        (await Api.GetAsync("/v1/kv/t/?recurse")).Pick("# 0.Session 0.CreateIndex 0.ModifyIndex").Is($"200 1 - {created} {created}");
+        Assert.Empty(await Other.ScanAsync("consul", "lock/").ToArrayAsync());
     }
 
     [Fact]
@@ -124,6 +137,9 @@ public sealed class TreeTests : MemoryTests
             var result = await Other.BatchAsync(keyspace, [Compare.KeyCount("k"u8.ToArray(), count)], [Do.Delete("k")]);
             Assert.StartsWith("a count of keys", Assert.IsType<Rejected>(result).Detail);
         }
+
+        var deletion = await Other.BatchAsync("wide", [], [], [new DeletePrefixOperation("k"u8.ToArray())]);
+        Assert.EndsWith("a single Raft shard", Assert.IsType<Rejected>(deletion).Detail);
     }
 
     private void BeforeEachCommit(Func<Task> act) => Memory.Store.Faults.OnWrite = (_, _) => WriteFault.Custom(async send =>

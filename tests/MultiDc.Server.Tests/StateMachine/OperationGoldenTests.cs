@@ -31,6 +31,9 @@ public sealed class OperationGoldenTests
         ["key count"] = (
             BatchOperation.Of([Compare.KeyCount(Bytes("key"), 2)], null),
             "0208" + Session + NoGuard + Key + "01000000" + (Key + "0501" + "00000000" + "0200000000000000") + "00000000" + "00000000"),
+        ["delete prefix"] = (
+            BatchOperation.Of(null, [new DeletePrefixOperation(Bytes("key"))]),
+            "0208" + Session + NoGuard + Key + "00000000" + "01000000" + ("19" + Key) + "00000000"),
         ["batch"] = (
             BatchOperation.Of(
                 [Compare.ValueEquals(Bytes("key"), Bytes("v")), Compare.ModifyRevision(Bytes("key"), CompareRelation.Less, new(5))],
