@@ -40,7 +40,8 @@ internal sealed partial class ConsulGateway : IDisposable
         var queries = new BlockingQueries(mirror, door, time, stopping);
         routes = new(
             new(store, mirror, queries, new(store, mirror, memory)), new(store, mirror, queries, releaser, datacenters),
-            new(mirror, queries, datacenters, agent), new(new(store, mirror, networks), datacenters, agent), new(store, datacenters));
+            new(mirror, queries, datacenters, agent), new(new(store, mirror, networks, logger), datacenters, agent),
+            new(store, datacenters));
         metrics = new(meters, () => queries.Waiting, () => memory.TakenBytes, () => mirror.Registry.Bytes);
     }
 

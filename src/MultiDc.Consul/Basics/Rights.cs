@@ -15,11 +15,23 @@ internal sealed class Rights(string user, IReadOnlyList<(string Prefix, AccessRi
 
     public IEnumerable<string> Prefixes => roles.Select(static role => role.Prefix);
 
-    public static Rights Of(CallerReport report, string keyspace) => new(report.User, report.IsAdministrator ? [("", AccessRight.Admin)] :
-    [
-        .. report.Roles.Where(role => role.Keyspace == keyspace || role.Keyspace == AccessRole.AllKeyspaces)
-            .Select(static role => (role.Prefix, role.Right)),
-    ]);
+    /// <summary>The prefixes whose keys, in another case, belong to another user.</summary>
+    public string[] CaseSensitivePrefixes { get; init; } = [];
+
+    public static Rights Of(CallerReport report, string keyspace)
+    {
+        (string Prefix, AccessRight Right)[] own = report.IsAdministrator ? [("", AccessRight.Admin)] : In(report.Roles);
+
+        // A silo of 0.3.0 does not tell, so it may be so everywhere.
+        var sensitive = report.CaseSensitiveRoles is { } told ? In(told) : own;
+        return new(report.User, own) { CaseSensitivePrefixes = [.. sensitive.Select(static role => role.Prefix)] };
+
+        (string Prefix, AccessRight Right)[] In(IEnumerable<AccessRole> all) =>
+        [
+            .. all.Where(role => role.Keyspace == keyspace || role.Keyspace == AccessRole.AllKeyspaces)
+                .Select(static role => (role.Prefix, role.Right)),
+        ];
+    }
 
     /// <summary>True if he has the right on a stored key, or on all keys with that prefix.</summary>
     public bool Has(AccessRight right, string key) =>

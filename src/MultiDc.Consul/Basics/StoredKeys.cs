@@ -11,6 +11,7 @@ internal static class StoredKeys
     public const string Session = "session/";
     public const string Service = "service/";
     public const string Node = "node/";
+    public const string Removal = "removal/";
 
     /// <summary>Written with every change of services and sessions that the next read must see.</summary>
     public const string Version = "version";

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
 using MultiDc.Consul.Services;
+using MultiDc.Routing.Links;
 
 namespace MultiDc.Consul.Discovery;
 
@@ -42,11 +43,16 @@ internal sealed partial class EndpointProviders(Store store, IOptions<ServiceDis
             return false;
         }
 
-        provider = new Provider(query, [.. schemes], copies.GetOrAdd(name, _ => new(() => Follow(name))).Value, store.Datacenter);
+        provider = new Provider(query, [.. schemes], copies.GetOrAdd(name, _ => new(() => Follow(name))).Value, store);
         return true;
     }
 
     public void Dispose() => stopping.Cancel();
+
+    // False if this process reaches all datacenters on its own machine.
+    private static bool IsOnNetwork(IDatacenterLinks? links) => links is not null && links.Datacenters
+        .SelectMany(one => links.TryGetLink(one, out var link) ? link.Gateways : [])
+        .Any(static gateway => !(Uri.TryCreate($"tcp://{gateway}", UriKind.Absolute, out var uri) && uri.IsLoopback));
 
     private FollowedService Follow(string name)
     {
@@ -59,7 +65,7 @@ internal sealed partial class EndpointProviders(Store store, IOptions<ServiceDis
         7107, LogLevel.Warning, "Service {Name} is not looked up in MultiDc, because this process follows {Most} others already")]
     private static partial void LogTooMany(ILogger logger, string name, int most);
 
-    private sealed class Provider(ServiceEndpointQuery query, string[] schemes, FollowedService copy, string datacenter)
+    private sealed class Provider(ServiceEndpointQuery query, string[] schemes, FollowedService copy, Store store)
         : IServiceEndpointProvider
     {
         public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
@@ -67,6 +73,7 @@ internal sealed partial class EndpointProviders(Store store, IOptions<ServiceDis
             await copy.Tried.WaitAsync(cancellationToken).ConfigureAwait(false);
             var (all, changed) = copy.Read();
             Array.ForEach(changed, endpoints.AddChangeToken);
+            var isOnNetwork = IsOnNetwork(store.Client.Links);
 
             // A name such as _admin.orders asks for the instances with that tag. An instance with a warning serves only if no other does.
             // Those whose results have only expired are the last resort: after an outage of MultiDc, all are.
@@ -82,9 +89,9 @@ internal sealed partial class EndpointProviders(Store store, IOptions<ServiceDis
                         let endpoint = EndpointOf(new(instance, null), offer.Scheme, offer.Port)
                         where endpoint is not null
                         let isSilent = instance.Status == CheckStatus.Critical
-                        let isFar = instance.Registration.Datacenter != datacenter
-                        let isDoubtful = isFar && !new PlacedInstance(instance, null).CanFillIn(isOnNetwork: true)
-                        group endpoint by (isSilent, isDoubtful, rank, isFar, instance.Status))
+                        let isFar = instance.Registration.Datacenter != store.Datacenter
+                        where !isFar || new PlacedInstance(instance, null).CanFillIn(isOnNetwork)
+                        group endpoint by (isSilent, rank, isFar, instance.Status))
                 .MinBy(static same => same.Key);
             foreach (var endpoint in best?.AsEnumerable() ?? [])
             {

@@ -55,7 +55,13 @@ internal sealed partial class FollowedService(Store store, string name, ILogger 
     {
         try
         {
+            var before = rights;
             (var groups, rights) = await Spellings.FindAsync(store, name, stopping);
+            if (!before.CaseSensitivePrefixes.SequenceEqual(rights.CaseSensitivePrefixes))
+            {
+                Tell();
+            }
+
             foreach (var group in groups.Except(copies.Select(static copy => copy.Prefix)).Take(MaxCopies - copies.Length))
             {
                 await FollowAsync(group);
@@ -73,9 +79,11 @@ internal sealed partial class FollowedService(Store store, string name, ILogger 
         var copy = new ServiceCopy(store, prefix);
         _ = Task.Run(() => Follower.RunAsync(store, prefix, copy, logger, stopping));
         copies = [.. copies, copy];
-        _ = Interlocked.Exchange(ref changed, new()).CancelAsync();
+        Tell();
         return copy.Tried;
     }
+
+    private void Tell() => _ = Interlocked.Exchange(ref changed, new()).CancelAsync();
 
     [LoggerMessage(7112, LogLevel.Debug, "Cannot search for other spellings of service {Name}, and tries again: {Reason}")]
     private static partial void LogNotSearched(ILogger logger, string name, string reason);

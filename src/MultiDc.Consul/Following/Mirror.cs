@@ -9,7 +9,8 @@ namespace MultiDc.Consul.Following;
 /// </summary>
 internal sealed class Mirror : ICopy
 {
-    private static readonly string[] Loaded = [StoredKeys.Service, StoredKeys.Node, StoredKeys.Session, StoredKeys.Lock];
+    private static readonly string[] Loaded =
+        [StoredKeys.Service, StoredKeys.Node, StoredKeys.Session, StoredKeys.Lock, StoredKeys.Removal];
 
     private static readonly TimeSpan UsualLag = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan LongestSilence = new WatchSettings().PollTime;
@@ -68,6 +69,15 @@ internal sealed class Mirror : ICopy
         }
 
         await reached;
+    }
+
+    /// <summary>Reads the registry as of one revision.</summary>
+    public T Read<T>(Func<Registry, T> read)
+    {
+        lock (gate)
+        {
+            return read(Registry);
+        }
     }
 
     public void Attach(ChangeRecorder recorder)
@@ -176,6 +186,10 @@ internal sealed class Mirror : ICopy
         if (prefix == StoredKeys.Lock)
         {
             sessions.SetHold(name, entry);
+        }
+        else if (prefix == StoredKeys.Removal)
+        {
+            registry.Removals.Set(key, entry);
         }
 
         // A restore brings locks back whose sessions have ended, and it writes their keys in any order.

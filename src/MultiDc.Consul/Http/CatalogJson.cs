@@ -40,7 +40,7 @@ internal static class CatalogJson
 
     public static JsonObject Check(CheckState check) => new()
     {
-        ["Node"] = check.Owner.Registration.NodeName,
+        ["Node"] = check.NodeName,
         ["CheckID"] = check.Definition.Id,
         ["Name"] = check.Definition.Name,
         ["Status"] = CheckResult.NameOf(check.Status),

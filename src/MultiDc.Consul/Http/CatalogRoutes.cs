@@ -54,8 +54,8 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     public Task<Reply> ChecksOfNodeAsync(ConsulRequest request)
     {
         var name = request.RequireName("node name");
-        return ServeAllAsync(
-            request, () => Checks(request, OnNode(request, DatacenterOf(request), name).SelectMany(static one => one.Checks())));
+        return ServeAllAsync(request, () => Checks(request, Visible(request, mirror.Registry.All(), DatacenterOf(request)).SelectMany(
+            one => one.Instance.Checks().Where(check => one.Service.IsOn(one.Service.Datacenter, name) || IsSame(check.NodeName, name)))));
     }
 
     public Task<Reply> ChecksInStateAsync(ConsulRequest request)
@@ -83,7 +83,7 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
         Reply Answer()
         {
             var instance = OnAgent(request).FirstOrDefault(
-                    one => one.Registration.Id == id && (!one.Registration.IsOfHost || agent.ScopeOf(request).IsHostOf(one.Registration)))
+                    one => one.Registration.Id == id && (!one.Registration.SharesId || agent.ScopeOf(request).IsHostOf(one.Registration)))
                 ?? throw RefusedException.NotFound($"unknown service ID: {id}");
             var (json, hash) = (CatalogJson.Service(instance), CatalogJson.ContentHashOf(instance));
             json["ContentHash"] = hash;
@@ -92,7 +92,7 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     }
 
     public Task<Reply> ChecksOfAgentAsync(ConsulRequest request) => ServeAllAsync(request, () => Reply.Json(CatalogJson.Map(
-        Filtered(request, OnAgent(request).SelectMany(static one => one.Checks()), CatalogJson.Check, SampleCheck)
+        Filtered(request, ChecksOnAgent(request), CatalogJson.Check, SampleCheck)
             .Select(static check => KeyValuePair.Create((string)check["CheckID"]!, check)),
         static check => check)));
 
@@ -148,6 +148,13 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     {
         var scope = agent.ScopeOf(request);
         return OnNode(request, datacenters.Local, datacenters.Local).OrderBy(one => !scope.IsHostOf(one.Registration));
+    }
+
+    private IEnumerable<CheckState> ChecksOnAgent(ConsulRequest request)
+    {
+        var scope = agent.ScopeOf(request);
+        return OnNode(request, datacenters.Local, datacenters.Local).SelectMany(static one => one.Checks())
+            .OrderBy(check => !scope.IsHostOf(check.Owner.Registration, check.Definition.Id));
     }
 
     private IEnumerable<Instance> OnNode(ConsulRequest request, string datacenter, string node) =>

@@ -110,7 +110,8 @@ internal sealed class RegistrationRoutes(RegistryWriter writer, Datacenters data
     }
 
     private async Task<Reply> ReportAsync(ConsulRequest request, CheckStatus status, string output) =>
-        Reply.Written(await writer.ReportAsync(agent.ScopeOf(request), request.RequireName("check ID"), CheckResult.Of(status, output)));
+        Reply.Written(await writer.ReportAsync(
+            agent.ScopeOf(request), request.RequireName("check ID"), CheckResult.Of(status, output, agent.Name ?? "")));
 
     private NewCheck HeardHere(NewCheck check) => check.Definition is { Kind: CheckKind.Ttl, DeregisterAfter.Ticks: > 0 }
         ? check with { Definition = check.Definition with { Gateway = agent.Name } } : check;

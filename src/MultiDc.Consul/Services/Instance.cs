@@ -10,6 +10,8 @@ internal sealed record CheckState(Instance Owner, CheckDefinition Definition, Ch
 {
     public CheckStatus Status => Result?.Status ?? CheckStatus.Critical;
 
+    public string NodeName => Definition.Host ?? Owner.Registration.NodeName;
+
     public string Output => Result is not null ? CheckResult.Cut(Result.Output, Definition.MaxOutputLength) : Definition.Kind switch
     {
         CheckKind.Ttl => "TTL expired, or never began",
@@ -27,6 +29,9 @@ internal sealed record Instance(
     Registration Registration, KeyValueEntry Stored, ImmutableDictionary<string, CheckResult> Results, ulong StatusIndex)
 {
     public string Key { get; } = Registration.Key;
+
+    /// <summary>The gateway that had heard the last report which has expired. Null if this process has not seen that.</summary>
+    public string? LastGateway { get; init; }
 
     /// <summary>The worst status of its own checks.</summary>
     public CheckStatus Status => Checks().Select(static check => check.Status).DefaultIfEmpty().Max();

@@ -12,37 +12,41 @@ internal sealed record NodeScope(Registration Node, Rights Rights, string[]? Hos
     public static bool IsLoopback(string address) => address.Equals("localhost", StringComparison.OrdinalIgnoreCase)
         || (IPAddress.TryParse(address, out var ip) && IPAddress.IsLoopback(ip));
 
-    public bool IsHostOf(Registration one) => Host is null || one.IsNode || one.NodeAddress.Length == 0 || Host.Contains(one.NodeAddress)
-        || (!IsLoopback(one.Address) && Host.Contains(one.Address, StringComparer.OrdinalIgnoreCase));
+    /// <summary>True if an instance is of the visitor's host. On a node, each check has a host of its own.</summary>
+    public bool IsHostOf(Registration one, string? checkId = null) => Host is null
+        || (one.IsNode ? CheckOf(one, checkId)?.Host is not { } address || Host.Contains(address)
+            : one.NodeAddress.Length == 0 || Host.Contains(one.NodeAddress)
+                || (!IsLoopback(one.Address) && Host.Contains(one.Address, StringComparer.OrdinalIgnoreCase)));
 
-    /// <summary>The instances that have an id, or a check with that id, on any host of the node.</summary>
+    /// <summary>The instances that have an id, or a check with that id, on any host of the node. The empty id is the node's own.</summary>
     public Instance[] FindOnNode(Registry registry, string id, bool isOfCheck) =>
-        Array.FindAll(registry.FindById(Node.Datacenter, id, isOfCheck), one => one.Registration.IsOn(Node.Datacenter, Node.Node));
+        Array.FindAll(registry.FindById(Node.Datacenter, id, isOfCheck), one => one.Registration.IsNode && !isOfCheck
+            ? one.Registration.Node.Equals(Node.Node, StringComparison.OrdinalIgnoreCase)
+            : one.Registration.IsOn(Node.Datacenter, Node.Node) || (isOfCheck && CheckOf(one.Registration, id)?.Host == Node.Node));
 
     /// <summary>Those of the visitor's host.</summary>
     public Instance[] FindOnHost(Registry registry, string id, bool isOfCheck) =>
-        PreferWritable(Array.FindAll(FindOnNode(registry, id, isOfCheck), one => IsHostOf(one.Registration)));
+        PreferWritable(Array.FindAll(FindOnNode(registry, id, isOfCheck), one => IsHostOf(one.Registration, id)));
 
     /// <summary>The same, or else the only one of another host, if no second host has ever used its id.</summary>
     public Instance[] Find(Registry registry, string id, bool isOfCheck) =>
         FindOnHost(registry, id, isOfCheck) is { Length: > 0 } own ? own
-        : PreferWritable(FindOnNode(registry, id, isOfCheck)) is [{ Registration.SharesId: false }] only ? only : [];
+        : PreferWritable(FindOnNode(registry, id, isOfCheck)) is [{ Registration: { SharesId: false } other }] only
+            && CheckOf(other, id)?.SharesId != true ? only : [];
 
-    /// <summary>Many programs deregister their id before they register it. That must not remove the instance of another host.</summary>
-    public Instance[] FindToRemove(Registry registry, string id, bool isOfCheck)
-    {
-        var found = Find(registry, id, isOfCheck);
-        return found is [{ Registration: { IsOfHost: true } other }] && !IsHostOf(other)
-            ? throw RefusedException.NotFound(
-                $"Unknown ID \"{id}\" on this host. To remove it from another host, send its Node and ID to catalog/deregister")
-            : found;
-    }
+    /// <summary>The removals that the visitor may undo. They are of his own host's id, or else he has made them.</summary>
+    public (string Key, Removal Removal)[] FindRemovals(Registry registry, string id, bool isOfCheck, bool areOfOwnHost) =>
+        Array.FindAll(registry.Removals.Find(Node.Datacenter, id, isOfCheck), one => one.Removal.Registration is var was
+            && was.IsOn(Node.Datacenter, Node.Node) && Rights.Has(AccessRight.Write, was.Key)
+            && (IsHostOf(was, id) ? areOfOwnHost : !areOfOwnHost && Host!.Contains(one.Removal.Remover)));
 
     /// <summary>Refuses an instance that the visitor may not write. The message must not name a service that he may not read.</summary>
     public Instance Own(Instance instance) => MayWrite(instance) ? instance
         : throw RefusedException.Denied($"user '{Rights.User}' may not write the service or node that has this ID");
 
     public bool MayWrite(Instance instance) => Rights.Has(AccessRight.Write, instance.Key);
+
+    private static CheckDefinition? CheckOf(Registration one, string? id) => Array.Find(one.Checks, check => check.Id == id);
 
     // A native client can give his own service the id of another. That must not keep its owner from it.
     private Instance[] PreferWritable(Instance[] all) => Array.FindAll(all, MayWrite) is { Length: > 0 } own ? own : all;

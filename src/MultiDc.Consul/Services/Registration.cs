@@ -132,7 +132,15 @@ internal sealed record CheckDefinition(string Id, string Name, CheckKind Kind)
 
     public Probe? Probe { get; init; }
 
-    /// <summary>The gateway to which its instance reports. Only that one can tell silence from its own outage. Null: any.</summary>
+    /// <summary>Of an agent's check without a service: the address of its host. Null: it belongs to its node or instance.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Host { get; init; }
+
+    /// <summary>With a <see cref="Host"/>: as <see cref="Registration.SharesId"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SharesId { get; init; }
+
+    /// <summary>The gateway that has taken its registration, and so expects its reports. Null: any.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? Gateway { get; init; }
 
@@ -206,7 +214,7 @@ internal enum CheckStatus
 /// <summary>The last result of a check, as it is stored.</summary>
 /// <param name="Status">The status.</param>
 /// <param name="Output">A text for people.</param>
-/// <param name="Checker">The gateway that has run the check. Empty if none has.</param>
+/// <param name="Checker">The gateway that has run the check, or heard the report. Empty if that does not matter.</param>
 internal sealed record CheckResult(CheckStatus Status, string Output, string Checker = "") : StoredRecord
 {
     public const int MaxOutputLength = 4096;

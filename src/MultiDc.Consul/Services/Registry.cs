@@ -34,6 +34,8 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
 
         public ulong StatusIndex { get; init; }
 
+        public string? LastGateway { get; init; }
+
         public long Bytes => (Stored is null ? 0 : 64L + Stored.Key.Length + Stored.Value.Length)
             + Results.Sum(static result => 256L + result.Key.Length + result.Value.Output.Length + result.Value.Checker.Length);
     }
@@ -48,6 +50,8 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
     private readonly record struct Name(string Datacenter, string Id, bool IsOfCheck);
 
     public long Bytes => Locked(() => bytes);
+
+    public RemovalTable Removals { get; } = new(gate);
 
     /// <summary>True if the service of this key may grow by so many bytes.</summary>
     public bool HasRoom(string key, long moreBytes, int timesLimit = 1) => moreBytes <= 0 || Locked(() =>
@@ -132,10 +136,13 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
         storedKey.Split('#', 2) is [var key, var check] ? (key, Uri.UnescapeDataString(check)) : (storedKey, null);
 
     private static Slot With(Slot slot, string key, string? checkId, KeyValueEntry? entry) =>
-        checkId is null ? slot with { Stored = entry, Registration = Read(key, entry) }
+        checkId is null ? slot with { Stored = entry, Registration = Read(key, entry), LastGateway = null }
         : entry is not null && StoredJson.Read<CheckResult>(entry.Value) is { } result
             ? slot with { Results = slot.Results.SetItem(checkId, result) }
-        : slot with { Results = slot.Results.Remove(checkId) };
+        : slot with { Results = slot.Results.Remove(checkId), LastGateway = HearerOf(slot, checkId) ?? slot.LastGateway };
+
+    private static string? HearerOf(Slot slot, string checkId) => slot.Results.GetValueOrDefault(checkId) is { Checker.Length: > 0 } result
+        && slot.Registration?.Checks.Any(check => check.Id == checkId && check.Kind == CheckKind.Ttl) == true ? result.Checker : null;
 
     private void Replace(string key, Slot before, Slot now)
     {
@@ -160,7 +167,7 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
         if (now.Registration is { } registration)
         {
             groups.TryAdd(name, new());
-            groups[name].Instances[key] = new(registration, now.Stored!, now.Results, now.StatusIndex);
+            groups[name].Instances[key] = new(registration, now.Stored!, now.Results, now.StatusIndex) { LastGateway = now.LastGateway };
         }
         else if (groups.TryGetValue(name, out var group) && group.Instances.Remove(key) && group.Instances.Count == 0)
         {

@@ -14,7 +14,7 @@ internal static class Spellings
     /// <summary>The instances that a reader gets for a name, out of those of all its spellings.</summary>
     /// <remarks>
     /// With rights, spellings may have different owners, and none may add instances to another's. So the exact one wins, and another one
-    /// counts only if it is the only one.
+    /// counts only if it is the only one, and if the exact one has no owner of its own.
     /// </remarks>
     public static IEnumerable<Instance> Choose(IEnumerable<Instance> instances, string name, Rights rights)
     {
@@ -24,7 +24,10 @@ internal static class Spellings
         }
 
         var byName = instances.Where(one => rights.Has(AccessRight.Read, one.Key)).ToLookup(static one => one.Registration.Name);
-        return byName.Count == 1 ? byName.Single() : byName[name];
+        var group = StoredKeys.OfService(name);
+        var hasOwner = rights.CaseSensitivePrefixes.Any(
+            prefix => prefix.StartsWith(group, StringComparison.Ordinal) || group.StartsWith(prefix, StringComparison.Ordinal));
+        return byName.Count == 1 && !hasOwner ? byName.Single() : byName[name];
     }
 
     /// <exception cref="RefusedException">The reader has a right on no spelling of the service.</exception>

@@ -60,7 +60,7 @@ internal sealed partial class Reaper(Store store, Mirror mirror, string? gateway
     // A missing result shows a failure only if the instance could have reported to this very gateway.
     private TimeSpan PatienceWith(CheckState check) => check.Result is not null || check.Definition.DeregisterAfter > UnheardPatience
         || (check.Definition.Kind == CheckKind.Ttl && check.Owner.Registration.Datacenter == store.Datacenter
-            && (check.Definition.Gateway ?? gateway) == gateway)
+            && (check.Owner.LastGateway ?? check.Definition.Gateway ?? gateway) == gateway)
             ? check.Definition.DeregisterAfter
             : UnheardPatience;
 

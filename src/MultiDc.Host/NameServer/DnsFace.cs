@@ -39,9 +39,8 @@ internal static class DnsFace
         await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await (serving.IsCanceled ? Task.CompletedTask : serving);
 
-        Rights? RightsNow() => keeper.Mode != AccessMode.Enforce ? Rights.OfAnybody : !keeper.IsReady ? null : Rights.Of(
-            new(keeper.Mode, options.User, keeper.Policy.IsAdministrator(options.User), default, keeper.Policy.RolesOf(options.User)),
-            keyspace);
+        Rights? RightsNow() => keeper.Mode != AccessMode.Enforce ? Rights.OfAnybody : !keeper.IsReady ? null
+            : Rights.Of(keeper.Policy.Describe(keeper.Mode, options.User), keyspace);
 
         // Scripts send their first query when the silo says that DNS is there.
         async Task ReadAsync(IPEndPoint endpoint)

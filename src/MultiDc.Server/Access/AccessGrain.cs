@@ -28,9 +28,10 @@ internal sealed class AccessGrain(
 
         var remaining = RequestContext.Get(IAccessGrain.TicketKey) is byte[] shown && tickets.TryRead(shown, out var ticket, out _)
             ? ticket.End - time.GetUtcNow() : TimeSpan.Zero;
-        return Task.FromResult(new CallerReport(
-            keeper.Mode, caller.Name, caller.IsSilo || policy.IsAdministrator(caller.Name),
-            remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero, caller.IsSilo ? [] : policy.RolesOf(caller.Name)));
+        return Task.FromResult(policy.Describe(keeper.Mode, caller.Name, caller.IsSilo) with
+        {
+            Remaining = remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero,
+        });
     }
 
     public async Task<RoleReport> GetRolesAsync()

@@ -1,6 +1,8 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using System.Text;
 using MultiDc.Access;
+using MultiDc.Grains;
 
 namespace MultiDc.Server.Access;
 
@@ -10,6 +12,7 @@ internal sealed class AccessPolicy
     private readonly FrozenSet<string> administrators;
     private readonly FrozenDictionary<string, UserRights> users;
     private readonly UserRights everybody;
+    private readonly Lazy<AccessRole[]> caseSensitive;
 
     /// <param name="administrators">The users who may do everything.</param>
     /// <param name="record">The roles of the others.</param>
@@ -17,6 +20,7 @@ internal sealed class AccessPolicy
     {
         this.administrators = administrators.ToFrozenSet(StringComparer.Ordinal);
         Record = record;
+        caseSensitive = new(FindCaseSensitiveRoles);
         AccessRole[] all = [.. record.Roles.Where(static role => role.User == AccessRole.Everybody)];
         everybody = new(all);
         users = record.Roles.GroupBy(static role => role.User, StringComparer.Ordinal)
@@ -38,6 +42,31 @@ internal sealed class AccessPolicy
     /// <summary>The roles that apply to a user.</summary>
     public ImmutableArray<AccessRole> RolesOf(string user) =>
         [.. Record.Roles.Where(role => role.User == user || role.User == AccessRole.Everybody)];
+
+    /// <summary>What a user is told of his rights.</summary>
+    public CallerReport Describe(AccessMode mode, string user, bool isSilo = false)
+    {
+        var (isAdministrator, roles) = (isSilo || IsAdministrator(user), isSilo ? [] : RolesOf(user));
+        return new(mode, user, isAdministrator, TimeSpan.Zero, roles)
+        {
+            CaseSensitiveRoles = Array.FindAll(
+                caseSensitive.Value, one => isAdministrator || roles.Any(own => Overlap(own, one, StringComparison.Ordinal))),
+        };
+    }
+
+    private static bool Overlap(AccessRole one, AccessRole other, StringComparison comparison) =>
+        (one.Prefix.StartsWith(other.Prefix, comparison) || other.Prefix.StartsWith(one.Prefix, comparison))
+        && (one.Keyspace == other.Keyspace || one.Keyspace == AccessRole.AllKeyspaces || other.Keyspace == AccessRole.AllKeyspaces);
+
+    private AccessRole[] FindCaseSensitiveRoles()
+    {
+        AccessRole[] writers = [.. Record.Roles.Where(static role => role.Right >= AccessRight.Write)];
+        return [.. writers.Where(one => writers.Any(other => IsRival(one, other))).Select(static one => one with { User = "" }).Distinct()];
+
+        bool IsRival(AccessRole one, AccessRole other) => Overlap(one, other, StringComparison.OrdinalIgnoreCase)
+            && !Overlap(one, other, StringComparison.Ordinal)
+            && !RightsOf(other.User, one.Keyspace).Covers(AccessRight.Write, Encoding.UTF8.GetBytes(one.Prefix));
+    }
 
     private sealed class UserRights(AccessRole[] roles)
     {

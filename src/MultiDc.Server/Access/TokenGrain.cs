@@ -33,7 +33,7 @@ internal sealed class TokenGrain(
         }
 
         var policy = rights.IsReady ? rights.Policy : throw NotRead("rights");
-        return Task.FromResult(nobody with { User = user, IsAdministrator = policy.IsAdministrator(user), Roles = policy.RolesOf(user) });
+        return Task.FromResult(policy.Describe(rights.Mode, user));
     }
 
     public Task<OperatorReply> CreateTokenAsync(string id, string user, ReadOnlyMemory<byte> tokenHash)

@@ -123,9 +123,11 @@ public sealed class RightsTests(ThreeDatacenters at)
     {
         var native = await at.Cluster.AddUserAsync("upper", "consul", "service/Pay/", AccessRight.Write);
         var upper = Anybody.WithToken(await at.CreateTokenAsync("upper"));
-        var lower = await UserAsync("lower", "service/pay/", AccessRight.Write);
         await upper.From(2).RegisterAsync("""{"Name":"Pay","ID":"pay-1"}""");
         (await NamesAsync(Admin, "pay")).Is("[Pay]");
+        var lower = await UserAsync("lower", "service/pay/", AccessRight.Write);
+        await Admin.UntilAsync("/v1/catalog/service/pay", "#", "200 0");
+        Assert.Empty(await at.Cluster.ClientIn("dc1").ListServicesAsync("pay"));
         (await NamesAsync(lower, "Pay")).Is("[]");
         (await upper.PutAsync("/v1/agent/service/register", """{"Name":"pay"}""")).Is("403 *");
         await lower.From(3).RegisterAsync("""{"Name":"pay","ID":"pay-1"}""");

@@ -139,6 +139,23 @@ public sealed class DiscoveryTests : IDisposable
         Assert.Equal(found, string.Concat(endpoints.Where(static one => one.Contains("127"))).Replace("//127.0.0.1:", "").TrimEnd('/'));
     }
 
+    [Theory]
+    [InlineData("localhost:30000", true)]
+    [InlineData("[::1]:30000", true)]
+    [InlineData("silo.invalid:30000", false)]
+    public async Task The_loopback_address_of_another_datacenter_counts_only_on_one_machine(string gateway, bool isFound)
+    {
+        await store.Client.CreateKeyspaceAsync("consul", 1);
+        var far = new Services.Registration("dc2", "dc2", "orders", "o") { Address = "127.0.0.1", Port = 7 };
+        await store.Client.WriteAsync("consul", Do.PutBytes(far.Key, far.ToBytes()));
+        ServiceEndpointResolver resolver = null!;
+        await using var caller = await WebApp.StartAsync(
+            LinkedClient.Of(store.Client, gateway), PageExamples.Discover,
+            app => resolver = app.Services.GetRequiredService<ServiceEndpointResolver>());
+        var found = Assert.Single((await resolver.GetEndpointsAsync("http://orders", default)).Endpoints);
+        Assert.Equal(isFound, $"{found.EndPoint}".Contains("127.0.0.1"));
+    }
+
     [Fact]
     public async Task Hosts_with_one_id_and_both_schemes_are_found_in_any_case()
     {

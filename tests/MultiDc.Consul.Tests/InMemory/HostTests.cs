@@ -16,8 +16,7 @@ public sealed class HostTests : MemoryTests
     public async Task Two_hosts_with_one_id_keep_their_own_instances(byte healthy, byte failing)
     {
         await Api.From(2).RegisterAsync(Orders);
-        (await Api.From(3).PutAsync(Deregister)).Is("404 *catalog/deregister");
-        (await Api.From(3).GetAsync("/v1/agent/service/o")).Is("404 *");
+        await Api.From(3).GivenAsync(Deregister);
         await Api.From(3).RegisterAsync(Orders);
         await Api.From(failing).RegisterAsync(Orders);
         await Api.From(healthy).GivenAsync(Pass);
@@ -30,6 +29,7 @@ public sealed class HostTests : MemoryTests
         await Api.From(failing).GivenAsync(Deregister);
         await Api.From(failing).GivenAsync(Deregister);
         (await Api.From(failing).PutAsync(Pass)).Is("404 *");
+        (await Api.From(failing).GetAsync("/v1/agent/service/o")).Is("404 *");
         await Api.GivenAsync("/v1/catalog/register", """{"Node":"dc1","SkipNodeUpdate":true,"Service":{"Service":"orders","ID":"o"}}""");
         await Api.From(healthy).GivenAsync(Pass);
         (await NodesAsync("")).Is($"[127.0.0.{healthy}]");
@@ -38,8 +38,68 @@ public sealed class HostTests : MemoryTests
     [Fact]
     public async Task Hosts_that_register_one_id_at_once_are_all_listed()
     {
-        await Task.WhenAll(Enumerable.Range(2, 30).Select(host => Api.From((byte)host).RegisterAsync(Orders)));
+        await Api.From(2).RegisterAsync(Orders);
+        await Task.WhenAll(Enumerable.Range(3, 29).Select(async host =>
+        {
+            await Api.From((byte)host).GivenAsync(Deregister);
+            await Api.From((byte)host).RegisterAsync(Orders);
+        }));
         (await Api.GetAsync("/v1/health/service/orders")).Pick("#").Is("200 30");
+    }
+
+    [Fact]
+    public async Task Another_host_removes_the_only_instance_of_an_id_and_undoes_that_by_registering_the_id()
+    {
+        await Api.From(2).RegisterAsync(Orders);
+        await Api.From(2).GivenAsync(Pass);
+        await Api.From(2).GivenAsync("/v1/agent/service/maintenance/o?enable=true");
+        (await Api.From(3).GetAsync("/v1/agent/service/o")).Pick("Port").Is("200 8080");
+        await Api.From(3).GivenAsync("/v1/agent/check/deregister/service:o");
+        await Api.From(3).GivenAsync(Deregister);
+        await Api.From(4).RegisterAsync(Orders);
+        (await NodesAsync("")).Is("[127.0.0.4]");
+
+        await using var other = await Gateway.StartAsync(Memory.Store.Client, Memory.Time);
+        await other.Api.From(3).RegisterAsync(Orders);
+        (await NodesAsync("")).Is("[127.0.0.2,127.0.0.3,127.0.0.4]");
+        (await Api.GetAsync("/v1/health/node/127.0.0.2")).Pick("*.Status").Is("200 [passing,critical]");
+        Assert.Contains(Memory.Gateway.Log.Lines, static line => line.Contains("127.0.0.3 has deregistered"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_removal_stays_if_the_own_host_repeats_it_or_after_some_minutes(bool isRepeated)
+    {
+        await Api.From(2).RegisterAsync(Orders);
+        await Api.From(3).GivenAsync(Deregister);
+        await (isRepeated ? (Task)Api.From(2).GivenAsync(Deregister) : Memory.AdvanceUntilAsync(
+            "the removal has expired", TimeSpan.FromMinutes(1),
+            () => Memory.Store.Client.CountAsync("consul", KeyInterval.OfPrefix("removal/")), static count => count == 0));
+        await Api.From(3).RegisterAsync(Orders);
+        (await NodesAsync("")).Is("[127.0.0.3]");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Each_host_has_its_own_checks_without_a_service(bool deregistersFirst)
+    {
+        foreach (var host in new byte[] { 2, 3, 4 })
+        {
+            await (deregistersFirst ? Api.From(host).GivenAsync("/v1/agent/check/deregister/disk") : Task.CompletedTask);
+            await Api.From(host).GivenAsync("/v1/agent/check/register", """{"Name":"disk","TTL":"1h"}""");
+        }
+
+        await Api.From(3).GivenAsync("/v1/agent/check/pass/disk");
+        (await Api.GetAsync("/v1/health/state/critical")).Pick("*.Node").Is("200 [127.0.0.4,127.0.0.2]");
+        (await Api.From(2).GetAsync("/v1/agent/checks")).Pick("disk.Status").Is("200 critical");
+        await Api.From(3).GivenAsync("/v1/agent/check/deregister/disk");
+        await Api.From(4).GivenAsync("/v1/agent/check/deregister/disk");
+        (await Api.From(3).PutAsync("/v1/agent/check/pass/disk")).Is("404 *");
+        (await Api.GetAsync("/v1/health/node/127.0.0.2")).Pick("*.Status").Is("200 [critical]");
+        await Api.GivenAsync("/v1/catalog/deregister", """{"Node":"127.0.0.2","CheckID":"disk"}""");
+        (await Api.GetAsync("/v1/health/state/any")).Is("200 []");
     }
 
     [Fact]

@@ -47,6 +47,21 @@ public sealed class ReaperTests : MemoryTests
         Assert.Equal("orphan", await LeftAsync(Minute / 6, 1));
     }
 
+    [Fact]
+    public async Task The_silo_that_has_heard_the_last_report_judges_the_silence()
+    {
+        const string check = """ "Check":{"TTL":"10s","DeregisterCriticalServiceAfter":"1m"} """;
+        await using (var stopped = await Gateway.StartAsync(Memory.Store.Client, Memory.Time))
+        {
+            await stopped.Api.RegisterAsync($$"""{"Name":"w","ID":"moved-here",{{check}}}""");
+            await Api.RegisterAsync($$"""{"Name":"w","ID":"moved-away",{{check}}}""");
+            await stopped.Api.GivenAsync("/v1/agent/check/pass/service:moved-away");
+        }
+
+        await Api.GivenAsync("/v1/agent/check/pass/service:moved-here");
+        Assert.Equal("moved-away", await LeftAsync(Minute / 6, 1));
+    }
+
     private Task<string> LeftAsync(TimeSpan step, int most) => Memory.AdvanceUntilAsync(
         $"{most} are left", step, IdsAsync, ids => ids.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length <= most);
 

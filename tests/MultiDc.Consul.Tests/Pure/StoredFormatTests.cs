@@ -60,6 +60,9 @@ public sealed class StoredFormatTests
                     new("c", "", CheckKind.External) { ExternalType = "tcp", ExternalDefinition = JsonElement.Parse("""{"TCP":"t:1"}""") },
                 ],
             }),
+            Both(new Removal(
+                "10.1.0.32", Registration.OfAgent("east") with { Checks = [Service.Checks[0] with { Host = "h", SharesId = true }] },
+                new() { ["a"] = new(CheckStatus.Passing, "") })),
         ];
         Assert.Equal(File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Pure", "Format1.txt")), lines);
     }
