@@ -94,8 +94,8 @@ public sealed record CallerReport(
     public string? Problem { get; init; }
 
     /// <summary>
-    /// Where case tells owners apart: prefixes of roles whose keys, in another case, belong to another user. It has only those that the
-    /// caller's own roles touch, and names no user. Null if the silo does not tell, as up to release 0.3.0.
+    /// The prefixes that some user may write in just one spelling. It has only those that the caller's own roles touch, and names no user.
+    /// Null if the silo does not tell, as up to release 0.3.0.
     /// </summary>
     [Id(6)]
     public IReadOnlyList<AccessRole>? CaseSensitiveRoles { get; init; }

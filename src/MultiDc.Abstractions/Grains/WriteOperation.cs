@@ -50,6 +50,9 @@ public sealed record DeletePrefixOperation(ReadOnlyMemory<byte> Key) : WriteOper
     /// contract.
     /// </summary>
     public const int MaxKeys = 1024;
+
+    /// <summary>The same for the sum of their values: 128 MiB, as a batch of single deletions can have.</summary>
+    public const int MaxValueBytes = BatchOperation.MaxOperations * KeyLimits.MaxValueBytes;
 }
 
 /// <summary>

@@ -15,16 +15,15 @@ internal sealed class Rights(string user, IReadOnlyList<(string Prefix, AccessRi
 
     public IEnumerable<string> Prefixes => roles.Select(static role => role.Prefix);
 
-    /// <summary>The prefixes whose keys, in another case, belong to another user.</summary>
-    public string[] CaseSensitivePrefixes { get; init; } = [];
+    /// <summary>See <see cref="CallerReport.CaseSensitiveRoles"/>.</summary>
+    public string[]? CaseSensitivePrefixes { get; init; } = [];
 
     public static Rights Of(CallerReport report, string keyspace)
     {
-        (string Prefix, AccessRight Right)[] own = report.IsAdministrator ? [("", AccessRight.Admin)] : In(report.Roles);
-
-        // A silo of 0.3.0 does not tell, so it may be so everywhere.
-        var sensitive = report.CaseSensitiveRoles is { } told ? In(told) : own;
-        return new(report.User, own) { CaseSensitivePrefixes = [.. sensitive.Select(static role => role.Prefix)] };
+        return new(report.User, report.IsAdministrator ? [("", AccessRight.Admin)] : In(report.Roles))
+        {
+            CaseSensitivePrefixes = report.CaseSensitiveRoles is { } told ? [.. In(told).Select(static role => role.Prefix)] : null,
+        };
 
         (string Prefix, AccessRight Right)[] In(IEnumerable<AccessRole> all) =>
         [

@@ -91,7 +91,8 @@ internal sealed partial class EndpointProviders(Store store, IOptions<ServiceDis
                         let isSilent = instance.Status == CheckStatus.Critical
                         let isFar = instance.Registration.Datacenter != store.Datacenter
                         where !isFar || new PlacedInstance(instance, null).CanFillIn(isOnNetwork)
-                        group endpoint by (isSilent, rank, isFar, instance.Status))
+                        let isDoubtful = isFar && !new PlacedInstance(instance, null).CanFillIn(isOnNetwork: true)
+                        group endpoint by (isSilent, isDoubtful, rank, isFar, instance.Status))
                 .MinBy(static same => same.Key);
             foreach (var endpoint in best?.AsEnumerable() ?? [])
             {

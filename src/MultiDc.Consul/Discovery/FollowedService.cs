@@ -55,9 +55,9 @@ internal sealed partial class FollowedService(Store store, string name, ILogger 
     {
         try
         {
-            var before = rights;
+            var before = Read().Instances.Length;
             (var groups, rights) = await Spellings.FindAsync(store, name, stopping);
-            if (!before.CaseSensitivePrefixes.SequenceEqual(rights.CaseSensitivePrefixes))
+            if (Read().Instances.Length != before)
             {
                 Tell();
             }

@@ -108,10 +108,13 @@ internal sealed class KvWriter(Store store)
         // Beside a silo of 0.3.0, a transaction knows only the keys that its scan has seen.
         var hasPrefixes = operations.Any(static one => one.IsOfTree)
             && ReleaseGate.PrefixesInBatches.Ask(await store.Client.GetRingAsync()).Earlier is null;
-        var counts = await ReadTreesAsync(operations, read, rights, memory, hasPrefixes);
+        var deletesPrefixes = hasPrefixes
+            && operations.Sum(static one => one.Verb is KvVerb.DeleteTree or KvVerb.Lock ? 2 : 1) <= MaxOperations;
+        var counted = await ReadTreesAsync(Transaction.TreesOf(operations, deletesPrefixes), read, rights, memory);
+        var counts = hasPrefixes ? counted : [];
         var revision = await ReadKeysAsync(operations, read, isGuess ? ReadLevel.Local : ReadLevel.Linearizable, memory);
         RequireFew(read.Count + counts.Count);
-        var transaction = new Transaction(operations, read, rights, hasPrefixes);
+        var transaction = new Transaction(operations, read, rights, deletesPrefixes);
         WriteOperation[] writes = [.. transaction.Writes()];
         if (writes.Length == 0 && isGuess)
         {
@@ -152,13 +155,9 @@ internal sealed class KvWriter(Store store)
 
     // Returns the conditions that the trees have no further keys.
     private async Task<List<Compare>> ReadTreesAsync(
-        IReadOnlyList<KvOperation> operations, Dictionary<string, KeyValueEntry?> read, Rights rights, MemoryShare memory, bool hasPrefixes)
+        IEnumerable<string> trees, Dictionary<string, KeyValueEntry?> read, Rights rights, MemoryShare memory)
     {
-        string[] all =
-        [
-            .. operations.Where(one => hasPrefixes ? one.Verb == KvVerb.GetTree : one.IsOfTree)
-                .SelectMany(one => rights.Narrow(StoredKeys.Kv + one.Key)),
-        ];
+        string[] all = [.. trees.SelectMany(tree => rights.Narrow(StoredKeys.Kv + tree))];
         var counts = new List<Compare>();
         foreach (var prefix in Rights.Outermost(all))
         {
@@ -176,7 +175,7 @@ internal sealed class KvWriter(Store store)
             counts.Add(Compare.KeyCount(StoredKeys.Bytes(prefix), count));
         }
 
-        return hasPrefixes ? counts : [];
+        return counts;
     }
 
     private async Task<ulong> ReadKeysAsync(
@@ -204,7 +203,7 @@ internal sealed class KvWriter(Store store)
         if (keys > MaxOperations)
         {
             throw RefusedException.TooLarge($"the transaction touches {keys} keys or more; at most {MaxOperations} are allowed. "
-                + "Each key of a tree that is read counts, a tree up to twice, and a lock up to three times");
+                + "A tree that is read counts with each of its keys, and a lock up to three times");
         }
     }
 }

@@ -26,7 +26,7 @@ internal sealed class Transaction
     private readonly string[] cleared;
 
     /// <param name="operations">The operations.</param>
-    /// <param name="read">The entries of <see cref="KeysOf"/> and those of all trees, by their stored keys.</param>
+    /// <param name="read">The entries of <see cref="KeysOf"/> and those of <see cref="TreesOf"/>, by their stored keys.</param>
     /// <param name="rights">The visitor's rights, for sessions.</param>
     /// <param name="deletesPrefixes">True if the store deletes trees by itself, so that they need not be read.</param>
     public Transaction(
@@ -67,6 +67,12 @@ internal sealed class Transaction
         _ => [StoredKeys.Kv + operation.Key],
     };
 
+    /// <summary>The trees that must be read.</summary>
+    public static IEnumerable<string> TreesOf(IReadOnlyList<KvOperation> operations, bool deletesPrefixes) => operations
+        .Where((one, at) => one.IsOfTree && !(deletesPrefixes && operations.Take(at + 1)
+            .Any(earlier => earlier.Verb == KvVerb.DeleteTree && one.Key.StartsWith(earlier.Key, StringComparison.Ordinal))))
+        .Select(static one => one.Key);
+
     /// <summary>That nothing which was read has changed. A session may have been renewed.</summary>
     public IEnumerable<Compare> Conditions() => read.Select(static one => one.Key.StartsWith(StoredKeys.Session, StringComparison.Ordinal)
         ? CreatedAsRead(one.Key, one.Value)
@@ -77,7 +83,7 @@ internal sealed class Transaction
     /// </summary>
     public IEnumerable<Compare> LooseConditions() => read.Zip(Conditions(), (one, strict) =>
         one.Key.StartsWith(StoredKeys.Kv, StringComparison.Ordinal) && one.Key[StoredKeys.Kv.Length..] is var key && IsWrittenOver(key)
-            ? IsCleared(key) ? []
+            ? IsCleared(key) && !IsCounted(key) ? []
                 : [.. LockedAsRead(StoredKeys.Bytes(StoredKeys.Lock + key), before[key]), CreatedAsRead(one.Key, one.Value)]
             : (Compare[])[strict]).SelectMany(static conditions => conditions);
 
@@ -117,6 +123,10 @@ internal sealed class Transaction
         : [Compare.Absent(lockKey)];
 
     private bool IsCleared(string key) => Array.Exists(cleared, prefix => key.StartsWith(prefix, StringComparison.Ordinal));
+
+    // A count shows that no key was created only if those that were counted are still there.
+    private bool IsCounted(string key) =>
+        TreesOf(operations, deletesPrefixes: true).Any(tree => key.StartsWith(tree, StringComparison.Ordinal));
 
     // What the write of a key finds. The trees are deleted first.
     private KvEntry? Replaced(string key) => IsCleared(key) ? null : before[key];

@@ -32,19 +32,22 @@ internal sealed record NodeScope(Registration Node, Rights Rights, string[]? Hos
     public Instance[] Find(Registry registry, string id, bool isOfCheck) =>
         FindOnHost(registry, id, isOfCheck) is { Length: > 0 } own ? own
         : PreferWritable(FindOnNode(registry, id, isOfCheck)) is [{ Registration: { SharesId: false } other }] only
-            && CheckOf(other, id)?.SharesId != true ? only : [];
+            && !(isOfCheck && CheckOf(other, id)?.SharesId == true) ? only : [];
 
-    /// <summary>The removals that the visitor may undo. They are of his own host's id, or else he has made them.</summary>
-    public (string Key, Removal Removal)[] FindRemovals(Registry registry, string id, bool isOfCheck, bool areOfOwnHost) =>
-        Array.FindAll(registry.Removals.Find(Node.Datacenter, id, isOfCheck), one => one.Removal.Registration is var was
-            && was.IsOn(Node.Datacenter, Node.Node) && Rights.Has(AccessRight.Write, was.Key)
-            && (IsHostOf(was, id) ? areOfOwnHost : !areOfOwnHost && Host!.Contains(one.Removal.Remover)));
+    /// <summary>True if a removal is of the visitor's own host or node.</summary>
+    public bool HasSuffered(Removal one) => MayUndo(one) && IsHostOf(one.Registration, one.CheckId);
+
+    /// <summary>True if the visitor's host has removed it of another.</summary>
+    public bool HasMade(Removal one) => MayUndo(one) && !IsHostOf(one.Registration, one.CheckId) && Host!.Contains(one.Remover);
 
     /// <summary>Refuses an instance that the visitor may not write. The message must not name a service that he may not read.</summary>
     public Instance Own(Instance instance) => MayWrite(instance) ? instance
         : throw RefusedException.Denied($"user '{Rights.User}' may not write the service or node that has this ID");
 
     public bool MayWrite(Instance instance) => Rights.Has(AccessRight.Write, instance.Key);
+
+    private bool MayUndo(Removal one) =>
+        one.Registration.IsOn(Node.Datacenter, Node.Node) && Rights.Has(AccessRight.Write, one.Registration.Key);
 
     private static CheckDefinition? CheckOf(Registration one, string? id) => Array.Find(one.Checks, check => check.Id == id);
 

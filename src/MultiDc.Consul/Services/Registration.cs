@@ -55,7 +55,8 @@ internal sealed record Registration(string Datacenter, string Node, string Name,
     public bool IsOfAgent => IsOfHost || Node == Datacenter;
 
     /// <summary>The node as clients see it. A host is named by its address, because some clients connect to that name.</summary>
-    public string NodeName => !IsOfAgent || IsNode ? Node : Address.Length > 0 ? Address : NodeAddress.Length > 0 ? NodeAddress : Node;
+    public string NodeName =>
+        !IsOfAgent || (IsNode && !IsOfHost) ? Node : Address.Length > 0 ? Address : NodeAddress.Length > 0 ? NodeAddress : Node;
 
     public string Key => IsNode ? StoredKeys.OfNode(Datacenter, Node) : StoredKeys.OfInstance(Name, Datacenter, Node, Id);
 
@@ -136,11 +137,11 @@ internal sealed record CheckDefinition(string Id, string Name, CheckKind Kind)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? Host { get; init; }
 
-    /// <summary>With a <see cref="Host"/>: as <see cref="Registration.SharesId"/>.</summary>
+    /// <summary>As <see cref="Registration.SharesId"/>, for the id of the check.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SharesId { get; init; }
 
-    /// <summary>The gateway that has taken its registration, and so expects its reports. Null: any.</summary>
+    /// <summary>The gateway to which its instance reports. Only that one can tell silence from its own outage. Null: any.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? Gateway { get; init; }
 

@@ -7,20 +7,17 @@ namespace MultiDc.Consul.Services;
 /// <param name="Remover">The address of the host that has done it.</param>
 /// <param name="Registration">The instance or node, with only the removed checks.</param>
 /// <param name="Results">The removed results, by the ids of their checks.</param>
-internal sealed record Removal(string Remover, Registration Registration, Dictionary<string, CheckResult> Results) : StoredRecord
+/// <param name="CheckId">The removed check. Null: the whole instance.</param>
+internal sealed record Removal(string Remover, Registration Registration, Dictionary<string, CheckResult> Results, string? CheckId)
+    : StoredRecord
 {
     public static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(5);
 
-    /// <summary>The id whose registration undoes it: that of the instance, or of a check without a service.</summary>
-    public string Id => Registration.IsNode ? Registration.Checks[0].Id : Registration.Id;
-
-    /// <param name="remover">The address of the host that does it.</param>
-    /// <param name="instance">The instance or node.</param>
-    /// <param name="checkId">The removed check. Null: the whole instance.</param>
     public static Removal Of(string remover, Instance instance, string? checkId) => new(
         remover, instance.Registration with { Checks = Array.FindAll(instance.Registration.Checks, one => one.Id == (checkId ?? one.Id)) },
         instance.Checks().Select(static check => check.Definition.Id).Where(id => id == (checkId ?? id) && instance.Results.ContainsKey(id))
-            .Distinct().ToDictionary(static id => id, id => CheckResult.Of(instance.Results[id].Status, instance.Results[id].Output)));
+            .Distinct().ToDictionary(static id => id, id => CheckResult.Of(instance.Results[id].Status, instance.Results[id].Output)),
+        checkId);
 
     public override bool IsWellFormed() => Registration.IsWellFormed() && Results.Values.All(static result => result is not null)
         && Registration is { IsNode: false } or { Checks: [{ Host: not null }] };
@@ -49,14 +46,15 @@ internal sealed class RemovalTable(Lock gate)
         }
     }
 
-    public (string Key, Removal Removal)[] Find(string datacenter, string id, bool isOfCheck)
+    /// <summary>Whole instances come first, because their checks need them.</summary>
+    public (string Key, Removal Removal)[] Find(Func<Removal, bool> matches)
     {
         lock (gate)
         {
             return
             [
-                .. removals.Select(static one => (one.Key, one.Value.Removal)).Where(one => one.Removal.Id == id
-                    && one.Removal.Registration.IsNode == isOfCheck && one.Removal.Registration.Datacenter == datacenter),
+                .. removals.Select(static one => (one.Key, one.Value.Removal)).Where(one => matches(one.Removal))
+                    .OrderBy(static one => one.Removal.CheckId is not null),
             ];
         }
     }

@@ -24,10 +24,8 @@ internal static class Spellings
         }
 
         var byName = instances.Where(one => rights.Has(AccessRight.Read, one.Key)).ToLookup(static one => one.Registration.Name);
-        var group = StoredKeys.OfService(name);
-        var hasOwner = rights.CaseSensitivePrefixes.Any(
-            prefix => prefix.StartsWith(group, StringComparison.Ordinal) || group.StartsWith(prefix, StringComparison.Ordinal));
-        return byName.Count == 1 && !hasOwner ? byName.Single() : byName[name];
+        return byName.Count == 1 && byName.Single() is var only && only.Key != name
+            && !HasOwnOwner(StoredKeys.OfService(name), StoredKeys.OfService(only.Key), rights) ? only : byName[name];
     }
 
     /// <exception cref="RefusedException">The reader has a right on no spelling of the service.</exception>
@@ -71,6 +69,11 @@ internal static class Spellings
 
         return (Rights.Outermost([.. found]), rights);
     }
+
+    // If the silo does not tell, every service that the reader may read can have one.
+    private static bool HasOwnOwner(string group, string other, Rights rights) => rights.CaseSensitivePrefixes?.Any(prefix =>
+        (prefix.StartsWith(group, StringComparison.Ordinal) || group.StartsWith(prefix, StringComparison.Ordinal))
+            && !other.StartsWith(prefix, StringComparison.Ordinal)) ?? rights.Has(AccessRight.Read, group);
 
     // The readable prefixes with which a spelling can begin.
     private static IEnumerable<string> StartsOf(string group, Rights rights) => rights.Has(AccessRight.Read, StoredKeys.Service)

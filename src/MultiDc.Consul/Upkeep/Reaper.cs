@@ -18,6 +18,7 @@ internal sealed partial class Reaper(Store store, Mirror mirror, string? gateway
 
     public async Task RunOnceAsync()
     {
+        await StoreLastGatewaysAsync();
         if (FindOverdue().Length > 0)
         {
             // This process may have been cut off for all that time. Its own write shows that the mirror has everything before it.
@@ -42,6 +43,23 @@ internal sealed partial class Reaper(Store store, Mirror mirror, string? gateway
         {
             await store.CommitAsync([Compare.Absent(StoredKeys.Bytes(key))], [StoredKeys.Delete(StoredKeys.OfResult(key, checkId))]);
         }
+    }
+
+    // Who has heard the last report must outlive this process. It is written only after a silence, because each report may go to another.
+    private async Task StoreLastGatewaysAsync()
+    {
+        foreach (var one in mirror.Registry.All().Where(static one => one.LastGateway is not null && one.Checks().Any(HasMoved)))
+        {
+            CheckDefinition[] checks =
+                [.. one.Registration.Checks.Select(check => check.Gateway is null ? check : check with { Gateway = one.LastGateway })];
+            if (StoredJson.Write(one.Registration with { Checks = checks }) is { Length: <= Registration.MaxBytes } bytes)
+            {
+                await store.CommitAsync([one.Unchanged], [new PutOperation(one.Stored.Key, bytes)]);
+            }
+        }
+
+        static bool HasMoved(CheckState check) =>
+            check is { Result: null, Definition.Gateway: { } stored } && stored != check.Owner.LastGateway;
     }
 
     private CheckState[] FindOverdue()

@@ -59,8 +59,18 @@ internal sealed class RegistryPlanner(Registry registry, NodeScope scope)
     public Plan AddCheck(string serviceId, NewCheck check) => serviceId.Length == 0 && scope.Host is [var host, ..]
         ? AddCheckOfHost(host, check) : Put(OwnerOf(serviceId), [check], static _ => true);
 
-    public Plan RemoveCheck(string checkId) => scope.Find(registry, checkId, isOfCheck: true) is [var owner, ..]
-        ? Put(scope.Own(owner).Registration, [], check => check.Id != checkId) with { Removal = RemovalOf(owner, checkId) } : Plan.None;
+    public Plan RemoveCheck(string checkId)
+    {
+        if (scope.Find(registry, checkId, isOfCheck: true) is not [var owner, ..])
+        {
+            return Plan.None;
+        }
+
+        // The node of a host exists only for its checks.
+        var plan = scope.Own(owner).Registration is { IsNode: true, IsOfHost: true, Checks: [_] }
+            ? new([owner.Unchanged], [.. owner.Deletions()]) : Put(owner.Registration, [], check => check.Id != checkId);
+        return plan with { Removal = RemovalOf(owner, checkId) };
+    }
 
     /// <summary>Removes an instance of a node, with its checks.</summary>
     public Plan Deregister(string serviceId)
@@ -78,18 +88,29 @@ internal sealed class RegistryPlanner(Registry registry, NodeScope scope)
     /// <summary>Registers for the other host what the visitor has removed. Its former key may be taken by now.</summary>
     public Plan Undo(string key, Removal removal)
     {
-        var was = removal.Registration;
-        if (registry.Removals.Find(was.Datacenter, removal.Id, was.IsNode).All(one => one.Key != key))
+        if (registry.Removals.Find(static _ => true).All(one => one.Key != key))
         {
             return Plan.None;
         }
 
-        var other = new RegistryPlanner(registry, scope with { Host = [was.IsNode ? was.Checks[0].Host! : was.NodeAddress] });
+        var was = removal.Registration;
+        var host = scope with { Host = [was.IsNode ? was.Checks[0].Host! : was.NodeAddress] };
         NewCheck[] checks =
-            [.. was.Checks.Select(one => new NewCheck(one with { SharesId = was.IsNode }, removal.Results.GetValueOrDefault(one.Id)))];
-        var plan = was.IsNode ? other.AddCheck("", checks[0]) : other.Register(
-            was with { Node = was.Datacenter, IsOfHost = true, SharesId = true }, checks, replacesChecks: false,
-            removal.Results.GetValueOrDefault(Instance.MaintenanceId(was)));
+        [
+            .. was.Checks.Where(one => removal.CheckId is null || host.FindOnHost(registry, one.Id, isOfCheck: true).Length == 0)
+                .Select(one => new NewCheck(one with { SharesId = true }, removal.Results.GetValueOrDefault(one.Id))),
+        ];
+
+        // What the other host has now is newer.
+        var (other, present) = (new RegistryPlanner(registry, host), host.FindOnHost(registry, was.Id, isOfCheck: false));
+        var plan = (removal.CheckId, present, checks) switch
+        {
+            (null, [], _) => other.Register(
+                was with { Node = was.Datacenter, IsOfHost = true, SharesId = true }, checks, replacesChecks: false,
+                removal.Results.GetValueOrDefault(Instance.MaintenanceId(was))),
+            (not null, _, [var check]) when was.IsNode || present.Length > 0 => other.AddCheck(was.Id, check),
+            _ => Plan.None,
+        };
         return plan.And([Compare.Exists(StoredKeys.Bytes(key))], [StoredKeys.Delete(key)]);
     }
 
@@ -135,10 +156,10 @@ internal sealed class RegistryPlanner(Registry registry, NodeScope scope)
             .. scope.FindOnNode(registry, id, isOfCheck: true).Where(static one => one.Registration.IsNode)
                 .Select(node => node.Checks().First(one => one.Definition.Id == id)),
         ];
-        var (common, ofHost) = (OwnerOf(""), scope.Node with { Node = host, NodeAddress = host });
+        var (common, ofHost) = (OwnerOf(""), scope.Node with { Node = $"agent:{host}", NodeAddress = host, IsOfHost = true });
         var isApart = (all.Length > 0 || common.Checks.Length >= Registration.MaxChecks) && scope.Rights.Has(AccessRight.Write, ofHost.Key);
         var owner = Array.Find(all, one => scope.IsHostOf(one.Owner.Registration, id)) is { } own ? scope.Own(own.Owner).Registration
-            : isApart ? (registry.Find(ofHost.Key)?.Registration ?? ofHost) with { IsOfHost = true }
+            : isApart ? registry.Find(ofHost.Key)?.Registration ?? ofHost
             : common;
         var sharesId = check.Definition.SharesId || all.Any(one => one.Definition.SharesId || one.Owner.Key != owner.Key);
         var plan = Put(owner, [check with { Definition = check.Definition with { Host = host, SharesId = sharesId } }], static _ => true);

@@ -12,8 +12,8 @@ internal sealed partial class RegistryWriter(Store store, Mirror mirror, CheckNe
     public async Task<ulong> RegisterAsync(Registration registration, NewCheck[] checks, bool replacesChecks, NodeScope scope)
     {
         await mirror.CatchUpAsync();
-        await UndoRemovalsAsync(scope, registration.Id, isOfCheck: false);
-        await ForgetRemovalsAsync(scope, registration.Id, isOfCheck: false);
+        await UndoRemovalsAsync(scope, one => (!registration.IsNode && one.Registration.Id == registration.Id)
+            || Array.Exists(checks, check => check.Definition.Id == one.CheckId));
         return await ChangeAsync(scope, planner => Allowed(planner.Register(registration, checks, replacesChecks), checks));
     }
 
@@ -26,8 +26,7 @@ internal sealed partial class RegistryWriter(Store store, Mirror mirror, CheckNe
     public async Task<ulong> AddCheckAsync(NodeScope scope, string serviceId, NewCheck check)
     {
         await mirror.CatchUpAsync();
-        await UndoRemovalsAsync(scope, check.Definition.Id, isOfCheck: true);
-        await ForgetRemovalsAsync(scope, check.Definition.Id, isOfCheck: true);
+        await UndoRemovalsAsync(scope, one => one.CheckId == check.Definition.Id);
         return await ChangeAsync(scope, planner => Allowed(planner.AddCheck(serviceId, check), [check]));
     }
 
@@ -41,14 +40,14 @@ internal sealed partial class RegistryWriter(Store store, Mirror mirror, CheckNe
     public async Task<ulong> RemoveCheckAsync(NodeScope scope, string checkId)
     {
         await mirror.CatchUpAsync();
-        await ForgetRemovalsAsync(scope, checkId, isOfCheck: true);
+        await ForgetRemovalsAsync(scope, one => one.CheckId == checkId);
         return await ChangeAsync(scope, planner => planner.RemoveCheck(checkId));
     }
 
     public async Task<ulong> DeregisterAsync(NodeScope scope, string serviceId)
     {
         await mirror.CatchUpAsync();
-        await ForgetRemovalsAsync(scope, serviceId, isOfCheck: false);
+        await ForgetRemovalsAsync(scope, one => one.Registration.Id == serviceId);
         return await ChangeAsync(scope, planner => planner.Deregister(serviceId));
     }
 
@@ -64,6 +63,14 @@ internal sealed partial class RegistryWriter(Store store, Mirror mirror, CheckNe
             revision = (await store.CommitAsync([], instance.Deletions().Append(StoredKeys.RaiseVersion))).Revision.Value;
         }
 
+        // The datacenter's node may have checks of this host.
+        var common = mirror.Registry.Find(Registration.OfAgent(scope.Node.Datacenter).Key);
+        foreach (var check in common?.Registration.Checks.Where(check => check.Host == scope.Node.Node) ?? [])
+        {
+            revision = await RemoveCheckAsync(scope, check.Id);
+        }
+
+        await ForgetRemovalsAsync(scope, static _ => true);
         return revision;
     }
 
@@ -85,19 +92,26 @@ internal sealed partial class RegistryWriter(Store store, Mirror mirror, CheckNe
         return plan;
     }
 
-    private async Task UndoRemovalsAsync(NodeScope scope, string id, bool isOfCheck)
+    private async Task UndoRemovalsAsync(NodeScope scope, Func<Removal, bool> hasId)
     {
-        foreach (var (key, removal) in scope.FindRemovals(mirror.Registry, id, isOfCheck, areOfOwnHost: false))
+        foreach (var (key, removal) in mirror.Registry.Removals.Find(one => hasId(one) && scope.HasMade(one)))
         {
-            await mirror.ReachAsync(await ChangeAsync(scope, planner => planner.Undo(key, removal)));
-            LogUndone(logger, removal.Remover, removal.Registration.Key);
+            try
+            {
+                await mirror.ReachAsync(await ChangeAsync(scope, planner => planner.Undo(key, removal)));
+                LogUndone(logger, removal.Remover, removal.Registration.Key);
+            }
+            catch (RefusedException refusal) when (refusal.Status < 500)
+            {
+                LogNotUndone(logger, removal.Registration.Key, refusal.Message);
+            }
         }
     }
 
-    // What a host says of its own id is newer than what another has removed.
-    private async Task ForgetRemovalsAsync(NodeScope scope, string id, bool isOfCheck)
+    // What its own host deregisters too must never come back.
+    private async Task ForgetRemovalsAsync(NodeScope scope, Func<Removal, bool> hasId)
     {
-        foreach (var (key, _) in scope.FindRemovals(mirror.Registry, id, isOfCheck, areOfOwnHost: true))
+        foreach (var (key, _) in mirror.Registry.Removals.Find(one => hasId(one) && scope.HasSuffered(one)))
         {
             await mirror.ReachAsync((await store.CommitAsync([], [StoredKeys.Delete(key), StoredKeys.RaiseVersion])).Revision.Value);
         }
@@ -135,6 +149,9 @@ internal sealed partial class RegistryWriter(Store store, Mirror mirror, CheckNe
     [LoggerMessage(7113, LogLevel.Warning, "Host {Host} has deregistered {Instance} of another host, or a check of it")]
     private static partial void LogRemoved(ILogger logger, string host, string instance);
 
-    [LoggerMessage(7114, LogLevel.Warning, "Host {Host} registers the ID that it has deregistered, so {Instance} of the other is back")]
+    [LoggerMessage(7114, LogLevel.Warning, "Host {Host} registers the ID that it has deregistered, so that is undone for {Instance}")]
     private static partial void LogUndone(ILogger logger, string host, string instance);
+
+    [LoggerMessage(7115, LogLevel.Warning, "Cannot bring back {Instance}, which another host has deregistered: {Reason}")]
+    private static partial void LogNotUndone(ILogger logger, string instance, string reason);
 }

@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
-using System.Text;
 using MultiDc.Access;
 using MultiDc.Grains;
 
@@ -49,24 +48,20 @@ internal sealed class AccessPolicy
         var (isAdministrator, roles) = (isSilo || IsAdministrator(user), isSilo ? [] : RolesOf(user));
         return new(mode, user, isAdministrator, TimeSpan.Zero, roles)
         {
-            CaseSensitiveRoles = Array.FindAll(
-                caseSensitive.Value, one => isAdministrator || roles.Any(own => Overlap(own, one, StringComparison.Ordinal))),
+            CaseSensitiveRoles = Array.FindAll(caseSensitive.Value, one => isAdministrator || roles.Any(own => Overlap(own, one))),
         };
     }
 
-    private static bool Overlap(AccessRole one, AccessRole other, StringComparison comparison) =>
-        (one.Prefix.StartsWith(other.Prefix, comparison) || other.Prefix.StartsWith(one.Prefix, comparison))
+    private static bool Overlap(AccessRole one, AccessRole other) =>
+        (one.Prefix.StartsWith(other.Prefix, StringComparison.Ordinal) || other.Prefix.StartsWith(one.Prefix, StringComparison.Ordinal))
         && (one.Keyspace == other.Keyspace || one.Keyspace == AccessRole.AllKeyspaces || other.Keyspace == AccessRole.AllKeyspaces);
 
-    private AccessRole[] FindCaseSensitiveRoles()
-    {
-        AccessRole[] writers = [.. Record.Roles.Where(static role => role.Right >= AccessRight.Write)];
-        return [.. writers.Where(one => writers.Any(other => IsRival(one, other))).Select(static one => one with { User = "" }).Distinct()];
-
-        bool IsRival(AccessRole one, AccessRole other) => Overlap(one, other, StringComparison.OrdinalIgnoreCase)
-            && !Overlap(one, other, StringComparison.Ordinal)
-            && !RightsOf(other.User, one.Keyspace).Covers(AccessRight.Write, Encoding.UTF8.GetBytes(one.Prefix));
-    }
+    private AccessRole[] FindCaseSensitiveRoles() =>
+    [
+        .. Record.Roles.Where(static role => role.Right >= AccessRight.Write)
+            .GroupBy(static role => (role.User, role.Keyspace, role.Prefix.ToUpperInvariant())).Where(static same => same.Count() == 1)
+            .Select(static same => same.Single() with { User = "" }).Distinct(),
+    ];
 
     private sealed class UserRights(AccessRole[] roles)
     {

@@ -126,7 +126,7 @@ internal sealed partial class KeyValueStateMachine
         {
             batch.Clear();
             newGuards = 0;
-            deletedByPrefixes = 0;
+            deletedByPrefixes = default;
         }
     }
 

@@ -6,22 +6,22 @@ namespace MultiDc.Server.StateMachine;
 internal sealed partial class KeyValueStateMachine
 {
     // Zero outside a batch.
-    private int deletedByPrefixes;
+    private (int Keys, long ValueBytes) deletedByPrefixes;
 
     private async ValueTask<SessionOutcome> DeletePrefixAsync(ReadOnlyMemory<byte> prefix)
     {
-        if (await FindRowsAsync(prefix, DeletePrefixOperation.MaxKeys - deletedByPrefixes) is not { } found)
+        if (await FindRowsAsync(prefix, DeletePrefixOperation.MaxKeys - deletedByPrefixes.Keys) is not { } found)
         {
             return Meet(SessionOutcome.OutOfRange, LimitTexts.Prefixes);
         }
 
         // Watchers must get the same order from all replicas.
         found.Sort(static (one, other) => one.Row.Span.SequenceCompareTo(other.Row.Span));
-        deletedByPrefixes += found.Count;
         foreach (var (row, head) in found)
         {
             var (key, isFirstChange) = (StateRows.KeyOfEntryRow(row), !batch.ContainsKey(row));
             batch[row] = null;
+            deletedByPrefixes = (deletedByPrefixes.Keys + 1, deletedByPrefixes.ValueBytes + head.ValueBytes);
             NoteWritten(key, head, null, default, isFirstChange);
             await BindAsync(key, head.Lease, default, batch);
         }
@@ -29,7 +29,7 @@ internal sealed partial class KeyValueStateMachine
         return SessionOutcome.Applied;
     }
 
-    /// <summary>The rows of the keys with a prefix, in any order. Null if there are too many.</summary>
+    /// <summary>The rows of the keys with a prefix, in any order. Null if they are too many, or too large.</summary>
     private async ValueTask<List<(ReadOnlyMemory<byte> Row, EntryHead Head)>?> FindRowsAsync(ReadOnlyMemory<byte> prefix, int most)
     {
         // The state lacks the changes of this batch, and of the entries that are applied together with it.
@@ -40,6 +40,8 @@ internal sealed partial class KeyValueStateMachine
                 .Where(row => row.Value is not null && row.Key.Span.StartsWith(first.Span))
                 .Select(static row => (row.Key, StateRows.DecodeHead(row.Value!.Value.Span))),
         ];
+        var leftBytes = DeletePrefixOperation.MaxValueBytes - deletedByPrefixes.ValueBytes
+            - found.Sum(static one => (long)one.Head.ValueBytes);
         using var view = state.OpenView();
         await foreach (var row in view.ScanFirstAsync(first, StateRows.AfterPrefix(prefix.Span), isBackwards: false, most + 1))
         {
@@ -47,14 +49,15 @@ internal sealed partial class KeyValueStateMachine
             if (!batch.ContainsKey(row.Key) && !changed.ContainsKey(row.Key))
             {
                 found.Add((row.Key, StateRows.DecodeHead(row.Value.Span)));
+                leftBytes -= found[^1].Head.ValueBytes;
             }
 
-            if (found.Count > most)
+            if (found.Count > most || leftBytes < 0)
             {
                 break;
             }
         }
 
-        return found.Count > most ? null : found;
+        return found.Count > most || leftBytes < 0 ? null : found;
     }
 }

@@ -10,11 +10,13 @@ internal static class LimitTexts
 
     public static readonly string Value = $"the value would have more than {KeyLimits.MaxValueBytes} bytes";
     public static readonly string Results = $"the batch's results would have more than {BatchOperation.MaxResultBytes} bytes";
-    public static readonly string Prefixes = $"the prefixes to delete have more than {DeletePrefixOperation.MaxKeys} keys";
     public static readonly string Guards = $"the shard has its maximum number of guards ({Guard.MaxGuardsOfShard})";
     public static readonly string Leases = $"the shard has its maximum number of leases ({LeaseLimits.MaxLeasesOfShard})";
     public static readonly string KeysOfLease = $"the lease has its maximum number of keys ({LeaseLimits.MaxKeysOfLease})";
     public static readonly string Intents = $"a shard has its maximum of {TransactionLimits.MaxOpenOfShard} open transactions";
+
+    public static readonly string Prefixes =
+        $"the prefixes to delete have more than {DeletePrefixOperation.MaxKeys} keys or {DeletePrefixOperation.MaxValueBytes >> 20} MiB";
 
     public static readonly string HeldKeys =
         $"open transactions would hold more than {TransactionLimits.MaxHeldKeyBytesOfShard} bytes of keys in a shard";

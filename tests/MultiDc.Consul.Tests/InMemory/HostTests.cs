@@ -98,8 +98,25 @@ public sealed class HostTests : MemoryTests
         await Api.From(4).GivenAsync("/v1/agent/check/deregister/disk");
         (await Api.From(3).PutAsync("/v1/agent/check/pass/disk")).Is("404 *");
         (await Api.GetAsync("/v1/health/node/127.0.0.2")).Pick("*.Status").Is("200 [critical]");
-        await Api.GivenAsync("/v1/catalog/deregister", """{"Node":"127.0.0.2","CheckID":"disk"}""");
+        await Api.GivenAsync("/v1/catalog/deregister", """{"Node":"127.0.0.2"}""");
+        (await Api.GetAsync("/v1/catalog/nodes")).Pick("*.Node").Is("200 [dc1]");
         (await Api.GetAsync("/v1/health/state/any")).Is("200 []");
+    }
+
+    [Theory]
+    [InlineData("check/deregister/alive", "", "x", "[o,x]", "[1,3]")]
+    [InlineData("service/deregister/o", "o", "o", "[o,o]", "[3,2]")]
+    [InlineData("service/deregister/o", "p", "o", "[o,p]", "[3,2]")]
+    public async Task Undoing_a_removal_keeps_what_is_newer(string removal, string meanwhile, string own, string ids, string ports)
+    {
+        await RegisterAsync(2, "o", 1);
+        await Api.From(3).GivenAsync($"/v1/agent/{removal}");
+        await (meanwhile.Length > 0 ? RegisterAsync(2, meanwhile, 2) : Task.CompletedTask);
+        await RegisterAsync(3, own, 3);
+        (await Api.GetAsync("/v1/health/service/orders")).Pick("*.Checks.0.ServiceID *.Service.Port").Is($"200 {ids} {ports}");
+
+        Task RegisterAsync(byte host, string id, int port) =>
+            Api.From(host).RegisterAsync($$"""{"Name":"orders","ID":"{{id}}","Port":{{port}},"Check":{"CheckID":"alive","TTL":"1h"} }""");
     }
 
     [Fact]

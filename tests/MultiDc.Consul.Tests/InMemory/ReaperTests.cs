@@ -60,6 +60,10 @@ public sealed class ReaperTests : MemoryTests
 
         await Api.GivenAsync("/v1/agent/check/pass/service:moved-here");
         Assert.Equal("moved-away", await LeftAsync(Minute / 6, 1));
+
+        // A restart must not forget it.
+        var stored = await Memory.Store.Client.ScanAsync("consul", "service/").SingleAsync();
+        Assert.DoesNotContain($":{new Uri(Api.Address).Port}\"", System.Text.Encoding.UTF8.GetString(stored.Value.Span));
     }
 
     private Task<string> LeftAsync(TimeSpan step, int most) => Memory.AdvanceUntilAsync(

@@ -31,9 +31,21 @@ public sealed class TreeTests : MemoryTests
     public async Task A_tree_is_replaced_although_others_keep_changing_and_creating_its_keys()
     {
         BeforeEachCommit(() => Other.BatchAsync("consul", [], [Do.Put("kv/t/a", "other"), Do.Put($"kv/t/{Guid.NewGuid()}", "")]));
-        (await TransactAsync(("delete-tree", "t/"), ("set", "t/a"))).Is("200 *");
+        (await TransactAsync(("delete-tree", "t/"), ("set", "t/a"), ("get-tree", "t/"))).Pick("Results.*.KV.Key").Is("200 [t/a,t/a]");
         (await Api.GetAsync("/v1/kv/t/?recurse")).Pick("*.Key *.Value").Is("200 [t/a] [null]");
     }
+
+    [Fact]
+    public async Task A_transaction_sees_a_key_that_has_left_the_part_which_it_deletes()
+    {
+        await Api.GivenAsync("/v1/kv/t/a/x");
+        BeforeEachCommit(() => Other.BatchAsync("consul", [When.Exists("kv/t/a/x")], [Do.Delete("kv/t/a/x"), Do.Put("kv/t/b", "")]));
+        (await TransactAsync(("delete-tree", "t/a/"), ("get-tree", "t/"))).Pick("Results.*.KV.Key").Is("200 [t/b]");
+    }
+
+    [Fact]
+    public async Task A_tree_counts_as_one_of_128_operations() =>
+        (await TransactAsync([("delete-tree", "t/"), .. Enumerable.Range(0, 127).Select(static i => ("set", $"t/{i}"))])).Is("200 *");
 
     [Fact]
     public async Task A_deleted_tree_takes_its_locks_along_and_one_that_is_too_large_stays()

@@ -62,7 +62,7 @@ public sealed class StoredFormatTests
             }),
             Both(new Removal(
                 "10.1.0.32", Registration.OfAgent("east") with { Checks = [Service.Checks[0] with { Host = "h", SharesId = true }] },
-                new() { ["a"] = new(CheckStatus.Passing, "") })),
+                new() { ["a"] = new(CheckStatus.Passing, "") }, "a")),
         ];
         Assert.Equal(File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Pure", "Format1.txt")), lines);
     }

@@ -41,6 +41,16 @@ public sealed class AccessPolicyTests
         }
     }
 
+    [Fact]
+    public void A_user_learns_which_of_his_keys_somebody_may_write_in_just_one_spelling()
+    {
+        var policy = new AccessPolicy([], AccessRecord.Empty.With(new("reader", "k", "s/", AccessRight.Read))
+            .With(new("one", "k", "s/a/", AccessRight.Write)).With(new("one", "k", "hidden/", AccessRight.Write))
+            .With(new("one", "other", "s/c/", AccessRight.Write))
+            .With(new("both", "k", "s/b/", AccessRight.Write)).With(new("both", "k", "s/B/", AccessRight.Write)));
+        Assert.Equal([new("", "k", "s/a/", AccessRight.Write)], policy.Describe(AccessMode.Enforce, "reader").CaseSensitiveRoles);
+    }
+
     [Theory]
     [InlineData("multidc.lock/{eu/stock}", true)]
     [InlineData("multidc.lock/eu/{stock}", true)]

@@ -60,6 +60,22 @@ public sealed class PrefixTests
         }
     }
 
+    [Fact, Trait("Tier", "cluster")]
+    public void Prefixes_with_too_many_bytes_stay()
+    {
+        var (machine, value, sequence) = (new Machine(), new byte[KeyLimits.MaxValueBytes], 0UL);
+        var session = machine.Apply(OpenSessionCommand.Instance).Session!.Value;
+        Assert.All(Enumerable.Range(0, 129), at => Assert.IsType<Applied>(Apply(new PutOperation(Bytes($"{at / 128}/{at}"), value))));
+        Assert.Equal(RejectionReason.OutOfRange, Assert.IsType<Rejected>(Delete("1", "0")).Reason);
+        Assert.IsType<AppliedBatch>(Delete("0"));
+        Assert.Equal(128, machine.Changes.Count);
+
+        WriteResult Apply(WriteOperation operation) => machine.Apply(new WriteCommand(session, new(++sequence), operation)).Result;
+
+        WriteResult Delete(params string[] all) =>
+            Apply(BatchOperation.Of(null, all.Select(static one => new DeletePrefixOperation(Bytes(one)))));
+    }
+
     [Fact]
     public async Task A_page_of_keys_is_not_filled_by_their_values()
     {
