@@ -113,6 +113,46 @@ public sealed class DatacenterTests(ThreeDatacenters at)
         string.Join(' ', counts).Is("[200 2, 2000]");
     }
 
+    // The gateway has its default time limit, which a busy machine would pass.
+    [Fact, Trait("Tier", "long")]
+    public async Task Hosts_and_trees_work_with_300_ms_to_the_leader()
+    {
+        var near = await at.Cluster.FindLeaderAsync("consul", "version");
+        await using var gateway = await Gateway.StartAsync(
+            at.Cluster.ClientIn(near == "dc1" ? "dc2" : "dc1"), null,
+            static options => options.RequestTimeout = new MultiDcConsulOptions().RequestTimeout);
+        var far = gateway.Api.WithToken(at.AdminToken);
+        await far.UntilAsync("/v1/session/list", "", "200");
+        foreach (var (one, other) in new[] { ("dc1", "dc2"), ("dc1", "dc3"), ("dc2", "dc3") })
+        {
+            at.Cluster.Delay(one, other, TimeSpan.FromMilliseconds(150));
+        }
+
+        try
+        {
+            await StartHostAsync(2);
+            await Task.WhenAll(Enumerable.Range(3, 19).Select(StartHostAsync));
+            (await far.GetAsync("/v1/health/service/slow?passing")).Pick("#").Is("200 20");
+
+            // Within one Orleans cluster, clients measure no round trips. They take the delay for overload, and send only 16 at once.
+            await Task.WhenAll(Enumerable.Range(0, 30).Select(i => (i % 2 == 0 ? far : at[near]).GivenAsync(
+                "/v1/txn", $$"""[{"KV":{"Verb":"delete-tree","Key":"slow/"} },{"KV":{"Verb":"set","Key":"slow/{{i}}"} }]""")));
+            (await far.GetAsync("/v1/kv/slow/?keys")).Pick("#").Is("200 1");
+            await Task.WhenAll(Enumerable.Range(2, 20).Select(i => far.From((byte)i).GivenAsync("/v1/agent/service/deregister/Slow")));
+        }
+        finally
+        {
+            at.Cluster.Heal();
+        }
+
+        async Task StartHostAsync(int number)
+        {
+            var host = far.From((byte)number);
+            await host.GivenAsync("/v1/agent/service/deregister/Slow");
+            await host.RegisterAsync("""{"Name":"Slow","Check":{"TTL":"1h","Status":"passing"}}""");
+        }
+    }
+
     [Fact]
     public async Task A_gateway_does_not_create_a_keyspace_that_was_dropped_before_its_start()
     {
