@@ -51,6 +51,9 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>Earlier silos cannot apply a condition on a count of keys, nor the deletion of a prefix.</summary>
     public static ReleaseGate PrefixesInBatches => new(4);
 
+    /// <summary>The watches of earlier silos do not tell which revisions belong to one transaction.</summary>
+    public static ReleaseGate TransactionsInWatches => new(4);
+
     /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
     public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;
 

@@ -103,9 +103,9 @@ internal sealed class BackupFolder(string path)
     /// Writes a file that either has all its content or does not exist, even after a loss of power. Until its folder is synced, it may not
     /// exist.
     /// </summary>
-    public static void WriteWhole(string file, ReadOnlySpan<byte> content)
+    public static void WriteWhole(string file, ReadOnlySpan<byte> content, string temporaryEnding = TemporaryEnding)
     {
-        var unfinished = file + TemporaryEnding;
+        var unfinished = file + temporaryEnding;
         using (var stream = new FileStream(unfinished, FileMode.Create, FileAccess.Write, FileShare.None, 0, FileOptions.WriteThrough))
         {
             stream.Write(content);
@@ -150,14 +150,21 @@ internal sealed class BackupFolder(string path)
             throw new BackupDamagedException($"{file} cannot be read: {exception.Message}");
         }
 
+        return Parse(file, content, part, after);
+    }
+
+    /// <summary>Checks the content of a part, and returns its entries.</summary>
+    /// <exception cref="BackupDamagedException">It is damaged.</exception>
+    public static IReadOnlyList<BackupEntry> Parse(string file, byte[] content, BackupPart part, byte[]? after)
+    {
         var isWhole = Convert.ToHexStringLower(SHA256.HashData(content)) == part.Sha256;
-        if (!content.AsSpan().StartsWith(PartWriter.Format))
+        if (!content.AsSpan().StartsWith(PartCutter.Format))
         {
-            throw new BackupDamagedException($"{file} is damaged in its first {PartWriter.Format.Length} bytes, which name its format");
+            throw new BackupDamagedException($"{file} is damaged in its first {PartCutter.Format.Length} bytes, which name its format");
         }
 
         var entries = new List<BackupEntry>(Math.Min(part.Keys, part.Bytes / EntryCodec.HeaderBytes));
-        for (var at = PartWriter.Format.Length; at < content.Length;)
+        for (var at = PartCutter.Format.Length; at < content.Length;)
         {
             if (!EntryCodec.TryRead(content.AsMemory(at), out var entry, out var length) || entry.Value is null)
             {

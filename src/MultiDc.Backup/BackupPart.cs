@@ -32,7 +32,7 @@ internal sealed record BackupPart(string Sha256, int Bytes, int Keys, byte[] Las
     /// <summary>Describes what is wrong with a part that was read from a file. Null if nothing is.</summary>
     public string? DescribeProblem() =>
         !IsName(Sha256) ? "a part has no valid hash"
-        : Bytes is < 1 or > PartWriter.MaxBytes ? $"a part of {Bytes} bytes"
+        : Bytes is < 1 or > PartCutter.MaxBytes ? $"a part of {Bytes} bytes"
         : Keys < 1 || Last is not { Length: >= 1 and <= KeyLimits.MaxKeyBytes } ? "a part without keys"
         : null;
 }

@@ -54,10 +54,10 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         var hasKeys = keyspace.HasRegisters
             ? await Existing(keyspace, null, null, cancellationToken).AnyAsync(cancellationToken).ConfigureAwait(false)
             : await new Retries(work.Progress).RunAsync(
-                async () => await client.ScanPageAsync(name, default, 1, null, timeout, cancellationToken).ConfigureAwait(false) switch
+                async () => await client.ScanPageAsync(name, default, 2, null, timeout, cancellationToken).ConfigureAwait(false) switch
                 {
                     { Rejection: { } rejection } => throw BackupProblem.Of(name, rejection.Reason, rejection.Detail),
-                    var page => page.Entries.Count > 0,
+                    var page => page.Entries.Any(static entry => !HeldLocks.IsOfBackups(entry.Key.Span)),
                 },
                 cancellationToken).ConfigureAwait(false);
 

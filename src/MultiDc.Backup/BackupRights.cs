@@ -5,10 +5,13 @@ using MultiDc.Routing.Links;
 namespace MultiDc.Backup;
 
 /// <summary>Reads the roles of users for a backup, and gives them back in a restore.</summary>
-internal sealed class BackupRights(BackupWork work)
+internal sealed class BackupRights(SystemWork work)
 {
     private readonly IDatacenterLinks? links = work.Client.Links;
     private readonly Reporter progress = work.Progress;
+
+    /// <summary>True if the last read has failed for another reason than the caller's rights.</summary>
+    public bool HasFailed { get; private set; }
 
     /// <summary>The roles on some keyspaces. Null if there are none, or if the caller may not see them.</summary>
     /// <param name="keyspaces">Their names. Null: all roles.</param>
@@ -23,6 +26,7 @@ internal sealed class BackupRights(BackupWork work)
         }
 
         var report = await GetAsync(cancellationToken).ConfigureAwait(false);
+        HasFailed = report.Failure is not (null or Rejected { Reason: RejectionReason.AccessDenied });
         if (report.Failure is { } failure)
         {
             // A backup of the keys is better than none. Where rights are off, nobody misses them.

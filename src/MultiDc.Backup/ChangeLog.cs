@@ -81,10 +81,7 @@ internal sealed class ChangeLog : IDisposable
 
     public void Dispose() => file.Dispose();
 
-    /// <summary>
-    /// Returns the last change of each key up to a revision of its shard, in key order. If they do not fit into the memory, the file is
-    /// read several times.
-    /// </summary>
+    /// <summary>Returns the last change of each key up to a revision of its shard, in key order.</summary>
     /// <param name="path">The file.</param>
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="upTo">Later changes do not count.</param>
@@ -92,59 +89,32 @@ internal sealed class ChangeLog : IDisposable
     /// <exception cref="BackupDamagedException">The file does not have all changes up to there.</exception>
     public static IEnumerable<BackupEntry> ReadLastChanges(string path, KeyspaceDescriptor keyspace, WatchToken upTo, long memory)
     {
-        ReadOnlyMemory<byte>? from = default(ReadOnlyMemory<byte>);
-        while (from is { } first)
+        using var sorter = new ChangeSorter(Path.GetDirectoryName(path)!, memory);
+        var read = new ulong[keyspace.ShardCount];
+        foreach (var (entry, _) in Read(path))
         {
-            var found = new Dictionary<ReadOnlyMemory<byte>, BackupEntry>(KeyEquality.Instance);
-            var bytes = 0L;
-            ReadOnlyMemory<byte>? before = null;
-            var read = new ulong[keyspace.ShardCount];
-            foreach (var (entry, _) in Read(path))
+            if (entry.Key.IsEmpty && entry.Lease < (ulong)read.Length)
             {
-                if (entry.Key.IsEmpty && entry.Lease < (ulong)read.Length)
-                {
-                    read[entry.Lease] = entry.Revision;
-                }
-
-                if (entry.Key.IsEmpty || entry.Key.Span.SequenceCompareTo(first.Span) < 0
-                    || (before is { } end && entry.Key.Span.SequenceCompareTo(end.Span) >= 0)
-                    || entry.Revision > upTo.RevisionOf(keyspace.ShardOf(entry.Key.Span).Number)!.Value.Value)
-                {
-                    continue;
-                }
-
-                bytes += SizeOf(entry) - (found.Remove(entry.Key, out var earlier) ? SizeOf(earlier) : 0);
-                found.Add(entry.Key, entry);
-                if (bytes > memory && found.Count > 1)
-                {
-                    // Keep the smaller half of the keys. The next round begins with the others.
-                    var sorted = found.Keys.Order(KeyEquality.Instance).ToArray();
-                    before = sorted[sorted.Length / 2];
-                    foreach (var key in sorted.AsSpan(sorted.Length / 2))
-                    {
-                        found.Remove(key, out var left);
-                        bytes -= SizeOf(left);
-                    }
-                }
+                read[entry.Lease] = entry.Revision;
             }
 
-            // Reading ends at the first damage, and what follows it would be missing in the backup.
-            if (upTo.Shards.Any(shard => read[shard] < upTo.RevisionOf(shard)!.Value.Value))
+            if (!entry.Key.IsEmpty && entry.Revision <= upTo.RevisionOf(keyspace.ShardOf(entry.Key.Span).Number)!.Value.Value)
             {
-                throw new BackupDamagedException($"{path} is damaged, so changes are missing");
+                sorter.Add(entry);
             }
+        }
 
-            foreach (var key in found.Keys.Order(KeyEquality.Instance))
-            {
-                yield return found[key];
-            }
+        // Reading ends at the first damage, and what follows it would be missing in the backup.
+        if (upTo.Shards.Any(shard => read[shard] < upTo.RevisionOf(shard)!.Value.Value))
+        {
+            throw new BackupDamagedException($"{path} is damaged, so changes are missing");
+        }
 
-            from = before;
+        foreach (var entry in sorter.Read())
+        {
+            yield return entry;
         }
     }
-
-    // What the dictionary needs for an entry, besides its bytes, counts too.
-    private static int SizeOf(in BackupEntry entry) => EntryCodec.LengthOf(entry) + 128;
 
     private void Mark(int shard, Revision revision)
     {
@@ -165,22 +135,8 @@ internal sealed class ChangeLog : IDisposable
     private static IEnumerable<(BackupEntry Entry, long End)> Read(string path)
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, BufferBytes);
-        var header = new byte[EntryCodec.HeaderBytes];
-        while (file.ReadAtLeast(header, header.Length, throwOnEndOfStream: false) == header.Length)
+        while (EntryCodec.Read(file) is { } entry)
         {
-            if (EntryCodec.LengthFrom(header) is not { } length || length > file.Length - file.Position + header.Length)
-            {
-                yield break;
-            }
-
-            var bytes = new byte[length];
-            header.CopyTo(bytes, 0);
-            file.ReadExactly(bytes.AsSpan(header.Length));
-            if (!EntryCodec.TryRead(bytes, out var entry, out _))
-            {
-                yield break;
-            }
-
             yield return (entry, file.Position);
         }
     }

@@ -39,8 +39,9 @@ internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? na
         using var opened = work.Folder.Open();
         var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
             ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells its ring");
-        var chosen = await ChooseAsync(cancellationToken).ConfigureAwait(false);
-        var creation = new BackupCreation(work, await FindClusterIdAsync(cancellationToken).ConfigureAwait(false), ring.Version)
+        var chosen = await ChooseAsync(work, names, cancellationToken).ConfigureAwait(false);
+        var clusterId = await FindClusterIdAsync(work, assumedClusterId, cancellationToken).ConfigureAwait(false);
+        var creation = new BackupCreation(work, clusterId, ring.Version)
         {
             Roles = await new BackupRights(work).ReadAsync(names, cancellationToken).ConfigureAwait(false),
         };
@@ -55,7 +56,8 @@ internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? na
         return created;
     }
 
-    private async Task<IReadOnlyList<KeyspaceDescriptor>> ChooseAsync(CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<KeyspaceDescriptor>> ChooseAsync(
+        SystemWork work, IReadOnlyCollection<string>? names, CancellationToken cancellationToken)
     {
         var known = await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false)
             ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells its keyspaces");
@@ -67,7 +69,7 @@ internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? na
     }
 
     // The name in the options of the client need not be that of the system.
-    private async Task<string> FindClusterIdAsync(CancellationToken cancellationToken)
+    public static async Task<string> FindClusterIdAsync(SystemWork work, string assumedClusterId, CancellationToken cancellationToken)
     {
         if (work.Client.Links is not { } links)
         {

@@ -62,6 +62,22 @@ internal static class EntryCodec
             BinaryPrimitives.ReadUInt64LittleEndian(header[18..]));
         return true;
     }
+
+    /// <summary>Reads the next entry of a file. Null if that is damaged or incomplete.</summary>
+    public static BackupEntry? Read(Stream file)
+    {
+        Span<byte> header = stackalloc byte[HeaderBytes];
+        if (LengthFrom(header[..file.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false)]) is not { } length)
+        {
+            return null;
+        }
+
+        var bytes = new byte[length];
+        header.CopyTo(bytes);
+        var rest = file.ReadAtLeast(bytes.AsSpan(HeaderBytes), length - HeaderBytes, throwOnEndOfStream: false);
+        return TryRead(bytes.AsMemory(0, HeaderBytes + rest), out var entry, out _) ? entry : null;
+    }
+
     /// <summary>The length of the entry that begins with these bytes. Null if they do not begin one.</summary>
     public static int? LengthFrom(ReadOnlySpan<byte> header)
     {

@@ -136,10 +136,11 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
         // Whoever reads the changes can then tell whether they are complete.
         changes.AddMarks(position!);
         changes.Dispose();
-        const long Memory = 128 * 1024 * 1024;
         var result = new List<BackupPart>();
-        var writer = new PartWriter(work.Folder, keyspace, result.Add);
-        PartMerge.Run(work.Folder, parts, ChangeLog.ReadLastChanges(changesFile, keyspace, revisions, Memory), writer, result.Add);
+        using var writer = new PartWriter(work.Folder, keyspace, result.Add);
+        using var merge = new PartMerge(ChangeLog.ReadLastChanges(changesFile, keyspace, revisions, ChangeSorter.UsualMemoryBytes), writer);
+        parts.ForEach(part => merge.Add(work.Folder, part));
+        merge.Finish();
         return result;
     }
 
@@ -183,11 +184,11 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
             }
 
             changes.Add(batch);
-            begun.TrySetResult();
             Interlocked.Increment(ref batches);
             lock (gate)
             {
                 position = batch.Token;
+                begun.TrySetResult();
                 if (awaited is var (goal, reached) && IsAt(goal))
                 {
                     reached.TrySetResult();
@@ -211,12 +212,12 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
         var keys = parts.Sum(static part => (long)part.Keys);
         var bytes = parts.Sum(static part => (long)part.Bytes);
         var after = parts.Count > 0 ? parts[^1].Last : null;
-        var writer = new PartWriter(work.Folder, keyspace, part =>
+        using var writer = new PartWriter(work.Folder, keyspace, part =>
         {
             parts.Add(part);
             PartList.Add(list, part);
         });
-        await foreach (var found in PatientScan.RunAsync(work, keyspace.Name, after, null, cancellationToken)
+        await foreach (var found in PatientScan.RunAsync(work, keyspace.Name, after, null, cancellationToken, position)
             .ConfigureAwait(false))
         {
             var entry = BackupEntry.Of(found);

@@ -1,76 +1,55 @@
-using System.Buffers;
-using System.IO.Hashing;
-using System.Security.Cryptography;
 using MultiDc.Ring;
 
 namespace MultiDc.Backup;
 
-/// <summary>
-/// Cuts a stream of entries into parts. The keys and sizes of entries decide where a part ends. So after a change, all parts but those
-/// around it are the same as before, and need not be stored again.
-/// </summary>
+/// <summary>Stores a stream of entries as parts in a folder, several at once.</summary>
 /// <param name="folder">Where parts are stored.</param>
 /// <param name="keyspace">The keyspace of the entries.</param>
-/// <param name="onPart">Is told every finished part.</param>
-internal sealed class PartWriter(BackupFolder folder, KeyspaceDescriptor keyspace, Action<BackupPart> onPart)
+/// <param name="onPart">Is told every stored part, in key order, on the caller's thread.</param>
+internal sealed class PartWriter(BackupFolder folder, KeyspaceDescriptor keyspace, Action<BackupPart> onPart) : IDisposable
 {
-    /// <summary>The first bytes of every part: its format.</summary>
-    public static ReadOnlySpan<byte> Format => "MDCPART1"u8;
+    public const int PartsAtOnce = 8;
 
-    /// <summary>The greatest size of a part. Only the entry that exceeds <see cref="FullBytes"/> can make it so large.</summary>
-    public const int MaxBytes = FullBytes + EntryCodec.MaxBytes;
+    private readonly PartCutter cutter = new(keyspace);
+    private readonly Queue<(BackupPart Part, Task Stored)> pending = [];
 
-    private const int FullBytes = 8 * 1024 * 1024;
+    public bool IsBetweenParts => cutter.IsBetweenParts;
 
-    // The average size of a part.
-    private const uint AverageBytes = 1024 * 1024;
+    public void Add(in BackupEntry entry) => Store(cutter.Add(entry), PartsAtOnce - 1);
 
-    private readonly ArrayBufferWriter<byte> content = new(64 * 1024);
-    private readonly HashSet<LeaseOfShard> leases = [];
-    private byte[] last = [];
-    private int keys;
+    /// <summary>Adds a part that the folder has.</summary>
+    public void Keep(BackupPart part) => pending.Enqueue((part, Task.CompletedTask));
 
-    /// <summary>True if the next entry begins a new part.</summary>
-    public bool IsBetweenParts => keys == 0;
+    /// <summary>Ends the part that is being written, if there is one, and waits until all are stored.</summary>
+    public void Finish() => Store(cutter.Finish(), 0);
 
-    public void Add(in BackupEntry entry)
+    /// <summary>After a failure: nothing writes to the folder any more, and the parts before the first failed one are told.</summary>
+    public void Dispose()
     {
-        if (keys++ == 0)
+        Task.WhenAll(pending.Select(static one => one.Stored)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter()
+            .GetResult();
+        while (pending.TryPeek(out var first) && first.Stored.IsCompletedSuccessfully)
         {
-            content.Write(Format);
-        }
-
-        EntryCodec.Write(content, entry);
-        last = entry.Key.ToArray();
-        if (LeaseOfShard.Of(entry, keyspace) is { } lease)
-        {
-            leases.Add(lease);
-        }
-
-        if (content.WrittenCount >= FullBytes || EndsPart(entry))
-        {
-            Finish();
+            onPart(pending.Dequeue().Part);
         }
     }
 
-    /// <summary>Ends the part that is being written, if there is one.</summary>
-    public void Finish()
+    private void Store((BackupPart Part, byte[] Content)? ended, int maxPending)
     {
-        if (keys == 0)
+        if (ended is var (part, content))
         {
-            return;
+            pending.Enqueue((part, StoreAsync(part, content)));
         }
 
-        var hash = Convert.ToHexStringLower(SHA256.HashData(content.WrittenSpan));
-        var part = new BackupPart(hash, content.WrittenCount, keys, last) { Leases = [.. leases] };
-        folder.Store(part, content.WrittenSpan);
-        content.ResetWrittenCount();
-        leases.Clear();
-        keys = 0;
-        onPart(part);
+        while (pending.TryPeek(out var first) && (pending.Count > maxPending || first.Stored.IsCompleted))
+        {
+            first.Stored.GetAwaiter().GetResult();
+            onPart(first.Part);
+            pending.Dequeue();
+        }
     }
 
-    // The greater an entry, the likelier it ends a part, so that parts have about the same size whatever the values are.
-    private static bool EndsPart(in BackupEntry entry) =>
-        XxHash32.HashToUInt32(entry.Key.Span) < (ulong)EntryCodec.LengthOf(entry) * (uint.MaxValue / AverageBytes);
+    // A sync blocks its thread, so that is not one of the pool.
+    private Task StoreAsync(BackupPart part, byte[] content) => Task.Factory.StartNew(
+        () => folder.Store(part, content), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 }

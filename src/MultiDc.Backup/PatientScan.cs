@@ -12,14 +12,18 @@ internal static class PatientScan
     /// <param name="after">The key before the first one.</param>
     /// <param name="upTo">The last key.</param>
     /// <param name="cancellationToken">Cancels the scan.</param>
+    /// <param name="atLeast">No page may be older. Null: all are linearizable.</param>
     /// <exception cref="BackupException">A shard did not answer again and again, or refused.</exception>
     public static async IAsyncEnumerable<KeyValueEntry> RunAsync(
-        BackupWork work, string keyspace, byte[]? after, byte[]? upTo, [EnumeratorCancellation] CancellationToken cancellationToken)
+        SystemWork work, string keyspace, byte[]? after, byte[]? upTo, [EnumeratorCancellation] CancellationToken cancellationToken,
+        WatchToken? atLeast = null)
     {
         for (var retries = new Retries(work.Progress); ;)
         {
-            await using var found = work.Client
-                .ScanRangeAsync(keyspace, BackupPart.Between(after, upTo), false, work.Timeout, cancellationToken)
+            var keys = BackupPart.Between(after, upTo);
+            await using var found = (atLeast is null
+                    ? work.Client.ScanRangeAsync(keyspace, keys, false, work.Timeout, cancellationToken)
+                    : work.Client.ScanAtLeastAsync(keyspace, keys, atLeast, work.Timeout, cancellationToken))
                 .GetAsyncEnumerator(cancellationToken);
             while (true)
             {

@@ -12,6 +12,7 @@ internal sealed class RateLimit(long? bytesPerSecond, TimeProvider time)
     private static readonly TimeSpan LongestCredit = TimeSpan.FromMilliseconds(100);
 
     private readonly long startedAt = time.GetTimestamp();
+    private readonly Lock gate = new();
     private TimeSpan due;
 
     /// <summary>Waits until these bytes may follow the earlier ones.</summary>
@@ -22,8 +23,11 @@ internal sealed class RateLimit(long? bytesPerSecond, TimeProvider time)
             return default;
         }
 
-        var now = time.GetElapsedTime(startedAt);
-        due = (due < now - LongestCredit ? now - LongestCredit : due) + TimeSpan.FromSeconds((double)bytes / rate);
-        return due - now < ShortestPause ? default : new(Task.Delay(due - now, time, cancellationToken));
+        lock (gate)
+        {
+            var now = time.GetElapsedTime(startedAt);
+            due = (due < now - LongestCredit ? now - LongestCredit : due) + TimeSpan.FromSeconds((double)bytes / rate);
+            return due - now < ShortestPause ? default : new(Task.Delay(due - now, time, cancellationToken));
+        }
     }
 }

@@ -9,7 +9,7 @@ internal static class RegisterCopy
     public static async Task<KeyspaceBackup> RunAsync(BackupWork work, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
         var (scan, parts, keys, bytes) = (new RegisterScan(work, keyspace), new List<BackupPart>(), 0L, 0L);
-        var writer = new PartWriter(work.Folder, keyspace, parts.Add);
+        using var writer = new PartWriter(work.Folder, keyspace, parts.Add);
         await foreach (var found in scan.RunAsync(null, null, cancellationToken).ConfigureAwait(false))
         {
             var entry = BackupEntry.Of(found);

@@ -8,7 +8,7 @@ namespace MultiDc.Backup;
 /// Reads the keys of a keyspace of registers, which has no scans. A majority of its acceptors lists them, and each is read by itself. So
 /// they have no common moment.
 /// </summary>
-internal sealed class RegisterScan(BackupWork work, KeyspaceDescriptor keyspace)
+internal sealed class RegisterScan(SystemWork work, KeyspaceDescriptor keyspace)
 {
     private const int ReadsAtOnce = 32;
 

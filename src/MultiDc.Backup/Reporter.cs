@@ -3,6 +3,8 @@ namespace MultiDc.Backup;
 /// <summary>Passes progress and notices on to the caller, and keeps the notices for the result. One step uses it at a time.</summary>
 internal sealed class Reporter(IProgress<BackupProgress>? progress, Action<string>? onNotice, TimeProvider time)
 {
+    private const int MaxNotices = 10_000;
+
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);
 
     private readonly List<string> notices = [];
@@ -25,7 +27,12 @@ internal sealed class Reporter(IProgress<BackupProgress>? progress, Action<strin
         // Reads and batches that are repeated say so from their own threads.
         lock (notices)
         {
-            notices.Add(text);
+            // A silo has one reporter for as long as it writes backups.
+            if (notices.Count < MaxNotices)
+            {
+                notices.Add(text);
+            }
+
             onNotice?.Invoke(text);
         }
     }

@@ -157,6 +157,20 @@ public interface IMultiDcClient
     }
 
     /// <summary>
+    /// Scans for a copy that a watch completes. Each page comes from the nearest replica if that has reached the token, and otherwise from
+    /// the leader. It does not wait for transactions, and it reads up to 32 MiB ahead.
+    /// </summary>
+    /// <param name="keyspace">The keyspace.</param>
+    /// <param name="keys">Which keys.</param>
+    /// <param name="atLeast">The token of a watch of all keys.</param>
+    /// <param name="timeout">The time limit for each page.</param>
+    /// <param name="cancellationToken">Ends the scan.</param>
+    /// <exception cref="MultiDcUnavailableException">A page was not served, or the keyspace no longer has the token's shards.</exception>
+    IAsyncEnumerable<KeyValueEntry> ScanAtLeastAsync(
+        string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
+        ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+
+    /// <summary>
     /// Counts keys. Values are not transferred, except by silos of release 0.1.0. Each page of each shard is a linearizable read, but the
     /// count is not a snapshot, see <see cref="ScanAsync"/>.
     /// </summary>

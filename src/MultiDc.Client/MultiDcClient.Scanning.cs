@@ -16,6 +16,9 @@ internal sealed partial class MultiDcClient
     // More entries than any keyspace has.
     private const long AllEntries = 1L << 60;
 
+    // For the pages of all shards of a long scan.
+    private const int ReadAheadBytes = 32 * 1024 * 1024;
+
     // For counting.
     private const int ShardsAtOnce = 16;
 
@@ -34,6 +37,26 @@ internal sealed partial class MultiDcClient
         var descriptor = await FindForScanAsync(keyspace, patience, cancellationToken).ConfigureAwait(false);
         var entries = OfKeyspaceOrSuccessorAsync(
             descriptor, found => EntriesAsync(found, request, AllEntries, () => patience, cancellationToken), cancellationToken);
+        await foreach (var entry in entries.ConfigureAwait(false))
+        {
+            yield return entry;
+        }
+    }
+
+    public async IAsyncEnumerable<KeyValueEntry> ScanAtLeastAsync(
+        string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(atLeast);
+        var patience = WaitTime.Require(timeout ?? options.DefaultTimeout, nameof(timeout));
+        var descriptor = await FindForScanAsync(keyspace, patience, cancellationToken).ConfigureAwait(false);
+        if (descriptor.Group != atLeast.Keyspace)
+        {
+            throw new MultiDcUnavailableException(RejectionReason.UnknownKeyspace, $"the token is not of the shards of '{keyspace}'");
+        }
+
+        var request = RequestFor(keys) with { MaxEntries = KeyPageEntries, MayBeStale = true };
+        var entries = EntriesAsync(descriptor, request, AllEntries, () => patience, cancellationToken, atLeast);
         await foreach (var entry in entries.ConfigureAwait(false))
         {
             yield return entry;
@@ -189,7 +212,7 @@ internal sealed partial class MultiDcClient
     // Returns all entries in the requested order. The caller takes at most as many as it wants, so the shards need not read more.
     private async IAsyncEnumerable<KeyValueEntry> EntriesAsync(
         KeyspaceDescriptor descriptor, ScanRequest request, long wanted, Func<TimeSpan> patience,
-        [EnumeratorCancellation] CancellationToken cancellationToken)
+        [EnumeratorCancellation] CancellationToken cancellationToken, WatchToken? atLeast = null)
     {
         RequireRaftShards(descriptor, "scans, or deletions of ranges");
         if (descriptor.Partitioning == Partitioning.Range)
@@ -197,7 +220,7 @@ internal sealed partial class MultiDcClient
             var found = Enumerable.Range(0, descriptor.ShardCount).Where(number => MayHave(descriptor, number, request));
             foreach (var number in request.Backwards ? found.Reverse() : found)
             {
-                var scan = ScanOf(descriptor, number, request, patience, cancellationToken);
+                var scan = ScanOf(descriptor, number, request, patience, cancellationToken, atLeast);
                 while (await scan.MoveNextAsync(wanted, cancellationToken).ConfigureAwait(false))
                 {
                     wanted--;
@@ -210,7 +233,8 @@ internal sealed partial class MultiDcClient
 
         // Keys are distributed by hash, so the shards must be merged to get key order.
         var shards = Enumerable.Range(0, descriptor.ShardCount).Where(number => MayHave(descriptor, number, request))
-            .Select(number => ScanOf(descriptor, number, request, patience, cancellationToken)).ToArray();
+            .Select(number => ScanOf(descriptor, number, request, patience, cancellationToken, atLeast)).ToArray();
+        Array.ForEach(shards, shard => shard.PageBytes = ReadAheadBytes / 2 / shards.Length);
         var share = ShardScan.ShareOf(wanted, shards.Length);
         await Task.WhenAll(shards.Select(shard => shard.MoveNextAsync(share, cancellationToken))).ConfigureAwait(false);
         var next = new PriorityQueue<ShardScan, ReadOnlyMemory<byte>>(new KeyOrder(request.Backwards));
@@ -247,13 +271,20 @@ internal sealed partial class MultiDcClient
     }
 
     private ShardScan ScanOf(
-        KeyspaceDescriptor descriptor, int number, ScanRequest request, Func<TimeSpan> patience, CancellationToken cancellationToken) =>
+        KeyspaceDescriptor descriptor, int number, ScanRequest request, Func<TimeSpan> patience, CancellationToken cancellationToken,
+        WatchToken? atLeast = null) =>
         new(request with { HasPriority = hasPriority }, async next =>
         {
             var shard = descriptor.ShardAt(number);
             var read = session?.Begin(shard);
             var places = ring.FindPlaces(shard) is { Count: > 0 } now ? now : descriptor.FullPlaces;
             var reply = await router.ScanAsync(shard, places, next, patience(), cancellationToken).ConfigureAwait(false);
+            if (atLeast is not null && !(reply.Rejection is null && reply.Revision.Value >= atLeast.RevisionOf(number)?.Value))
+            {
+                reply = await router.ScanAsync(shard, places, next with { MayBeStale = false }, patience(), cancellationToken)
+                    .ConfigureAwait(false);
+            }
+
             read?.Note(reply.Revision);
             return reply.Rejection is { } rejection
                 ? throw new MultiDcUnavailableException(rejection.Reason, $"shard {shard}: {rejection.Detail}")

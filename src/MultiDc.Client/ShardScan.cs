@@ -11,10 +11,19 @@ internal sealed class ShardScan(ScanRequest first, Func<ScanRequest, Task<ScanRe
     private const int PagesUntilLong = 4;
     private const int LongPageEntries = 1000;
 
+    // A replica ends a page at this size.
+    private const int FullPageBytes = 256 * 1024;
+
+    // What an entry needs in memory besides its key and value.
+    private const int EntryOverheadBytes = 128;
+
     private ScanReply? page;
     private Task<ScanReply>? ahead;
     private long pages;
     private int position;
+
+    /// <summary>About how large a page of a scan without a limit may be. The pages of all shards are in memory together.</summary>
+    public int PageBytes { get; set; } = FullPageBytes;
 
     public bool HasCurrent => page is not null && position < page.Entries.Count;
 
@@ -37,9 +46,12 @@ internal sealed class ShardScan(ScanRequest first, Func<ScanRequest, Task<ScanRe
         position++;
         if (page is null || (position >= page.Entries.Count && page.HasMore))
         {
-            page = await (ahead ?? ReadNextAsync((int)Math.Clamp(wanted, 1, first.MaxEntries))).ConfigureAwait(false);
+            var isLong = wanted > int.MaxValue;
+            page = await (ahead ?? ReadNextAsync((int)Math.Clamp(isLong ? CountFitting() : wanted, 1, first.MaxEntries)))
+                .ConfigureAwait(false);
             position = 0;
-            ahead = ++pages >= PagesUntilLong && page.HasMore && wanted > int.MaxValue ? ReadNextAsync(LongPageEntries) : null;
+            ahead = ++pages >= PagesUntilLong && page.HasMore && isLong && CountFitting() is > 0 and var fitting
+                ? ReadNextAsync(fitting) : null;
 
             // The caller may stop before it needs that page.
             _ = ahead?.ContinueWith(
@@ -62,6 +74,11 @@ internal sealed class ShardScan(ScanRequest first, Func<ScanRequest, Task<ScanRe
         while (page is { HasMore: true, Entries.Count: > 0 });
         return count;
     }
+
+    // Guesses from the last page. Without one, an entry counts as 4 KiB.
+    private int CountFitting() => PageBytes >= FullPageBytes ? LongPageEntries : (int)Math.Min(
+        LongPageEntries,
+        PageBytes / (page?.Entries.Average(static entry => EntryOverheadBytes + entry.Key.Length + entry.Value.Length) ?? 4096));
 
     private async Task<ScanReply> ReadNextAsync(int maxEntries)
     {

@@ -67,6 +67,10 @@ internal static class CommandExamples
         multidc backup list /backup/shop
         multidc backup verify /backup/shop
         multidc backup restore /backup/shop --keyspace default --as yesterday
+        multidc backup restore s3://backups/shop --key-file backup.key --at 10m -k default --as before
+        multidc backup fetch s3://backups/shop /backup/shop --key-file backup.key --at 2026-12-30T09:00Z
+        multidc backup key backup.key
+        multidc backup forget s3://backups/shop --keyspace before --yes
         multidc backup assemble salvaged north-1.salvage north-2.salvage
         multidc datacenter add south --gateway 10.4.0.5:30000
         multidc datacenter replace north south

@@ -144,6 +144,19 @@ public sealed class ScanPageTests : IDisposable
     }
 
     [Fact]
+    public async Task A_copy_takes_pages_of_near_replicas_unless_they_are_older_than_its_watch()
+    {
+        keys.UnionWith(["b", "h", "q"]);
+        var serve = world.Scan;
+        world.Scan = async (shard, at, request) => request.MayBeStale && shard.Number == 1 ? new([], false, null, new(4))
+            : request.MayBeStale || shard.Number == 1 ? await serve(shard, at, request) with { Revision = new(5) }
+            : new([], false, new(RejectionReason.InvalidArgument, "the leader was asked without need"));
+        var start = WatchToken.OfAllShards("ranges", [new(5), new(5), new(5)]);
+        Assert.Equal(
+            keys, await Client().ScanAtLeastAsync("ranges", KeyInterval.All, start).Select(static one => one.KeyText()).ToArrayAsync());
+    }
+
+    [Fact]
     public void A_token_keeps_its_text()
     {
         Assert.Equal(Golden, ScanToken.Of("orders~17", Bytes("ab"), Bytes("abc\0\u00ff")).ToString());

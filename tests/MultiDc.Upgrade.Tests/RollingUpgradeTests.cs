@@ -32,6 +32,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await ConsulSteps.ReplaceTreeAsync(system);
         await programs.ReplaceAsync("dc3", earlier);
         await AdvanceAsync(earlier, 3);
+        var fetched = await BackupSteps.FetchPointAsync(system, "shop");
         await programs.ReplaceAsync("dc1", Today);
         await AdvanceAsync(Today, 4);
         await programs.ReplaceAsync("dc3", Today);
@@ -45,6 +46,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await Until.SeenAsync(
             () => client.ListKeyspacesAsync(), static all => all?.Count(static one => one.HasRegisters || one.HasTransactions) == 2);
         await AdvanceAsync(Today, 2);
+        (await system.RunAsync(earlier, "dc2", "backup", "restore", fetched, "--as", "fetched")).EnsureSuccess();
         await programs.RequireFlawlessHistoryAsync();
         Assert.False(await CatchUpSteps.MissAsync(system, "dc1", earlier), "the silo of 0.3.0 has needed a snapshot");
         await system.DeleteAsync();
@@ -181,6 +183,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await system.FoundAsync(earlier);
         await using var programs = new TwoPrograms(system, earlier);
         await programs.OrderAsync(earlier, "tour");
+        var restore = from == "0.1.0" ? null : await BackupSteps.CreateAsync(system, earlier);
 
         await programs.ReplaceAsync("dc1", Today);
         await programs.ReplaceAsync("dc2", Today);
@@ -194,6 +197,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await programs.RequireFlawlessHistoryAsync();
         await TransactionSteps.UseAndGoBackAsync(system);
         await RegisterSteps.CreateAndUseAsync(system);
+        await (restore?.Invoke() ?? Task.CompletedTask);
         await system.DeleteAsync();
     }
 

@@ -60,4 +60,8 @@ public sealed record SiloUsage(
     /// <summary>The free disk space above its store's reserve. It may be negative. Null if the silo does not know or tell it.</summary>
     [Id(10)]
     public long? DiskSpareBytes { get; init; }
+
+    /// <summary>Null if the silo takes no part in backups.</summary>
+    [Id(11)]
+    public BackupStatus? Backups { get; init; }
 }

@@ -50,10 +50,21 @@ public sealed record WatchRequest(
 /// <param name="Rejection">Why the replica cannot tell. Null if it can, or has only forgotten the changes.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.WatchReply")]
 public sealed record WatchReply(
-    [property: Id(0)] IReadOnlyList<WatchedRevision> Revisions, [property: Id(1)] Revision UpTo, [property: Id(2)] Revision? CompactedTo, [property: Id(3)] ReadRejected? Rejection);
+    [property: Id(0)] IReadOnlyList<WatchedRevision> Revisions, [property: Id(1)] Revision UpTo, [property: Id(2)] Revision? CompactedTo,
+    [property: Id(3)] ReadRejected? Rejection)
+{
+    /// <summary>True if the replica has heeded <see cref="WatchFilter.TellsTransactions"/>.</summary>
+    [Id(4)]
+    internal bool TellsTransactions { get; init; }
+}
 
 /// <summary>All changes of one revision that match the watch.</summary>
 /// <param name="Revision">The revision.</param>
-/// <param name="Events">At least one.</param>
+/// <param name="Events">At least one, unless it is part of a transaction.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.WatchedRevision")]
-public sealed record WatchedRevision([property: Id(0)] Revision Revision, [property: Id(1)] IReadOnlyList<WatchEvent> Events);
+public sealed record WatchedRevision([property: Id(0)] Revision Revision, [property: Id(1)] IReadOnlyList<WatchEvent> Events)
+{
+    /// <summary>See <see cref="WatchFilter.TellsTransactions"/>.</summary>
+    [Id(2)]
+    internal TransactionPart? Transaction { get; init; }
+}

@@ -13,6 +13,13 @@ public readonly record struct WatchFilter([property: Id(0)] ReadOnlyMemory<byte>
     [Id(2)]
     public bool MayLag { get; init; }
 
+    /// <summary>
+    /// True if a watch of all keys also returns each <see cref="TransactionPart"/>, even one without changes. Silos up to release 0.3.0 do
+    /// not serve such a watch.
+    /// </summary>
+    [Id(3)]
+    public bool TellsTransactions { get; init; }
+
     /// <summary>One key. Only its shard is watched, so all its changes come in order.</summary>
     public static WatchFilter Key(ReadOnlyMemory<byte> key) => new(key, false);
 
@@ -26,7 +33,8 @@ public readonly record struct WatchFilter([property: Id(0)] ReadOnlyMemory<byte>
     public bool Matches(ReadOnlySpan<byte> key) => IsPrefix ? key.StartsWith(Bytes.Span) : key.SequenceEqual(Bytes.Span);
 
     /// <summary>Describes what is wrong with the filter. Null if nothing is.</summary>
-    public string? DescribeProblem() => !IsPrefix ? KeyLimits.DescribeKeyProblem(Bytes.Span)
+    public string? DescribeProblem() => TellsTransactions && !Bytes.IsEmpty ? "only a watch of all keys tells transactions"
+        : !IsPrefix ? KeyLimits.DescribeKeyProblem(Bytes.Span)
         : Bytes.Length > KeyLimits.MaxKeyBytes ? $"the prefix has {Bytes.Length} bytes; keys have at most {KeyLimits.MaxKeyBytes}"
         : null;
 }

@@ -17,7 +17,8 @@ internal static class ClientSection
     /// </summary>
     public static readonly IReadOnlyCollection<string> SettingsOfSilos =
     [
-        "Access", "BacklogBytes", "DataFolder", "ElectionTimeoutTicks", "FoundingDelay", "HeartbeatTicks", "Keyspaces", "LeaderLeases",
+        "Access", "BacklogBytes", "Backup",
+        "DataFolder", "ElectionTimeoutTicks", "FoundingDelay", "HeartbeatTicks", "Keyspaces", "LeaderLeases",
         "LeaseMargin", "LeaseMaxDriftPpm", "LogMemoryBytes", "MaxWaitingWatchers", "MemoryLimitBytes", "PreferredLeaderDatacenters",
         "PumpThreads", "QuiesceAfterTicks", "RefillBytesPerSecond", "RefillLogBytes", "ReplaceLostStores", "ShowCallsToFilters", "SiloKey",
         "StoreCacheBytes", "StoreReserveBytes", "TickInterval", "UnsafeFollowerReadsWithoutReadIndex", "UnsafeReadsOfAnyAge",

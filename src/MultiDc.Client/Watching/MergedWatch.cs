@@ -46,7 +46,10 @@ internal sealed class MergedWatch(
                 foreach (var revision in page.Reply.Revisions)
                 {
                     token = token.With(page.Shard, revision.Revision);
-                    yield return new(new(keyspace, page.Shard), revision.Revision, revision.Events, token);
+                    yield return new(new(keyspace, page.Shard), revision.Revision, revision.Events, token)
+                    {
+                        Transaction = revision.Transaction,
+                    };
                     (toldAt, hasNews) = (time.GetTimestamp(), false);
                 }
 

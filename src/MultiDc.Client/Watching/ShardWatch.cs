@@ -135,9 +135,13 @@ internal sealed class ShardWatch
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(lost, cancellationToken);
         try
         {
-            return await grain.WatchAsync(
+            var reply = await grain.WatchAsync(
                 new(filter, After, pageBytes, context.Settings.MaxStaleness, patience, answerTime) { Ticket = [] })
                 .WaitAsync(patience + answerTime + ReplyAllowance, context.Time, ended.Token).ConfigureAwait(false);
+            return filter.TellsTransactions && !reply.TellsTransactions
+                && reply.Rejection is null or { Reason: RejectionReason.TooStale or RejectionReason.NotReady }
+                ? Unavailable(reply.Rejection?.Detail ?? $"the replica in {replica} is of an earlier release, and tells no transactions")
+                : reply;
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {

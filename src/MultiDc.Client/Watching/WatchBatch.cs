@@ -15,6 +15,10 @@ public sealed record WatchBatch(
     /// <summary>True if nothing has changed, and only <see cref="Token"/> is newer.</summary>
     public bool IsProgress => Events.Count == 0;
 
+    /// <summary>With <see cref="WatchFilter.TellsTransactions"/>: the transaction that has made this revision, if any.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TransactionPart? Transaction { get; init; }
+
     /// <summary>The batch with its first events.</summary>
     public override string ToString() => ResultText.OfRecord(
         nameof(WatchBatch), (nameof(Shard), Shard), (nameof(Revision), Revision), (nameof(Events), ResultText.OfList(Events)));

@@ -2,12 +2,11 @@ using System.CommandLine;
 using MultiDc.Backup;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
-using MultiDc.CommandLine.Loading;
 
 namespace MultiDc.Host.Backups;
 
-/// <summary><c>multidc backup create|list|verify|restore</c></summary>
-internal static class BackupCommand
+/// <summary><c>multidc backup create|list|verify</c></summary>
+internal static partial class BackupCommand
 {
     private const int MostDamageShown = 20;
 
@@ -25,12 +24,15 @@ internal static class BackupCommand
         Listed = static names => string.Join(' ', names.Select(static name => $"--keyspace {name}")),
     };
 
-    public static Command Create(Surroundings surroundings) => new("backup", "Back up keyspaces to a folder, and restore them.")
+    public static Command Create(Surroundings surroundings) => new("backup", "Back up keyspaces to a folder or bucket, and restore them.")
     {
         CreateCommand(surroundings),
         ListCommand(surroundings),
         VerifyCommand(surroundings),
         RestoreCommand(surroundings),
+        FetchCommand(surroundings),
+        KeyCommand(surroundings),
+        ForgetCommand(surroundings),
     };
 
     public static ExitCode ExitCodeOf(BackupError error) => error switch
@@ -46,17 +48,28 @@ internal static class BackupCommand
 
     private static Command CreateCommand(Surroundings surroundings)
     {
-        var folder = FolderArgument("The folder. Backups in the same folder share what has not changed.");
+        var folder = FolderArgument($"A folder, whose backups share what has not changed. Or an address: {Addresses}.");
+        var bucket = new BucketOptions(surroundings);
+        var encryption = new Option<string?>("--encryption") { Description = "For an address: back up without a key." };
+        encryption.AcceptOnlyFromAmong("none");
         var keyspaces = KeyspacesOption("The keyspaces. Default: all.");
         var rate = RateOption("How many bytes to read per second, such as 20MB. Changes meanwhile come on top. Default: no limit.");
         var connecting = new ConnectOptions(surroundings);
         var command = new Command(
             "create",
             "Back up keyspaces while they are used. If the command is ended before it is done, the same command goes on from there.")
-        { folder, keyspaces, rate };
+        { folder, keyspaces, rate, bucket.KeyFiles, encryption, bucket.CredentialsFile };
         return command.Connected(surroundings, connecting, parsed =>
         {
-            var backups = Open(surroundings, parsed.GetRequiredValue(folder), connecting.TopologyOf(parsed).ClusterId);
+            var (place, clusterId) = (parsed.GetRequiredValue(folder), connecting.TopologyOf(parsed).ClusterId);
+            var address = bucket.IsAddress(parsed, place) ? bucket.Open(parsed, place) : null;
+            if (address is not null && (parsed.GetValue(bucket.KeyFiles) is [_, ..]) == (parsed.GetValue(encryption) is not null))
+            {
+                throw new CommandException(
+                    ExitCode.WrongUsage, "give either --key-file with a file of 'multidc backup key FILE', or --encryption none");
+            }
+
+            var backups = address is null ? Open(surroundings, place, clusterId) : null;
             return async (work, cancellationToken) =>
             {
                 var progress = new ProgressLine(surroundings);
@@ -68,6 +81,13 @@ internal static class BackupCommand
                     Progress = progress,
                     OnNotice = progress.Notice,
                 };
+                if (backups is null)
+                {
+                    using var actions = new BucketActions(surroundings, address!, connecting.IsJson(parsed));
+                    await actions.CreateAsync(work.Client, options, clusterId, Words, cancellationToken).ConfigureAwait(false);
+                    return ExitCode.Done;
+                }
+
                 var created = await AwaitAsync(backups.CreateAsync(work.Client, options, cancellationToken), progress)
                     .ConfigureAwait(false);
                 ReportOf(surroundings, connecting.IsJson(parsed)).Created(backups.Path, created);
@@ -78,10 +98,20 @@ internal static class BackupCommand
 
     private static Command ListCommand(Surroundings surroundings)
     {
-        var (folder, json) = (FolderArgument("The folder."), JsonOption());
-        var command = new Command("list", "Print the backups in a folder, oldest first. Only complete ones are shown.") { folder, json };
-        command.SetAction(parsed =>
+        var (folder, json, bucket) = (PlaceArgument(), JsonOption(), new BucketOptions(surroundings));
+        var command = new Command("list", "Print the complete backups in a folder, or the points and gaps at an address, oldest first.")
         {
+            folder, json, bucket.KeyFiles, bucket.CredentialsFile,
+        };
+        command.SetAction(async (parsed, cancellationToken) =>
+        {
+            if (parsed.GetRequiredValue(folder) is var place && bucket.IsAddress(parsed, place))
+            {
+                using var actions = new BucketActions(surroundings, bucket.Open(parsed, place), parsed.GetValue(json));
+                await actions.ListAsync(cancellationToken).ConfigureAwait(false);
+                return (int)ExitCode.Done;
+            }
+
             var backups = Open(surroundings, parsed.GetRequiredValue(folder));
             var (report, exitCode) = (ReportOf(surroundings, parsed.GetValue(json)), ExitCode.Done);
             foreach (var id in backups.ListIds())
@@ -104,13 +134,20 @@ internal static class BackupCommand
 
     private static Command VerifyCommand(Surroundings surroundings)
     {
-        var (folder, id, json) = (FolderArgument("The folder."), IdOption(), JsonOption());
+        var (folder, id, json, bucket) = (PlaceArgument(), IdOption(), JsonOption(), new BucketOptions(surroundings));
         var command = new Command("verify", "Read a whole backup, and print where it is damaged. Ends with 7 if it is.")
         {
-            folder, id, json,
+            folder, id, json, bucket.At, bucket.System, bucket.KeyFiles, bucket.CredentialsFile,
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
+            if (parsed.GetRequiredValue(folder) is var place && bucket.IsAddress(parsed, place))
+            {
+                using var actions = new BucketActions(surroundings, bucket.Open(parsed, place), parsed.GetValue(json));
+                await actions.VerifyAsync(bucket.QueryOf(parsed, null, parsed.GetValue(id)), cancellationToken).ConfigureAwait(false);
+                return (int)ExitCode.Done;
+            }
+
             var (backups, progress) = (Open(surroundings, parsed.GetRequiredValue(folder)), new ProgressLine(surroundings));
             var verified = await AwaitAsync(backups.VerifyAsync(parsed.GetValue(id), progress, cancellationToken), progress)
                 .ConfigureAwait(false);
@@ -120,80 +157,9 @@ internal static class BackupCommand
         return command;
     }
 
-    private static Command RestoreCommand(Surroundings surroundings)
-    {
-        var (folder, id) = (FolderArgument("The folder."), IdOption());
-        var keyspaces = KeyspacesOption("The keyspaces to restore. Default: all of the backup.");
-        var name = new Option<string?>("--as")
-        {
-            Description = "Another name for the keyspace, if only one is restored.",
-            HelpName = "name",
-        };
-        var overwrite = new Option<bool>("--overwrite")
-        {
-            Description = "Restore into keyspaces that have keys: these get the values of the backup, and keys that the backup does not "
-                + "have are deleted, for good.",
-        };
-        var allowLower = new Option<bool>(Words.AllowLowerRevisions)
-        {
-            Description = "Do not replace a keyspace whose revisions are smaller than those of the backup. Fencing tokens then go back.",
-        };
-        var onlyRights = new Option<bool>("--only-rights")
-        {
-            Description = "Restore no keys, but add the roles of users that the backup has and the system lacks.",
-        };
-        var rate = RateOption("How many bytes to write per second, such as 20MB. Default: no limit.");
-        var connecting = new ConnectOptions(surroundings);
-        var command = new Command(
-            "restore",
-            "Write keyspaces of a backup to a running system. Keyspaces that do not exist are created with their settings. The backup is "
-            + "checked first. After an interruption, the same command goes on.")
-        { folder, id, keyspaces, name, overwrite, allowLower, onlyRights, rate };
-        return command.Connected(surroundings, connecting, parsed =>
-        {
-            var backups = Open(surroundings, parsed.GetRequiredValue(folder));
-            var wanted = new RestoreOptions
-            {
-                BackupId = parsed.GetValue(id),
-                Keyspaces = NullIfNone(parsed.GetValue(keyspaces)),
-                NewName = parsed.GetValue(name),
-                Overwrite = parsed.GetValue(overwrite),
-                AllowLowerRevisions = parsed.GetValue(allowLower),
-                CheckpointFolder = LoadCheckpoint.FolderOf(surroundings.Variable, "restores"),
-                MaxBytesPerSecond = parsed.GetValue(rate),
-            };
-            var chosenId = backups.Choose(wanted).Manifest.Id;
-            if (parsed.GetValue(onlyRights) && wanted is { Keyspaces: not null } or { NewName: not null })
-            {
-                throw new CommandException(ExitCode.WrongUsage, $"{onlyRights.Name} goes with neither --keyspace nor --as");
-            }
-
-            return async (work, cancellationToken) =>
-            {
-                var progress = new ProgressLine(surroundings) { IsLogged = true };
-                var options = wanted with
-                {
-                    BackupId = chosenId,
-                    RequestTimeout = work.Timeout,
-                    Progress = progress,
-                    OnNotice = progress.Notice,
-                    OnRestored = restored =>
-                    {
-                        progress.End();
-                        ReportOf(surroundings, connecting.IsJson(parsed)).Restored(chosenId, restored);
-                    },
-                };
-                var restoring = parsed.GetValue(onlyRights)
-                    ? backups.RestoreRightsAsync(work.Client, options, cancellationToken)
-                    : backups.RestoreAsync(work.Client, options, cancellationToken);
-                await AwaitAsync(restoring, progress).ConfigureAwait(false);
-                return ExitCode.Done;
-            };
-        });
-    }
-
-    private static BackupRepository Open(Surroundings surroundings, string path, string clusterId = "") => path.Length > 0
-        ? new(path, surroundings.Time) { Words = Words, AssumedClusterId = clusterId }
+    private static BackupRepository Open(Surroundings surroundings, string path, string clusterId = "") =>
+        Backup.Stores.BackupAddress.IsUrl(path) ? throw new CommandException(ExitCode.WrongUsage, "name a folder here, and no address")
+        : path.Length > 0 ? new(path, surroundings.Time) { Words = Words, AssumedClusterId = clusterId }
         : throw new CommandException(ExitCode.DataFolderUnusable, "the name of the folder is empty");
 
     /// <summary>Ends the line of progress afterwards, and prints where the backup is damaged.</summary>
@@ -225,6 +191,8 @@ internal static class BackupCommand
     private static string[]? NullIfNone(string[]? names) => names is { Length: > 0 } ? names : null;
 
     private static BackupReport ReportOf(Surroundings surroundings, bool json) => new(surroundings.Out, json);
+
+    private static Argument<string> PlaceArgument() => FolderArgument($"A folder, or an address: {Addresses}.");
 
     private static Argument<string> FolderArgument(string description) => new("FOLDER") { Description = description };
 

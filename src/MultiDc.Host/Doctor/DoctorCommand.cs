@@ -1,4 +1,5 @@
 using System.CommandLine;
+using MultiDc.Backup.Stores;
 using MultiDc.CommandLine;
 using MultiDc.Host.Running;
 using MultiDc.Routing.Links;
@@ -42,6 +43,11 @@ internal static class DoctorCommand
             if (config is null && finder.Settings.Count > 0)
             {
                 throw new CommandException(ExitCode.WrongUsage, "--set goes with the --config of a silo");
+            }
+
+            if (parsed.GetValue(backups) is { } place && (BackupAddress.IsUrl(place) || Bucket.IsIn(place)))
+            {
+                throw new CommandException(ExitCode.WrongUsage, "--backups takes no address: silos tell of their own backups without it");
             }
 
             var facts = await finder.FindAsync(

@@ -55,12 +55,12 @@ internal sealed class FactFinder(
             : TryAsync(Check.Redis, () => RedisLook.ReadAsync(redis, topology.Datacenter, limit), cancellationToken);
         var askedBackups = backups is null ? Task.FromResult<BackupFacts?>(null)
             : TryAsync(Check.Backups, () => Task.Run(() => ReadBackups(backups, backupAge)), cancellationToken);
-        if (backups is null)
+        var facts = await FindSystemAsync(cancellationToken).ConfigureAwait(false);
+        if (backups is null && facts.Silos.All(static silo => silo.Usage.Backups is null))
         {
             unknown.Enqueue(new(Check.Backups, "name their folder with --backups"));
         }
 
-        var facts = await FindSystemAsync(cancellationToken).ConfigureAwait(false);
         return facts with
         {
             At = Time.GetUtcNow(),

@@ -40,7 +40,7 @@ internal sealed class BackupAssembly(
     private (KeyspacePlan Plan, List<BackupPart> Parts, Revision? LastOfRegisters) Write(KeyspacePlan plan)
     {
         var (parts, keys) = (new List<BackupPart>(), 0L);
-        var writer = new PartWriter(folder, plan.Keyspace, parts.Add);
+        using var writer = new PartWriter(folder, plan.Keyspace, parts.Add);
         var registers = plan.Keyspace.HasRegisters ? new SalvagedRegisters(plan.Keyspace.FirstIndex) : null;
         foreach (var entry in registers?.Read(Merge(plan)) ?? Merge(plan))
         {

@@ -61,7 +61,8 @@ internal sealed class TransactionSalvage(EntryId logStart)
         {
             await ApplyAsync(new WriteCommand(session, new(++sequence), new FinishOperation(intent.Attempt, IsCommit: true)))
                 .ConfigureAwait(false);
-            BackupEntry[] changes = [.. machine.Changes.OrderBy(static change => change.Key, OverlaidState.KeyOrder)
+            BackupEntry[] changes = [.. machine.Changes.Where(static change => !change.Key.IsEmpty)
+                .OrderBy(static change => change.Key, OverlaidState.KeyOrder)
                 .Select(change => new BackupEntry(change.Key, change.Value, replayed.Last.Index.Value, change.Lease.Value))];
             if (changes.Length > 0)
             {

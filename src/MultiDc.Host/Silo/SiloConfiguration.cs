@@ -1,6 +1,8 @@
 using System.Net;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
+using MultiDc.Backup.Scheduling;
+using MultiDc.Host.Backups;
 using MultiDc.Routing.Settings;
 using MultiDc.Server.Hosting;
 using MultiDc.Storage.Postgres;
@@ -30,6 +32,11 @@ internal static class SiloConfiguration
         if (problems.Length == 0)
         {
             problems = [.. silo.Store == SiloStore.Embedded ? Problems(multiDc) : [], .. Problems(silo)];
+        }
+
+        if (problems.Length == 0 && BackupSilo.SettingsOf(multiDc) is { } backups)
+        {
+            BackupPlan.Read(backups, BucketOptions.Providers);
         }
 
         return problems.Length == 0 ? (multiDc, silo) : throw new OptionsValidationException("Silo", typeof(SiloOptions), problems);

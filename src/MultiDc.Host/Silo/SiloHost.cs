@@ -5,6 +5,8 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
+using MultiDc.Backup;
+using MultiDc.Host.Backups;
 using MultiDc.Host.Consul;
 using MultiDc.Host.Running;
 using MultiDc.Server.Hosting;
@@ -78,6 +80,8 @@ internal static class SiloHost
             });
             orleans.Configure<ConnectionOptions>(static connection => connection.OpenConnectionTimeout = TimeSpan.FromSeconds(2));
         });
+
+        builder.Services.AddMultiDcBackups(BucketOptions.Providers);
 
         // Open the store only after the options were checked, so that a wrong configuration does not create a folder.
         var postgresLogger = new LateLogger<PostgresReplicaStore>();

@@ -32,6 +32,9 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     /// <summary>Whether the silo checks what its callers may do. Default: it does not.</summary>
     public AccessOptions Access { get; init; } = new();
 
+    /// <summary>The backups that silos make by themselves.</summary>
+    public BackupSettings Backup { get; init; } = new();
+
     /// <summary>
     /// Whether the application's grain call filters in this silo see MultiDc's calls, also those between silos. A filter that throws for
     /// these stops MultiDc. Default: false.

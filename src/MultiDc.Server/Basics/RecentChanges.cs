@@ -8,6 +8,10 @@ namespace MultiDc.Server.Basics;
 [GenerateSerializer, Immutable, Alias("MultiDc.RecentChanges")]
 internal sealed record RecentChanges([property: Id(0)] Revision After, [property: Id(1)] List<WatchedRevision> Revisions)
 {
+    /// <summary>False if parts of transactions may be untold. Silos up to release 0.3.0 tell none.</summary>
+    [Id(2)]
+    public bool TellsTransactions { get; init; }
+
     /// <summary>The bytes of keys and values.</summary>
     public long CountBytes() =>
         Revisions.SelectMany(static each => each.Events).Sum(static change => (long)change.Key.Length + (change.Entry?.Value.Length ?? 0));

@@ -76,6 +76,10 @@ internal sealed record SiloReport(
     /// <summary>Its process. Null from release 0.2.0.</summary>
     [Id(5)]
     public SiloDetails? Details { get; init; }
+
+    /// <summary>Null if it takes no part in backups.</summary>
+    [Id(6)]
+    public BackupStatus? Backups { get; init; }
 }
 
 /// <summary>How many requests a silo's leaders of a keyspace have answered to one <see cref="Grains.RequestOrigin"/>.</summary>

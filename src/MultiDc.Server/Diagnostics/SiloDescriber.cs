@@ -6,7 +6,8 @@ using MultiDc.Storage;
 namespace MultiDc.Server.Diagnostics;
 
 /// <summary>Tells consoles about this silo's process. It never waits for the disk.</summary>
-internal sealed class SiloDescriber(ILocalSiloDetails silo, IReplicaStore store, ConnectionSecurity security, TimeProvider time)
+internal sealed class SiloDescriber(
+    ILocalSiloDetails silo, IReplicaStore store, ConnectionSecurity security, TimeProvider time, IBackupReporter? backups = null)
 {
     private readonly long startedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -16,6 +17,8 @@ internal sealed class SiloDescriber(ILocalSiloDetails silo, IReplicaStore store,
     /// <summary>When the silo's certificate ends, and its authority. Null without TLS.</summary>
     public (DateTimeOffset Own, DateTimeOffset Authority)? CertificateEnds =>
         security.Files?.Current is { } set ? (set.OwnEnd, set.AuthorityEnd) : null;
+
+    public BackupStatus? Backups => backups?.Status;
 
     public long? DiskSpareBytes => store.SpareBytes;
 

@@ -40,6 +40,7 @@ internal sealed class UsageService(
         Machine = ProcessPlace.Machine,
         Release = ProcessPlace.Release,
         Clock = time.GetUtcNow(),
+        Backups = describer.Backups,
         DiskSpareBytes = describer.DiskSpareBytes,
         CertificateEnd = describer.CertificateEnds is { } ends ? ends.Own < ends.Authority ? ends.Own : ends.Authority : null,
     });
@@ -49,6 +50,7 @@ internal sealed class UsageService(
         {
             Problem = condition.Problem?.Problem,
             Details = describer.Describe(),
+            Backups = describer.Backups,
         });
 
     public Task<SiloHistory> GetHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes) =>

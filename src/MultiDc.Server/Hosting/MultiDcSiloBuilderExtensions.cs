@@ -87,6 +87,7 @@ public static class MultiDcSiloBuilderExtensions
     {
         services.AddSingleton(settings);
         services.AddTransient<IConfigurationValidator, SiloValidator>();
+        services.AddSingleton<IBackupSilo, BackupSilo>().AddTransient<IConfigurationValidator, BackupSilo>();
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SiloOptions>, StableSiloName>());
         var options = settings.Options;
         var names = settings.IsForDevelopment ? new(options.Datacenter, options.ClusterId) : OrleansClusterNames.Of(options);

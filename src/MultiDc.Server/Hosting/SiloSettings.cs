@@ -59,6 +59,11 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
     {
         var problems = SettingsSection.Bind(section, options, others);
 
+        foreach (var empty in options.Backup.KeyFiles.Where(string.IsNullOrEmpty).ToArray())
+        {
+            options.Backup.KeyFiles.Remove(empty);
+        }
+
         // The binder also writes defaults back. They would no longer follow a limit that is set later.
         var sizes = options.Sizes;
         options.Sizes = new(

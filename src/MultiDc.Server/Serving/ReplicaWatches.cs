@@ -36,7 +36,7 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
             Count("compacted");
         }
 
-        return reply;
+        return request.Filter.TellsTransactions ? reply with { TellsTransactions = true } : reply;
     }
 
     private async Task<WatchReply> ServeAsync(WatchRequest request)

@@ -16,6 +16,9 @@ internal readonly record struct Change(
     // The struct itself, and unused places of the ring.
     private const int OverheadBytes = 192;
 
+    /// <summary>In the last change of a revision that is part of a transaction. If the part changes nothing, the key is empty.</summary>
+    public TransactionPart? Transaction { get; init; }
+
     /// <summary>The approximate memory that the change uses.</summary>
     public int SizeBytes => (HeldBytes ?? Length) + OverheadBytes;
 
@@ -24,9 +27,27 @@ internal readonly record struct Change(
 
     private int Length => Key.Length + (Value?.Length ?? 0);
 
+    /// <summary>Notes that the revision, whose changes end the list, is part of a transaction.</summary>
+    public static void Note(List<Change> changes, Revision revision, TransactionPart? part)
+    {
+        if (part is null)
+        {
+            return;
+        }
+
+        if (changes.Count == 0 || changes[^1].Revision != revision)
+        {
+            changes.Add(new(revision, default, null, default, 0, null));
+        }
+
+        changes[^1] = changes[^1] with { Transaction = part };
+    }
+
     public static Change Of(Revision revision, WatchEvent told) => told.Entry is { } entry
         ? new(revision, told.Key, entry.Value, entry.CreateRevision, entry.Version, told.PreviousRevision, entry.Lease)
         : new(revision, told.Key, null, default, 0, told.PreviousRevision);
+
+    public bool IsFor(WatchFilter filter) => Key.IsEmpty ? filter.TellsTransactions : filter.Matches(Key.Span);
 
     public WatchEvent ToEvent() => new(Key, Value is { } value ? new(Key, value, CreateRevision, Revision, Version, Lease) : null, PreviousRevision);
 }

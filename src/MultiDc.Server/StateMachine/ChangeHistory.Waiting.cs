@@ -163,7 +163,7 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
     {
         foreach (var waiter in waiters)
         {
-            if (change.Revision.Value > waiter.After.Value && waiter.Filter.Matches(change.Key.Span))
+            if (change.Revision.Value > waiter.After.Value && change.IsFor(waiter.Filter))
             {
                 // A watcher that was woken need not be found again.
                 waiters.Remove(waiter);

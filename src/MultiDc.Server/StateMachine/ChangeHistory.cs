@@ -27,6 +27,9 @@ internal sealed partial class ChangeHistory
     private Revision compactedTo;
     private bool isClosed;
 
+    // Parts of transactions are known after this revision.
+    private Revision transactionsAfter;
+
     public ChangeHistory(ChangeHistoryOptions? options = null, HistoryBudget? budget = null, ReplicaMetrics? metrics = null)
     {
         this.options = options ?? new();
@@ -87,9 +90,17 @@ internal sealed partial class ChangeHistory
         {
             Remove(count);
             upTo = compactedTo = recent?.After ?? new(applied.Value);
+            transactionsAfter = recent is { TellsTransactions: true } ? recent.After : new(applied.Value);
             if (recent is not null)
             {
-                AppendAll([.. from each in recent.Revisions from told in each.Events select Change.Of(each.Revision, told)], applied);
+                var changes = new List<Change>();
+                foreach (var each in recent.Revisions)
+                {
+                    changes.AddRange(each.Events.Select(told => Change.Of(each.Revision, told)));
+                    Change.Note(changes, each.Revision, each.Transaction);
+                }
+
+                AppendAll(changes, applied);
             }
         }
 
@@ -119,7 +130,10 @@ internal sealed partial class ChangeHistory
 
             var after = from > 0 ? At(from - 1).Revision : compactedTo;
             from = IndexAfter(after);
-            return new(after, Group([.. Enumerable.Range(from, end - from).Select(index => At(index))]));
+            return new(after, Group([.. Enumerable.Range(from, end - from).Select(index => At(index))], tellsTransactions: true))
+            {
+                TellsTransactions = after.Value >= transactionsAfter.Value,
+            };
         }
     }
 
@@ -169,9 +183,10 @@ internal sealed partial class ChangeHistory
         HistoryPage page;
         lock (gate)
         {
-            if (after.Value < compactedTo.Value)
+            var oldest = Math.Max(compactedTo.Value, filter.TellsTransactions ? transactionsAfter.Value : 0);
+            if (after.Value < oldest)
             {
-                return new([], after, true, compactedTo);
+                return new([], after, true, new(oldest));
             }
 
             if (after.Value >= upTo.Value)
@@ -189,7 +204,7 @@ internal sealed partial class ChangeHistory
                     break;
                 }
 
-                if (filter.Matches(change.Key.Span))
+                if (change.IsFor(filter))
                 {
                     (found ??= []).Add(change);
                     foundBytes += change.ToldBytes;
@@ -199,7 +214,7 @@ internal sealed partial class ChangeHistory
             page = at == count ? new([], upTo, true, null) : new([], At(at - 1).Revision, false, null);
         }
 
-        return found is null ? page : page with { Revisions = Group(found) };
+        return found is null ? page : page with { Revisions = Group(found, filter.TellsTransactions) };
     }
 
     /// <summary>
@@ -234,7 +249,7 @@ internal sealed partial class ChangeHistory
         budget?.Leave(this);
     }
 
-    private static List<WatchedRevision> Group(List<Change> changes)
+    private static List<WatchedRevision> Group(List<Change> changes, bool tellsTransactions)
     {
         var revisions = new List<WatchedRevision>();
         for (var i = 0; i < changes.Count;)
@@ -245,13 +260,13 @@ internal sealed partial class ChangeHistory
                 next++;
             }
 
-            var events = new WatchEvent[next - i];
-            for (var j = i; j < next; j++)
+            var events = new WatchEvent[changes[i].Key.IsEmpty ? 0 : next - i];
+            for (var j = i; j < i + events.Length; j++)
             {
                 events[j - i] = changes[j].ToEvent();
             }
 
-            revisions.Add(new(changes[i].Revision, events));
+            revisions.Add(new(changes[i].Revision, events) { Transaction = tellsTransactions ? changes[next - 1].Transaction : null });
             i = next;
         }
 

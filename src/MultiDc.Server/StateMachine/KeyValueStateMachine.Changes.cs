@@ -8,6 +8,9 @@ internal sealed partial class KeyValueStateMachine
     // Keys that the entry being applied has written, in the order of their first writes.
     private readonly List<WrittenKey> written = [];
 
+    // Of the entry being applied.
+    private TransactionPart? committedPart;
+
     private readonly record struct WrittenKey(ReadOnlyMemory<byte> Key, EntryHead? Before, EntryHead? After, ReadOnlyMemory<byte> Value);
 
     /// <summary>The change of the shard's size since the rows were last loaded.</summary>
@@ -68,6 +71,8 @@ internal sealed partial class KeyValueStateMachine
         }
 
         written.Clear();
+        Change.Note(changes, revision, committedPart);
+        committedPart = null;
     }
 
     private static long SizeOf(ReadOnlyMemory<byte> key, EntryHead? entry) => entry is { } present ? key.Length + present.ValueBytes : 0;

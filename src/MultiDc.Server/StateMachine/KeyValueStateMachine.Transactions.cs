@@ -162,6 +162,7 @@ internal sealed partial class KeyValueStateMachine
             var decision = new Decision(decide.Attempt, decide.Participants);
             PutShortLived(StateRows.DecisionKey(decide.Attempt), StateRows.Encode(decision), Open.FindDecision(decide.Attempt) is null);
             Open.Add(decision);
+            committedPart = decide.Attempt.ToPart(decide.Participants.Length, index);
         }
 
         return verdict;
@@ -182,6 +183,7 @@ internal sealed partial class KeyValueStateMachine
             commandHasClock = true;
             var verdict = await ApplyBatchAsync(index, part);
             Invariant.Require(verdict.Answer is { Succeeded: true }, "the part of an intent has the result of its prepare");
+            committedPart = finish.Attempt.ToPart(0, intent.PreparedAt);
         }
 
         changed[row] = null;

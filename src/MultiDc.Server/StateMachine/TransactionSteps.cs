@@ -10,6 +10,8 @@ namespace MultiDc.Server.StateMachine;
 [GenerateSerializer, Immutable, Alias("MultiDc.AttemptId")]
 internal readonly record struct AttemptId([property: Id(0)] int Decider, [property: Id(1)] ulong Term, [property: Id(2)] ulong Number)
 {
+    public TransactionPart ToPart(int participants, LogIndex preparedAt) => new(Decider, Term, Number, participants, preparedAt.Value);
+
     public override string ToString() => $"{Decider}.{Term}.{Number}";
 }
 

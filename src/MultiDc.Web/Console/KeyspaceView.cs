@@ -13,10 +13,13 @@ internal sealed record KeyspacePage(IReadOnlyList<KeyspaceView> Keyspaces, int T
     public static KeyspacePage Of(SystemPicture picture, int skip)
     {
         var shards = picture.Shards.ToLookup(static shard => shard.Id.Keyspace);
+        BackupStatus[] backups =
+            [.. picture.Datacenters.SelectMany(static one => one.Report?.Silos ?? [])
+                .Select(static silo => silo.Backups).OfType<BackupStatus>()];
         return new(
             [
                 .. picture.Ring.Keyspaces.OrderBy(static keyspace => keyspace.Name, StringComparer.Ordinal).Skip(skip).Take(PageSize)
-                    .Select(keyspace => KeyspaceView.Of(keyspace, [.. shards[keyspace.Group]])),
+                    .Select(keyspace => KeyspaceView.Of(keyspace, [.. shards[keyspace.Group]], backups)),
             ],
             picture.Ring.Keyspaces.Length);
     }
@@ -27,7 +30,7 @@ internal sealed record KeyspaceView(
     string Name, int Shards, ServiceState State, string Kind, IReadOnlyList<KeyspacePlace> Places, bool IsChanging,
     IReadOnlyList<KeyspaceSetting> Settings, IReadOnlyDictionary<string, int> Leaders, long? Bytes, double WritesPerSecond, ulong Behind)
 {
-    public static KeyspaceView Of(KeyspaceDescriptor keyspace, ShardPicture[] shards)
+    public static KeyspaceView Of(KeyspaceDescriptor keyspace, ShardPicture[] shards, BackupStatus[] backups)
     {
         var (all, wanted) = (RingArc.Of(shards), keyspace.Changed);
         return new(
@@ -35,11 +38,11 @@ internal sealed record KeyspaceView(
             keyspace.HasRegisters ? "registers" : keyspace.Partitioning == Partitioning.Range ? "range" : "hash",
             [.. wanted.Datacenters.Select(one =>
                 new KeyspacePlace(one.Value, wanted.ReplicasIn(one), !wanted.FullDatacenters.Contains(one)))],
-            keyspace.IsChangingReplicas, [.. SettingsOf(keyspace).Where(static setting => !string.IsNullOrEmpty(setting.Value))],
+            keyspace.IsChangingReplicas, [.. SettingsOf(keyspace, backups).Where(static setting => !string.IsNullOrEmpty(setting.Value))],
             RingArc.CountLeaders(shards).ToDictionary(), all.Bytes, all.WritesPerSecond, all.Behind);
     }
 
-    private static KeyspaceSetting[] SettingsOf(KeyspaceDescriptor keyspace) =>
+    private static KeyspaceSetting[] SettingsOf(KeyspaceDescriptor keyspace, BackupStatus[] backups) =>
     [
         new("preferred leaders", keyspace.PreferredLeaders.IsDefault ? null : string.Join(", ", keyspace.PreferredLeaders)),
         new("leader policy", keyspace.PreferredLeaders.IsDefaultOrEmpty ? keyspace.LeaderPolicy?.ToString().ToLowerInvariant() : null),
@@ -53,7 +56,17 @@ internal sealed record KeyspaceView(
         new("largest value", DescribeBytes(keyspace.MaxValueBytes)),
         new("largest shard", DescribeBytes(keyspace.MaxShardBytes)),
         new("transactions", keyspace.HasTransactions ? "on" : null),
+        new("last backup point", backups.Length == 0 ? null : DescribeBackup(keyspace, backups)),
     ];
+
+    private static string DescribeBackup(KeyspaceDescriptor keyspace, BackupStatus[] silos) =>
+        silos.SelectMany(static silo => silo.Keyspaces).FirstOrDefault(one => one.Keyspace == keyspace.Name) switch
+        {
+            { HasPoint: true, Age: var age } last => (age.TotalSeconds < 120 ? $"{age.TotalSeconds:0} s ago"
+                : age.TotalMinutes < 120 ? $"{age.TotalMinutes:0} min ago" : $"{age.TotalHours:0} h ago")
+                + (age > last.Limit ? ", overdue" : ""),
+            _ => silos.Any(static silo => silo.IsWriter) ? "none known yet" : "unknown: no silo writes backups",
+        };
 
     private static string? DescribeBytes(long? bytes) =>
         bytes is null ? null : string.Create(CultureInfo.InvariantCulture, $"{bytes:n0} bytes");

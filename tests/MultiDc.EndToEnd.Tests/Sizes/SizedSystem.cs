@@ -23,13 +23,22 @@ internal sealed class SizedSystem : IAsyncDisposable
     private long endedPeakBytes;
 
     public SizedSystem(ITestOutputHelper output, int shards, params string[] variables)
+        : this(output, ["dc1", "dc2", "dc3"], shards, variables)
     {
-        string[] datacenters = ["dc1", "dc2", "dc3"];
+    }
+
+    public SizedSystem(ITestOutputHelper output, string[] datacenters, int shards, params string[] variables)
+    {
         (this.output, this.variables, launcher) = (output, variables, new(folder.Path, "sizes", datacenters));
         launcher.Configure([Keyspace], shards);
         var taken = Silos.SelectMany(static silo => new[] { silo.GatewayPort, silo.SiloPort });
         webPorts = datacenters.Zip(LoopbackPorts.Find(3 * datacenters.Length).Except(taken)).ToDictionary();
     }
+
+    /// <summary>Further settings (Section:Key=Value) of the silos that start from now on.</summary>
+    public string[] Settings { get; set; } = [];
+
+    public Dictionary<string, string?> CommandEnvironment { get; } = [];
 
     public IReadOnlyList<SiloProcess> Silos => launcher.Silos;
 
@@ -49,7 +58,7 @@ internal sealed class SizedSystem : IAsyncDisposable
     public async Task FoundAsync(params string[] clientSettings)
     {
         await Task.WhenAll(Silos.Select(StartAsync));
-        await UntilSafeAsync();
+        await (Silos.Count > 1 ? UntilSafeAsync() : Task.CompletedTask);
         client = await MultiDcConnection.ConnectAsync(
             new ConfigurationBuilder().AddJsonFile(launcher.ClientConfigurationOf("dc1")).AddCommandLine(clientSettings).Build());
     }
@@ -59,7 +68,10 @@ internal sealed class SizedSystem : IAsyncDisposable
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(5));
         Tell($"{silo.Name} starts");
         silo.Start(
-            ["env", .. variables, "dotnet", HostProcess.HostAssembly, "run", "--web", $"127.0.0.1:{webPorts[silo.Name]}", "--config"]);
+        [
+            "env", .. variables, "dotnet", HostProcess.HostAssembly, "run", "--web", $"127.0.0.1:{webPorts[silo.Name]}",
+            .. Settings.SelectMany(static setting => new[] { "--set", setting }), "--config",
+        ]);
         await silo.HearAsync("serves on gateway", limit.Token);
         using var process = Process.GetProcessById(silo.Id!.Value);
         Tell($"{silo.Name} serves, after {process.TotalProcessorTime.TotalSeconds:0.0} s of processor time");
@@ -93,7 +105,8 @@ internal sealed class SizedSystem : IAsyncDisposable
     public async Task<string> RunAsync(params string[] command)
     {
         string[] arguments = [HostProcess.HostAssembly, .. command, "--config", launcher.ClientConfigurationOf("dc1")];
-        return (await new TestProcess("dotnet", arguments) { Limit = TimeSpan.FromHours(2) }.RunAsync()).EnsureSuccess().Output;
+        return (await new TestProcess("dotnet", arguments) { Limit = TimeSpan.FromHours(2), Environment = CommandEnvironment }.RunAsync())
+            .EnsureSuccess().Output;
     }
 
     /// <summary>A leader that follows the load raises its term too, and would count as an election.</summary>

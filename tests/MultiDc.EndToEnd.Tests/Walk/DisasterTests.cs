@@ -112,7 +112,7 @@ public sealed partial class DisasterTests(ITestOutputHelper output)
 
     private static async Task<IHost> ConnectAsync(string file)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new());
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddJsonFile(file).AddInMemoryCollection([new("MultiDc:DefaultTimeout", "00:02:00")]);
         builder.Services.AddMultiDcClient(builder.Configuration);
         var host = builder.Build();

@@ -58,7 +58,7 @@ public sealed class BackupFileTests : IDisposable
             Incarnation = 17,
         };
         var parts = new List<BackupPart>();
-        var writer = new PartWriter(run.Folder, keyspace, parts.Add);
+        using var writer = new PartWriter(run.Folder, keyspace, parts.Add);
 
         // A key with a lease, an empty value, and a key that is no text.
         writer.Add(new("a"u8.ToArray(), "1"u8.ToArray(), 5, 4));
@@ -104,7 +104,7 @@ public sealed class BackupFileTests : IDisposable
                 Assert.Equal((7, ""), (exitCode, output));
                 Assert.StartsWith($"{file} is damaged ", error, StringComparison.Ordinal);
                 Assert.Contains("It has 3 keys up to base64:/wA= of keyspace 'orders'\n", error, StringComparison.Ordinal);
-                if (at >= PartWriter.Format.Length)
+                if (at >= PartCutter.Format.Length)
                 {
                     var place = System.Text.RegularExpressions.Regex.Match(error, "between byte ([0-9]+) and byte ([0-9]+)").Groups;
                     Assert.InRange(at, int.Parse(place[1].Value), int.Parse(place[2].Value) - 1);

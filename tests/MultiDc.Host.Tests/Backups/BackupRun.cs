@@ -13,6 +13,9 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
     /// <summary>The folder of the backups.</summary>
     public string Path => System.IO.Path.Combine(folder.Path, "backups of shop");
 
+    /// <summary>What the commands get instead of the folder.</summary>
+    public string? Address { get; init; }
+
     /// <summary>The environment that the commands see.</summary>
     public Dictionary<string, string> Variables { get; } = [];
 
@@ -71,7 +74,8 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
             Connect = (_, _, _) => Task.FromResult(new ClientConnection(client, static () => ValueTask.CompletedTask)),
         };
         var exitCode = await MultiDcCommand.InvokeAsync(
-            MultiDcCommand.Create(surroundings), ["backup", arguments[0], Path, .. arguments[1..]], surroundings, cancellationToken);
+            MultiDcCommand.Create(surroundings), ["backup", arguments[0], Address ?? Path, .. arguments[1..]], surroundings,
+            cancellationToken);
         return (exitCode, output.ToString().ReplaceLineEndings("\n"), error.ToString().ReplaceLineEndings("\n"));
     }
 

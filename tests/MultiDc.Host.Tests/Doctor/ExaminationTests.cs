@@ -18,6 +18,10 @@ public sealed partial class ExaminationTests
     /// <summary>What is harmed, and the only finding: its severity, check, some of its text, and some of its remedy.</summary>
     private static readonly Dictionary<string, (SystemFacts Facts, string Finding, string Text, string Remedy)> Cases = new()
     {
+        ["backups are overdue"] = (BackedUp(new("s3://b", true, null, [new("orders", true, TimeSpan.FromHours(1), default)])),
+            "Critical backups", "the last point of orders is 60 min old", "tries again"),
+        ["the bucket refuses"] = (BackedUp(new("s3://b", true, "access is denied", [])), "Warning backups", "denied", "tries again"),
+        ["nobody backs up"] = (BackedUp(new("s3://b", false, "no lock", [])), "Critical backups", "no lock", "LockKeyspace"),
         ["redis writes nothing"] = (Healthy with { Redis = Redis with { AppendsOnly = false } },
             "Critical redis", "forgets the list of silos when it restarts", "redis-cli -h 10.1.0.9 -p 6379 config set appendonly yes"),
         ["redis writes snapshots"] = (Healthy with { Redis = Redis with { AppendsOnly = false, Snapshots = "900 1" } },
@@ -248,4 +252,7 @@ public sealed partial class ExaminationTests
         Assert.Equal(
             [Severity.Critical, Severity.Critical, Severity.Warning], Examination.Of(facts).Findings.Select(static one => one.Severity));
     }
+
+    private static SystemFacts BackedUp(BackupStatus status) =>
+        Healthy with { Silos = [.. Healthy.Silos.Select(silo => silo with { Usage = silo.Usage with { Backups = status } })] };
 }

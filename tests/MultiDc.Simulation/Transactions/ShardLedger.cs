@@ -135,7 +135,7 @@ internal sealed class ShardLedger
 
     private void TakeChanges(ulong index, KeyValueCommand? command)
     {
-        foreach (var change in machine.Changes)
+        foreach (var change in machine.Changes.Where(static change => !change.Key.IsEmpty))
         {
             var key = world.Ledger[change.Key];
             key.Entries.Add((index, change.ToEvent().Entry));

@@ -1,7 +1,11 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
+#if MULTIDC_BACKUP
+namespace MultiDc.Backup.Shared;
+#else
 namespace MultiDc.CommandLine;
+#endif
 
 /// <summary>Lengths of time with units, such as <c>500ms</c>, <c>20m</c> or <c>1h30m</c>. Pure.</summary>
 internal static partial class Duration

@@ -1,0 +1,157 @@
+using System.Buffers;
+using System.Threading.Channels;
+using MultiDc.Client;
+
+namespace MultiDc.Backup.Chains;
+
+/// <summary>Gathers what a chain gets, cuts it into segments, and uploads these in order.</summary>
+internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, WatchToken start, ChainLeases leases, bool hasTransactions)
+    : IDisposable
+{
+    private const int FullBytes = 4 * 1024 * 1024;
+
+    // If all chains together have more, each cuts its segment early.
+    private const int MaxOpenBytes = 16 * 1024 * 1024;
+    private const int EarlyBytes = 64 * 1024;
+
+    private const int TransactionPartBytes = 160;
+
+    private readonly Lock gate = new();
+    private readonly SemaphoreSlim cutting = new(1);
+
+    // The spool bounds it.
+    private readonly Channel<Upload> uploads = Channel.CreateUnbounded<Upload>();
+
+    private ArrayBufferWriter<byte> changes = new();
+    private List<ChainPart> parts = [];
+    private List<SeenPart> seen = [];
+    private WatchToken from = start;
+    private SegmentLink? previous = head?.Link;
+    private int nextNumber = head?.Number + 1 ?? 0;
+    private int storedSegments = head?.Number + 1 ?? 0;
+
+    /// <summary>It has got all changes up to here.</summary>
+    public WatchToken Position { get; private set; } = start;
+
+    public ScanPosition Scan { get; private set; } = head?.Last.Scan ?? new(false);
+
+    public int StoredSegments => Volatile.Read(ref storedSegments);
+
+    public bool IsAllStored => StoredSegments == Volatile.Read(ref nextNumber);
+
+    public bool HasNews => OpenBytes > 0 || parts.Count > 0;
+
+    private int OpenBytes => changes.WrittenCount + (seen.Count * TransactionPartBytes);
+
+    /// <summary>Returns true if it is time to cut.</summary>
+    public bool Add(WatchBatch batch, SeenPart? transaction)
+    {
+        lock (gate)
+        {
+            var before = OpenBytes;
+            foreach (var change in batch.Events)
+            {
+                var entry = change.Entry is { } present ? BackupEntry.Of(present) : new(change.Key, null, batch.Revision.Value, 0);
+                EntryCodec.Write(changes, entry);
+                leases.Note(entry);
+            }
+
+            if (transaction is not null)
+            {
+                seen.Add(transaction);
+            }
+
+            Position = batch.Token;
+            return OpenBytes >= (work.AddOpenBytes(OpenBytes - before) > MaxOpenBytes ? EarlyBytes : FullBytes);
+        }
+    }
+
+    /// <summary>Adds the next part, which the bucket has confirmed. Null: the scan has ended.</summary>
+    public void Add(ChainPart? part)
+    {
+        lock (gate)
+        {
+            parts.AddRange(part is null ? [] : [part]);
+            Scan = new(part is null, part?.Part.Last, Scan.Parts + (part is null ? 0 : 1));
+        }
+    }
+
+    /// <summary>Ends a segment. It waits only if the spool is full.</summary>
+    public async Task CutAsync(ChainPoint? point, CancellationToken cancellationToken)
+    {
+        await cutting.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var content = Take(point).Encode();
+            var own = $"{new SegmentName(nextNumber++, point?.To ?? work.Time.GetUtcNow(), ChainName.NewUnique(), point is not null)}";
+            previous = new(own, Segment.HashOf(content));
+            var stored = work.Bucket.Codec.Seal(name.Log + own, content);
+            await work.RepeatAsync(() => QueueAsync(new(name.Log + own, work.Spool.Add(stored), point?.From)), cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch
+        {
+            // No segment may follow one that is lost.
+            Close();
+            throw;
+        }
+        finally
+        {
+            cutting.Release();
+        }
+    }
+
+    /// <summary>Runs until the log is closed, and all is stored.</summary>
+    public async Task UploadAsync(Action<DateTimeOffset> onPoint, CancellationToken cancellationToken)
+    {
+        while (await uploads.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false) && uploads.Reader.TryPeek(out var next))
+        {
+            await work.RepeatAsync(() => work.Bucket.PutAsync(next.Name, work.Spool.Read(next.Item), cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+            work.Spool.Remove((await uploads.Reader.ReadAsync(CancellationToken.None).ConfigureAwait(false)).Item);
+            Interlocked.Increment(ref storedSegments);
+            if (next.PointFrom is { } time)
+            {
+                onPoint(time);
+            }
+        }
+    }
+
+    public void Close() => uploads.Writer.TryComplete();
+
+    public void Dispose()
+    {
+        work.AddOpenBytes(-OpenBytes);
+        cutting.Dispose();
+        while (uploads.Reader.TryRead(out var left))
+        {
+            work.Spool.Remove(left.Item);
+        }
+    }
+
+    private Task QueueAsync(Upload upload)
+    {
+        if (!uploads.Writer.TryWrite(upload))
+        {
+            work.Spool.Remove(upload.Item);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private Segment Take(ChainPoint? point)
+    {
+        lock (gate)
+        {
+            var segment = new Segment(from, Position, parts, Scan, leases.Take(), previous, hasTransactions ? seen : null, point)
+            {
+                Changes = changes.WrittenMemory,
+            };
+            work.AddOpenBytes(-OpenBytes);
+            (from, changes, parts, seen) = (Position, new(), [], []);
+            return segment;
+        }
+    }
+
+    private sealed record Upload(string Name, Spool.Item Item, DateTimeOffset? PointFrom);
+}

@@ -1,0 +1,264 @@
+using System.Text.Json;
+using MultiDc.Client;
+using MultiDc.Ring;
+
+namespace MultiDc.Backup.Chains;
+
+/// <summary>
+/// Writes one chain. No page of the scan is older than the watch's start, or newer than a point, and the changes between have no hole. So
+/// each point is true, also if another silo writes the same chain.
+/// </summary>
+/// <param name="work">What all chains share.</param>
+/// <param name="keyspace">The keyspace.</param>
+/// <param name="name">The chain.</param>
+/// <param name="head">Where another writer has stopped. Null: the chain is new.</param>
+internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, ChainName name, ChainHead? head)
+{
+    public static readonly TimeSpan IdlePointEvery = TimeSpan.FromMinutes(10);
+
+    // For the last segment of a writer that is stopped.
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
+
+    private readonly TaskCompletionSource finishing = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChainLeases leases = new(work.Source, keyspace, head?.Last.Leases);
+    private readonly ulong[] lastChanges = new ulong[keyspace.ShardCount];
+    private readonly bool isTold = work.View.TellsTransactions;
+    private ChainLog? opened;
+    private ChainPoint? written;
+
+    // A later point with the same content.
+    private ChainPoint? idle;
+    private int turns;
+
+    public ChainName Name => name;
+
+    /// <summary>The last point that this writer has stored.</summary>
+    public DateTimeOffset? StoredUpTo { get; private set; }
+
+    public bool IsFinished { get; private set; }
+
+    public int StoredParts => opened?.Scan.Parts ?? 0;
+
+    public int StoredSegments => opened?.StoredSegments ?? 0;
+
+    /// <summary>Begins a chain. It sorts after the last one, whatever the clocks say.</summary>
+    public static ChainWriter Begin(ChainWork work, KeyspaceDescriptor keyspace, ChainKind kind, ChainName? last)
+    {
+        var at = ChainName.RoundUp(work.Time.GetUtcNow() is var now && last?.BegunAt > now ? last.BegunAt : now);
+        return new(
+            work, keyspace,
+            new(keyspace.Name, at, work.SystemId, ChainName.OriginOf(work.ClusterId, keyspace), kind, ChainName.NewUnique()),
+            null);
+    }
+
+    /// <summary>Null if the chain cannot go on. Nobody tells what has changed in registers, so theirs never can.</summary>
+    public static async Task<ChainWriter?> ResumeAsync(
+        ChainWork work, KeyspaceDescriptor keyspace, ListedChain chain, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var head = keyspace.HasRegisters ? null
+                : await ChainHead.ReadAsync(work.Bucket, chain, cancellationToken).ConfigureAwait(false);
+            return head?.Last.To.Keyspace == keyspace.Group ? new(work, keyspace, chain.Name, head) : null;
+        }
+        catch (BackupDamagedException exception)
+        {
+            work.Source.Progress.Notice($"{keyspace.Name}: its chain cannot go on: {exception.Message}");
+            return null;
+        }
+    }
+
+    /// <summary>Ends the chain after one more point.</summary>
+    public void Finish() => finishing.TrySetResult();
+
+    /// <summary>Returns when the chain is finished, or when another writer must go on because silos were upgraded.</summary>
+    /// <exception cref="ChainEndedException">No writer can go on.</exception>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            // A chain that goes on must watch at once. A new one would only gather changes while it waits.
+            await (head is null ? TakeTurnAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
+            var start = head?.Last.To ?? (keyspace.HasRegisters ? WatchToken.OfAllShards(keyspace.Group, [default])
+                : RequireOwn(await Watch(WatchStart.Now, cancellationToken).FirstAsync(cancellationToken).ConfigureAwait(false)).Token);
+            using var log = opened = new(work, name, head, start, leases, isTold);
+            await WriteAsync(log, cancellationToken).ConfigureAwait(false);
+        }
+        catch (WatchCompactedException exception)
+        {
+            throw new ChainEndedException($"silos no longer know what has changed in shard {exception.Shard}");
+        }
+        catch (MultiDcUnavailableException exception)
+        {
+            throw exception.Reason is RejectionReason.UnknownKeyspace or RejectionReason.InvalidArgument
+                ? new ChainEndedException(exception.Message) : BackupProblem.Of(keyspace.Name, exception.Reason, exception.Message);
+        }
+        finally
+        {
+            EndTurn();
+            work.Observer?.OnProblem(this, null);
+        }
+    }
+
+    private async Task WriteAsync(ChainLog log, CancellationToken cancellationToken)
+    {
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var late = new CancellationTokenSource(Timeout.InfiniteTimeSpan, work.Time);
+        using var registration = cancellationToken.Register(() => late.CancelAfter(Grace));
+        await (head is null ? log.CutAsync(null, cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
+        var (finder, scan) = (new PointFinder(work, log, isTold, head?.AfterCut), new ChainScan(work, keyspace, name, log, leases));
+        var uploading = log.UploadAsync(NoteStored, late.Token);
+        var watching = keyspace.HasRegisters ? Task.Delay(Timeout.Infinite, stopping.Token) : WatchAsync(log, finder, stopping.Token);
+        var scanning = log.Scan.IsDone ? Task.CompletedTask : ScanAsync(scan, stopping.Token);
+        var pointing = MakePointsAsync(log, finder, scan, scanning, stopping.Token);
+        var first = await Task.WhenAny(uploading, watching, pointing).ConfigureAwait(false);
+        await stopping.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(watching, scanning, pointing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            // A successor then needs fewer changes, and a gap begins later.
+            if (first != uploading && (idle is not null || (log.HasNews && !first.IsCompletedSuccessfully)))
+            {
+                await log.CutAsync(idle, late.Token).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            log.Close();
+            await uploading.ConfigureAwait(false);
+        }
+
+        await first.ConfigureAwait(false);
+    }
+
+    private IAsyncEnumerable<WatchBatch> Watch(WatchStart start, CancellationToken cancellationToken) => work.Source.Client.WatchAsync(
+        keyspace.Name, WatchFilter.Prefix(default) with { MayLag = true, TellsTransactions = isTold }, start,
+        work.Observer is null || start.Token is null ? work.Source.Timeout * 4 : null, cancellationToken);
+
+    private WatchBatch RequireOwn(WatchBatch batch) => batch.Token.Keyspace == keyspace.Group ? batch : throw Gone();
+
+    private static ChainEndedException Gone() => new("the keyspace was dropped, or has other shards");
+
+    private async Task WatchAsync(ChainLog log, PointFinder finder, CancellationToken cancellationToken)
+    {
+        await foreach (var batch in Watch(WatchStart.After(log.Position), cancellationToken).ConfigureAwait(false))
+        {
+            var at = new ShardRevision(RequireOwn(batch).Shard.Number, batch.Revision.Value);
+            var seen = batch.Transaction is { } part ? new SeenPart(at, part) : null;
+            if (seen is not null)
+            {
+                finder.Note(seen);
+            }
+
+            lastChanges[at.Shard] = batch.IsProgress && seen is null ? lastChanges[at.Shard] : at.Revision;
+            if (log.Add(batch, seen))
+            {
+                await log.CutAsync(null, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    // A keyspace that does not answer must not keep the turn.
+    private Task ScanAsync(ChainScan scan, CancellationToken cancellationToken) => work.RepeatAsync(
+        async () =>
+        {
+            await (turns > 0 ? Task.CompletedTask : TakeTurnAsync(cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            try
+            {
+                await scan.RunAsync(cancellationToken).ConfigureAwait(false);
+            }
+            finally
+            {
+                EndTurn();
+            }
+        },
+        cancellationToken);
+
+    private async Task TakeTurnAsync(CancellationToken cancellationToken)
+    {
+        await work.Scans.WaitAsync(cancellationToken).ConfigureAwait(false);
+        turns = 1;
+    }
+
+    private void EndTurn() => _ = Interlocked.Exchange(ref turns, 0) > 0 ? work.Scans.Release() : 0;
+
+    private async Task MakePointsAsync(ChainLog log, PointFinder finder, ChainScan scan, Task scanning, CancellationToken cancellationToken)
+    {
+        while (isTold == work.View.TellsTransactions)
+        {
+            var period = Task.Delay(work.PointEvery, work.Time, cancellationToken);
+            var (isScanned, isLast) = (scanning.IsCompleted, name.Kind != ChainKind.Continuous || finishing.Task.IsCompleted);
+            await (isScanned ? scanning : Task.CompletedTask).ConfigureAwait(false);
+            var now = work.FindNow(keyspace) ?? throw Gone();
+            ChainPoint? point = null;
+            await work.TryAsync(this, !isScanned ? () => leases.AskAsync(cancellationToken)
+                : async () => point = await FindPointAsync(now, finder, scan, cancellationToken).ConfigureAwait(false))
+                .ConfigureAwait(false);
+            await AddAsync(log, point, isLast, cancellationToken).ConfigureAwait(false);
+            if (isLast && point is not null)
+            {
+                IsFinished = true;
+                return;
+            }
+
+            await (await Task.WhenAny(period, !isScanned ? scanning : isLast ? period : finishing.Task).ConfigureAwait(false))
+                .ConfigureAwait(false);
+        }
+    }
+
+    private async Task<ChainPoint?> FindPointAsync(
+        KeyspaceDescriptor now, PointFinder finder, ChainScan scan, CancellationToken cancellationToken)
+    {
+        var found = keyspace.HasRegisters
+            ? (name.BegunAt, work.Time.GetUtcNow(), new ExactCut(WatchToken.OfAllShards(keyspace.Group, [scan.LastRevision]), []))
+            : await finder.FindAsync(now, cancellationToken).ConfigureAwait(false);
+        var clocks = await leases.AskAsync(cancellationToken).ConfigureAwait(false);
+        if (written is null)
+        {
+            // Requests go by name. So a new keyspace may have answered, which no watch would tell in time.
+            var present = await CreateRun.ChooseAsync(work.Source, null, cancellationToken).ConfigureAwait(false);
+            _ = present.FirstOrDefault(one => one.Group == keyspace.Group) ?? throw Gone();
+        }
+
+        return found is not var (from, to, cut) ? null : new(
+            from, ChainName.RoundUp(to), cut, work.ClusterId, BackupManifest.ToJson(now), clocks,
+            [.. work.View.Keyspaces.Select(static one => one.Name)], work.View.Roles);
+    }
+
+    private async Task AddAsync(ChainLog log, ChainPoint? point, bool isLast, CancellationToken cancellationToken)
+    {
+        if (point is not null && written is not null && !isLast && point.To - written.To < leases.LimitIdle(IdlePointEvery)
+            && IsSame(written, point))
+        {
+            idle = point;
+            if (log.IsAllStored)
+            {
+                NoteStored(point.From);
+            }
+        }
+        else if (point is not null || log.HasNews)
+        {
+            // The last quiet moment is stored too. Otherwise a restore to just before a change would name a time of minutes ago.
+            if (point is not null && idle?.To - written?.To > 3 * work.PointEvery)
+            {
+                await log.CutAsync(idle, cancellationToken).ConfigureAwait(false);
+            }
+
+            (point, idle) = (point ?? idle, null);
+            await log.CutAsync(point, cancellationToken).ConfigureAwait(false);
+            written = point ?? written;
+        }
+    }
+
+    private bool IsSame(ChainPoint before, ChainPoint now) =>
+        lastChanges.Index().All(last => last.Item <= before.Cut.Revisions.RevisionOf(last.Index)?.Value)
+        && JsonElement.DeepEquals(before.Settings, now.Settings)
+        && (keyspace.Name != work.LeadKeyspace
+            || (before.Keyspaces.SequenceEqual(now.Keyspaces) && (before.Roles ?? []).SequenceEqual(now.Roles ?? [])));
+
+    private void NoteStored(DateTimeOffset upTo)
+    {
+        StoredUpTo = upTo;
+        work.Observer?.OnStored(keyspace, upTo);
+    }
+}

@@ -1,0 +1,117 @@
+using MultiDc.Ring;
+
+namespace MultiDc.Backup.Chains;
+
+/// <summary>Chooses the revisions of a chain's next point, and waits until the log has them.</summary>
+/// <param name="work">The system.</param>
+/// <param name="log">The chain.</param>
+/// <param name="isTold">True if the watch tells transactions.</param>
+/// <param name="afterCut">The parts of transactions after an earlier point. Null if they are not known.</param>
+internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, List<SeenPart>? afterCut)
+{
+    public const int MaxSeenParts = 300_000;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(50);
+
+    // Between searches that may pause writes, after one that has succeeded.
+    private static readonly TimeSpan PauseEvery = TimeSpan.FromMinutes(5);
+
+    private readonly Lock gate = new();
+    private List<SeenPart>? seen = isTold ? afterCut : null;
+    private (long At, TimeSpan Wait) paused;
+
+    /// <summary>Must come before the log gets the revision.</summary>
+    public void Note(SeenPart part)
+    {
+        lock (gate)
+        {
+            seen = seen?.Count < MaxSeenParts ? seen : null;
+            seen?.Add(part);
+        }
+    }
+
+    /// <summary>Null if writes would have to pause again too soon.</summary>
+    /// <exception cref="BackupException">A shard did not answer, or the watch is behind.</exception>
+    public async Task<(DateTimeOffset From, DateTimeOffset To, ExactCut Cut)?> FindAsync(
+        KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
+        var (source, from, before) = (work.Source, work.Time.GetUtcNow(), log.Position);
+        if (keyspace.HasTransactions && seen is null)
+        {
+            return work.Time.GetElapsedTime(paused.At) < paused.Wait ? null
+                : await FindInPauseAsync(keyspace, cancellationToken).ConfigureAwait(false);
+        }
+
+        Change(parts => parts ?? (isTold && !keyspace.HasTransactions ? [] : null));
+        var least = ExactCut.Later(
+            before, await CommonMoment.ReadRevisionsAsync(source.Client, keyspace, source.Timeout, cancellationToken)
+                .ConfigureAwait(false));
+        var to = work.Time.GetUtcNow();
+        await ReachAsync(least, cancellationToken).ConfigureAwait(false);
+        for (var begunAt = work.Time.GetTimestamp(); work.Time.GetElapsedTime(begunAt) < Patience && CopySeen() is { } known;)
+        {
+            if (ExactCut.Find(least, known) is { } cut)
+            {
+                // A part is noted a moment before its changes.
+                var all = known.Aggregate(least, static (token, one) =>
+                    one.At.Revision > token.RevisionOf(one.At.Shard)?.Value ? token.With(one.At.Shard, new(one.At.Revision)) : token);
+                await ReachAsync(all, cancellationToken).ConfigureAwait(false);
+                Change(parts => parts?.FindAll(one => !cut.Contains(one.At)));
+                return (from, to, cut);
+            }
+
+            await Task.Delay(LookPause * 4, work.Time, cancellationToken).ConfigureAwait(false);
+        }
+
+        Change(static _ => null);
+        throw BackupProblem.Of(keyspace.Name, RejectionReason.Unavailable, "a committed transaction has not ended in all its shards");
+    }
+
+    // No transaction is open at such a cut. So later points need no part that is older.
+    private async Task<(DateTimeOffset From, DateTimeOffset To, ExactCut Cut)> FindInPauseAsync(
+        KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
+        ExactCut? cut = null;
+        Change(_ => isTold ? [] : null);
+        try
+        {
+            var moment = await CommonMoment.FindAsync(work.Source.Client, [keyspace], work.Source.Timeout, work.Time, cancellationToken)
+                .ConfigureAwait(false);
+            work.Source.Progress.Notice($"{keyspace.Name}: an exact cut was searched, for which writes may have paused");
+            await ReachAsync(moment.Revisions[keyspace.Name], cancellationToken).ConfigureAwait(false);
+            return (moment.From, moment.To, cut = new(moment.Revisions[keyspace.Name], []));
+        }
+        finally
+        {
+            paused = (work.Time.GetTimestamp(), cut is null ? 3 * work.PointEvery : PauseEvery);
+            Change(parts => cut is null ? null : parts?.FindAll(one => !cut.Contains(one.At)));
+        }
+    }
+
+    private async Task ReachAsync(WatchToken goal, CancellationToken cancellationToken)
+    {
+        for (var begunAt = work.Time.GetTimestamp(); !ExactCut.Reaches(log.Position, goal);)
+        {
+            await (work.Time.GetElapsedTime(begunAt) < Patience ? Task.Delay(LookPause, work.Time, cancellationToken)
+                : throw BackupProblem.Of(Names.KeyspaceOf(goal.Keyspace), RejectionReason.Unavailable, "its changes do not arrive"))
+                .ConfigureAwait(false);
+        }
+    }
+
+    private SeenPart[]? CopySeen()
+    {
+        lock (gate)
+        {
+            return isTold ? seen?.ToArray() : [];
+        }
+    }
+
+    private void Change(Func<List<SeenPart>?, List<SeenPart>?> change)
+    {
+        lock (gate)
+        {
+            seen = change(seen);
+        }
+    }
+}

@@ -1,0 +1,128 @@
+using System.Collections.Concurrent;
+using MultiDc.Backup.Stores;
+
+namespace MultiDc.Backup.Chains;
+
+/// <summary>Deletes the chains of one system that later ones replace. The earlier of both clocks counts.</summary>
+internal sealed class Retention(ChainWork work, TimeSpan keep)
+{
+    private const int DeletionsAtOnce = 8;
+
+    // A policy can refuse a deletion for weeks. What replaces the chain is not read again at each attempt.
+    private readonly ConcurrentDictionary<ChainName, (DateTimeOffset At, SegmentName Point, string? Damage)> verified = [];
+
+    // The latest time that the service has given to a segment. One in the future would make all chains old.
+    private DateTimeOffset now = DateTimeOffset.UnixEpoch;
+
+    /// <summary>The points that make a chain needless: they are of the same keyspace, later than all of its own, and old enough.</summary>
+    public static IEnumerable<ChosenPoint> FindReplacements(ListedChain chain, IEnumerable<ListedChain> all, DateTimeOffset limit) =>
+        chain.Segments.Any(segment => segment.StoredAt > limit) ? []
+            : from other in all
+              where other.Name != chain.Name && other.Name.Origin == chain.Name.Origin
+              from point in other.Points.Where(one => one.At > (chain.Points.LastOrDefault()?.At ?? chain.Name.BegunAt)).Take(1)
+              where point.StoredAt <= limit
+              orderby point.At descending
+              select new ChosenPoint(other, point);
+
+    /// <summary>Deletes the newest segment first, and parts last. So whatever an interruption leaves is a whole chain.</summary>
+    public static async Task DeleteAsync(Bucket bucket, ChainName chain, CancellationToken cancellationToken)
+    {
+        foreach (var item in Enumerable.Reverse(await bucket.ListAsync(chain.Log, cancellationToken).ConfigureAwait(false)))
+        {
+            await bucket.DeleteAsync(chain.Log + item.Name, cancellationToken).ConfigureAwait(false);
+        }
+
+        await Parallel.ForEachAsync(
+            await bucket.ListAsync(chain.Parts, cancellationToken).ConfigureAwait(false),
+            new ParallelOptions { MaxDegreeOfParallelism = DeletionsAtOnce, CancellationToken = cancellationToken },
+            (item, stop) => new(bucket.DeleteAsync(chain.Parts + item.Name, stop))).ConfigureAwait(false);
+    }
+
+    /// <exception cref="BackupException">A chain stays that is due. The others were deleted.</exception>
+    public async Task RunAsync(Func<ChainName, bool> isWritten, CancellationToken cancellationToken)
+    {
+        BackupException? problem = null;
+        var keyspaces = await work.Bucket.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = DeletionsAtOnce, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(keyspaces, options, async (keyspace, cancellationToken) =>
+        {
+            var chains = (await work.Bucket.ListLogsAsync(keyspace, cancellationToken).ConfigureAwait(false))
+                .Where(chain => chain.Name.System == work.SystemId).ToList();
+            lock (verified)
+            {
+                now = chains.SelectMany(static chain => chain.Segments).Select(static one => one.StoredAt.ToUniversalTime())
+                    .Where(at => at <= work.Time.GetUtcNow()).Append(now).Max();
+            }
+
+            foreach (var chain in chains.FindAll(chain => !isWritten(chain.Name)))
+            {
+                try
+                {
+                    if (await IsNeedlessAsync(chain, chains, cancellationToken).ConfigureAwait(false))
+                    {
+                        chains.Remove(chain);
+                        await DeleteAsync(work.Bucket, chain.Name, cancellationToken).ConfigureAwait(false);
+                        verified.TryRemove(chain.Name, out _);
+                        work.Source.Progress.Notice($"{chain.Name} is deleted, because a later chain replaces it");
+                    }
+                }
+                catch (BackupException exception)
+                {
+                    problem ??= exception;
+                }
+            }
+        }).ConfigureAwait(false);
+
+        if (problem is not null)
+        {
+            throw problem;
+        }
+    }
+
+    private async Task<bool> IsNeedlessAsync(ListedChain chain, List<ListedChain> all, CancellationToken cancellationToken)
+    {
+        string? damage = null;
+        foreach (var replacement in FindReplacements(chain, all, now - keep))
+        {
+            // Some services go on listing an empty folder.
+            if (chain.Segments.Count == 0)
+            {
+                return await work.Bucket.ListAsync(chain.Name.Parts, cancellationToken).ConfigureAwait(false) is [_, ..];
+            }
+
+            if ((damage = await FindDamageAsync(replacement, cancellationToken).ConfigureAwait(false)) is null)
+            {
+                return true;
+            }
+        }
+
+        return damage is null ? false : throw new BackupException(BackupError.Damaged, $"{chain.Name} is kept, because {damage}");
+    }
+
+    private async Task<string?> FindDamageAsync(ChosenPoint point, CancellationToken cancellationToken)
+    {
+        if (verified.TryGetValue(point.Chain.Name, out var known) && known.Point.Number >= point.Segment.Number
+            && now - known.At < TimeSpan.FromDays(1))
+        {
+            return known.Damage;
+        }
+
+        string? damage = null;
+        await work.Scans.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await work.Bucket.VerifyAsync(point.Chain, point.Segment, work.Source.Rate, cancellationToken).ConfigureAwait(false);
+        }
+        catch (BackupDamagedException exception)
+        {
+            damage = exception.Message;
+        }
+        finally
+        {
+            work.Scans.Release();
+        }
+
+        verified[point.Chain.Name] = (now, point.Segment, damage);
+        return damage;
+    }
+}

@@ -1,0 +1,110 @@
+using System.CommandLine;
+using MultiDc.Backup;
+using MultiDc.CommandLine;
+using MultiDc.CommandLine.Commands;
+using MultiDc.CommandLine.Loading;
+
+namespace MultiDc.Host.Backups;
+
+/// <summary><c>multidc backup restore</c></summary>
+internal static partial class BackupCommand
+{
+    private static Command RestoreCommand(Surroundings surroundings)
+    {
+        var (folder, id, bucket) = (PlaceArgument(), IdOption(), new BucketOptions(surroundings));
+        var workFolder = new Option<string?>("--work-folder")
+        {
+            Description =
+                "For an address: where the keys lie, without encryption, until they are restored. Default: beside the checkpoints.",
+            HelpName = "folder",
+        };
+        var keyspaces = KeyspacesOption("The keyspaces to restore. Default: all of the backup.");
+        var name = new Option<string?>("--as")
+        {
+            Description = "Another name for the keyspace, if only one is restored.",
+            HelpName = "name",
+        };
+        var overwrite = new Option<bool>("--overwrite")
+        {
+            Description = "Restore into keyspaces that have keys: these get the values of the backup, and keys that the backup does not "
+                + "have are deleted, for good.",
+        };
+        var allowLower = new Option<bool>(Words.AllowLowerRevisions)
+        {
+            Description = "Do not replace a keyspace whose revisions are smaller than those of the backup. Fencing tokens then go back.",
+        };
+        var onlyRights = new Option<bool>("--only-rights")
+        {
+            Description = "Restore no keys, but add the roles of users that the backup has and the system lacks.",
+        };
+        var rate = RateOption("How many bytes to write per second, such as 20MB. Default: no limit.");
+        var connecting = new ConnectOptions(surroundings);
+        var command = new Command(
+            "restore",
+            "Write keyspaces of a backup to a running system. Keyspaces that do not exist are created with their settings. The backup is "
+            + "checked first. After an interruption, the same command goes on.")
+        {
+            folder, id, keyspaces, name, overwrite, allowLower, onlyRights, rate, bucket.At, bucket.System, bucket.KeyFiles,
+            bucket.CredentialsFile, workFolder,
+        };
+        return command.Connected(surroundings, connecting, parsed =>
+        {
+            var place = parsed.GetRequiredValue(folder);
+            var wanted = new RestoreOptions
+            {
+                BackupId = parsed.GetValue(id),
+                Keyspaces = NullIfNone(parsed.GetValue(keyspaces)),
+                NewName = parsed.GetValue(name),
+                Overwrite = parsed.GetValue(overwrite),
+                AllowLowerRevisions = parsed.GetValue(allowLower),
+                CheckpointFolder = LoadCheckpoint.FolderOf(surroundings.Variable, "restores"),
+                MaxBytesPerSecond = parsed.GetValue(rate),
+            };
+            if (parsed.GetValue(onlyRights) && wanted is { Keyspaces: not null } or { NewName: not null })
+            {
+                throw new CommandException(ExitCode.WrongUsage, $"{onlyRights.Name} goes with neither --keyspace nor --as");
+            }
+
+            if (!bucket.IsAddress(parsed, place))
+            {
+                var local = Open(surroundings, place);
+                var newest = local.Choose(wanted).Manifest.Id;
+                return (work, cancellationToken) => RestoreAsync(local, newest, work, cancellationToken);
+            }
+
+            var (address, query) = (bucket.Open(parsed, place), bucket.QueryOf(parsed, parsed.GetValue(keyspaces), wanted.BackupId));
+            return async (work, cancellationToken) =>
+            {
+                using var actions = new BucketActions(surroundings, address, false);
+                using var fetched = new FetchedFolder(
+                    parsed.GetValue(workFolder) ?? wanted.CheckpointFolder ?? surroundings.WorkingFolder,
+                    $"{address.Address} {string.Join(',', query.Keyspaces ?? [])} {wanted.NewName}");
+                var manifest = await actions.FetchAsync(query, fetched.Path, cancellationToken).ConfigureAwait(false);
+                return await RestoreAsync(Open(surroundings, fetched.Path), manifest.Id, work, cancellationToken).ConfigureAwait(false);
+            };
+
+            async Task<ExitCode> RestoreAsync(
+                BackupRepository backups, string chosenId, ClientWork work, CancellationToken cancellationToken)
+            {
+                var progress = new ProgressLine(surroundings) { IsLogged = true };
+                var options = wanted with
+                {
+                    BackupId = chosenId,
+                    RequestTimeout = work.Timeout,
+                    Progress = progress,
+                    OnNotice = progress.Notice,
+                    OnRestored = restored =>
+                    {
+                        progress.End();
+                        ReportOf(surroundings, connecting.IsJson(parsed)).Restored(chosenId, restored);
+                    },
+                };
+                var restoring = parsed.GetValue(onlyRights)
+                    ? backups.RestoreRightsAsync(work.Client, options, cancellationToken)
+                    : backups.RestoreAsync(work.Client, options, cancellationToken);
+                await AwaitAsync(restoring, progress).ConfigureAwait(false);
+                return ExitCode.Done;
+            }
+        });
+    }
+}

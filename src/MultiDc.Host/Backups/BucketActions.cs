@@ -1,0 +1,149 @@
+using MultiDc.Backup;
+using MultiDc.Backup.Chains;
+using MultiDc.Backup.Stores;
+using MultiDc.Client;
+using MultiDc.CommandLine;
+using MultiDc.CommandLine.Output;
+
+namespace MultiDc.Host.Backups;
+
+/// <summary>What the commands do with the chains at an address.</summary>
+internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bool json) : IDisposable
+{
+    private readonly ProgressLine line = new(surroundings) { IsLogged = true };
+
+    private Reporter Progress => field ??= new(line, line.Notice, surroundings.Time);
+
+    public async Task CreateAsync(
+        IMultiDcClient client, BackupOptions options, string assumedClusterId, CallerWords words, CancellationToken cancellationToken)
+    {
+        var time = surroundings.Time;
+        var source = new SystemWork(client, options.RequestTimeout, new(options.MaxBytesPerSecond, time), Progress, time, words);
+        using var spool = new Spool(Path.GetTempPath, static () => null);
+        using var work =
+            new ChainWork(source, bucket, spool, await CreateRun.FindClusterIdAsync(source, assumedClusterId, cancellationToken));
+        var chosen = await CreateRun.ChooseAsync(source, options.Keyspaces, cancellationToken);
+        await work.LookAsync(cancellationToken);
+        await work.BeginAsync(cancellationToken);
+        foreach (var keyspace in chosen)
+        {
+            var from = await ChainCreation.RunAsync(work, keyspace, cancellationToken);
+            Write(
+                new { System = work.SystemId, Keyspace = keyspace.Name, From = from },
+                $"{keyspace.Name}: {bucket.Address} has all writes that were acknowledged before {BackupManifest.Precisely(from)}");
+        }
+    }
+
+    public async Task ListAsync(CancellationToken cancellationToken)
+    {
+        var entries = await ChainCatalog.ListAsync(bucket, new(), cancellationToken);
+        foreach (var system in entries.GroupBy(static entry => entry.System)
+            .OrderBy(static all => all.Max(static one => one.Chosen?.Segment.At)))
+        {
+            Write(null, $"system {system.Key}");
+            foreach (var (_, keyspace, spans, _, _) in system)
+            {
+                if (spans.Count == 0)
+                {
+                    Write(new { System = system.Key, Keyspace = keyspace, Points = 0 }, $"  {keyspace}\tno point yet");
+                }
+
+                foreach (var (at, (first, last, points, isContinuous)) in spans.Index())
+                {
+                    Write(
+                        new { System = system.Key, Keyspace = keyspace, Points = points, First = first, Last = last },
+                        $"  {keyspace}\t{BackupManifest.Precisely(first)}" + (points > 1 ? $" to {BackupManifest.Precisely(last)}" : "")
+                            + $"\t{Counted.Of(points, "point")}{(isContinuous && at < spans.Count - 1 ? ", then a gap" : "")}");
+                }
+            }
+        }
+    }
+
+    public Task VerifyAsync(PointQuery query, CancellationToken cancellationToken) => NameDamageAsync(async () =>
+    {
+        var choice = await ChainCatalog.ChooseAsync(bucket, query, Progress, cancellationToken);
+        foreach (var (chain, point) in choice.Points)
+        {
+            var bytes = await bucket.VerifyAsync(chain, point, new(null, surroundings.Time), cancellationToken);
+            Write(
+                new { chain.Name.System, chain.Name.Keyspace, Point = point.At, Bytes = bytes },
+                $"{chain.Name.Keyspace}: that point is complete and undamaged: {ByteCount.Describe(bytes)} of keys and changes");
+        }
+
+        return choice;
+    });
+
+    public Task<BackupManifest> FetchAsync(PointQuery query, string folder, CancellationToken cancellationToken) =>
+        NameDamageAsync(async () => await new ChainFetch(bucket, new(folder), Progress).RunAsync(
+            await ChainCatalog.ChooseAsync(bucket, query, Progress, cancellationToken), query.Keyspaces is null, cancellationToken));
+
+    public async Task ForgetAsync(PointQuery query, bool isConfirmed, CancellationToken cancellationToken)
+    {
+        var entries = await ChainCatalog.ListAsync(bucket, query, cancellationToken);
+        var system = entries.Select(static entry => entry.System).Distinct().ToArray() switch
+        {
+            [] => throw new CommandException(ExitCode.WrongUsage, $"{bucket.Address} has no such backups"),
+            [var only] => only,
+            _ => throw ChainCatalog.AskForSystem(bucket.Address, entries),
+        };
+        if (!isConfirmed)
+        {
+            throw new CommandException(
+                ExitCode.WrongUsage,
+                $"this would delete all backups of {string.Join(", ", entries.Select(static one => one.Keyspace))} of system {system}, "
+                    + "for good. Add --yes");
+        }
+
+        foreach (var entry in entries)
+        {
+            var chains = Array.FindAll(await bucket.ListChainsAsync(entry.Keyspace, cancellationToken), chain => chain.System == system);
+            foreach (var chain in chains)
+            {
+                await Retention.DeleteAsync(bucket, chain, cancellationToken);
+            }
+
+            Write(
+                new { System = system, entry.Keyspace, Chains = chains.Length },
+                $"{entry.Keyspace}: {Counted.Of(chains.Length, "chain")} deleted");
+        }
+    }
+
+    public void Dispose()
+    {
+        line.End();
+        bucket.Dispose();
+    }
+
+    private async Task<T> NameDamageAsync<T>(Func<Task<T>> read)
+    {
+        try
+        {
+            return await read();
+        }
+        catch (BackupDamagedException exception)
+        {
+            throw new BackupException(BackupError.Damaged, $"in {bucket.Address}: {exception.Message}", exception);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            throw new BackupException(BackupError.FolderUnusable, $"the backup cannot be kept locally: {exception.Message}", exception);
+        }
+        finally
+        {
+            line.End();
+        }
+    }
+
+    private void Write(object? forPrograms, string forPeople)
+    {
+        line.End();
+        if (!json)
+        {
+            surroundings.Out.WriteLine(forPeople);
+        }
+        else if (forPrograms is not null)
+        {
+            JsonLine.Write(surroundings.Out, forPrograms);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+namespace MultiDc.Host.Doctor;
+
+/// <summary>The backups that silos make by themselves.</summary>
+internal static class BackupChecks
+{
+    private const string SameSettings = "Give all silos the same section MultiDc:Backup";
+
+    public static IEnumerable<Finding> Of(SystemFacts facts)
+    {
+        (SiloFacts Silo, BackupStatus Status)[] all =
+            [.. facts.Silos.Where(static one => one.Usage.Backups is not null).Select(static one => (one, one.Usage.Backups!))];
+        if (all.Length == 0)
+        {
+            yield break;
+        }
+
+        if (all.Select(static one => one.Status.To).Distinct().ToArray() is { Length: > 1 } addresses)
+        {
+            yield return new(
+                Severity.Warning, Check.Backups, $"Silos back up to different places: {Examination.Name(addresses)}", SameSettings);
+        }
+
+        if (all.DistinctBy(static one => one.Silo.Datacenter).Count() == 1
+            && facts.Ring?.Keyspaces.SelectMany(static one => one.FullDatacenters)
+                .Any(other => other != all[0].Silo.Datacenter && facts.Silos.Any(silo => silo.Datacenter == other)) == true)
+        {
+            yield return new(Severity.Warning, Check.Backups, $"Backups stop if {all[0].Silo.Datacenter} is lost", SameSettings);
+        }
+
+        if (all.FirstOrDefault(static one => one.Status.IsWriter) is not ({ } writer, { } status))
+        {
+            yield return new(
+                Severity.Critical, Check.Backups,
+                $"No silo that answers writes backups{(all.Max(static one => one.Status.Problem) is { } cause ? $": {cause}" : "")}",
+                "Silos need the bucket, and the keyspace of MultiDc:Backup:LockKeyspace. They try again each minute");
+            yield break;
+        }
+
+        var remedy = $"The log of silo {writer.Name} tells more. It tries again by itself";
+        foreach (var same in all.Where(static one => one.Status.Problem is not null).GroupBy(static one => one.Status.Problem))
+        {
+            yield return new(
+                Severity.Warning, Check.Backups,
+                $"Backups, on {Examination.Name([.. same.Select(static one => one.Silo.Name)])}: {same.Key}",
+                "Mend that. The silo tries again by itself");
+        }
+
+        string[] late = [.. status.Keyspaces.Where(static one => one.Age > one.Limit).Select(Describe)];
+        if (late.Length > 0)
+        {
+            yield return new(Severity.Critical, Check.Backups, $"Backups to {status.To} are overdue: {Examination.Name(late)}", remedy);
+        }
+        else if (status.Keyspaces.MaxBy(static one => (!one.HasPoint, one.Age)) is { } oldest)
+        {
+            yield return new(
+                Severity.Note, Check.Backups, $"Silo {writer.Name} backs up to {status.To}. The furthest behind: {Describe(oldest)}",
+                "Nothing. 'multidc backup list' with the address shows all points");
+        }
+    }
+
+    private static string Describe(BackupAge last) => !last.HasPoint ? $"{last.Keyspace} has no known point"
+        : $"the last point of {last.Keyspace} is "
+            + (last.Age.TotalMinutes < 2 ? $"{last.Age.TotalSeconds:0} s old"
+                : last.Age.TotalHours < 2 ? $"{last.Age.TotalMinutes:0} min old" : $"{last.Age.TotalHours:0} h old");
+}

@@ -1,0 +1,150 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
+using MultiDc.Backup;
+using MultiDc.Backup.Chains;
+using MultiDc.Backup.Scheduling;
+using MultiDc.Backup.Stores;
+using MultiDc.Client;
+using MultiDc.Host.Tests.Backups;
+using MultiDc.Testing.Cluster;
+
+namespace MultiDc.Host.Tests.Buckets;
+
+/// <summary>A store in memory, and what tests do with its chains. Its lists have short pages, and the first one is empty.</summary>
+internal sealed class ChainBench : IBackupStore
+{
+    public ChainBench() => Bucket = Open(this);
+
+    public Bucket Bucket { get; }
+
+    public ConcurrentDictionary<string, (byte[] Content, DateTimeOffset At)> Objects { get; private init; } = [];
+
+    /// <summary>The service's clock. It stands still, and differs from that of the writers.</summary>
+    public DateTimeOffset Now { get; set; } = new(2001, 1, 1, 0, 0, 0, default);
+
+    /// <summary>Called before each put and deletion.</summary>
+    public Func<string, CancellationToken, Task> BeforeWrite { get; set; } = static (_, _) => Task.CompletedTask;
+
+    public static Task UntilAsync(string what, Func<bool> isSo) =>
+        Poll.UntilAsync(what, () => Task.FromResult(isSo()), static yes => yes, static _ => "no", TimeSpan.FromMinutes(1));
+
+    /// <summary>The keys of a point, as text.</summary>
+    public static async Task<(KeyspaceBackup Backup, ChainPoint Point, SortedDictionary<string, string> Keys)> FetchAsync(
+        Bucket bucket, ChosenPoint chosen)
+    {
+        using var temporary = new TemporaryFolder();
+        var folder = new BackupFolder(temporary.Path);
+        var (point, backup) = await new ChainFetch(bucket, folder, new(null, null, TimeProvider.System)).FetchAsync(chosen, default);
+        return (backup, point, new(
+            backup.Parts.SelectMany(part => folder.Read(part)).ToDictionary(
+                static one => Encoding.UTF8.GetString(one.Key.Span), static one => Encoding.UTF8.GetString(one.Value!.Value.Span)),
+            StringComparer.Ordinal));
+    }
+
+    public int Count(string part) => Objects.Keys.Count(name => name.Contains(part, StringComparison.Ordinal));
+
+    /// <summary>What the bucket would have if all writers were killed now.</summary>
+    public ChainBench Copy() => new() { Objects = new(Objects.ToArray()) };
+
+    public Writer Start(IMultiDcClient client, BackupSettings? settings = null) => new(this, client, settings ?? new());
+
+    public Task<ListedChain[]> ListAsync() => Bucket.ListLogsAsync("shop", default);
+
+    /// <summary>Each point must be what the system had at its revisions, and the last one what it has now.</summary>
+    public async Task RequireTruePointsAsync(BusySystem system)
+    {
+        SortedDictionary<string, string>? last = null;
+        foreach (var point in (await ListAsync())
+            .SelectMany(static one => one.Points, static (chain, point) => new ChosenPoint(chain, point))
+            .OrderBy(static one => one.Segment.At))
+        {
+            (var backup, _, last) = await FetchAsync(Bucket, point);
+            Assert.Equal(system.StateOf(backup.Revisions), last);
+        }
+
+        Assert.Equal(system.StateOf("shop"), last);
+    }
+
+    public async Task PutAsync(string name, byte[] content, CancellationToken cancellationToken)
+    {
+        await BeforeWrite(name, cancellationToken);
+        Objects[name] = (content, Now);
+    }
+
+    public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
+        Task.FromResult<byte[]?>(Objects.GetValueOrDefault(name).Content);
+
+    public Task<StorePage> ListAsync(string folder, string? continuation, CancellationToken cancellationToken)
+    {
+        StoreItem[] page =
+        [
+            .. Objects.ToArray().Where(one => one.Key.StartsWith(folder, StringComparison.Ordinal))
+                .Select(one => one.Key[folder.Length..].Split('/') switch
+                {
+                    [var name] => new StoreItem(name, one.Value.At),
+                    var names => new(names[0], null),
+                })
+                .Distinct().Where(one => string.CompareOrdinal(one.Name, continuation) > 0)
+                .OrderBy(static one => one.Name, StringComparer.Ordinal).Take(3),
+        ];
+        return Task.FromResult<StorePage>(continuation is null ? new([], "!") : new(page, page.LastOrDefault()?.Name));
+    }
+
+    public async Task DeleteAsync(string name, CancellationToken cancellationToken)
+    {
+        await BeforeWrite(name, cancellationToken);
+        Objects.TryRemove(name, out _);
+    }
+
+    void IDisposable.Dispose()
+    {
+        // Its objects outlast a client.
+    }
+
+    private static Bucket Open(IBackupStore store) =>
+        new(BackupAddress.Parse("s3://tests"), () => store, new([new byte[32]]), TimeProvider.System) { FirstPause = default };
+
+    /// <summary>What a silo does while it holds the lock.</summary>
+    internal sealed class Writer : IAsyncDisposable
+    {
+        private readonly CancellationTokenSource stop = new();
+        private readonly BackupMonitor monitor;
+        private readonly Task running;
+
+        public Writer(ChainBench bench, IMultiDcClient client, BackupSettings settings)
+        {
+            (settings.To, settings.Encryption, settings.PointEvery) = ("unused", "none", "20ms");
+            var (plan, time) = (BackupPlan.Read(settings, []), TimeProvider.System);
+            monitor = new(plan, time, NullLogger.Instance);
+            monitor.Work = Work = new(
+                new(client, TimeSpan.FromMinutes(1), new(null, time), new(null, null, time), time, new()), bench.Bucket,
+                new(Path.GetTempPath, static () => null) { MaxMemoryBytes = 0 }, "tests")
+            {
+                PointEvery = plan.PointEvery, Observer = monitor, LeadKeyspace = "shop",
+            };
+            running = Task.Run(() => new BackupSchedule(Work, plan).RunAsync(stop.Token));
+        }
+
+        public ChainWork Work { get; }
+
+        public BackupStatus Status => monitor.Status;
+
+        /// <summary>Waits until the bucket has all that was written before.</summary>
+        public async Task CatchUpAsync()
+        {
+            var now = DateTimeOffset.UtcNow;
+            await await Task.WhenAny(running, UntilAsync("a point", () => DateTimeOffset.UtcNow - now is var waited
+                && Status.Keyspaces is [_, ..] all && all.All(one => one.HasPoint && one.Age + TimeSpan.FromMilliseconds(2) < waited)));
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await stop.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+            Assert.Equal((0, 0, 2), (Work.Spool.Bytes, Work.AddOpenBytes(0), Work.Scans.CurrentCount));
+            Work.Dispose();
+            stop.Dispose();
+        }
+    }
+}

@@ -1,0 +1,246 @@
+using MultiDc.Backup;
+using MultiDc.Backup.Chains;
+using MultiDc.Backup.Stores;
+using MultiDc.Client;
+using MultiDc.Host.Tests.Backups;
+using static MultiDc.Host.Tests.Buckets.ChainBench;
+
+namespace MultiDc.Host.Tests.Buckets;
+
+/// <summary>The writer of a silo, with a system and a bucket in memory.</summary>
+public sealed class ChainTests : IAsyncLifetime
+{
+    private readonly Random random = new(7);
+    private BusySystem system = new(TimeProvider.System);
+
+    private ChainBench Bench { get; set; } = new();
+
+    public async Task InitializeAsync()
+    {
+        await system.CreateKeyspaceAsync("shop", 3);
+        Change();
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    [Fact]
+    public async Task A_successor_goes_on_in_the_middle_of_a_scan_and_no_segment_names_an_unconfirmed_part()
+    {
+        for (var i = 0; i < 40; i++)
+        {
+            system.Put("shop", $"large/{i}", new string('x', 200_000));
+        }
+
+        var (parts, read) = (0, 0);
+        Bench.BeforeWrite = (name, stop) =>
+            Task.Delay(name.Contains("/parts/", StringComparison.Ordinal) && ++parts == 3 ? Timeout.Infinite : 0, stop);
+        await using (Bench.Start(system))
+        {
+            await UntilAsync("later parts", () => Bench.Count("/parts/") > 3);
+            await ChangeUntilAsync("/log/", 3);
+            Bench = Bench.Copy();
+        }
+
+        Assert.Equal(0, Bench.Count("-point"));
+        Change();
+        system.BeforeKey = _ => system.Put("shop", $"large/{read++}", null);
+        await RunAsync();
+        Assert.InRange(read, 1, 39);
+        Assert.Single(await Bench.ListAsync());
+        await Bench.RequireTruePointsAsync(system);
+    }
+
+    [Fact]
+    public async Task Two_writers_make_two_true_branches_and_an_idle_chain_writes_nothing()
+    {
+        await using (var one = Bench.Start(system))
+        {
+            await one.CatchUpAsync();
+            var objects = Bench.Objects.Count;
+            await one.CatchUpAsync();
+            await one.CatchUpAsync();
+            Assert.Equal(objects, Bench.Objects.Count);
+            await using var other = Bench.Start(system);
+            await other.CatchUpAsync();
+            await ChangeUntilAsync("-point", 10);
+        }
+
+        Change();
+        await RunAsync();
+        Assert.Contains(Assert.Single(await Bench.ListAsync()).Segments.CountBy(static one => one.Number), static same => same.Value > 1);
+        await Bench.RequireTruePointsAsync(system);
+    }
+
+    [Fact]
+    public async Task Changes_wait_on_disk_for_a_bucket_that_is_away_longer_than_silos_remember()
+    {
+        await using var writer = Bench.Start(system);
+        await writer.CatchUpAsync();
+        var usual = Bench.BeforeWrite;
+        Bench.BeforeWrite = static (_, _) => throw new BackupStoreException(404, "NoSuchBucket");
+        for (var i = 0; i < 5; i++)
+        {
+            var spooled = writer.Work.Spool.Bytes;
+            system.Put("shop", "key", $"{i}");
+            await UntilAsync("a segment", () => writer.Work.Spool.Bytes > spooled);
+        }
+
+        await UntilAsync("the cause", () => writer.Status.Problem?.Contains("does not exist", StringComparison.Ordinal) == true);
+        Bench.BeforeWrite = usual;
+        await writer.CatchUpAsync();
+        Assert.Null(writer.Status.Problem);
+        Assert.InRange(Assert.Single(await Bench.ListAsync()).Points.Length, 4, int.MaxValue);
+        await Bench.RequireTruePointsAsync(system);
+    }
+
+    [Fact]
+    public async Task Forgotten_changes_leave_a_gap_but_the_schedule_does_not()
+    {
+        await using (var writer = Bench.Start(system, new() { Every = "1s" }))
+        {
+            await writer.CatchUpAsync();
+            await UntilAsync("a third chain", () => Bench.Count("/0000000000-") >= 3);
+        }
+
+        var chains = await Bench.ListAsync();
+        Assert.Single(new Timeline(chains[..2]).Spans);
+        Change();
+        system.ForgetChanges();
+        await Task.Delay(1100);
+        await RunAsync();
+        var spans = new Timeline(await Bench.ListAsync()).Spans;
+        var refusal = await Assert.ThrowsAsync<BackupException>(() => ChooseAsync(new(spans[^1].First.AddMilliseconds(-1))));
+        Assert.EndsWith(
+            $"{BackupManifest.Precisely(spans[^2].Last)}, and the next of {BackupManifest.Precisely(spans[^1].First)}", refusal.Message,
+            StringComparison.Ordinal);
+        Assert.Equal(spans[^2].Last, (await ChooseAsync(new(spans[^2].Last))).Newest.To);
+        await Assert.ThrowsAsync<BackupException>(() => ChooseAsync(new(spans[0].First.AddMilliseconds(-1))));
+        await Assert.ThrowsAsync<BackupException>(() => ChooseAsync(new(spans[^1].Last.AddHours(1))));
+        await Bench.RequireTruePointsAsync(system);
+    }
+
+    [Fact]
+    public async Task Without_continuous_a_chain_ends_at_its_point_and_a_successor_waits_until_the_next_is_due()
+    {
+        await RunAsync(new() { Continuous = false });
+        var objects = Bench.Objects.Count;
+        Change();
+        await using var successor = Bench.Start(system, new() { Continuous = false });
+        await UntilAsync("the point's age", () => successor.Status.Keyspaces is [{ HasPoint: true, Age.TotalMilliseconds: > 300 }]);
+        Assert.Equal((objects, 1), (Bench.Objects.Count, Bench.Count("-point")));
+    }
+
+    [Fact]
+    public async Task Keys_keep_their_ends_although_their_leases_are_gone_at_the_restore()
+    {
+        var (before, lease) = (DateTimeOffset.UtcNow, system.Grant("shop", "{a}", TimeSpan.FromHours(1)));
+        system.Put("shop", "{a}leased", "1", lease);
+        await system.PutAsync("shop", "{a}early", "1", new TimeToLive(TimeSpan.FromHours(2)));
+        await RunAsync();
+        await system.PutAsync("shop", "{a}late", "1", new TimeToLive(TimeSpan.FromHours(5)));
+        await RunAsync();
+        await system.DropKeyspaceAsync("shop");
+        var (backup, _, _) = await FetchAsync(Bench.Bucket, (await ChooseAsync(new())).Points.Single());
+        Assert.Equal([1, 2, 5], backup.Leases.Values.Select(end => Math.Round((end - before).TotalHours)).Order());
+    }
+
+    [Fact]
+    public async Task Only_a_later_verified_chain_of_the_same_keyspace_that_is_old_enough_replaces_one()
+    {
+        // After an outage, the only old chain is the one that reaches back.
+        await RunAsync();
+        await BeginChainAsync(afterDays: 30);
+        Assert.Equal(2, await CleanAsync());
+        var zero = Bench.Objects.Single(static one => one.Key.Contains("/0000000000-", StringComparison.Ordinal) && one.Value.At.Day > 1);
+        Bench.Objects[zero.Key] = (zero.Value.Content, DateTimeOffset.UtcNow.AddYears(1));
+        Assert.Equal(2, await CleanAsync());
+        Bench.Objects[zero.Key] = zero.Value;
+
+        await BeginChainAsync(afterDays: 8);
+        var chains = await Bench.ListAsync();
+        var part = Bench.Objects.Single(one => one.Key.StartsWith(chains[1].Name.Parts, StringComparison.Ordinal));
+        Bench.Objects.TryRemove(part);
+        Assert.EndsWith("is missing", (await Assert.ThrowsAsync<BackupException>(CleanAsync)).Message, StringComparison.Ordinal);
+        Bench.Objects[part.Key] = part.Value;
+
+        // A deletion that is refused leaves a whole chain, and is tried again.
+        var usual = Bench.BeforeWrite;
+        Bench.BeforeWrite = (name, stop) => name.Contains("/0000000000-", StringComparison.Ordinal)
+            ? throw new BackupStoreException(409, "BlobImmutableDueToPolicy") : usual(name, stop);
+        await Assert.ThrowsAsync<BackupException>(CleanAsync);
+        Assert.Equal((1, 1), (Bench.Count(chains[0].Name.Log), Bench.Count(chains[0].Name.Parts)));
+        Bench.BeforeWrite = usual;
+        Assert.Equal((2, 0), (await CleanAsync(), Bench.Count($"{chains[0].Name}")));
+
+        // A new keyspace of the same name, in the same system, displaces nothing.
+        await system.CreateKeyspaceAsync("other", 1);
+        await RunAsync();
+        await system.DropKeyspaceAsync("shop");
+        await InitializeAsync();
+        await BeginChainAsync(afterDays: 8);
+        await BeginChainAsync(afterDays: 8);
+        Assert.Equal((3, chains[2].Name), (await CleanAsync(), (await Bench.ListAsync())[0].Name));
+    }
+
+    [Fact]
+    public async Task After_a_new_founding_a_restore_asks_which_system_is_meant()
+    {
+        await system.DropKeyspaceAsync("shop");
+        await InitializeAsync();
+        await RunAsync();
+        var (old, kept) = (Assert.Single(await Bench.ListAsync()), system.StateOf("shop"));
+        system = new(TimeProvider.System);
+        await InitializeAsync();
+        await BeginChainAsync(afterDays: 30);
+        await BeginChainAsync(afterDays: 30);
+        Assert.Equal(3, await CleanAsync());
+
+        var question = await Assert.ThrowsAsync<BackupException>(() => ChooseAsync(new()));
+        Assert.Contains($"--system {old.Name.System} ", question.Message, StringComparison.Ordinal);
+        Assert.Equal(kept, (await FetchAsync(Bench.Bucket, (await ChooseAsync(new(System: old.Name.System))).Points.Single())).Keys);
+    }
+
+    private Task<PointChoice> ChooseAsync(PointQuery query) =>
+        ChainCatalog.ChooseAsync(Bench.Bucket, query, new(null, null, TimeProvider.System), default);
+
+    private async Task BeginChainAsync(int afterDays)
+    {
+        Bench.Now = Bench.Now.AddDays(afterDays);
+        Change();
+        system.ForgetChanges();
+        await RunAsync();
+    }
+
+    private async Task<int> CleanAsync()
+    {
+        await using var writer = Bench.Start(system);
+        await writer.CatchUpAsync();
+        await new Retention(writer.Work, TimeSpan.FromDays(7)).RunAsync(static _ => false, default);
+        return (await Bench.ListAsync()).Length;
+    }
+
+    private async Task RunAsync(BackupSettings? settings = null)
+    {
+        await Task.Delay(5);
+        await using var writer = Bench.Start(system, settings);
+        await (settings is null ? writer.CatchUpAsync() : UntilAsync("a point", () => writer.Status.Keyspaces is [{ HasPoint: true }]));
+    }
+
+    private Task ChangeUntilAsync(string part, int more)
+    {
+        var before = Bench.Count(part);
+        return UntilAsync(part, () =>
+        {
+            Change();
+            return Bench.Count(part) >= before + more;
+        });
+    }
+
+    private void Change()
+    {
+        for (var i = 0; i < 10; i++)
+        {
+            system.Put("shop", $"key/{random.Next(100)}", random.Next(4) == 0 ? null : $"{random.Next()}");
+        }
+    }
+}

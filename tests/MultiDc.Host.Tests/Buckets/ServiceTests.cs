@@ -1,0 +1,239 @@
+using Microsoft.AspNetCore.Http;
+using MultiDc.Backup;
+using MultiDc.Backup.Chains;
+using MultiDc.Backup.Stores;
+using MultiDc.Host.Tests.Backups;
+
+namespace MultiDc.Host.Tests.Buckets;
+
+/// <summary>A folder, and the makers' libraries with real servers. A proxy adds the errors of the real services.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "system")]
+public sealed class ServiceTests(ServiceTests.Servers servers) : IClassFixture<ServiceTests.Servers>
+{
+    private static readonly byte[] Content = [.. Enumerable.Range(0, 100).SelectMany(static _ => Guid.NewGuid().ToByteArray())];
+
+    private readonly string prefix = $"{Guid.NewGuid():N}";
+
+    [BucketTheory]
+    [InlineData("folder")]
+    [InlineData("s3")]
+    [InlineData("azure")]
+    public async Task A_changed_missing_or_foreign_object_and_a_wrong_key_are_named_before_anything_is_restored(string kind)
+    {
+        var (server, _) = await servers.GetAsync(kind);
+        var system = new BusySystem(TimeProvider.System);
+        await system.CreateKeyspaceAsync("shop", 2);
+        system.Put("shop", "key", "first");
+        using var run = new BackupRun(system) { Address = server.AddressOf(prefix) };
+        await run.DoAsync("create", server.Options);
+        system.Put("shop", "key", "second");
+        await run.DoAsync("create", server.Options);
+        using var bucket = server.Open(run.Address);
+        using var store = server.OpenStore(run.Address);
+        var chains = await bucket.ListLogsAsync("shop", default);
+        string[] restore = ["--as", "copy", .. server.Options];
+        foreach (var (other, own) in (await NamesOfAsync(chains[0])).Zip(await NamesOfAsync(chains[1])))
+        {
+            var stored = (await store.GetAsync(own, default))!;
+            await store.PutAsync(own, [.. stored[..^1], (byte)~stored[^1]], default);
+            await RequireDamageAsync($"{own} was changed");
+            await store.PutAsync(own, (await store.GetAsync(other, default))!, default);
+            await RequireDamageAsync($"{own} was changed, or belongs to another place");
+            await store.PutAsync(own, new ObjectCodec([]).Seal(own, bucket.Codec.Open(own, stored)), default);
+            await RequireDamageAsync($"{own} is not encrypted");
+            if (!own.EndsWith("point", StringComparison.Ordinal))
+            {
+                await store.DeleteAsync(own, default);
+                await RequireDamageAsync($"{own} is missing");
+            }
+
+            await store.PutAsync(own, stored, default);
+        }
+
+        using var key = new BackupRun(system);
+        await key.DoAsync("key");
+        Assert.Equal(73, (await key.RunAsync("key")).ExitCode);
+        restore = ["--as", "copy", "--credentials-file", server.CredentialsFile, "--key-file", key.Path];
+        await RequireDamageAsync("needs the key with the id ");
+
+        // After a rotation, the new key stands before the old one.
+        Assert.Contains(
+            "taking its point of ", await run.DoAsync("restore", [.. restore, "--key-file", server.KeyFile]), StringComparison.Ordinal);
+        Assert.Equal("second", system.StateOf("copy")["key"]);
+        using var local = new BackupRun(system);
+        await run.DoAsync("fetch", [local.Path, "--at", BackupManifest.Precisely(chains[0].Points[0].At), .. server.Options]);
+        await local.DoAsync("restore", "--overwrite");
+        Assert.Equal("first", system.StateOf("shop")["key"]);
+
+        Assert.Equal(3, (await run.DoAsync("list", server.Options)).Count('\n'));
+        string[] forget = ["--keyspace", "shop", "--credentials-file", server.CredentialsFile];
+        Assert.Equal(2, (await run.RunAsync("forget", forget)).ExitCode);
+        Assert.Contains("2 chains deleted", await run.DoAsync("forget", [.. forget, "--yes"]), StringComparison.Ordinal);
+        Assert.Empty(await run.DoAsync("list", server.Options));
+        Assert.Empty(await bucket.ListAsync(chains[0].Name.Parts, default));
+
+        async Task<string[]> NamesOfAsync(ListedChain chain) =>
+        [
+            chain.Name.Parts + (await bucket.ListAsync(chain.Name.Parts, default))[0].Name, chain.Name.Log + chain.Segments[0],
+            chain.Name.Log + chain.Points[0],
+        ];
+
+        async Task RequireDamageAsync(string text)
+        {
+            Assert.All(
+                [await run.RunAsync("restore", restore), await run.RunAsync("verify", restore[2..])],
+                ended => Assert.True(ended.ExitCode == 7 && ended.Error.Contains(text, StringComparison.Ordinal), $"{text}: {ended}"));
+            Assert.Single((await system.ListKeyspacesAsync())!);
+        }
+    }
+
+    [BucketTheory]
+    [InlineData("s3", 503, "SlowDown")]
+    [InlineData("s3", 500, "InternalError")]
+    [InlineData("s3", 400, "RequestTimeout")]
+    [InlineData("azure", 503, "ServerBusy")]
+    [InlineData("azure", 500, "OperationTimedOut")]
+    public async Task A_busy_service_gets_the_same_name_bytes_and_checksum_again_but_not_for_ever(string kind, int status, string code)
+    {
+        var (server, proxy) = await servers.GetAsync(kind);
+        using var bucket = server.Open(server.AddressOf(prefix, proxy.Port));
+        proxy.Faults.Enqueue(FaultyProxy.Error(status, code));
+        proxy.Faults.Enqueue(FaultyProxy.LoseAnswerAsync);
+        await bucket.PutAsync("one", bucket.Codec.Seal("one", Content), default);
+        Assert.Equal((3, 24), (proxy.Requests.Count, Assert.Single(proxy.Requests.Distinct()).Md5?.Length));
+        proxy.Faults.Enqueue(FaultyProxy.CutBodyAsync);
+        Assert.Equal(Content, await bucket.ReadAsync("one", default));
+        proxy.Faults.Enqueue(FaultyProxy.CutBodyAsync);
+        Assert.Single(await bucket.ListAsync("", default));
+
+        Enumerable.Repeat(FaultyProxy.Error(status, code), 20).ToList().ForEach(proxy.Faults.Enqueue);
+        Assert.Equal(BackupError.Unavailable, (await Assert.ThrowsAsync<BackupException>(() => bucket.ListAsync("", default))).Error);
+    }
+
+    [BucketTheory]
+    [InlineData("s3")]
+    [InlineData("azure")]
+    public async Task Silence_has_a_limit_and_a_list_goes_on_after_an_empty_page_and_objects_are_deleted_singly(string kind)
+    {
+        var (server, proxy) = await servers.GetAsync(kind);
+        using var bucket = server.Open(server.AddressOf(prefix, proxy.Port), TimeSpan.FromSeconds(2));
+        proxy.Faults.Enqueue(static (context, _) => Task.Delay(Timeout.Infinite, context.RequestAborted));
+        await bucket.PutAsync("one", Content, default);
+        proxy.Faults.Enqueue((context, _) => context.Response.WriteAsync(kind == "s3"
+            ? "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>" + prefix
+                + "/a</NextContinuationToken></ListBucketResult>"
+            : "<EnumerationResults><Blobs/><NextMarker>0</NextMarker></EnumerationResults>"));
+        Assert.Equal("one", Assert.Single(await bucket.ListAsync("", default)).Name);
+        await bucket.DeleteAsync("one", default);
+        await bucket.DeleteAsync("one", default);
+        Assert.Equal("DELETE", proxy.Requests.Last().Method);
+        Assert.Empty(await bucket.ListAsync("", default));
+    }
+
+    [BucketTheory]
+    [Trait("Tier", "long")]
+    [InlineData("s3", 1_010)]
+    [InlineData("azure", 5_010)]
+    public async Task A_list_has_more_than_one_page(string kind, int count)
+    {
+        var (server, _) = await servers.GetAsync(kind);
+        using var bucket = server.Open(server.AddressOf(prefix));
+        await Parallel.ForAsync(0, count, async (number, stop) => await bucket.PutAsync($"log/{number}", [1], stop));
+        Assert.Equal(count, (await bucket.ListAsync("log/", default)).Count);
+    }
+
+    [BucketTheory]
+    [InlineData("s3", 403, "AccessDenied", "access is denied")]
+    [InlineData("s3", 400, "ExpiredToken", "AWS_SESSION_TOKEN")]
+    [InlineData("s3", 403, "RequestTimeTooSkewed", "clock")]
+    [InlineData("s3", 301, "PermanentRedirect", "?region=")]
+    [InlineData("s3", 400, "AuthorizationHeaderMalformed", "?region=")]
+    [InlineData("s3", 403, "InvalidObjectState", "archived")]
+    [InlineData("azure", 403, "AuthenticationFailed", "clock")]
+    [InlineData("azure", 403, "AuthorizationPermissionMismatch", "access is denied")]
+    [InlineData("azure", 409, "BlobArchived", "archived")]
+    public async Task A_refusal_names_its_cause_and_no_secret_and_is_not_taken_for_empty(string kind, int status, string code, string cause)
+    {
+        var (server, proxy) = await servers.GetAsync(kind);
+        using var bucket = server.Open(server.AddressOf(prefix, proxy.Port));
+        Enumerable.Repeat(FaultyProxy.Error(status, code), 20).ToList().ForEach(proxy.Faults.Enqueue);
+        await RequireRefusalAsync(() => bucket.ListAsync("", default), cause);
+        await RequireRefusalAsync(() => bucket.ReadAsync("one", default), cause);
+        await RequireRefusalAsync(() => bucket.PutAsync("one", Content, default), cause);
+    }
+
+    [BucketTheory]
+    [InlineData("s3", "AWS_SECRET_ACCESS_KEY")]
+    [InlineData("azure", "credentials")]
+    public async Task The_server_refuses_a_missing_bucket_and_a_wrong_secret_until_the_file_has_the_right_one(string kind, string cause)
+    {
+        var (server, _) = await servers.GetAsync(kind);
+        using var missing = server.Open(server.AddressOf(prefix).Replace("backups", "missing", StringComparison.Ordinal));
+        await RequireRefusalAsync(() => missing.RequireFormatAsync(mayBegin: true, default), "does not exist");
+
+        using var bucket = server.Open(server.AddressOf(prefix));
+        var right = await File.ReadAllTextAsync(server.CredentialsFile);
+        await File.WriteAllTextAsync(server.CredentialsFile, right.Replace("=c2Vj", "=AAAAc2Vj", StringComparison.Ordinal));
+        var refused = RequireRefusalAsync(() => bucket.ListAsync("", default), cause);
+        await File.WriteAllTextAsync(server.CredentialsFile, right);
+        await refused;
+        Assert.Empty(await bucket.ListAsync("", default));
+    }
+
+    [BucketTheory]
+    [InlineData("azure")]
+    public async Task A_repeated_put_of_an_immutable_blob_counts_only_with_the_same_bytes(string kind)
+    {
+        var (server, proxy) = await servers.GetAsync(kind);
+        using var bucket = server.Open(server.AddressOf(prefix, proxy.Port));
+        var immutable = FaultyProxy.Error(409, "BlobImmutableDueToPolicy");
+        proxy.Faults.Enqueue(FaultyProxy.LoseAnswerAsync);
+        proxy.Faults.Enqueue(immutable);
+        await bucket.PutAsync("one", Content, default);
+        proxy.Faults.Enqueue(immutable);
+        await RequireRefusalAsync(() => bucket.PutAsync("one", [1], default), "protects it");
+        proxy.Faults.Enqueue(immutable);
+        await RequireRefusalAsync(() => bucket.DeleteAsync("one", default), "protects it");
+    }
+
+    private static async Task RequireRefusalAsync(Func<Task> request, string cause)
+    {
+        var refusal = await Assert.ThrowsAsync<BackupException>(request);
+        Assert.True(
+            refusal.Error == BackupError.FolderUnusable && refusal.Message.Contains(cause, StringComparison.Ordinal), refusal.Message);
+        Assert.DoesNotContain(BucketServer.Secret, $"{refusal}", StringComparison.Ordinal);
+    }
+
+    /// <summary>Starts each server when a test first needs it.</summary>
+    public sealed class Servers : IAsyncLifetime
+    {
+        private readonly Dictionary<string, (BucketServer Server, FaultyProxy Proxy, Task Started)> all = [];
+
+        public Task InitializeAsync() => Task.CompletedTask;
+
+        public async Task DisposeAsync()
+        {
+            foreach (var (server, proxy, _) in all.Values)
+            {
+                await proxy.DisposeAsync();
+                await server.DisposeAsync();
+            }
+        }
+
+        internal async Task<(BucketServer Server, FaultyProxy Proxy)> GetAsync(string kind)
+        {
+            if (!all.TryGetValue(kind, out var known))
+            {
+                var server = new BucketServer(kind);
+                var proxy = new FaultyProxy(server.Port);
+                all[kind] = known = (server, proxy, Task.WhenAll(server.StartAsync(), proxy.StartAsync()));
+            }
+
+            await known.Started;
+            known.Proxy.Faults.Clear();
+            known.Proxy.Requests.Clear();
+            return (known.Server, known.Proxy);
+        }
+    }
+}
