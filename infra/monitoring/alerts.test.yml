@@ -277,6 +277,31 @@ tests:
               summary: a certificate of east (own) ends in 10d 0h 0m 0s
               runbook: docs/alerts.md#multidccertificateends
 
+  - name: the last point gets too old, and then nobody writes backups
+    interval: 1m
+    input_series:
+      - { series: 'multidc_backup_point_age_seconds{instance="east-1", keyspace="orders"}', values: '0+60x15' }
+      - { series: 'multidc_backup_point_age_limit_seconds{instance="east-1", keyspace="orders"}', values: '600x15' }
+      - { series: 'multidc_backup_writer{instance="east-1"}', values: '1x15 0x15' }
+      - { series: 'multidc_backup_writer{instance="west-1"}', values: '0x31' }
+    alert_rule_test:
+      - { alertname: MultiDcBackupPointTooOld, eval_time: 10m, exp_alerts: [] }
+      - { alertname: MultiDcNoBackupWriter, eval_time: 15m, exp_alerts: [] }
+      - alertname: MultiDcBackupPointTooOld
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, keyspace: orders }
+            exp_annotations:
+              summary: the backup of orders lacks the last 15m 0s
+              runbook: docs/alerts.md#multidcbackuppointtooold
+      - alertname: MultiDcNoBackupWriter
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: no silo writes backups
+              runbook: docs/alerts.md#multidcnobackupwriter
+
   - name: no backup for more than 26 hours
     interval: 15s
     input_series:

@@ -135,6 +135,23 @@ groups:
           summary: 'a certificate of {{ $labels.location }} ({{ $labels.certificate }}) ends in {{ $value | humanizeDuration }}'
           runbook: docs/alerts.md#multidccertificateends
 
+      # A silo that has just taken over may know an old point at first.
+      - alert: MultiDcBackupPointTooOld
+        expr: max by (system, keyspace) (multidc_backup_point_age_seconds > multidc_backup_point_age_limit_seconds)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the backup of {{ $labels.keyspace }} lacks the last {{ $value | humanizeDuration }}'
+          runbook: docs/alerts.md#multidcbackuppointtooold
+
+      - alert: MultiDcNoBackupWriter
+        expr: max by (system) (multidc_backup_writer) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: no silo writes backups
+          runbook: docs/alerts.md#multidcnobackupwriter
+
       # From backup-age.sh. 26 hours, because a nightly backup may take long.
       - alert: MultiDcBackupTooOld
         expr: time() - max by (system, folder) (multidc_backup_newest_timestamp_seconds) > 26 * 3600
