@@ -54,6 +54,9 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>The watches of earlier silos do not tell which revisions belong to one transaction.</summary>
     public static ReleaseGate TransactionsInWatches => new(4);
 
+    /// <summary>Earlier silos can neither apply the steps of a split, nor read a ring that has one.</summary>
+    public static ReleaseGate Splits => new(4);
+
     /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
     public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;
 

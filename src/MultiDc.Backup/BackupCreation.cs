@@ -243,6 +243,7 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
 
             work.Progress.Notice(successor is null
                 ? $"{keyspace.Name}: it was dropped meanwhile, so the backup is without it"
+                : successor.Origin == keyspace.Origin ? $"{keyspace.Name}: it was split meanwhile, so it is read anew"
                 : $"{keyspace.Name}: it was dropped and created again meanwhile, so it is read anew");
         }
 
@@ -323,7 +324,8 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
         {
             throw new BackupException(
                 BackupError.Unavailable,
-                $"keyspace {Shared.Shown.Quoted(keyspace.Name)} was dropped before the times to live of its keys were read");
+                $"keyspace {Shared.Shown.Quoted(keyspace.Name)} was dropped before the times to live of its keys were read, "
+                    + "or it was split. Run the command again");
         }
 
         return ends;

@@ -80,7 +80,8 @@ internal sealed record BackupManifest(
     {
         // In a ring, acceptors have a generation, and that is one of its versions.
         var version = keyspace.HasRegisters ? 1UL : 0;
-        var settings = keyspace.Changed with { Incarnation = 0, FirstIndex = 0, AcceptorGeneration = version, NextAcceptors = null };
+        var settings = keyspace.Changed.WithoutSplits()
+            with { Incarnation = 0, FirstIndex = 0, AcceptorGeneration = version, NextAcceptors = null };
         return JsonDocument.Parse(RingSnapshotJson.Serialize(new(new(version), [], [settings]))).RootElement;
     }
 

@@ -137,7 +137,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         await PassAsync(backup, into, onlyDeletes: false, counts, cancellationToken).ConfigureAwait(false);
 
         // Only a write notices a drop, and the last parts may have needed none.
-        return (await ListAsync(keyspace.Name, cancellationToken).ConfigureAwait(false))?.Group == keyspace.Group
+        return (await ListAsync(keyspace.Name, cancellationToken).ConfigureAwait(false))?.Origin == keyspace.Origin
             ? new(backup.Settings.Name, keyspace.Name, counts.Written, counts.Same, counts.Deleted, counts.Expired)
             : throw BackupProblem.Of(keyspace.Name, RejectionReason.UnknownKeyspace, "it was dropped meanwhile");
     }
@@ -168,7 +168,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
     {
         var (keyspace, hasKeys) = into;
         var bound = client.WritingOnlyTo(keyspace);
-        var locks = new HeldLocks(bound, timeout);
+        var locks = new HeldLocks(client, timeout);
         await using var writes = new BulkWriter(bound, keyspace.Name, keyspace, timeout, null, cancellationToken)
         {
             OnDelay = work.Progress.Notice,

@@ -57,7 +57,7 @@ internal sealed class RestoreCheckpoints(BackupWork work, string? folder, string
     private static string HashOf(string text) => Convert.ToHexStringLower(XxHash3.Hash(Encoding.UTF8.GetBytes(text)));
 
     // The first index is the microsecond of its creation. Keyspaces from before release 0.3.0 have none, so the gateways stand in.
-    private string NameOf(KeyspaceDescriptor keyspace) => HashOf($"{keyspace.Group} {keyspace.FirstIndex} "
+    private string NameOf(KeyspaceDescriptor keyspace) => HashOf($"{keyspace.Origin} "
         + (keyspace.FirstIndex == 0 && work.Client.Links is { } links && links.TryGetLink(links.Local, out var link)
             ? string.Join(' ', link.Gateways)
             : ""));

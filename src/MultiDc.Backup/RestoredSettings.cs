@@ -23,6 +23,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
         {
             PreferredLeaders = backup.PreferredLeaders.IsDefault ? [] : [.. backup.PreferredLeaders.Intersect(keyspace.FullDatacenters)],
             Survives = (keyspace with { Survives = backup.Survives }).DescribeProblem() is null ? backup.Survives : null,
+            SplitAtBytes = (keyspace with { SplitAtBytes = backup.SplitAtBytes }).DescribeProblem() is null ? backup.SplitAtBytes : null,
             HasTransactions = backup.HasTransactions && !keyspace.HasRegisters,
             LeaderPolicy = keyspace.HasRegisters || backup.LeaderPolicy == LeaderPolicy.Auto ? null : backup.LeaderPolicy,
         };
@@ -45,7 +46,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
             {
                 PreferredLeaders = possible.PreferredLeaders, ReadDefault = backup.ReadDefault, Survives = possible.Survives,
                 MaxValueBytes = backup.MaxValueBytes, MaxShardBytes = backup.MaxShardBytes, TurnsTransactionsOn = possible.HasTransactions,
-                LeaderPolicy = possible.LeaderPolicy,
+                LeaderPolicy = possible.LeaderPolicy, SplitAtBytes = possible.SplitAtBytes,
             };
             var altered = await client.AlterKeyspaceAsync(keyspace.Name, change, cancellationToken).ConfigureAwait(false);
             if (altered is Applied)
@@ -70,6 +71,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
         keyspace.ReadDefault is { } read ? $"--read {read}" : null,
         keyspace.MaxValueBytes is { } valueBytes ? $"--max-value {valueBytes}" : null,
         keyspace.MaxShardBytes is { } shardBytes ? $"--max-shard-bytes {shardBytes}" : null,
+        keyspace.SplitAtBytes is { } splitBytes ? $"--split-at {splitBytes}" : null,
         keyspace.Survives is { } goal ? $"--survives {goal.ToString().ToLowerInvariant()}" : null,
         keyspace.HasTransactions ? "--transactions on" : null,
     }.OfType<string>()];

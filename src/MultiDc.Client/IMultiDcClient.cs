@@ -284,7 +284,7 @@ public interface IMultiDcClient
     /// <summary>Creates a keyspace.</summary>
     /// <param name="keyspace">The name, see <see cref="Names"/>.</param>
     /// <param name="shardCount">
-    /// The number of shards, 1 to <see cref="KeyspaceDescriptor.MaxShardCount"/>. It cannot be changed later.
+    /// The number of shards, 1 to <see cref="KeyspaceDescriptor.MaxShardCount"/>. A split can add more later.
     /// </param>
     /// <param name="cancellationToken">
     /// Cancels the call, which then throws <see cref="OperationCanceledException"/>. The outcome is unknown, and it is safe to repeat the

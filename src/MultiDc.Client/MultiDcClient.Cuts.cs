@@ -9,7 +9,8 @@ internal sealed partial class MultiDcClient
     public async Task<KeyspaceCut> FindCutAsync(IEnumerable<string> keyspaces, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(keyspaces);
-        var patience = new Deadline(time, timeout ?? options.DefaultTimeout).Remaining;
+        var deadline = new Deadline(time, timeout ?? options.DefaultTimeout);
+        var patience = deadline.Remaining;
         var descriptors = new List<KeyspaceDescriptor>();
         foreach (var name in keyspaces)
         {
@@ -36,7 +37,12 @@ internal sealed partial class MultiDcClient
         if (cut.Rejection is { Reason: RejectionReason.UnknownKeyspace })
         {
             // The next call then finds the keyspace that has the name now.
-            await ring.RefreshAsync(cancellationToken).ConfigureAwait(false);
+            var now = await ring.RefreshAsync(cancellationToken).ConfigureAwait(false);
+            if (now?.Keyspaces.Any(one => descriptors.Exists(old => one.DescendsFrom(old.Group))) == true)
+            {
+                return await FindCutAsync(descriptors.Select(static one => one.Name), deadline.Remaining, cancellationToken)
+                    .ConfigureAwait(false);
+            }
         }
 
         return cut;

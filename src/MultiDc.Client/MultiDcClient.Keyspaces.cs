@@ -87,7 +87,13 @@ internal sealed partial class MultiDcClient
     public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(change);
-        return change.LeaderPolicy is { } policy
+        return change.SplitAtBytes > 0
+            ? ChangeWithoutEarlierSilosAsync(
+                ReleaseGate.Splits, keyspace, grain => grain.AlterKeyspaceAsync(keyspace, change),
+                earlier => EarlierSilos.RefuseSplit(keyspace, earlier),
+                changed => changed.SplitAtBytes == change.SplitAtBytes ? null : new($"keyspace '{keyspace}' does not show that size"),
+                cancellationToken)
+            : change.LeaderPolicy is { } policy
             ? ChangeWithoutEarlierSilosAsync(
                 ReleaseGate.LeaderPolicies, keyspace, grain => grain.AlterKeyspaceAsync(keyspace, change),
                 earlier => EarlierSilos.RefuseLeaderPolicy(keyspace, earlier),

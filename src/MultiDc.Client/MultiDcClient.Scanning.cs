@@ -35,8 +35,12 @@ internal sealed partial class MultiDcClient
     {
         var patience = WaitTime.Require(timeout ?? options.DefaultTimeout, nameof(timeout));
         var descriptor = await FindForScanAsync(keyspace, patience, cancellationToken).ConfigureAwait(false);
-        var entries = OfKeyspaceOrSuccessorAsync(
-            descriptor, found => EntriesAsync(found, request, AllEntries, () => patience, cancellationToken), cancellationToken);
+        var entries = OfKeyspaceOrSuccessorAsync<KeyValueEntry>(
+            descriptor,
+            (found, last) => EntriesAsync(
+                found, last is null ? request : request.Backwards ? request with { Before = last.Key } : request with { After = last.Key },
+                AllEntries, () => patience, cancellationToken),
+            cancellationToken);
         await foreach (var entry in entries.ConfigureAwait(false))
         {
             yield return entry;
@@ -50,6 +54,7 @@ internal sealed partial class MultiDcClient
         ArgumentNullException.ThrowIfNull(atLeast);
         var patience = WaitTime.Require(timeout ?? options.DefaultTimeout, nameof(timeout));
         var descriptor = await FindForScanAsync(keyspace, patience, cancellationToken).ConfigureAwait(false);
+        descriptor = await CatchUpAsync(descriptor, atLeast.Keyspace, cancellationToken).ConfigureAwait(false);
         if (descriptor.Group != atLeast.Keyspace)
         {
             throw new MultiDcUnavailableException(RejectionReason.UnknownKeyspace, $"the token is not of the shards of '{keyspace}'");
@@ -173,6 +178,7 @@ internal sealed partial class MultiDcClient
     private async Task<ScanPage> ReadPageAsync(
         KeyspaceDescriptor descriptor, ReadOnlyMemory<byte> prefix, int limit, ScanToken? token, ReadOnlyMemory<byte>? after, Deadline deadline, CancellationToken cancellationToken)
     {
+        descriptor = await CatchUpAsync(descriptor, token?.Group, cancellationToken).ConfigureAwait(false);
         if (DescribeProblem(token, descriptor, prefix) is { } wrong)
         {
             return Refused(new(RejectionReason.InvalidArgument, wrong));
@@ -203,7 +209,8 @@ internal sealed partial class MultiDcClient
     }
 
     private static string? DescribeProblem(ScanToken? token, KeyspaceDescriptor descriptor, ReadOnlyMemory<byte> prefix) => token is null ? null
-        : token.Group == descriptor.Group ? token.Prefix.Span.SequenceEqual(prefix.Span) ? null : "the token is of a scan of another prefix"
+        : token.Group == descriptor.Group || descriptor.DescendsFrom(token.Group)
+            ? token.Prefix.Span.SequenceEqual(prefix.Span) ? null : "the token is of a scan of another prefix"
         : Names.KeyspaceOf(token.Group) == descriptor.Name ? $"the token is of a keyspace '{descriptor.Name}' that was dropped; the one of that name now is another"
         : $"the token is of keyspace '{Names.KeyspaceOf(token.Group)}', the scan of '{descriptor.Name}'";
 

@@ -35,10 +35,11 @@ internal sealed partial class MultiDcClient
         }
 
         // A revision or token belongs to one keyspace, and says nothing about a later one with the same name.
-        var batches = OfKeyspaceOrSuccessorAsync(
+        descriptor = await CatchUpAsync(descriptor, start.Token?.Keyspace, cancellationToken).ConfigureAwait(false);
+        var batches = OfKeyspaceOrSuccessorAsync<WatchBatch>(
             descriptor,
-            found => found.Group == descriptor.Group || start == WatchStart.Now
-                ? BatchesAsync(found, filter, start, timeout, cancellationToken)
+            (found, last) => found.Group == descriptor.Group || found.DescendsFrom(descriptor.Group) || start == WatchStart.Now
+                ? ThroughSplitsAsync(found, filter, last is null ? start : WatchStart.After(last.Token), timeout, cancellationToken)
                 : throw new MultiDcUnavailableException(
                     RejectionReason.UnknownKeyspace, $"keyspace '{keyspace}' was dropped; the one of that name now is another"),
             cancellationToken);
@@ -47,6 +48,70 @@ internal sealed partial class MultiDcClient
             yield return batch;
         }
     }
+
+    // All changes of the parents come before any of the children. So each key keeps its order, and a token is of one group.
+    private async IAsyncEnumerable<WatchBatch> ThroughSplitsAsync(
+        KeyspaceDescriptor keyspace, WatchFilter filter, WatchStart start, TimeSpan? timeout,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        for (var group = FindStart(keyspace, start); ;)
+        {
+            await using (var batches = BatchesAsync(group, filter, start, timeout, cancellationToken).GetAsyncEnumerator(cancellationToken))
+            {
+                while (await MoveNextAsync(batches, group).ConfigureAwait(false))
+                {
+                    yield return batches.Current;
+                }
+            }
+
+            // The stream ends only if the shards were split. A ring that does not say so yet is old.
+            while (keyspace.Group == group.Group)
+            {
+                keyspace = await ring.FindSuccessorAsync(group, cancellationToken).ConfigureAwait(false)
+                    ?? (ring.FindPlaces(group.ShardAt(0)) is [] ? throw Dropped() : keyspace);
+                await Task.Delay(keyspace.Group == group.Group ? ConnectPollPeriod : default, time, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+
+            var parent = keyspace.DescendsFrom(group.Group) ? group.Incarnation : throw Dropped();
+            group = keyspace.Groups.FirstOrDefault(one => one.Ancestors is [.., var last] && last.Incarnation == parent)
+                ?? throw Erased(keyspace, start);
+
+            // A revision that another client has read may be of a child already.
+            var first = new Revision(Math.Max(group.FirstIndex, start.Revision?.Value ?? 0));
+            var token = IsOfOneShard(group, filter)
+                ? WatchToken.OfShard(group.Group, group.ShardCount, group.ShardOf(filter.Bytes.Span).Number, first)
+                : WatchToken.OfAllShards(group.Group, Enumerable.Repeat(new Revision(group.FirstIndex), group.ShardCount));
+            start = WatchStart.After(token);
+            yield return new(group.ShardAt(token.Shards.First()), first, [], token);
+        }
+
+        MultiDcUnavailableException Dropped() => new(RejectionReason.UnknownKeyspace, $"keyspace '{keyspace.Name}' was dropped");
+
+        async ValueTask<bool> MoveNextAsync(IAsyncEnumerator<WatchBatch> batches, KeyspaceDescriptor group)
+        {
+            try
+            {
+                return await batches.MoveNextAsync().ConfigureAwait(false);
+            }
+            catch (MultiDcUnavailableException gone) when (gone.Reason == RejectionReason.UnknownKeyspace && group.Group != keyspace.Group)
+            {
+                throw Erased(keyspace, start);
+            }
+        }
+    }
+
+    private static KeyspaceDescriptor FindStart(KeyspaceDescriptor keyspace, WatchStart start)
+    {
+        return !IsBefore(keyspace) ? keyspace : keyspace.Parents is { } parents && !IsBefore(parents) ? parents
+            : throw Erased(keyspace, start);
+
+        bool IsBefore(KeyspaceDescriptor group) => start.Token is { } token ? group.DescendsFrom(token.Keyspace)
+            : !group.Ancestors.IsEmpty && start.Revision?.Value < group.FirstIndex;
+    }
+
+    private static WatchCompactedException Erased(KeyspaceDescriptor keyspace, WatchStart start) => new(
+        keyspace.ShardAt(0), start.Revision ?? start.Token?.RevisionOf(start.Token.Shards.First()) ?? default, new(keyspace.FirstIndex));
 
     private async IAsyncEnumerable<WatchBatch> BatchesAsync(
         KeyspaceDescriptor descriptor, WatchFilter filter, WatchStart start, TimeSpan? timeout,

@@ -58,6 +58,7 @@ internal sealed partial class MultiDcClient(
             detours = detours,
             hasPriority = hasPriority,
             bound = bound,
+            followsSplits = followsSplits,
         };
 
     public IMultiDcClient WithPriority()
@@ -183,6 +184,8 @@ internal sealed partial class MultiDcClient(
         var result = await WriteAsync(descriptor, operation, deadline, cancellationToken).ConfigureAwait(false);
         return result is Rejected { Reason: RejectionReason.UnknownKeyspace } && await ring.FindSuccessorAsync(descriptor, cancellationToken).ConfigureAwait(false) is { } successor
             ? await WriteAsync(successor, operation, deadline, cancellationToken).ConfigureAwait(false)
+            : result is Rejected { Reason: RejectionReason.UnknownKeyspace, Revision: not null }
+                ? new Rejected(RejectionReason.Unavailable, $"keyspace '{keyspace}' was split, and no datacenter tells its new shards")
             : result;
     }
 
@@ -192,7 +195,8 @@ internal sealed partial class MultiDcClient(
         {
             return Task.FromResult<WriteResult>(new Rejected(
                 RejectionReason.UnknownKeyspace,
-                descriptor.Name == BoundKeyspace!.Name
+                descriptor.DescendsFrom(BoundKeyspace!.Group) ? $"keyspace '{descriptor.Name}' was split, and has other shards now"
+                : descriptor.Name == BoundKeyspace.Name
                     ? $"keyspace '{descriptor.Name}' was dropped; the one of that name now is another"
                     : $"this client writes only to keyspace '{BoundKeyspace.Name}'"));
         }

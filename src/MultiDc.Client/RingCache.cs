@@ -18,6 +18,7 @@ internal sealed partial class RingCache(IDatacenterLinks links, TimeProvider tim
 
     private readonly Lock adopting = new();
     private volatile RingSnapshot? snapshot;
+    private volatile Task searching = Task.CompletedTask;
     private long toldAt;
     private int refreshing;
     private volatile bool isWithoutRing;
@@ -79,10 +80,27 @@ internal sealed partial class RingCache(IDatacenterLinks links, TimeProvider tim
         }
     }
 
-    /// <summary>Finds the keyspace that was created under the name of a dropped one.</summary>
+    /// <summary>Finds the shards that a split has made, or the keyspace that was created under the name of a dropped one.</summary>
     /// <returns>The new keyspace. Null if there is none, or if this client already knew it.</returns>
-    public async Task<KeyspaceDescriptor?> FindSuccessorAsync(KeyspaceDescriptor gone, CancellationToken cancellationToken) =>
-        await RefreshAsync(cancellationToken).ConfigureAwait(false) is { } newest && newest.TryGetKeyspace(gone.Name, out var found) && found.Group != gone.Group ? found : null;
+    public async Task<KeyspaceDescriptor?> FindSuccessorAsync(KeyspaceDescriptor gone, CancellationToken cancellationToken)
+    {
+        // At a split, all requests come here at once. They wait for the first, which brings the ring.
+        await searching.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (Find()?.DescendsFrom(gone.Group) != true)
+        {
+            await (searching = RefreshAsync(cancellationToken)).ConfigureAwait(false);
+        }
+
+        // This datacenter may have missed the switch.
+        foreach (var other in links.Datacenters.TakeWhile(_ => Find() is { Split: not null } same && same.Group == gone.Group))
+        {
+            await RefreshAsync(cancellationToken, other).ConfigureAwait(false);
+        }
+
+        return Find() is { } found && found.Group != gone.Group ? found : null;
+
+        KeyspaceDescriptor? Find() => snapshot is { } ring && ring.TryGetKeyspace(gone.Name, out var named) ? named : null;
+    }
 
     /// <summary>Waits until a datacenter is connected. A new client is not connected yet.</summary>
     /// <returns>Why none is connected. Null if one is.</returns>
@@ -185,7 +203,7 @@ internal sealed partial class RingCache(IDatacenterLinks links, TimeProvider tim
         }
     }
 
-    // An old copy of the ring still leads to the right shard, because the shards of a keyspace never change. But its options and replicas
+    // An old copy of the ring leads to the right shard, or to one that says that it is gone. But a keyspace's options and replicas
     // may change, and this refresh finds out.
     private void RefreshNowAndThen()
     {

@@ -62,6 +62,8 @@ internal static class CommandExamples
         multidc keyspace dropped
         multidc keyspace restore orders
         multidc keyspace erase orders
+        multidc keyspace split orders --shards 32
+        multidc keyspace split orders --cancel
         multidc keyspace rebuild flags --datacenters east,west,north
         multidc backup create /backup/shop --max-rate 20MB
         multidc backup list /backup/shop

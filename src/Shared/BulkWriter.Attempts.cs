@@ -1,3 +1,4 @@
+using MultiDc.Client;
 #if !MULTIDC_BACKUP
 using MultiDc.CommandLine.Output;
 #endif
@@ -26,6 +27,9 @@ internal sealed partial class BulkWriter
     private readonly SemaphoreSlim repeating = new(1);
     private long? noticedAt;
 
+    // After a split. Batches are still gathered by the first shards, which keeps the order of each key.
+    private volatile Children? children;
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Is told now and then why a batch has waited for longer than its time limit. Calls do not overlap.</summary>
@@ -35,7 +39,20 @@ internal sealed partial class BulkWriter
 
     private async Task<bool> WriteAsync(Batch batch, BulkRow[] rows)
     {
-        var result = await SettleAsync(batch, rows).ConfigureAwait(false);
+        var into = children;
+        if (into is not null && rows.GroupBy(row => into.Keyspace.ShardOf(row.Operation.Key.Span)).ToArray() is [_, _, ..] parts)
+        {
+            return !(await Task.WhenAll(parts.Select(part => WriteAsync(batch, [.. part]))).ConfigureAwait(false)).Contains(false);
+        }
+
+        var shard = into?.Shards[into.Keyspace.ShardOf(rows[0].Operation.Key.Span).Number] ?? batch.Shard;
+        var result = await SettleAsync(batch, rows, shard, into?.Client ?? client).ConfigureAwait(false);
+        if (result is Unknown or Rejected { Reason: RejectionReason.UnknownKeyspace } && await HasSplitAsync(into).ConfigureAwait(false))
+        {
+            // The parent applies nothing any more, so no earlier attempt can come late.
+            return await WriteAsync(batch, rows).ConfigureAwait(false);
+        }
+
         if (rows.Length > 1 && IsFinal(result))
         {
             // The refusal does not say which row it means.
@@ -76,17 +93,17 @@ internal sealed partial class BulkWriter
         }
     }
 
-    private async Task<WriteResult> SettleAsync(Batch batch, BulkRow[] rows)
+    private async Task<WriteResult> SettleAsync(Batch batch, BulkRow[] rows, Shard shard, IMultiDcClient through)
     {
         var (conflicts, failures, pause, startedAt, hasTurn) = (0, 0, FirstPause, Time.GetTimestamp(), false);
-        var seen = hasBatches ? RevisionOf(batch.Shard) : rows[0].Present;
+        var seen = hasBatches ? RevisionOf(shard) : rows[0].Present;
         var request = RequestFor(rows, seen, conflicts);
         var mayHaveHappened = false;
         try
         {
             while (true)
             {
-                var result = await AttemptAsync(batch, request).ConfigureAwait(false);
+                var result = await AttemptAsync(batch, request, shard, through).ConfigureAwait(false);
                 var conflictAt = result switch
                 {
                     AppliedBatch { Succeeded: false } failed => failed.Revision,
@@ -115,7 +132,7 @@ internal sealed partial class BulkWriter
                 if (IsFinal(result) || failures == MaxAttempts || (result is Unknown && conflicts >= MaxConflicts))
                 {
                     // Before the next batch takes its turn. It would wait for a whole time limit in vain.
-                    if (!IsFinal(outcome))
+                    if (!IsFinal(result))
                     {
                         Stop(rows[0], outcome);
                     }
@@ -155,11 +172,11 @@ internal sealed partial class BulkWriter
             ? BulkRow.RequestOf(rows, [Compare.ModifyRevision(rows[0].Operation.Key, CompareRelation.Equal, seen)])
             : BulkRow.Fenced(rows, seen, conflicts);
 
-    private async Task<WriteResult> AttemptAsync(Batch batch, WriteOperation request)
+    private async Task<WriteResult> AttemptAsync(Batch batch, WriteOperation request, Shard shard, IMultiDcClient through)
     {
         var sentAt = Time.GetTimestamp();
-        var result = await client.WriteAsync(name, request, timeout, cancellationToken).ConfigureAwait(false);
-        var (took, shard) = (Time.GetElapsedTime(sentAt), batch.Shard);
+        var result = await through.WriteAsync(name, request, timeout, cancellationToken).ConfigureAwait(false);
+        var took = Time.GetElapsedTime(sentAt);
         lock (gate)
         {
             if (result is Applied applied)
@@ -185,6 +202,21 @@ internal sealed partial class BulkWriter
         }
     }
 
+    private async Task<bool> HasSplitAsync(Children? used)
+    {
+        var all = IsStopped || children != used ? null : await client.ListKeyspacesAsync(CancellationToken.None).ConfigureAwait(false);
+        lock (gate)
+        {
+            if (all?.FirstOrDefault(one => one.Origin == keyspace?.Origin) is { } now
+                && now.Incarnation > (children?.Keyspace ?? keyspace!).Incarnation)
+            {
+                children = new(now, client.WritingOnlyTo(now), [.. Enumerable.Range(0, now.ShardCount).Select(static at => new Shard(at))]);
+            }
+
+            return !IsStopped && children != used;
+        }
+    }
+
     private Revision RevisionOf(Shard shard)
     {
         lock (gate)
@@ -201,4 +233,6 @@ internal sealed partial class BulkWriter
             OnDelay?.Invoke($"{name}: a batch is being repeated: {Outcomes.Describe(result)}");
         }
     }
+
+    private sealed record Children(Ring.KeyspaceDescriptor Keyspace, IMultiDcClient Client, Shard[] Shards);
 }

@@ -33,7 +33,7 @@ public sealed class TransactionTests(ITestOutputHelper output)
 
     private TransactionSweep Sweep(ulong first, int seeds)
     {
-        var sweep = TransactionSweep.Go(first, seeds, maxFailures: 1);
+        var sweep = TransactionSweep.Go(TransactionRun.Go, first, seeds, maxFailures: 1);
         output.WriteLine($"seeds from {first}\n{sweep}");
         Assert.True(sweep.Failures.Count == 0, sweep.ToString());
         return sweep;

@@ -276,6 +276,10 @@ public sealed record ScanRequest(
     /// <summary>See <see cref="RequestOrigin"/>.</summary>
     [Id(12)]
     internal uint Origin { get; init; }
+
+    /// <summary>Only from silos.</summary>
+    [Id(13)]
+    internal SplitMessage? Split { get; init; }
 }
 
 /// <summary>A page of a scan, or why there is none.</summary>
@@ -299,6 +303,10 @@ public sealed record ScanReply(
     /// <summary>How many keys the page has before its entries. If more follow, the entries have at least its last key.</summary>
     [Id(6)]
     internal long KeysLeftOut { get; init; }
+
+    /// <summary>The answer to <see cref="ScanRequest.Split"/>.</summary>
+    [Id(7)]
+    internal SplitMessage? Split { get; init; }
 }
 
 /// <summary>The status of a replica.</summary>
@@ -342,6 +350,10 @@ public sealed record ReplicaStatus(
     /// <summary>If it leads: the replicas that are behind. Null if none is.</summary>
     [Id(12)]
     internal ReplicaCatchUp[]? CatchUps { get; init; }
+
+    /// <summary>The bytes of its keys and values. Null if they are not counted.</summary>
+    [Id(13)]
+    internal long? Bytes { get; init; }
 
     /// <summary>The place of the leader, as far as the replica knows.</summary>
     public ReplicaPlace? LeaderPlace => Leader is { } leader ? new(leader, Math.Max(1, LeaderOrdinal)) : null;

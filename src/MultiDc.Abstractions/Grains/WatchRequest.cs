@@ -56,6 +56,10 @@ public sealed record WatchReply(
     /// <summary>True if the replica has heeded <see cref="WatchFilter.TellsTransactions"/>.</summary>
     [Id(4)]
     internal bool TellsTransactions { get; init; }
+
+    /// <summary>With a rejection: the shard was split, and the watch has got all its changes.</summary>
+    [Id(5)]
+    internal bool IsDrained { get; init; }
 }
 
 /// <summary>All changes of one revision that match the watch.</summary>

@@ -7,6 +7,10 @@ internal static class EarlierSilos
 {
     public static string Describe(RingMember silo) => $"silo {silo.Silo} of datacenter {silo.Datacenter}";
 
+    public static Rejected RefuseSplit(string keyspace, string silo) => new(
+        RejectionReason.PreconditionFailed,
+        $"keyspace '{keyspace}' cannot be split: {silo} is of an earlier release. Upgrade all silos first");
+
     public static Rejected RefuseCreation(KeyspaceDescriptor keyspace, string silo) =>
         Refuse($"keyspace '{keyspace.Name}' is not created", silo, keyspace.HasRegisters ? "registers" : "transactions");
 

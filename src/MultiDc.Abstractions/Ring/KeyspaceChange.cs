@@ -36,6 +36,10 @@ public sealed record KeyspaceChange
     [Id(6)]
     public LeaderPolicy? LeaderPolicy { get; init; }
 
+    /// <summary>See <see cref="KeyspaceDescriptor.SplitAtBytes"/>. Zero: never.</summary>
+    [Id(7)]
+    public long? SplitAtBytes { get; init; }
+
     /// <summary>The keyspace with the change.</summary>
     public KeyspaceDescriptor ApplyTo(KeyspaceDescriptor keyspace) => (keyspace ?? throw new ArgumentNullException(nameof(keyspace))) with
     {
@@ -46,6 +50,7 @@ public sealed record KeyspaceChange
         ReadDefault = ReadDefault is null ? keyspace.ReadDefault : ReadDefault.ReadLevel == ReadLevel.Linearizable ? null : ReadDefault,
         MaxValueBytes = MaxValueBytes is null ? keyspace.MaxValueBytes : MaxValueBytes == KeyLimits.MaxValueBytes ? null : MaxValueBytes,
         MaxShardBytes = MaxShardBytes is null ? keyspace.MaxShardBytes : MaxShardBytes == 0 ? null : MaxShardBytes,
+        SplitAtBytes = SplitAtBytes is null ? keyspace.SplitAtBytes : SplitAtBytes == 0 ? null : SplitAtBytes,
         Survives = Survives ?? keyspace.Survives,
         HasTransactions = keyspace.HasTransactions || TurnsTransactionsOn,
     };

@@ -27,8 +27,8 @@ public enum SurvivalGoal
 /// <summary>A keyspace: a named set of keys with one policy.</summary>
 /// <param name="Name">See <see cref="Names"/>.</param>
 /// <param name="ShardCount">
-/// The number of shards, 1 to 4096. Each is a Raft group. It cannot be changed. A keyspace with ranges has one more shard than split
-/// points.
+/// The number of shards, 1 to 4096. Each is a Raft group. Only a split raises it. A keyspace with ranges has one more shard than
+/// split points.
 /// </param>
 /// <param name="Datacenters">
 /// The datacenters of its replicas, sorted. All replicas are voters. Each datacenter has one, unless
@@ -36,7 +36,7 @@ public enum SurvivalGoal
 /// </param>
 /// <param name="Witnesses">The datacenters whose replicas hold no data, sorted. Default or empty: none.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.KeyspaceDescriptor")]
-public sealed record KeyspaceDescriptor(
+public sealed partial record KeyspaceDescriptor(
     [property: Id(0)] string Name,
     [property: Id(1)] int ShardCount,
     [property: Id(2)] ImmutableArray<DatacenterId> Datacenters,
@@ -62,7 +62,7 @@ public sealed record KeyspaceDescriptor(
     public Partitioning Partitioning { get; init; }
 
     /// <summary>
-    /// The first key of each shard except the first one, in ascending order, if the keyspace has ranges. They cannot be changed. Otherwise
+    /// The first key of each shard except the first one, in ascending order, if the keyspace has ranges. A split can add some. Otherwise
     /// default or empty.
     /// </summary>
     [Id(5)]
@@ -163,8 +163,11 @@ public sealed record KeyspaceDescriptor(
         }
     }
 
-    /// <summary>What has replicas: the keyspace itself, or with registers its present and next acceptors.</summary>
-    internal ImmutableArray<KeyspaceDescriptor> Groups => HasRegisters ? Acceptors.AddRange(NextAcceptors?.Groups ?? []) : [this];
+    /// <summary>
+    /// What has replicas: the keyspace and the other shards of its split, or with registers its present and next acceptors.
+    /// </summary>
+    internal ImmutableArray<KeyspaceDescriptor> Groups =>
+        HasRegisters ? Acceptors.AddRange(NextAcceptors?.Groups ?? []) : OtherGroup is { } other ? [this, other] : [this];
 
     /// <summary>The present or next acceptor with this <see cref="Group"/>. Null if there is none.</summary>
     internal KeyspaceDescriptor? FindAcceptor(string group) =>
@@ -262,7 +265,8 @@ public sealed record KeyspaceDescriptor(
 
     /// <summary>True if all options that can be changed have their defaults.</summary>
     internal bool IsUnaltered =>
-        Leaders.IsEmpty && ReadDefault is null && MaxValueBytes is null && MaxShardBytes is null && Survives is null && !HasTransactions;
+        Leaders.IsEmpty && ReadDefault is null && MaxValueBytes is null && MaxShardBytes is null && Survives is null && !HasTransactions
+        && SplitAtBytes is null;
 
     /// <summary>A keyspace whose shards are ranges of keys.</summary>
     /// <param name="name">See <see cref="Names"/>.</param>
@@ -403,6 +407,7 @@ public sealed record KeyspaceDescriptor(
         && Leaders.SequenceEqual(other.Leaders) && ReadDefault == other.ReadDefault && MaxValueBytes == other.MaxValueBytes
         && MaxShardBytes == other.MaxShardBytes && Survives == other.Survives && HasTransactions == other.HasTransactions
         && AcceptorGeneration == other.AcceptorGeneration && NextAcceptors == other.NextAcceptors
+        && Split == other.Split && SplitAtBytes == other.SplitAtBytes
         && ReplicasChange == other.ReplicasChange && (ReplicasAfter.IsDefault ? [] : ReplicasAfter).SequenceEqual(other.ReplicasAfter.IsDefault ? [] : other.ReplicasAfter);
 
     /// <inheritdoc/>
@@ -455,6 +460,9 @@ public sealed record KeyspaceDescriptor(
         : ReadDefault?.DescribeProblem() is { } badDefault ? badDefault
         : MaxValueBytes is < 1 or > KeyLimits.MaxValueBytes ? $"values of at most {MaxValueBytes} bytes; 1 to {KeyLimits.MaxValueBytes} are allowed"
         : MaxShardBytes < 1 ? $"shards of at most {MaxShardBytes} bytes; at least 1 is allowed"
+        : SplitAtBytes < 1 ? $"a split at {SplitAtBytes} bytes; at least 1 is allowed"
+        : SplitAtBytes is not null && (Partitioning != Partitioning.Hash || ShardCount < 2)
+            ? "only a keyspace of two or more hashed shards can split by itself"
         : Survives is { } goal ? Changed.DescribeWhyNot(goal)
         : null;
 

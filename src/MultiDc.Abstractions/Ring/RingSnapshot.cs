@@ -63,8 +63,8 @@ public sealed partial record RingSnapshot(
     /// False if <see cref="DroppedKeyspaces"/> may lack some, because a silo of release 0.1.0 has passed the ring on, or because a silo
     /// only remembers it. Nobody may erase anything because of such a ring.
     /// </summary>
-    [Id(7)]
-    internal bool KnowsDropped { get; init; } = true;
+    [Id(10)]
+    internal bool KnowsDropped { get; set; } = true;
 
     /// <summary>
     /// The greatest <see cref="KeyspaceDescriptor.FirstIndex"/> of a keyspace that was dropped. A later keyspace begins above it, also if
@@ -112,6 +112,12 @@ public sealed partial record RingSnapshot(
     {
         if (TryGetKeyspace(keyspace.Name, out var present))
         {
+            // Applications create their keyspaces at each start, with the shards that these had at first.
+            if ((present.WasSplit || !present.Ancestors.IsEmpty) && present.Refines(keyspace))
+            {
+                keyspace = keyspace with { ShardCount = present.ShardCount, SplitPoints = present.SplitPoints };
+            }
+
             return present.DescribeOther(keyspace) is { } difference
                 ? throw new ArgumentException($"keyspace '{keyspace.Name}' exists with {(present.HasRegisters ? "registers" : $"{present.ShardCount} shards")} in {string.Join(", ", present.Datacenters)}{(present.Witnesses.IsDefaultOrEmpty ? "" : $", witnesses {string.Join(", ", present.Witnesses)}")}: {difference}")
                 : (keyspace.LeaderPolicy ?? present.LeaderPolicy) == present.LeaderPolicy
@@ -120,6 +126,8 @@ public sealed partial record RingSnapshot(
                     Incarnation = present.Incarnation,
                     AcceptorGeneration = present.AcceptorGeneration,
                     NextAcceptors = present.NextAcceptors,
+                    Split = present.Split,
+                    SplitAtBytes = keyspace.SplitAtBytes ?? present.SplitAtBytes,
                     HasTransactions = keyspace.HasTransactions || present.HasTransactions,
                 })) ? this
                 : keyspace.HasTransactions && !present.HasTransactions ? throw new ArgumentException(
@@ -129,7 +137,7 @@ public sealed partial record RingSnapshot(
                     + "Change them with 'keyspace alter'");
         }
 
-        var added = keyspace with
+        var added = keyspace.WithoutSplits() with
         {
             Incarnation = LastDrop.Value == 0 ? 0 : Next.Value,
             AcceptorGeneration = keyspace.HasRegisters ? Next.Value : 0,
@@ -158,7 +166,10 @@ public sealed partial record RingSnapshot(
     /// <exception cref="KeyNotFoundException">There is no such keyspace.</exception>
     /// <exception cref="ArgumentException">The result would not be valid.</exception>
     public RingSnapshot WithReplicas(string name, IReadOnlyDictionary<DatacenterId, int> replicas) =>
-        TryGetKeyspace(name, out var present) || TryGetGroup(name, out present)
+        TryGetKeyspace(Names.KeyspaceOf(name), out var owner) && owner.Split is { } split && owner.WithReplicas(replicas) != owner
+            ? split.Phase == SplitPhase.Retired ? WithSplitEnded(owner).WithReplicas(name, replicas) : throw new ArgumentException(
+                $"keyspace '{owner.Name}' is being split. Wait for that, or end it with 'multidc keyspace split {owner.Name} --cancel'")
+        : TryGetKeyspace(name, out var present) || TryGetGroup(name, out present)
         ? present.WithReplicas(replicas) is var next && !ReferenceEquals(next, present) ? With(present, next with { ReplicasChange = Next.Value }) : this
         : throw new KeyNotFoundException($"there is no keyspace '{name}'");
 
@@ -187,7 +198,8 @@ public sealed partial record RingSnapshot(
     /// <param name="incarnation">The incarnation of the keyspace. Null: the one that exists.</param>
     /// <exception cref="KeyNotFoundException">There is no such keyspace.</exception>
     public RingSnapshot WithoutKeyspace(string name, ulong? incarnation) =>
-        TryGetKeyspace(name, out var present) && (incarnation is null || present.Incarnation == incarnation)
+        TryGetKeyspace(name, out var present) && (incarnation is null || present.Incarnation == incarnation
+            || present.Ancestors.Any(one => one.Incarnation == incarnation))
             ? this with
             {
                 Version = Next,
@@ -350,14 +362,14 @@ public sealed partial record RingSnapshot(
     /// <summary>True if the keyspace of shards with this name was dropped and can still be restored.</summary>
     /// <param name="group">The name of the shards.</param>
     internal bool IsKept(string group) =>
-        DroppedKeyspaces.Any(dropped => dropped.Keyspace.Group == group || dropped.Keyspace.FindAcceptor(group) is not null);
+        DroppedKeyspaces.Any(dropped => dropped.Keyspace.Group == group || dropped.Keyspace.Groups.Any(one => one.Group == group));
 
     /// <summary>Finds one of <see cref="AllGroups"/> by the name of its shards.</summary>
     public bool TryGetGroup(string group, [NotNullWhen(true)] out KeyspaceDescriptor? keyspace)
     {
         keyspace = group == ShardId.Ring.Keyspace ? RingShard
             : Names.IsAcceptor(group) ? FindOwnerOf(group)?.FindAcceptor(group)
-            : Keyspaces.FirstOrDefault(k => !k.HasRegisters && k.Group == group);
+            : Keyspaces.FirstOrDefault(k => !k.HasRegisters && k.Group == group) ?? FindOtherGroup(group);
         return keyspace is not null;
     }
 

@@ -18,10 +18,11 @@ namespace MultiDc.Ring;
 public static class RingSnapshotJson
 {
     /// <summary>The highest format that this version reads.</summary>
-    public const int Format = 9;
+    public const int Format = 10;
 
     private const string Silo = "silo";
     private const string Datacenter = "datacenter";
+    private const int FormatWithoutSplits = 9;
     private const int FormatWithoutTransactions = 8;
     private const int FormatWithoutRegisters = 7;
     private const int FormatWithoutFirstIndexes = 6;
@@ -34,7 +35,8 @@ public static class RingSnapshotJson
     /// <summary>Converts a snapshot to bytes.</summary>
     public static byte[] Serialize(RingSnapshot snapshot) => JsonSerializer.SerializeToUtf8Bytes(
         new Stored(
-            KeptKeyspaces(snapshot).Any(static k => k.HasTransactions) ? Format
+            KeptKeyspaces(snapshot).Any(static k => k.Split is not null || !k.Ancestors.IsEmpty) ? Format
+                : KeptKeyspaces(snapshot).Any(static k => k.HasTransactions) ? FormatWithoutSplits
                 : KeptKeyspaces(snapshot).Any(static k => k.HasRegisters) ? FormatWithoutTransactions
                 : snapshot.DroppedFirstIndex > 0 || snapshot.Keyspaces.Any(static k => k.FirstIndex > 0) ? FormatWithoutRegisters
                 : !snapshot.DroppedKeyspaces.IsEmpty ? FormatWithoutFirstIndexes
@@ -132,7 +134,11 @@ public static class RingSnapshotJson
             k.HasRegisters ? k.AcceptorGeneration : null,
             k.NextAcceptors is { } next ? new(next.Generation, [.. next.Datacenters.Select(static d => d.Value)]) : null,
             k.HasTransactions ? true : null,
-            LeaderPolicies.NameOf(k.LeaderPolicy));
+            LeaderPolicies.NameOf(k.LeaderPolicy),
+            k.SplitAtBytes,
+            k.Split,
+            k.Ancestors.IsEmpty ? null : [.. k.Ancestors],
+            k.WasSplit ? true : null);
 
     private static KeyspaceDescriptor FromStored(StoredKeyspace k) => new KeyspaceDescriptor(
         k.Name, k.ShardCount, [.. k.Datacenters.Select(static d => new DatacenterId(d))], [.. (k.Witnesses ?? []).Select(static d => new DatacenterId(d))])
@@ -150,6 +156,10 @@ public static class RingSnapshotJson
         ReplicasAfter = [.. k.ReplicasAfter ?? []],
         ReplicasChange = k.ReplicasChange ?? 0,
         FirstIndex = k.FirstIndex ?? 0,
+        SplitAtBytes = k.SplitAtBytes,
+        Split = k.Split,
+        WasSplit = k.WasSplit == true,
+        Ancestors = [.. k.Ancestors ?? []],
         HasTransactions = k.Transactions ?? false,
         HasRegisters = k.AcceptorGeneration is not null,
         AcceptorGeneration = k.AcceptorGeneration ?? 0,
@@ -185,7 +195,13 @@ public static class RingSnapshotJson
             && (k.FirstIndex is null || stored.Format > FormatWithoutFirstIndexes)
             && (k is { AcceptorGeneration: null, NextAcceptors: null } || AreAcceptorsComplete(k, stored))
             && (k.Transactions is null || (stored.Format > FormatWithoutTransactions && k.AcceptorGeneration is null))
+            && (k is { Split: null, Ancestors: null } || (stored.Format > FormatWithoutSplits && IsSplitComplete(k)))
             && (k.Survives is null or Silo or Datacenter));
+
+    private static bool IsSplitComplete(StoredKeyspace k) => k.Split is not { } split
+        || (split is { ShardCount: > 0, SplitPoints.IsDefault: false } && Enum.IsDefined(split.Phase)
+            && split.SplitPoints.Length == (k.SplitPoints is null ? 0 : split.ShardCount - 1)
+            && (split.Phase < SplitPhase.Switched || k.Ancestors is [_, ..]));
 
     private static bool AreAcceptorsComplete(StoredKeyspace k, Stored stored) => stored.Format > FormatWithoutRegisters
         && k is { AcceptorGeneration: > 0, ShardCount: 1 } && k.AcceptorGeneration <= stored.Version
@@ -218,7 +234,8 @@ public static class RingSnapshotJson
     internal sealed record StoredKeyspace(string Name, int ShardCount, ImmutableArray<string> Datacenters, string[]? Witnesses = null,
         byte[][]? SplitPoints = null, string[]? PreferredLeaders = null, string? ReadDefault = null, int? MaxValueBytes = null, string? Survives = null, ulong? Incarnation = null, long? MaxShardBytes = null,
         int[]? Replicas = null, int[]? ReplicasAfter = null, ulong? ReplicasChange = null, ulong? FirstIndex = null,
-        ulong? AcceptorGeneration = null, StoredAcceptors? NextAcceptors = null, bool? Transactions = null, string? LeaderPolicy = null);
+        ulong? AcceptorGeneration = null, StoredAcceptors? NextAcceptors = null, bool? Transactions = null, string? LeaderPolicy = null,
+        long? SplitAtBytes = null, KeyspaceSplit? Split = null, Ancestor[]? Ancestors = null, bool? WasSplit = null);
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

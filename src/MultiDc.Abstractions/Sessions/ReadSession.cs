@@ -10,6 +10,7 @@ public sealed class ReadSession
     private readonly Lock gate = new();
     private readonly LinkedList<ShardId> oldestFirst = new();
     private readonly Dictionary<ShardId, (Revision Revision, LinkedListNode<ShardId> Place)> seen = [];
+    private ulong latestIncarnation;
     private bool hasForgotten;
     private ulong timesForgotten;
     private SessionToken? token = SessionToken.Empty;
@@ -42,7 +43,8 @@ public sealed class ReadSession
     {
         lock (gate)
         {
-            return new(this, shard, seen.TryGetValue(shard, out var entry) ? entry.Revision : hasForgotten ? null : default(Revision), timesForgotten);
+            return new(this, shard, HasSeenLaterGroup(shard) ? null
+                : seen.TryGetValue(shard, out var entry) ? entry.Revision : hasForgotten ? null : default(Revision), timesForgotten);
         }
     }
 
@@ -102,6 +104,16 @@ public sealed class ReadSession
         }
     }
 
+    // After a split, a parent that is cut off could take the session back. So the leader must answer, which names the children.
+    private bool HasSeenLaterGroup(ShardId shard)
+    {
+        var own = latestIncarnation == 0 ? 0 : Names.IncarnationOf(shard.Keyspace);
+        return own < latestIncarnation && Search(shard.Keyspace, own);
+
+        bool Search(string group, ulong incarnation) => seen.Keys.Any(other =>
+            Names.IncarnationOf(other.Keyspace) > incarnation && Names.KeyspaceOf(other.Keyspace) == Names.KeyspaceOf(group));
+    }
+
     private void Keep(ShardId shard, Revision revision)
     {
         if (seen.TryGetValue(shard, out var known))
@@ -117,6 +129,7 @@ public sealed class ReadSession
         }
         else
         {
+            latestIncarnation = Math.Max(latestIncarnation, Names.IncarnationOf(shard.Keyspace));
             seen.Add(shard, (revision, oldestFirst.AddLast(shard)));
         }
 

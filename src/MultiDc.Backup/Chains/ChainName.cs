@@ -41,7 +41,7 @@ internal sealed record ChainName(string Keyspace, DateTimeOffset BegunAt, string
     public static string NewUnique() => RandomNumberGenerator.GetHexString(16, lowercase: true);
 
     public static string OriginOf(string clusterId, KeyspaceDescriptor keyspace) =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{clusterId} {keyspace.Group} {keyspace.FirstIndex}")))[..12];
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{clusterId} {keyspace.Origin}")))[..12];
 
     /// <summary>Null if it is not the name of a chain.</summary>
     public static ChainName? Parse(string keyspace, string name) =>

@@ -81,7 +81,8 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
             await (head is null ? TakeTurnAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
             var start = head?.Last.To ?? (keyspace.HasRegisters ? WatchToken.OfAllShards(keyspace.Group, [default])
                 : RequireOwn(await Watch(WatchStart.Now, cancellationToken).FirstAsync(cancellationToken).ConfigureAwait(false)).Token);
-            using var log = opened = new(work, name, head, start, leases, isTold);
+            using var log = new ChainLog(work, name, head, start, leases, isTold);
+            opened = log;
             await WriteAsync(log, cancellationToken).ConfigureAwait(false);
         }
         catch (WatchCompactedException exception)

@@ -10,6 +10,11 @@ internal sealed class FolderStore(string root) : IBackupStore
         {
             var file = name == Bucket.FormatName ? Path.Combine(root, name) : FileOf(name);
             var folder = Path.GetDirectoryName(file)!;
+            if (Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(root)) is { } above && !Directory.Exists(above))
+            {
+                throw new IOException($"the folder {above} does not exist. Mount or create it");
+            }
+
             Create(folder);
 
             // All silos write the first object at once.

@@ -100,6 +100,7 @@ internal sealed class TicketedLink(IDatacenterLink inner, ITicketSource tickets)
             _ when typeof(TGrain) == typeof(IUsageGrain) => new TicketedUsage((IUsageGrain)grain, tickets) as TGrain,
             _ when typeof(TGrain) == typeof(IAccessGrain) => new TicketedAccess((IAccessGrain)grain, tickets) as TGrain,
             _ when typeof(TGrain) == typeof(IKeyspaceResetGrain) => new TicketedReset((IKeyspaceResetGrain)grain, tickets) as TGrain,
+            _ when typeof(TGrain) == typeof(ISplitGrain) => new TicketedSplit((ISplitGrain)grain, tickets) as TGrain,
             _ when typeof(TGrain) == typeof(ITokenGrain) => new TicketedTokens((ITokenGrain)grain, tickets) as TGrain,
             _ when typeof(TGrain) == typeof(IRegisterGrain) => new TicketedRegisters((IRegisterGrain)grain, tickets) as TGrain,
             _ when typeof(TGrain) == typeof(IRebuildGrain) => new TicketedRebuild((IRebuildGrain)grain, tickets) as TGrain,

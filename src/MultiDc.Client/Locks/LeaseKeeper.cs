@@ -16,7 +16,7 @@ internal sealed class KeptLease(IMultiDcClient client, string keyspace, string g
 
     public string Keyspace => keyspace;
 
-    public string Group => group;
+    public string Group { get; set; } = group;
 
     public Holding Holding => holding;
 
@@ -25,6 +25,9 @@ internal sealed class KeptLease(IMultiDcClient client, string keyspace, string g
     public LeaseId Id => id;
 
     public TimeSpan Ttl => ttl;
+
+    /// <summary>It stays forgotten, even if it was changing its group at that moment.</summary>
+    public bool IsForgotten { get; set; }
 
     /// <summary>
     /// The time until which the lease certainly lives, by this process's clock. It counts from the moment when the last renewal was sent.
@@ -59,6 +62,11 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
         TaskCompletionSource? heard = null;
         lock (changing)
         {
+            if (lease.IsForgotten)
+            {
+                return;
+            }
+
             lease.DueAt = lease.ValidUntil - Stamps(lease.Ttl) + Stamps(lease.Ttl / 3);
             ExpectRenewal(lease);
             if (kept.TryGetValue(lease.Group, out var leases))
@@ -88,6 +96,7 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
     {
         lock (changing)
         {
+            lease.IsForgotten = true;
             if (kept.TryGetValue(lease.Group, out var leases))
             {
                 leases.Remove(lease);
@@ -198,6 +207,11 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
         var answer = result as AppliedKeepAlive;
         foreach (var lease in leases)
         {
+            if (answer?.Lost.Contains(lease.Id) == true && await TryRegroupAsync(lease, leases[0].Client).ConfigureAwait(false))
+            {
+                continue;
+            }
+
             if (result is Rejected { Reason: RejectionReason.UnknownKeyspace } || answer?.Lost.Contains(lease.Id) == true)
             {
                 Forget(lease);
@@ -212,6 +226,34 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
                 Extend(lease, sentAt);
             }
         }
+    }
+
+    // After a split, the call has reached only the child of its first key. The other leases are renewed in their own children.
+    private async Task<bool> TryRegroupAsync(KeptLease lease, IMultiDcClient caller)
+    {
+        string group;
+        try
+        {
+            group = await MultiDcLocks.GroupOfAsync(caller, lease.Keyspace, lease.Key, stopping.Token).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException)
+        {
+            // The locks or their client are disposed of.
+            return false;
+        }
+
+        lock (changing)
+        {
+            if (group == lease.Group || !kept[lease.Group].Remove(lease))
+            {
+                return false;
+            }
+
+            lease.Group = group;
+        }
+
+        Keep(lease);
+        return true;
     }
 
     private void Extend(KeptLease lease, long sentAt)

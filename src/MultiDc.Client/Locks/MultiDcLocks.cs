@@ -341,7 +341,8 @@ public sealed class MultiDcLocks : IDisposable
 
     // Returns which leases one call can renew together. If no datacenter returns the ring, the lock is renewed by itself. A system that is
     // founded anew may have the same names, with another number of shards.
-    private static async Task<string> GroupOfAsync(IMultiDcClient client, string keyspace, string key, CancellationToken cancellationToken)
+    internal static async Task<string> GroupOfAsync(
+        IMultiDcClient client, string keyspace, string key, CancellationToken cancellationToken)
     {
         var descriptor = (client as IBindableClient)?.BoundKeyspace;
         if (descriptor is null && await client.GetRingAsync(cancellationToken).ConfigureAwait(false) is { } ring)

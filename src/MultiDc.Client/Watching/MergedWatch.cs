@@ -39,9 +39,20 @@ internal sealed class MergedWatch(
 
             running = [.. watches.Select(pair => RunAsync(pair.Key, pair.Value, pages.Writer, stopping.Token))];
             var toldAt = time.GetTimestamp();
-            var hasNews = false;
+            var (hasNews, drained) = (false, 0);
             await foreach (var page in pages.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
             {
+                // A shard that was split is not asked again.
+                if (page.Reply.IsDrained)
+                {
+                    if (++drained == watches.Count)
+                    {
+                        yield break;
+                    }
+
+                    continue;
+                }
+
                 page.Taken.TrySetResult();
                 foreach (var revision in page.Reply.Revisions)
                 {

@@ -58,7 +58,7 @@ internal sealed class ShardWatch
     /// <summary>All changes up to this revision were returned. Null if the watch has not begun.</summary>
     public Revision? After { get; private set; }
 
-    /// <summary>Returns the next changes, or only a later revision.</summary>
+    /// <summary>Returns the next changes, or only a later revision, or that the shard was split and has no more.</summary>
     /// <exception cref="WatchCompactedException">No replica has the next changes any more.</exception>
     /// <exception cref="MultiDcUnavailableException">
     /// The shard was unreachable for too long, or the request can never be served.
@@ -70,6 +70,11 @@ internal sealed class ShardWatch
         {
             Follow(context.Ring.FindPlaces(shard));
             var reply = await AskAsync(cancellationToken).ConfigureAwait(false);
+            if (reply.IsDrained)
+            {
+                return reply;
+            }
+
             if (reply is { Rejection: null, CompactedTo: null })
             {
                 NoteDetour();

@@ -15,12 +15,13 @@ internal static class KeyspaceCommand
 
     private const string DropAdvice = "'multidc keyspace list' shows whether the keyspace still exists";
 
-    public static Command Create(Surroundings surroundings) => new("keyspace", "Create, show, alter, drop and restore keyspaces.")
+    public static Command Create(Surroundings surroundings) => new("keyspace", "Create, show, alter, split, drop and restore keyspaces.")
     {
         CreateCommand(surroundings),
         ListCommand(surroundings),
         ShowCommand(surroundings),
         AlterCommand(surroundings),
+        SplitCommand.Create(surroundings),
         RebuildCommand.Create(surroundings),
         DropCommand(surroundings),
         DroppedCommand(surroundings),
@@ -42,7 +43,7 @@ internal static class KeyspaceCommand
         var policy = new PolicyOptions();
         var command = new Command(
             "create",
-            "Create a keyspace. It is no error if the same one exists. Its shards and split points can never be changed.")
+            "Create a keyspace. It is no error if the same one exists. 'multidc keyspace split' can add shards later.")
         { name, shards, splits, replicas, registers };
         policy.AddTo(command);
         command.Validators.Add(result =>
@@ -172,7 +173,7 @@ internal static class KeyspaceCommand
         {
             if (parsed.GetResult(shards) is { Implicit: false } || parsed.GetResult(splits) is { Implicit: false })
             {
-                throw new CommandException(ExitCode.Rejected, "how many shards a keyspace has, and where they are split, is for good: their keys would have to move. Create another keyspace");
+                throw new CommandException(ExitCode.Rejected, "alter does not change shards. 'multidc keyspace split' adds some");
             }
 
             var change = policy.ChangeOf(parsed);
@@ -435,6 +436,23 @@ internal static class KeyspaceCommand
             HelpName = "bytes",
         };
 
+        private readonly Option<long?> splitAt = new("--split-at")
+        {
+            Description = "Double the shards when the median one has been larger than this for ten minutes, such as 2GB. 0: never, as in a "
+                + "new keyspace. Clients up to release 0.3.0 lose their locks and watches at each split.",
+            HelpName = "size",
+            CustomParser = static result =>
+            {
+                // A forgotten unit would split again and again, and that cannot be undone.
+                if (!ByteCount.TryParse(result.Tokens[0].Value, out var bytes) || bytes is > 0 and < 1_000_000)
+                {
+                    result.AddError($"--split-at: '{result.Tokens[0].Value}' is neither 0 nor a size from 1MB, such as 2GB");
+                }
+
+                return bytes;
+            },
+        };
+
         private readonly Option<long?> maxShard = new("--max-shard-bytes")
         {
             Description = "The maximum size of all keys and values in a shard. A full shard accepts only deletions. 0 removes the limit.",
@@ -462,6 +480,7 @@ internal static class KeyspaceCommand
             maxShard.RequireRange(0, long.MaxValue);
             command.Add(maxValue);
             command.Add(maxShard);
+            command.Add(splitAt);
             command.Add(survives);
             transactions.AcceptOnlyFromAmong("on", "off");
             command.Add(transactions);
@@ -489,6 +508,7 @@ internal static class KeyspaceCommand
             ReadDefault = parsed.GetValue(read),
             MaxValueBytes = parsed.GetValue(maxValue),
             MaxShardBytes = parsed.GetValue(maxShard),
+            SplitAtBytes = parsed.GetValue(splitAt),
             Survives = parsed.GetValue(survives),
             TurnsTransactionsOn = parsed.GetValue(transactions) == "on",
         };

@@ -35,7 +35,7 @@ internal sealed class LoadCheckpoint(string folder, string target, RowDigest? di
     /// have none, so the addresses of their system stand in.
     /// </summary>
     public static string TargetOf(KeyspaceDescriptor keyspace, string addresses) =>
-        HashOf($"{keyspace.Group} {keyspace.FirstIndex} {(keyspace.FirstIndex == 0 ? addresses : "")}");
+        HashOf($"{keyspace.Origin} {(keyspace.FirstIndex == 0 ? addresses : "")}");
 
     /// <summary>Reads <see cref="Rows"/>. Zero if there is no valid checkpoint.</summary>
     public long Read()

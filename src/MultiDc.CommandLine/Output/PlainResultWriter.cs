@@ -205,7 +205,8 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
             k.MaxShardBytes?.ToString() ?? "-",
             k.Survives is { } goal ? JsonNamingPolicy.CamelCase.ConvertName(goal.ToString()) : "-",
             .. IfAnyHasTransactions(keyspaces, k.HasTransactions ? "on" : "off"),
-            k.SplitPoints.IsDefaultOrEmpty ? "" : string.Join(", ", k.SplitPoints.Select(static split => Shown.Of(split.Span))),
+            k.SplitAtBytes is { } splitAt ? ByteCount.Describe(splitAt)
+                : k.SplitPoints.IsDefaultOrEmpty ? "" : string.Join(", ", k.SplitPoints.Select(static split => Shown.Of(split.Span))),
         ])]);
 
     // The table is wide already, and scripts may count its columns.
@@ -213,7 +214,9 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
         keyspaces.Any(static keyspace => keyspace.HasTransactions) ? [cell] : [];
 
     private static string DescribeRebuild(KeyspaceDescriptor keyspace) =>
-        keyspace.NextAcceptors is { } next ? $" (being rebuilt in {string.Join(", ", next.Datacenters)})" : "";
+        keyspace.NextAcceptors is { } next ? $" (being rebuilt in {string.Join(", ", next.Datacenters)})"
+        : keyspace.Split is { Phase: SplitPhase.Copying } split ? $" (being split into {split.ShardCount} shards)"
+        : "";
 
     private static string Replicas(KeyspaceDescriptor keyspace, DatacenterId datacenter) =>
         keyspace.IsChangingReplicas && keyspace.Changed.ReplicasIn(datacenter) is var next && next != keyspace.ReplicasIn(datacenter)

@@ -129,6 +129,19 @@ internal static class RingJson
             json.WriteNumber("maxValueBytes", max);
         }
 
+        if (keyspace.SplitAtBytes is { } splitAt)
+        {
+            json.WriteNumber("splitAtBytes", splitAt);
+        }
+
+        if (keyspace.Split is { } other)
+        {
+            json.WriteStartObject("split");
+            json.WriteString("phase", $"{other.Phase}".ToLowerInvariant());
+            json.WriteNumber("otherShards", other.ShardCount);
+            json.WriteEndObject();
+        }
+
         if (keyspace.MaxShardBytes is { } maxShard)
         {
             json.WriteNumber("maxShardBytes", maxShard);

@@ -11,6 +11,7 @@ internal static class Examination
                 .Concat(LeaderChecks.Of(facts))
                 .Concat(BalanceChecks.Of(facts))
                 .Concat(SiloChecks.Of(facts))
+                .Concat(ShardChecks.Of(facts))
                 .Concat(BackupChecks.Of(facts))
                 .OrderBy(static finding => finding.Severity),
         ],

@@ -44,6 +44,7 @@ internal static class Check
     public const string Copies = "copies";
     public const string Replicas = "replicas";
     public const string Leaders = "leaders";
+    public const string Shards = "shards";
     public const string Silos = "silos";
     public const string Balance = "balance";
     public const string Machines = "machines";

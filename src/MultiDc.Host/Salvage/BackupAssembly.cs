@@ -30,7 +30,8 @@ internal sealed class BackupAssembly(
     // Nobody knows when a lease was last renewed, so it gets its whole time to live.
     private static KeyspaceBackup Describe(KeyspacePlan plan, List<BackupPart> parts, DateTimeOffset now) => new(
         plan.Keyspace,
-        WatchToken.OfAllShards(plan.Keyspace.Group, plan.Shards.Select(static shard => new Revision(shard.Copy?.Replica.LastIndex ?? 0))),
+        WatchToken.OfAllShards(plan.Keyspace.Group, plan.Shards.Select(shard =>
+            new Revision(Math.Max(shard.Copy?.Replica.LastIndex ?? 0, plan.Keyspace.Ancestors.IsEmpty ? 0 : plan.Keyspace.FirstIndex)))),
         parts.Sum(static part => (long)part.Keys),
         parts.SelectMany(static part => part.Leases).Distinct().ToDictionary(
             static lease => lease,
@@ -61,10 +62,10 @@ internal sealed class BackupAssembly(
             var copy = shard.Copy!;
             var changed = shard.Committed.SelectMany(static intent => intent.Keys).Select(static key => new ReadOnlyMemory<byte>(key))
                 .ToHashSet(ByteMemoryComparer.Instance);
-            Advance(EntriesOf(plan, copy, copy.Replica.Keys).Where(entry => !changed.Contains(entry.Key)).GetEnumerator());
+            Advance(EntriesOf(plan, shard, copy.Replica.Keys).Where(entry => !changed.Contains(entry.Key)).GetEnumerator());
             foreach (var intent in shard.Committed)
             {
-                Advance(EntriesOf(plan, copy, intent.Entries).GetEnumerator());
+                Advance(EntriesOf(plan, shard, intent.Entries).GetEnumerator());
             }
         }
 
@@ -84,8 +85,13 @@ internal sealed class BackupAssembly(
         }
     }
 
-    private IEnumerable<BackupEntry> EntriesOf(KeyspacePlan plan, Survivor copy, SalvagedKeys keys) =>
-        files[copy.File].Read(copy.Replica with { Keys = keys }).Select(entry =>
-            plan.Keyspace.ShardOf(entry.Key.Span).Number == copy.Address.Shard.Number ? entry
-            : throw new BackupDamagedException($"{copy.Address} in {copy.File} has keys of other shards: it is of another system"));
+    // The copy may be of the shard's parent, which also has the keys of other children.
+    private IEnumerable<BackupEntry> EntriesOf(KeyspacePlan plan, ShardPlan shard, SalvagedKeys keys)
+    {
+        var copy = shard.Copy!;
+        var isParent = plan.Keyspace.DescendsFrom(copy.Address.Shard.Keyspace);
+        return files[copy.File].Read(copy.Replica with { Keys = keys }).Where(entry =>
+            plan.Keyspace.ShardOf(entry.Key.Span).Number == (isParent ? shard.Shard : copy.Address.Shard).Number || (isParent ? false
+            : throw new BackupDamagedException($"{copy.Address} in {copy.File} has keys of other shards: it is of another system")));
+    }
 }

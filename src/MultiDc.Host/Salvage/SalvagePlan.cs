@@ -77,8 +77,23 @@ internal sealed class SalvagePlan
 
     private void Add(KeyspaceDescriptor keyspace)
     {
-        ShardPlan[] shards = [.. Enumerable.Range(0, keyspace.ShardCount).Select(keyspace.ShardAt).Select(
-            shard => new ShardPlan(shard, BestOf(shard, SalvagedKind.Copy)))];
+        // Only an open child has a copy. So one proves the switch, even if the ring is older.
+        var (parents, children) = keyspace.Parents is { } old ? (old, keyspace) : (keyspace, keyspace.OtherGroup);
+        var isSwitched = children is not null && PlansOf(children).Any(static shard => shard.Copy is not null);
+        keyspace = isSwitched || keyspace.Parents is not null ? children! : keyspace;
+        var (own, inherited) = (PlansOf(keyspace), keyspace == parents ? [] : PlansOf(parents));
+        var (intents, earlier) = (new IntentPlan(own), new IntentPlan(inherited));
+        ShardPlan[] shards =
+        [
+            .. own.Select(shard => shard.Copy is not null || inherited is [] ? intents.Resolve(shard)
+                : earlier.Resolve(inherited[keyspace.ParentOf(shard.Shard.Number, parents)]) with { Shard = shard.Shard }),
+        ];
+        foreach (var shard in shards.Where(static shard => shard.Copy is { } copy && copy.Address.Shard != shard.Shard))
+        {
+            (isSwitched || keyspace.Split?.Phase == SplitPhase.Retired ? gaps : notes).Add(
+                $"shard {shard.Shard} has its keys from before the split: it has no surviving copy that was opened");
+        }
+
         if (shards.All(static shard => shard.Copy is null))
         {
             // If it were in the backup, restoring it over an older backup would delete all keys.
@@ -88,9 +103,8 @@ internal sealed class SalvagePlan
 
         // The shards know it even if the ring is old or lost.
         var hasTransactions = keyspace.HasTransactions || shards.Any(static shard => shard.Copy?.Replica.Transactions is not null);
-        var intents = new IntentPlan(shards);
-        keyspaces.Add(new(keyspace with { HasTransactions = hasTransactions }, [.. shards.Select(intents.Resolve)]));
-        notes.AddRange(shards.SelectMany(intents.Describe));
+        keyspaces.Add(new(keyspace with { HasTransactions = hasTransactions }, shards));
+        notes.AddRange(own.SelectMany(intents.Describe).Concat(isSwitched ? [] : inherited.SelectMany(earlier.Describe)));
         foreach (var (shard, copy) in shards)
         {
             if (copy is null)
@@ -127,6 +141,10 @@ internal sealed class SalvagePlan
             $"keyspace {keyspace.Name} has registers, and {sound} of its {acceptors.Length} acceptors survived whole: "
             + (isEnough ? "each key has the latest value that they know" : "it may lack any write that the others have acknowledged"));
     }
+
+    private ShardPlan[] PlansOf(KeyspaceDescriptor group) =>
+        [.. Enumerable.Range(0, group.ShardCount).Select(group.ShardAt)
+            .Select(shard => new ShardPlan(shard, BestOf(shard, SalvagedKind.Copy)))];
 
     // The replicas know their ranges, so the keys need no ring.
     private void AddUnlisted(RingSnapshot ring, IGrouping<string, Survivor> group)

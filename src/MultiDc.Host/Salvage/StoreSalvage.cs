@@ -103,6 +103,13 @@ internal sealed class StoreSalvage(IStoppedStore store, SalvageWriter file, Prog
             return replica with { Ring = ValueOf(state, RingShard.Key), Access = ValueOf(state, AccessKeeper.Key) };
         }
 
+        // The child of a split may lack any key until it is opened.
+        if (shard is { IsChild: true }
+            && state.Rows(StateRows.SplitKey, StateRows.AfterSessions).All(static row => StateRows.DecodeSplit(row.Value).OpenedAt == 0))
+        {
+            return replica with { Kind = SalvagedKind.Nothing };
+        }
+
         replica = replica with { Keys = file.Add(EntriesOf(address, state)), Leases = StateRows.ReadTimesLeft(state.Rows) };
         try
         {

@@ -101,6 +101,13 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
             return;
         }
 
+        if (command is StoredSplit step)
+        {
+            json.WriteString("op", $"split{step.Text}");
+            json.WriteBase64String("payloadBase64", payload.Span);
+            return;
+        }
+
         if (command is StoredLeaseExpiry expiry)
         {
             json.WriteString("op", "expireLeases");
@@ -151,7 +158,7 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
             {
                 StoredEntry => "key", StoredSession => "session", StoredGuard => "guard", StoredLease => "lease",
                 StoredBoundKey => "boundKey", StoredClock => "clock", StoredTransactionMark => "transactionMark",
-                StoredIntent => "intent", StoredDecision => "decision", _ => "row",
+                StoredIntent => "intent", StoredDecision => "decision", StoredSplit split => $"split{split.Text}", _ => "row",
             });
             json.WriteString("replica", replica.Value);
             switch (content)

@@ -44,6 +44,10 @@ internal static class AccessRules
         [Method<IRebuildGrain>(nameof(IRebuildGrain.BeginRebuildAsync))] = OnKeyspace("rebuild keyspace"),
         [Method<IRebuildGrain>(nameof(IRebuildGrain.GetRebuildAsync))] = AccessRule.Login,
 
+        [Method<ISplitGrain>(nameof(ISplitGrain.PlanSplitAsync))] = OnKeyspace("plan a split of keyspace"),
+        [Method<ISplitGrain>(nameof(ISplitGrain.BeginSplitAsync))] = OnKeyspace("split keyspace"),
+        [Method<ISplitGrain>(nameof(ISplitGrain.CancelSplitAsync))] = OnKeyspace("cancel the split of keyspace"),
+        [Method<ISplitGrain>(nameof(ISplitGrain.GetSplitAsync))] = AccessRule.Login,
         [Method<IUsageGrain>(nameof(IUsageGrain.GetUsageAsync))] = AccessRule.Login,
         [Method<IOperatorGrain>(nameof(IOperatorGrain.GetBalanceAsync))] = AccessRule.Login,
         [Method<IOperatorGrain>(nameof(IOperatorGrain.GetReplicaChangeAsync))] = AccessRule.Login,

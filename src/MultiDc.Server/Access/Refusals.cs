@@ -17,6 +17,7 @@ internal static class Refusals
         var result when result == typeof(BalanceReport) => new BalanceReport(refusal, false, 0, [], [], 0, []),
         var result when result == typeof(ReplicaChangeReport) => new ReplicaChangeReport(refusal, null, []),
         var result when result == typeof(RebuildReport) => new RebuildReport(refusal),
+        var result when result == typeof(SplitReport) => new SplitReport(refusal),
         var result when result == typeof(RoleReport) => new RoleReport(refusal, default, [], []),
         _ => throw new UnauthorizedAccessException(refusal.Detail),
     };
@@ -27,6 +28,7 @@ internal static class Refusals
         OperatorReply reply => reply.Failure is { } failure ? Describe(failure) : reply.HasChanged ? "done" : "nothing to change",
         ForgetSiloReply reply => reply.Failure is { } failure ? Describe(failure) : "done",
         RebuildReport report => report.Failure is { } failure ? Describe(failure) : "begun",
+        SplitReport report => report.Failure is { } failure ? Describe(failure) : "done",
         Applied => "done",
         Rejected rejected => $"rejected as {rejected.Reason}",
         Unknown => "unknown",

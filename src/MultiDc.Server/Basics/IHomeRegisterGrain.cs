@@ -97,4 +97,8 @@ internal interface IHomeRegisterGrain : IGrainWithStringKey
     /// </returns>
     [Alias("EndReplicas")]
     Task<int[]> EndReplicasAsync(RingSnapshot ring, KeyspaceDescriptor keyspace, SiloCredential credential);
+
+    /// <summary>Gives the datacenter a ring that its clients need at once. Only for silos with <see cref="ReleaseGate.Splits"/>.</summary>
+    [Alias("LearnRing")]
+    Task<bool> LearnRingAsync(RingSnapshot ring, SiloCredential credential);
 }

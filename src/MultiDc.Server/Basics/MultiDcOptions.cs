@@ -224,6 +224,6 @@ public sealed class KeyspaceOptions
     /// <summary>Its name: 1 to 63 characters of a-z, 0-9, <c>-</c> and <c>.</c>. It begins with a letter. No default.</summary>
     public string Name { get; set => field = value ?? ""; } = "";
 
-    /// <summary>The number of shards, 1 to <see cref="KeyspaceDescriptor.MaxShardCount"/>. It cannot be changed. Default: 8.</summary>
+    /// <summary>The number of shards, 1 to <see cref="KeyspaceDescriptor.MaxShardCount"/>. Only a split adds more. Default: 8.</summary>
     public int ShardCount { get; set; } = 8;
 }

@@ -12,6 +12,7 @@ internal sealed record Periods
         LocalCheck = TimeSpan.FromMilliseconds(250),
         MemberCheck = TimeSpan.FromMilliseconds(500),
         FirstMoveSweep = TimeSpan.FromSeconds(3),
+        SplitPatience = TimeSpan.FromSeconds(10),
 
         // Tests put leaders where they need them.
         LeaderCheck = null,
@@ -40,4 +41,7 @@ internal sealed record Periods
 
     /// <summary>Before another attempt to erase the replicas of dropped keyspaces.</summary>
     public TimeSpan DropSweepRetry { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long shards are too large before they split by themselves, and how long the old ones stay afterwards.</summary>
+    public TimeSpan SplitPatience { get; init; } = TimeSpan.FromMinutes(10);
 }

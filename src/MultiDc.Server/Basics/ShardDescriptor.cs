@@ -16,7 +16,8 @@ namespace MultiDc.Server.Basics;
 /// <param name="Witnesses">The datacenters whose replicas hold no data.</param>
 internal sealed record ShardDescriptor(KeyRange Range, ImmutableArray<DatacenterId> Datacenters, ImmutableArray<DatacenterId> Witnesses)
 {
-    private const int Format = 5;
+    private const int Format = 6;
+    private const int FormatWithoutSplits = 5;
     private const int FormatWithoutFirstIndex = 4;
     private const int FormatWithoutReplicas = 3;
     private const int FormatWithoutKeys = 2;
@@ -27,6 +28,9 @@ internal sealed record ShardDescriptor(KeyRange Range, ImmutableArray<Datacenter
 
     /// <summary>See <see cref="KeyspaceDescriptor.FirstIndex"/>.</summary>
     public ulong FirstIndex { get; init; }
+
+    /// <summary>True if a split has made it. Only such a shard has format 6.</summary>
+    public bool IsChild { get; init; }
 
     /// <summary>
     /// False while the shards of the keyspace get other replicas: each shard has a group already, which a new replica joins. Not saved.
@@ -44,7 +48,8 @@ internal sealed record ShardDescriptor(KeyRange Range, ImmutableArray<Datacenter
 
     public byte[] Serialize() => JsonSerializer.SerializeToUtf8Bytes(
         new Stored(
-            FirstIndex > 0 ? Format
+            IsChild ? Format
+                : FirstIndex > 0 ? FormatWithoutSplits
                 : !Replicas.IsEmpty ? FormatWithoutFirstIndex
                 : Range.Hashes is null ? FormatWithoutReplicas : Witnesses.IsEmpty ? FormatWithoutWitnesses : FormatWithoutKeys,
             Range.Hashes?.First,
@@ -111,13 +116,13 @@ internal sealed record ShardDescriptor(KeyRange Range, ImmutableArray<Datacenter
         }
 
         // If they were ignored, this would be another group.
-        if ((stored.Format != Format && (stored.Format == FormatWithoutFirstIndex) != (stored.Replicas is not null))
+        if ((stored.Format < FormatWithoutSplits && (stored.Format == FormatWithoutFirstIndex) != (stored.Replicas is not null))
             || (stored.Replicas is { } counts && (counts.Length != stored.Datacenters.Length || !counts.All(static count => count is > 0 and <= ReplicaPlace.MaxPerDatacenter))))
         {
             throw new FormatException("the stored shard descriptor does not say how many replicas its datacenters have where its format does, or the other way round");
         }
 
-        if ((stored.Format == Format) != (stored.FirstIndex > 0))
+        if ((stored.Format >= FormatWithoutSplits) != (stored.FirstIndex > 0))
         {
             throw new FormatException("the stored shard descriptor has no first index where its format has one, or the other way round");
         }
@@ -126,6 +131,7 @@ internal sealed record ShardDescriptor(KeyRange Range, ImmutableArray<Datacenter
         {
             Replicas = [.. stored.Replicas ?? []],
             FirstIndex = stored.FirstIndex ?? 0,
+            IsChild = stored.Format == Format,
         };
 
         static ImmutableArray<DatacenterId> Ids(IEnumerable<string> names) => [.. names.Select(static name => new DatacenterId(name))];

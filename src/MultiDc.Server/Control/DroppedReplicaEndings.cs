@@ -66,8 +66,8 @@ internal sealed partial class DroppedReplicaEndings(
     /// <returns>The number of shards that may still serve.</returns>
     public async Task<int> EndEverywhereAsync(RingSnapshot ring, KeyspaceDescriptor keyspace)
     {
-        // Next acceptors serve nobody, so they must not count. They end when their silos see the ring.
-        keyspace = keyspace with { NextAcceptors = null };
+        // Next acceptors and the other shards of a split serve nobody, so they must not count. They end when their silos see the ring.
+        keyspace = keyspace with { NextAcceptors = null, Split = null };
         var ended = new int[keyspace.ShardCount];
 
         // While replicas change, the voters may be any of them.

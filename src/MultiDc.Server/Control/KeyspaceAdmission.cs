@@ -22,16 +22,22 @@ internal static class KeyspaceAdmission
     /// <summary>The limit that the ring would exceed with this keyspace. Null if none.</summary>
     public static Rejected? FindExcess(RingSnapshot ring, KeyspaceDescriptor keyspace)
     {
-        var shards = ring.Keyspaces.Sum(static one => one.ShardCount);
         var problem = ring.Keyspaces.Length >= MaxKeyspaces
-                ? $"the system has {ring.Keyspaces.Length} keyspaces; at most {MaxKeyspaces} are allowed"
-            : shards + keyspace.ShardCount > MaxShards
+            ? $"the system has {ring.Keyspaces.Length} keyspaces; at most {MaxKeyspaces} are allowed"
+            : DescribeExcess(ring, keyspace);
+        return problem is null ? null : new(RejectionReason.LimitReached, $"keyspace '{keyspace.Name}' is not created: {problem}");
+    }
+
+    /// <summary>Which limit further shards would exceed. Null if none.</summary>
+    public static string? DescribeExcess(RingSnapshot ring, KeyspaceDescriptor keyspace)
+    {
+        var shards = ring.Keyspaces.Sum(static one => one.ShardCount + (one.Split?.ShardCount ?? 0));
+        return shards + keyspace.ShardCount > MaxShards
                 ? $"the system has {shards} shards, and would have {shards + keyspace.ShardCount}; at most {MaxShards} are allowed"
             : RingSnapshotJson.Serialize(ring with { Keyspaces = ring.Keyspaces.Add(keyspace), DroppedKeyspaces = [] }).Length
                 is > MaxRingBytes and var bytes
                 ? $"the list of keyspaces, with their split points, would have {bytes} bytes; at most {MaxRingBytes} are allowed"
             : null;
-        return problem is null ? null : new(RejectionReason.LimitReached, $"keyspace '{keyspace.Name}' is not created: {problem}");
     }
 
     /// <summary>

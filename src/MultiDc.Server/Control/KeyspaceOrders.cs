@@ -164,6 +164,7 @@ internal sealed partial class KeyspaceOrders(
                 refusal = altered.TurnsTransactionsOn && ring.TryGetKeyspace(keyspace, out var present) && !present.HasTransactions
                     && FindEarlier(ReleaseGate.Transactions, ring) is { } earlier
                     ? EarlierSilos.RefuseTransactions(keyspace, earlier)
+                    : altered.SplitAtBytes > 0 && FindEarlier(ReleaseGate.Splits, ring) is { } old ? EarlierSilos.RefuseSplit(keyspace, old)
                     : altered.LeaderPolicy is not null && FindEarlier(ReleaseGate.LeaderPolicies, ring) is { } other
                     ? EarlierSilos.RefuseLeaderPolicy(keyspace, other) : null;
                 return refusal is null ? next : ring;

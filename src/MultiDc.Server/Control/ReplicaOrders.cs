@@ -10,7 +10,8 @@ namespace MultiDc.Server.Control;
 /// to change, or nothing is written. <see cref="ReplicaSetChanger"/> then carries it out.
 /// </summary>
 internal sealed class ReplicaOrders(
-    IDatacenterLinks links, ReplicaSetChanger replicaSets, DatacenterOrders datacenters, KeyspaceRebuilds rebuilds, TimeProvider time)
+    IDatacenterLinks links, ReplicaSetChanger replicaSets, DatacenterOrders datacenters, KeyspaceRebuilds rebuilds, SplitOrders splits,
+    TimeProvider time)
 {
     // Callers wait for an answer for 10 seconds. An order must not be carried out after that.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(7);
@@ -19,6 +20,8 @@ internal sealed class ReplicaOrders(
 
     /// <summary>Gives keyspaces of registers other acceptors.</summary>
     public KeyspaceRebuilds Rebuilds => rebuilds;
+
+    public SplitOrders Splits => splits;
 
     /// <summary>Begins to give keyspaces other replicas.</summary>
     /// <param name="keyspace">The keyspace. Null: all that have Raft shards, with the ring's own shard.</param>
@@ -131,7 +134,7 @@ internal sealed class ReplicaOrders(
                 && replicasOf(keyspace).GetValueOrDefault(added.Name) > 0));
 
         KeyspaceDescriptor[] Choose(RingSnapshot ring) =>
-            name is null ? [.. ring.AllGroups.Where(static keyspace => !Names.IsAcceptor(keyspace.Name))]
+            name is null ? [.. ring.AllGroups.Where(static one => !Names.IsAcceptor(one.Name)).DistinctBy(static one => one.Name)]
             : ring.TryGetKeyspace(name, out var found) || ring.TryGetGroup(name, out found) ? [found.RequireRaftShards()]
             : throw new KeyNotFoundException($"there is no keyspace '{name}'");
     }

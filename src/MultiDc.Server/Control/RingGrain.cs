@@ -22,9 +22,11 @@ internal sealed class RingGrain(
     RingShard shard, RingRefresher refresher, ReplicaUpkeep upkeep, RingRecall recall, KeyspaceOrders keyspaces,
     ReplicaOrders replicaOrders, DatacenterOrders datacenterOrders, HomeOrders homes, DatacenterSiloChooser chooser,
     IOptions<MultiDcOptions> options)
-    : Grain, IRingGrain, IKeyspaceResetGrain, IRebuildGrain, IHomeRegisterGrain
+    : Grain, IRingGrain, IKeyspaceResetGrain, IRebuildGrain, ISplitGrain, IHomeRegisterGrain
 {
     private readonly string local = options.Value.Datacenter;
+
+    private SplitOrders Splits => replicaOrders.Splits;
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -88,6 +90,20 @@ internal sealed class RingGrain(
         replicaOrders.Rebuilds.BeginAsync(keyspace, datacenters);
 
     public Task<RebuildReport> GetRebuildAsync(string keyspace, ulong generation) => replicaOrders.Rebuilds.GetAsync(keyspace, generation);
+
+    public Task<SplitReport> PlanSplitAsync(string keyspace, SplitOrder order) => Splits.BeginAsync(keyspace, order, onlyPlans: true);
+
+    public Task<SplitReport> BeginSplitAsync(string keyspace, SplitOrder order) => Splits.BeginAsync(keyspace, order, onlyPlans: false);
+
+    public Task<SplitReport> CancelSplitAsync(string keyspace) => Splits.CancelAsync(keyspace);
+
+    public Task<SplitReport> GetSplitAsync(string keyspace) => Splits.GetAsync(keyspace);
+
+    public Task<bool> LearnRingAsync(RingSnapshot ring, SiloCredential credential)
+    {
+        shard.Adopt(ring);
+        return Task.FromResult(true);
+    }
 
     public Task<WriteResult> DropKeyspaceAsync(string keyspace, ulong? incarnation) =>
         keyspaces.DropForGoodAsync(keyspace, incarnation, shard.ChangeAsync);

@@ -111,7 +111,8 @@ internal sealed partial class SiloRetirement(
     {
         var check = new ShardCheck(links, shards.Router, time) { Sign = gate.Sign };
         var keyspaces = ring.Keyspaces
-            .SelectMany(static keyspace => keyspace.HasRegisters ? keyspace.Acceptors : [keyspace], static (owner, one) => (owner, one))
+            .SelectMany(
+                static keyspace => keyspace.HasRegisters ? keyspace.Acceptors : keyspace.Groups, static (owner, one) => (owner, one))
             .ToDictionary(static at => at.one.Group, static at => at.owner);
         foreach (var some in registered.Homes.Where(home => home.Value == lost).Chunk(ShardsAtOnce))
         {

@@ -17,6 +17,7 @@ internal sealed partial class PumpLoop
         {
             await stateMachine.LoadAsync();
             setup.History.BeginAt(storage.State.Applied);
+            Split.Publish(stateMachine.Split, setup.History);
             await Size.OpenAsync();
             ExpectTicks();
             compaction.Report();

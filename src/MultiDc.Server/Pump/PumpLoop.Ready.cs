@@ -46,6 +46,7 @@ internal sealed partial class PumpLoop
             await stateMachine.LoadAsync();
             proposals.ForgetUpTo(installed.LastIncluded.Index);
             setup.History.BeginAt(storage.State.Applied, Arrivals.ChangesOf(installed));
+            Split.Publish(stateMachine.Split, setup.History);
             Size.Reset(Arrivals.Size);
             PumpLog.SnapshotInstalled(setup.Logger, setup.Sender.Address, installed.LastIncluded);
         }
@@ -101,6 +102,9 @@ internal sealed partial class PumpLoop
     {
         setup.History.Add(stateMachine.Changes, entries[^1].Index);
         var isWatched = Node.Role == RaftRole.Leader && IsAnyChangeWatched();
+        var phase = Split.State.Phase;
+        Split.Publish(stateMachine.Split, setup.History);
+        isWatched |= Split.State.Phase != phase;
         stateMachine.ForgetChanges();
         Size.NoteApplied(entries[^1].Id);
         for (var i = 0; i < results.Length; i++)

@@ -67,6 +67,7 @@ internal sealed partial class PumpLoop
         suspicion = new(setup, Node);
         KeyLeases = new(setup, Node, stateMachine, inbox, turns, background, stopping.Token);
         Pause = new(setup.Time);
+        Split = new(setup.IsChild);
         Clock = new(setup.Time, Node, stateMachine, inbox, turns, new(setup, stateMachine, background, inbox.WakeAgain, stopping.Token));
         Lease = new(Node, storage, readClock, usesLeases && storage.CanBeReadAnywhere);
         stamp = new(setup.Stamps, setup.Sender.OpeningId, storage);
@@ -114,6 +115,8 @@ internal sealed partial class PumpLoop
     public ShardClock Clock { get; }
 
     public WritePause Pause { get; }
+
+    public SplitGate Split { get; }
 
     public OpenTransactions Open => stateMachine.Open;
 
@@ -178,8 +181,9 @@ internal sealed partial class PumpLoop
             Status.Publish();
             Placement.Follow();
             CatchUps.Follow();
-            KeyLeases.Keep(mayExpire: !Pause.IsOn);
-            Clock.Keep(mayExpire: !Pause.IsOn);
+            var mayExpire = !Pause.IsOn && Split.State.IsServing;
+            KeyLeases.Keep(mayExpire);
+            Clock.Keep(mayExpire);
             Size.Keep();
             if (!Open.IsEmpty && Node.Role == RaftRole.Leader)
             {

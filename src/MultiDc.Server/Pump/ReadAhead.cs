@@ -103,9 +103,13 @@ internal sealed class ReadAhead(IReplicaState state, TimeProvider time)
     {
         try
         {
-            return entry.Kind == EntryKind.Command && KeyValueCommandCodec.Decode(entry.Payload) is WriteCommand write
-                ? KeysOf(write.Operation)
-                : [];
+            return (entry.Kind == EntryKind.Command ? KeyValueCommandCodec.Decode(entry.Payload) : null) switch
+            {
+                WriteCommand write => KeysOf(write.Operation),
+                SplitCommand { From.Pass: > 0 } import => import.Rows.Where(static row => row.Key.Span is [StateRows.EntryPrefix, ..])
+                    .Select(static row => StateRows.KeyOfEntryRow(row.Key)),
+                _ => [],
+            };
         }
         catch (FormatException)
         {

@@ -116,7 +116,7 @@ internal sealed partial class ReplicaPump
 
     /// <summary>Reads a lease on keys, linearizably. Always on the pump's turn, because the clock of the leases belongs to it.</summary>
     public Task<LeaseReply> ReadLeaseAsync(LeaseId lease) => ReadOnTurnAsync(
-        async state => new LeaseReply(
+        async state => Split.Refusal is { } refusal ? new(null, refusal) : new LeaseReply(
             ShardClock.Describe(lease, loop.Clock.Read()) ?? await loop.KeyLeases.ReadAsync(state, lease), null)
         {
             Revision = new(state.Applied.Value),

@@ -65,6 +65,8 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
     /// <inheritdoc cref="WritePause"/>
     public WritePause Pause => loop.Pause;
 
+    public SplitGate Split => loop.Split;
+
     /// <summary>Calls after each round, on the pump's turn, while this replica leads and its state has intents or decisions.</summary>
     public void WhileTransactionsAreOpen(Action call) => loop.KeepTransactions = call;
 

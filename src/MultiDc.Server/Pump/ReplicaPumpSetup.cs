@@ -17,6 +17,9 @@ internal sealed record ReplicaPumpSetup
     /// <summary>The keys of the shard.</summary>
     public required KeyRange Range { get; init; }
 
+    /// <summary>True if a split has made the shard.</summary>
+    public bool IsChild { get; init; }
+
     public required RaftNodeOptions Node { get; init; }
 
     public ReplicaPumpOptions Options { get; init; } = new();

@@ -45,7 +45,8 @@ internal sealed class ShardClock(
         }
 
         // An earlier leader may have logged a lower reading than this replica has. Counting on from the higher one would end keys early.
-        if (node.TermAt(node.Applied) != node.Term)
+        // A child has its parent's clock only when it is open.
+        if (node.TermAt(node.Applied) != node.Term || stateMachine.Split.Phase == ShardPhase.Closed)
         {
             return new(ProposalRefusal.TermNotCommitted, EntryId.Zero);
         }

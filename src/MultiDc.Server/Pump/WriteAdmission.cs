@@ -25,6 +25,9 @@ internal sealed class WriteAdmission(ReplicaPumpSetup setup, PublishedStatus sta
     /// <inheritdoc cref="SiloLoad.AdmitsEntries"/>
     public bool AdmitsEntries(long bytes) => Load?.AdmitsEntries(bytes) ?? true;
 
+    /// <summary>False if the rows of a split must wait, for a busy store or for a replica that catches up.</summary>
+    public bool AdmitsImport(int bytes) => !IsLimited || (!catchUp.IsOn && (Load?.AdmitsWrite(bytes, false) ?? true));
+
     /// <summary>Returns null if the write may go on now.</summary>
     public Rejected? Admit(WriteRequest request, bool hasPriority)
     {

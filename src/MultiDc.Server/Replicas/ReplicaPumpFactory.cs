@@ -48,6 +48,7 @@ internal sealed class ReplicaPumpFactory(
             Sender = sender,
             Members = members,
             Range = opened.Descriptor.Range,
+            IsChild = opened.Descriptor.IsChild,
             Node = new RaftNodeOptions
             {
                 Id = self.Id,
@@ -117,7 +118,8 @@ internal sealed class ReplicaPumpFactory(
         // An idle group has no ticks, so its leader would not move by itself.
         var watching = policies.WhenLeadersChange(address.Shard.Keyspace, pump.Wake);
         var sizing = metrics.WatchSize(
-            Names.KeyspaceOf(address.Shard.Keyspace), () => pump.Status.Role == RaftRole.Leader ? pump.Size.Bytes : null);
+            Names.KeyspaceOf(address.Shard.Keyspace),
+            () => pump.Status.Role == RaftRole.Leader && pump.Split.State.IsServing ? pump.Size.Bytes : null);
         pump.Completion.ContinueWith(
             _ =>
             {

@@ -3,6 +3,7 @@ using MultiDc.Server.Access;
 using MultiDc.Server.Pump;
 using MultiDc.Server.Replicas;
 using MultiDc.Server.Ring;
+using MultiDc.Server.Splits;
 using MultiDc.Server.StateMachine;
 using MultiDc.Server.Transactions;
 using MultiDc.Storage;
@@ -65,7 +66,7 @@ internal sealed class ClientRequests(
 
     public async Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request)
     {
-        var left = await WaitForLeaderAsync(request.Timeout, isWrite: true);
+        var left = await WaitForLeaderAsync(request.Timeout, isWrite: true, mayPause: false);
         var reply = activation.Running is { } replica
             ? await replica.Transactions.OpenSessionAsync(left, request.HasPriority)
             : new(null, NotServed);
@@ -77,7 +78,7 @@ internal sealed class ClientRequests(
     {
         // Wait first: only a leader knows whether the shard is full.
         var startedAt = time.GetTimestamp();
-        var left = await WaitForLeaderAsync(request.Timeout, isWrite: true);
+        var left = await WaitForLeaderAsync(request.Timeout, isWrite: true, mayPause: request.Operation is not TransactionStep);
         if (RefusalOf(request) is { } refusal)
         {
             CountFailures(IsFailure(refusal) ? 1 : 0);
@@ -108,7 +109,7 @@ internal sealed class ClientRequests(
 
         var startedAt = time.GetTimestamp();
         var shortest = writes.Min(static write => write.Timeout);
-        var waited = shortest - await WaitForLeaderAsync(shortest, isWrite: true);
+        var waited = shortest - await WaitForLeaderAsync(shortest, isWrite: true, mayPause: writes[0].Operation is not TransactionStep);
         var decisions = new WriteDecisions(writes.Length);
         var refusals = Array.ConvertAll(writes, RefusalInSharedCall);
         var commands = writes.Where((_, i) => refusals[i] is null).Select(write => CommandOf(write, request.Ticket)).ToArray();
@@ -150,6 +151,11 @@ internal sealed class ClientRequests(
         CountFailures(results.Count(IsFailure));
         return new([.. results]);
     }
+
+    /// <summary>Serves the driver of a split.</summary>
+    public Task<ScanReply> SplitAsync(SplitRequest request, TimeSpan timeout) => Pump is { } pump
+        ? new ShardSplits(pump, time).ServeAsync(request, timeout)
+        : Task.FromResult(new ScanReply([], false, activation.NotServed));
 
     public async Task<ScanReply> ScanAsync(ScanRequest request)
     {
@@ -244,8 +250,10 @@ internal sealed class ClientRequests(
     }
 
     // Returns the rest of the time limit.
-    private ValueTask<TimeSpan> WaitForLeaderAsync(TimeSpan timeout, bool isWrite) =>
-        activation.Running?.LeaderChange.WaitAsync(timeout, isWrite) ?? new(timeout);
+    private ValueTask<TimeSpan> WaitForLeaderAsync(TimeSpan timeout, bool isWrite, bool mayPause = true) =>
+        mayPause && activation.Running is { Pump: { Split.Pause: { } pause, Status.Role: RaftRole.Leader } } paused
+            ? paused.Transactions.WaitForSplitAsync(pause, timeout)
+            : activation.Running?.LeaderChange.WaitAsync(timeout, isWrite) ?? new(timeout);
 
     private WriteCommand CommandOf(WriteRequest request, byte[]? ticket) => new(
         request.Session, request.Sequence,
@@ -267,6 +275,9 @@ internal sealed class ClientRequests(
 
     private Rejected? RefusalOfContent(WriteRequest request) => request.Operation switch
     {
+        // Until its first import, a child's log would take it.
+        _ when Pump is { Split.State.Phase: ShardPhase.Closed, Status.Role: RaftRole.Leader } =>
+            new(RejectionReason.NotReady, "a split has not opened the shard yet"),
         FinishOperation or AskOperation => null,
         PrepareOperation prepare => RefusalOf(prepare.WithoutLock()),
         var operation => RefusalOf(operation?.Content!),
@@ -369,7 +380,8 @@ internal sealed class ClientRequests(
 
     private Rejected? RefusalByQuota(WriteOperation operation)
     {
-        if (Pump is not { Status: { Role: RaftRole.Leader, Term: var term }, Size.MaxBytes: { } max } leader || !MayGrow(operation))
+        if (Pump is not { Status: { Role: RaftRole.Leader, Term: var term }, Size.MaxBytes: { } max } leader
+            || !leader.Split.State.IsServing || !MayGrow(operation))
         {
             return null;
         }

@@ -48,7 +48,10 @@ internal sealed class DirectRenewals(
             var result = await router.WriteAsync(shard, keyspace.FullPlaces, renewal, request.Timeout, cancellationToken);
             if (result is not AppliedKeepAlive applied)
             {
-                var isGone = result is Rejected { Reason: RejectionReason.UnknownKeyspace };
+                // Only the parent of a split gives this refusal a revision.
+                var isGone = result is Rejected { Reason: RejectionReason.UnknownKeyspace } unknown
+                    && (await ring.FindSuccessorAsync(keyspace, cancellationToken))?.DescendsFrom(keyspace.Group) != true
+                    && unknown.Revision is null;
                 answer(new(isGone ? RenewalOutcome.Gone : RenewalOutcome.Failed, positions, $"{result}"));
                 return;
             }
@@ -77,8 +80,10 @@ internal sealed class DirectRenewals(
     private async Task<KeyspaceDescriptor?> FindAsync(string group, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var (found, _) = await ring.FindAsync(Names.KeyspaceOf(group), timeout, cancellationToken);
-        found = found is null || found.Group == group ? found : await ring.FindSuccessorAsync(found, cancellationToken);
-        return found is { HasRegisters: false } && found.Group == group && !Names.IsSystemKeyspace(group) ? found : null;
+        found = found is null || IsOwn(found) ? found : await ring.FindSuccessorAsync(found, cancellationToken);
+        return found is { HasRegisters: false } && IsOwn(found) && !Names.IsSystemKeyspace(group) ? found : null;
+
+        bool IsOwn(KeyspaceDescriptor keyspace) => keyspace.Group == group || keyspace.DescendsFrom(group);
     }
 
     private ShardRouter RouterOf(Caller caller)

@@ -140,7 +140,10 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
 
     /// <summary>Reads a page of a scan from a state of any age.</summary>
     public Task<ScanReply> ScanAsync(ScanRequest request) => activation.Running is { } replica
-        ? replica.Pump.ReadOwnStateAsync(state => KeyValueReader.ScanAsync(state, request), static rejected => new([], false, rejected))
+        ? replica.Pump.ReadOwnStateAsync(
+            state => replica.Pump.Split.Refusal is { } refusal ? new(new ScanReply([], false, refusal))
+                : KeyValueReader.ScanAsync(state, request),
+            static rejected => new([], false, rejected))
         : Task.FromResult(new ScanReply([], false, activation.NotServed));
 
     private ReadRejected? RefusalOf(ReadOnlySpan<byte> key) => KeyLimits.DescribeKeyProblem(key) is { } problem

@@ -266,7 +266,16 @@ internal sealed class ReplicaGrain(
 
     public Task<ReadManyReply> ReadManyAsync(ReadManyRequest request) => requests.ReadManyAsync(request);
 
-    public Task<ScanReply> ScanAsync(ScanRequest request) => request.MayBeStale ? ownReads.ScanAsync(request) : requests.ScanAsync(request);
+    public Task<ScanReply> ScanAsync(ScanRequest request)
+    {
+        if (request.Split is not Splits.SplitRequest step)
+        {
+            return request.MayBeStale ? ownReads.ScanAsync(request) : requests.ScanAsync(request);
+        }
+
+        gate.Require(new(RequestContext.Get(SignedReplica.ContextKey) as byte[]));
+        return requests.SplitAsync(step, request.Timeout);
+    }
 
     public Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request) => requests.ReadLeaseAsync(request);
 

@@ -26,7 +26,22 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
 
     public async Task<WatchReply> WatchAsync(WatchRequest request)
     {
-        var reply = await ServeAsync(request.After is { Value: 0 } ? request with { After = First } : request).ConfigureAwait(false);
+        if (pump.Split is { State.Phase: ShardPhase.Closed, Pause: { } closed } && request.Timeout > TimeSpan.Zero)
+        {
+            await closed.WaitAsync(request.Timeout < LongestPatience ? request.Timeout / 2 : LongestPatience, time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        // Imports are no changes, so a child's history begins at its opening. Its parent had the changes before.
+        var (split, after) = (pump.Split.State, request.After);
+        after = split.OpenedAt == 0 ? after is { Value: 0 } ? First : after
+            : after?.Value >= First.Value && after?.Value < split.OpenedAt ? new(split.OpenedAt) : after;
+        var reply = split.Phase switch
+        {
+            ShardPhase.Closed => Refusal(request, RejectionReason.NotReady, "a split has not opened the shard yet"),
+            ShardPhase.Retired => Drain(request with { After = after }),
+            _ => await ServeAsync(request with { After = after }).ConfigureAwait(false),
+        };
         if (reply.Rejection is { } rejection)
         {
             Count(rejection.Reason.ToString());
@@ -38,6 +53,10 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
 
         return request.Filter.TellsTransactions ? reply with { TellsTransactions = true } : reply;
     }
+
+    private WatchReply Drain(WatchRequest request) => request.After is { } after && ReadOn(request, after) is var page && EndsWait(page)
+        ? new(page.Revisions, page.UpTo, page.CompactedTo, null)
+        : new([], request.After ?? default, null, pump.Split.Refusal) { IsDrained = request.After is not null };
 
     private async Task<WatchReply> ServeAsync(WatchRequest request)
     {
@@ -100,7 +119,7 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
         try
         {
             var page = ReadOn(request, after);
-            if (!EndsWait(page))
+            if (!EndsWait(page) && pump.Split.State.Phase != ShardPhase.Retired)
             {
                 await waiter.Changed.WaitAsync(request.Patience < LongestPatience ? request.Patience : LongestPatience, time)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -151,6 +170,7 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
             ? new(
                 RejectionReason.TooStale,
                 $"replica {address} cannot prove that its state was up to date within the last {request.MaxStaleness.TotalSeconds:0.###} s")
+            : IsBehind(request) && !pump.Split.State.IsServing ? KeyValueStateMachine.RefusalIn(ShardPhase.Sealed)
             : IsBehind(request) ? new(
                 RejectionReason.InvalidArgument,
                 $"shard {address.Shard} is at revision {history.UpTo} and has never reached {request.After}: the token belongs to another system")

@@ -208,7 +208,7 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
 
     private HistoryWaiter[] AllWaiters() => [.. byPrefix, .. byKey.Values.SelectMany(static waiters => waiters)];
 
-    private void WakeAll()
+    public void WakeAll()
     {
         HistoryWaiter[] all;
         lock (waitersGate)

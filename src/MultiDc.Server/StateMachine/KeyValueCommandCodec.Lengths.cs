@@ -15,8 +15,9 @@ internal static partial class KeyValueCommandCodec
     public static int LengthOf(KeyValueCommand command) => VersionAndKind + command switch
     {
         ExpireKeysCommand => Number,
-        WriteCommand { ClockMilliseconds: not null } => Number + LengthOf(command with { ClockMilliseconds = null }),
+        { ClockMilliseconds: not null } => Number + LengthOf(command with { ClockMilliseconds = null }),
         ExpireLeasesCommand expire => Length + (expire.Leases.Length * 2 * Number),
+        SplitCommand step => LengthOfSplit(step),
         ForgetDecisionsCommand forget => Length + (forget.Attempts.Length * AttemptBytes),
         WriteCommand write => SessionAndSequence + LengthOf(write.Operation.Guard, write.Operation) + LengthOf(write.Operation),
         _ => 0,

@@ -65,6 +65,9 @@ internal static partial class KeyValueCommandCodec
 
         // Since release 0.4.0. Only in a batch.
         DeletePrefix = 25,
+
+        // Since release 0.4.0. Not a write of a session.
+        Split = 26,
     }
 
     /// <summary>True if the command writes one key, and has neither a lease nor a time to live.</summary>
@@ -137,6 +140,12 @@ internal static partial class KeyValueCommandCodec
             return;
         }
 
+        if (command is SplitCommand step)
+        {
+            WriteSplit(writer, step);
+            return;
+        }
+
         if (command is ForgetDecisionsCommand forget)
         {
             WriteForgetting(writer, forget);
@@ -191,11 +200,16 @@ internal static partial class KeyValueCommandCodec
             return ReadForgetting(ref rest);
         }
 
+        if (kind == Kind.Split && version > FirstVersion)
+        {
+            return ReadSplit(ref rest);
+        }
+
         if (HasClock(payload.Span))
         {
             var clock = FieldBytes.ReadUInt64(ref rest);
             return kind == Kind.ExpireKeys && rest.IsEmpty ? new ExpireKeysCommand(clock)
-                : kind == Kind.WriteWithClock && !HasClock(rest.Span) && Decode(rest) is WriteCommand write
+                : kind == Kind.WriteWithClock && !HasClock(rest.Span) && Decode(rest) is (WriteCommand or SplitCommand) and var write
                     ? write with { ClockMilliseconds = clock }
                 : throw new FormatException($"{rest.Length} bytes after the clock in a command of kind {(byte)kind}");
         }

@@ -58,7 +58,7 @@ internal sealed partial class KeyValueStateMachine
     private void SetClock(EntryId entry, KeyValueCommand command)
     {
         commandHasClock = command.ClockMilliseconds is not null;
-        if (command.ClockMilliseconds is { } clock)
+        if (command.ClockMilliseconds is { } clock && Split.IsServing)
         {
             (ClockMilliseconds, ClockEntry) = (Math.Max(ClockMilliseconds, clock), entry);
             changed[StateRows.ClockKey] = StateRows.EncodeClock(ClockMilliseconds);

@@ -82,7 +82,7 @@ internal sealed partial class KeyValueStateMachine
         var lost = new List<LeaseId>();
         foreach (var lease in keep.Leases)
         {
-            if (await LeaseAsync(lease) is { IsOverdue: false } record)
+            if (await LeaseAsync(lease) is { IsOverdue: false } record && !await IsPartedAsync(lease))
             {
                 Renew(lease, record with { RenewedAt = index });
             }
@@ -161,7 +161,7 @@ internal sealed partial class KeyValueStateMachine
 
         if (!to.IsNone && !TryBindToDeadline(key, to, changes))
         {
-            if (await LeaseAsync(to) is not { } next)
+            if (await LeaseAsync(to) is not { } next || await IsPartedAsync(to))
             {
                 return SessionOutcome.LeaseNotFound;
             }

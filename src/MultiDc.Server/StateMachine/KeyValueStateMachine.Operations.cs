@@ -24,6 +24,11 @@ internal sealed partial class KeyValueStateMachine
             return SessionOutcome.WrongShard;
         }
 
+        if (!Split.IsServing && operation is PrepareOperation)
+        {
+            return SessionOutcome.PreconditionFailed;
+        }
+
         if (operation.Guard is { } guard && await PassAsync(index, guard, isForgotten: operation is ForgetGuardOperation) is { } refused)
         {
             return refused;
@@ -40,7 +45,8 @@ internal sealed partial class KeyValueStateMachine
             case KeepAliveOperation keep:
                 return await KeepAliveAsync(index, keep);
             case RevokeLeaseOperation revoke:
-                return await EndAsync(revoke.Lease, _ => true) ? SessionOutcome.Applied : SessionOutcome.LeaseNotFound;
+                return !await IsPartedAsync(revoke.Lease) && await EndAsync(revoke.Lease, _ => true)
+                    ? SessionOutcome.Applied : SessionOutcome.LeaseNotFound;
         }
 
         var (outcome, result) = await ApplyOneAsync(index, operation, changed);

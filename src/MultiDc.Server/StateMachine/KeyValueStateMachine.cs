@@ -45,7 +45,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         Expiring.Clear();
         var known = new List<(SessionId, SessionRecord)>();
         using var view = state.OpenView();
-        isMarked = false;
+        (isMarked, Split) = (false, SplitState.None);
         await foreach (var row in view.ScanAsync(StateRows.FirstSession, StateRows.AfterSessions))
         {
             if (StateRows.IsTransactionMark(row))
@@ -54,11 +54,17 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
                 continue;
             }
 
+            if (row.Key.Span.SequenceEqual(StateRows.SplitKey.Span))
+            {
+                Split = StateRows.DecodeSplit(row.Value);
+                continue;
+            }
+
             known.Add((StateRows.SessionOfRow(row.Key.Span), StateRows.DecodeSession(row.Value.Span)));
         }
 
         sessions.Load(known);
-        WasNeverWritten = known.Count == 0;
+        WasNeverWritten = known.Count == 0 && Split.Split == 0;
         limitsMet.Clear();
         await LoadGuardsAsync(view);
         await LoadLeasesAsync(view);
@@ -82,9 +88,16 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         var rowsBefore = RowsRead;
         for (var i = 0; i < results.Length; i++)
         {
-            results[i] = entries[i].Kind == EntryKind.Command
-                ? await ApplyAsync(entries[i].Id, KeyValueCommandCodec.Decode(entries[i].Payload))
-                : new(new Applied(new(entries[i].Index.Value)));
+            var command = entries[i].Kind == EntryKind.Command ? KeyValueCommandCodec.Decode(entries[i].Payload) : null;
+            if (command is SplitCommand && i > 0)
+            {
+                // Otherwise the round of a mark would depend on which entries are applied together.
+                await StoreAsync(entries[i - 1].Index);
+                rows.FreedBytes = 0;
+                rows.ShortLived.Clear();
+            }
+
+            results[i] = command is null ? new(new Applied(new(entries[i].Index.Value))) : await ApplyAsync(entries[i].Id, command);
             TellChanges(new(entries[i].Index.Value));
             SizeChangeAtMark = entries[i].Index == MarkedIndex ? SizeChange : SizeChangeAtMark;
             if (unchecked(RowsRead - rowsBefore) >= maxRows)
@@ -93,18 +106,28 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
             }
         }
 
+        await StoreAsync(entries[results.Length - 1].Index);
+        return results;
+    }
+
+    private async ValueTask StoreAsync(LogIndex applied)
+    {
         rows.Changes.Clear();
         foreach (var (key, value) in changed)
         {
             rows.Changes.Add((key, value));
         }
 
+        if (Split.IsMarking)
+        {
+            AddMarks();
+        }
+
         window = null;
-        await state.ApplyAsync(rows, entries[results.Length - 1].Index);
+        await state.ApplyAsync(rows, applied);
         Expiring.Forget(rows);
         rows.Changes.Clear();
         changed.Clear();
-        return results;
     }
 
     private async ValueTask<ApplyResult> ApplyAsync(EntryId entry, KeyValueCommand command)
@@ -117,6 +140,13 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
                 var opened = new SessionId(index.Value);
                 Remember(opened, new(default, index, SessionOutcome.None, default));
                 return new(new Applied(new(index.Value)), opened);
+
+            case SplitCommand step:
+                await ApplySplitAsync(entry, step);
+                return new(new Applied(new(index.Value)));
+
+            case ExpireLeasesCommand or ExpireKeysCommand when !Split.IsServing:
+                return new(new Applied(new(index.Value)));
 
             case ExpireLeasesCommand expire:
                 foreach (var (lease, renewedAt) in expire.Leases)
@@ -145,6 +175,11 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
                     // A delayed copy of a write; its caller has already made later ones. The write may have been applied, but its result is
                     // forgotten.
                     return new(new Unknown("the session has already made later writes"));
+                }
+
+                if (write.Sequence.Value > record.LastSequence.Value && RefusalBySplit(index, write.Operation) is { } refusal)
+                {
+                    return new(refusal);
                 }
 
                 if (write.Sequence.Value > record.LastSequence.Value && (Open.HasIntents || write.Operation is DecideOperation)

@@ -13,6 +13,7 @@ namespace MultiDc.Server.StateMachine;
 /// 0x41 lease (8) key  the key is bound to the lease: version (1)
 /// 0x42              the shard's clock: version (1), milliseconds (8)
 /// 0x50, 0x51        intents and decisions, see StateRows.Transactions.cs
+/// 0x60              marks, see StateRows.Splits.cs
 /// </code>
 /// A deadline is a lease without a row of its own, see <see cref="KeyExpiry"/>.
 /// Numbers are big-endian in row keys, and little-endian in rows.

@@ -17,6 +17,8 @@ public abstract record StoredContent
         var key when StateRows.IsGuardRow(key) => GuardOf(StateRows.NameOfGuardRow(key), StateRows.DecodeGuard(row.Value.Span)),
         var key when StateRows.IsIntentRow(key) => IntentOf(StateRows.AttemptOfRow(row.Key), StateRows.DecodeIntent(row.Value)),
         var key when StateRows.IsDecisionRow(key) => new StoredDecision(StateRows.DecodeDecision(row)),
+        var key when key.SequenceEqual(StateRows.SplitKey.Span) => new StoredSplit($"{StateRows.DecodeSplit(row.Value).Phase}"),
+        var key when StateRows.IsSplitMark(key) => new StoredSplit("Mark"),
         _ when StateRows.IsTransactionMark(row) => new StoredTransactionMark(),
         var key => SessionOf(StateRows.SessionOfRow(key), StateRows.DecodeSession(row.Value.Span), StateRows.DecodeAnswer(row.Value)),
     };
@@ -29,6 +31,7 @@ public abstract record StoredContent
         ExpireLeasesCommand expire => new StoredLeaseExpiry([.. expire.Leases.Select(static lease => lease.Lease)]),
         ExpireKeysCommand expire => new StoredKeyExpiry(expire.ClockMilliseconds!.Value),
         ForgetDecisionsCommand forget => new StoredForgetting(forget.Attempts),
+        SplitCommand step => new StoredSplit($"{step.Step}"),
         WriteCommand write => new StoredWrite(write.Session, write.Sequence, write.Operation),
         _ => throw new System.Diagnostics.UnreachableException(),
     };

@@ -97,6 +97,19 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Key
                 return NotLeading;
             }
 
+            if (pump.Split.Pause is { } splitting)
+            {
+                progress.NotePause();
+                await limit.WaitAsync(splitting, limit.LeftToWait);
+                continue;
+            }
+
+            // Only its log knows whether this is the repetition of a batch that was committed. It applies no new one.
+            if (pump.Split.State.Phase == ShardPhase.Retired)
+            {
+                return await RefuseAsync(command, plan, limit, "the keyspace was split");
+            }
+
             if (pump.Pause.Left is { Ticks: > 0 } paused)
             {
                 progress.NotePause();

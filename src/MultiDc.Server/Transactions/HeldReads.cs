@@ -20,7 +20,8 @@ internal sealed class HeldReads(TransactionSetup setup, TransactionWaits waiting
     /// <summary>Reads a key from a state that is fresh enough, or says that it must wait for <see cref="WaitIfHeldAsync"/>.</summary>
     public async ValueTask<ReadResult> GetAsync(
         IReplicaState state, ReadOnlyMemory<byte> key, TimeSpan? staleness, DatacenterId datacenter, ReadLevelKind level) =>
-        level != ReadLevelKind.Local && Open.FindWriter(key) is not null
+        setup.Pump.Split.Refusal is { } refusal ? refusal
+        : level != ReadLevelKind.Local && Open.FindWriter(key) is not null
             ? Held
             : new ReadServed(await KeyValueReader.GetAsync(state, key), new(state.Applied.Value), staleness, datacenter, level);
 
@@ -102,7 +103,8 @@ internal sealed class HeldReads(TransactionSetup setup, TransactionWaits waiting
     }
 
     /// <summary>Reads a page or one look of a <see cref="Cut"/> from a fresh state, or says that it must wait.</summary>
-    public async ValueTask<ScanReply> ScanAsync(IReplicaState state, ScanRequest request) => KeyValueReader.IsLook(request)
+    public async ValueTask<ScanReply> ScanAsync(IReplicaState state, ScanRequest request) =>
+        KeyValueReader.IsLook(request) && setup.Pump.Split.Refusal is null
         ? KeyValueReader.Look(state, Open, setup.Pump.LastChange)
         : (await ReadPageAsync(state, request)).Page;
 
@@ -145,6 +147,11 @@ internal sealed class HeldReads(TransactionSetup setup, TransactionWaits waiting
     // A page ends before the first key that an intent writes. If nothing is left of it, it has to wait for that intent.
     private async ValueTask<(ScanReply Page, PageWait? Wait)> ReadPageAsync(IReplicaState state, ScanRequest request)
     {
+        if (setup.Pump.Split.Refusal is { } refusal)
+        {
+            return (new([], false, refusal), null);
+        }
+
         var page = await KeyValueReader.ScanAsync(state, request);
         var direction = request.Backwards ? -1 : 1;
         (ReadOnlyMemory<byte> Key, Intent Writer)? first = null;

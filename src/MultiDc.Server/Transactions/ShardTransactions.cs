@@ -33,6 +33,17 @@ internal sealed class ShardTransactions
 
     public HeldReads Reads { get; }
 
+    /// <summary>
+    /// Holds a request while a split pauses the shard, which is quicker than repeating it. Returns the time that is left.
+    /// </summary>
+    public async ValueTask<TimeSpan> WaitForSplitAsync(Task pause, TimeSpan timeout)
+    {
+        var limit = new TimeLimit(setup.Time, timeout);
+        using var place = waiting.TryEnter(0);
+        await limit.WaitAsync(pause, place is null ? TimeSpan.Zero : timeout / 2);
+        return limit.Left;
+    }
+
     public static Unknown NotCommittedWithin(TimeSpan timeout) => new($"not committed within {timeout.TotalMilliseconds:0} ms");
 
     /// <summary>The answer to a write in a shared call. Null: propose it. <see cref="Rejected.MustWait"/> brings it back alone.</summary>

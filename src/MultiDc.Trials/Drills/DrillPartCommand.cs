@@ -15,6 +15,7 @@ using MultiDc.Trials.Drills.Journey;
 using MultiDc.Trials.Drills.Overload;
 using MultiDc.Trials.Drills.Retrying;
 using MultiDc.Trials.Drills.Soak;
+using MultiDc.Trials.Drills.Splitting;
 using MultiDc.Trials.Drills.Watching;
 
 namespace MultiDc.Trials.Drills;
@@ -57,6 +58,7 @@ internal static class DrillPartCommand
         [JourneyPart.Name] = static surroundings => new JourneyPart(surroundings),
         [StormPart.Name] = static surroundings => new StormPart(surroundings),
         [BankPart.Name] = static surroundings => new BankPart(surroundings),
+        [SplitPart.Name] = static surroundings => new SplitPart(surroundings),
         [SoakPart.Name] = static surroundings => new SoakPart(surroundings),
     };
 

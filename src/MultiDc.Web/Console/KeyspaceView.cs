@@ -19,10 +19,14 @@ internal sealed record KeyspacePage(IReadOnlyList<KeyspaceView> Keyspaces, int T
         return new(
             [
                 .. picture.Ring.Keyspaces.OrderBy(static keyspace => keyspace.Name, StringComparer.Ordinal).Skip(skip).Take(PageSize)
-                    .Select(keyspace => KeyspaceView.Of(keyspace, [.. shards[keyspace.Group]], backups)),
+                    .Select(keyspace => KeyspaceView.Of(keyspace, [.. shards[keyspace.Group]], backups, CopiedBytesOf(picture, keyspace))),
             ],
             picture.Ring.Keyspaces.Length);
     }
+
+    private static long CopiedBytesOf(SystemPicture picture, KeyspaceDescriptor keyspace) =>
+        keyspace.Split is not { } split || (keyspace with { Incarnation = split.Incarnation }).Group is not { } other ? 0
+        : picture.Silos.SelectMany(static at => at.Silo.Replicas).Where(one => one.Group == other).Sum(static one => one.Bytes ?? 0);
 }
 
 /// <summary>A keyspace, with the sums of its shards.</summary>
@@ -30,7 +34,7 @@ internal sealed record KeyspaceView(
     string Name, int Shards, ServiceState State, string Kind, IReadOnlyList<KeyspacePlace> Places, bool IsChanging,
     IReadOnlyList<KeyspaceSetting> Settings, IReadOnlyDictionary<string, int> Leaders, long? Bytes, double WritesPerSecond, ulong Behind)
 {
-    public static KeyspaceView Of(KeyspaceDescriptor keyspace, ShardPicture[] shards, BackupStatus[] backups)
+    public static KeyspaceView Of(KeyspaceDescriptor keyspace, ShardPicture[] shards, BackupStatus[] backups, long copiedBytes)
     {
         var (all, wanted) = (RingArc.Of(shards), keyspace.Changed);
         return new(
@@ -38,7 +42,11 @@ internal sealed record KeyspaceView(
             keyspace.HasRegisters ? "registers" : keyspace.Partitioning == Partitioning.Range ? "range" : "hash",
             [.. wanted.Datacenters.Select(one =>
                 new KeyspacePlace(one.Value, wanted.ReplicasIn(one), !wanted.FullDatacenters.Contains(one)))],
-            keyspace.IsChangingReplicas, [.. SettingsOf(keyspace, backups).Where(static setting => !string.IsNullOrEmpty(setting.Value))],
+            keyspace.IsChangingReplicas,
+            [
+                .. SettingsOf(keyspace, backups).Prepend(new("split", DescribeSplit(keyspace.Split, copiedBytes, all.Bytes)))
+                    .Where(static setting => !string.IsNullOrEmpty(setting.Value)),
+            ],
             RingArc.CountLeaders(shards).ToDictionary(), all.Bytes, all.WritesPerSecond, all.Behind);
     }
 
@@ -55,9 +63,20 @@ internal sealed record KeyspaceView(
         }),
         new("largest value", DescribeBytes(keyspace.MaxValueBytes)),
         new("largest shard", DescribeBytes(keyspace.MaxShardBytes)),
+        new("splits at", DescribeBytes(keyspace.SplitAtBytes)),
         new("transactions", keyspace.HasTransactions ? "on" : null),
         new("last backup point", backups.Length == 0 ? null : DescribeBackup(keyspace, backups)),
     ];
+
+    private static string? DescribeSplit(KeyspaceSplit? split, long copiedBytes, long? bytes) => split?.Phase switch
+    {
+        null => null,
+        SplitPhase.Copying =>
+            $"into {split.ShardCount} shards: {(bytes > 0 ? Math.Min(100, 100 * copiedBytes / bytes.Value) : 0)} % copied",
+        SplitPhase.Cancelling => "being cancelled",
+        SplitPhase.Switched => "the new shards are being opened",
+        _ => $"done; the {split.ShardCount} old shards are erased within ten minutes",
+    };
 
     private static string DescribeBackup(KeyspaceDescriptor keyspace, BackupStatus[] silos) =>
         silos.SelectMany(static silo => silo.Keyspaces).FirstOrDefault(one => one.Keyspace == keyspace.Name) switch

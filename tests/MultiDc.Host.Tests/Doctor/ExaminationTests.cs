@@ -20,6 +20,8 @@ public sealed partial class ExaminationTests
     {
         ["backups are overdue"] = (BackedUp(new("s3://b", true, null, [new("orders", true, TimeSpan.FromHours(1), default)])),
             "Critical backups", "the last point of orders is 60 min old", "tries again"),
+        ["shards are large"] = (Healthy.WithReplicas(static one => one with { Bytes = 3_000_000_000 }),
+            "Note shards", "Shards of keyspace orders have", "keyspace split orders --shards 18"),
         ["the bucket refuses"] = (BackedUp(new("s3://b", true, "access is denied", [])), "Warning backups", "denied", "tries again"),
         ["nobody backs up"] = (BackedUp(new("s3://b", false, "no lock", [])), "Critical backups", "no lock", "LockKeyspace"),
         ["redis writes nothing"] = (Healthy with { Redis = Redis with { AppendsOnly = false } },

@@ -58,6 +58,39 @@ public sealed class RealStoreTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_global_grain_and_a_large_state_with_its_ETag_go_on_through_a_split()
+    {
+        await using var cluster = await MultiDcTestCluster.StartAsync(new() { Datacenters = ["dc1"], ShardCount = 2 });
+        var life = TimeSpan.FromSeconds(9);
+        var shop = await cluster.StartApplicationAsync(
+            "shop", silo => AddGrains(silo.UseMultiDcGlobalGrains(options => options.LeaseTime = life), null));
+        var (tally, storage) = (shop.GrainsIn("dc1").GetGrain<ITallyGrain>("ada"), shop.ServicesIn("dc1").Storage());
+        var (count, large) = (await tally.AddAsync(), new string('x', 2_500_000));
+        var (state, holdings) = (await storage.SetAsync(Given.Ada, large), await HoldingsAsync());
+        Assert.NotEmpty(holdings);
+
+        Assert.Null((await cluster.Client.SplitKeyspaceAsync("default", new() { ShardCount = 8 })).Failure);
+        for (var splitting = WaitAsync(); !splitting.IsCompleted; await Task.Delay(10))
+        {
+            Assert.Equal(++count, await tally.AddAsync());
+        }
+
+        Assert.Equal(8, (await cluster.Client.WaitForSplitAsync("default")).ShardCount);
+        Assert.Equal(holdings, await HoldingsAsync());
+        Assert.Equal((large, state.ETag), (await storage.ItemAsync(Given.Ada), (await storage.ReadAsync(Given.Ada)).ETag));
+        await storage.WriteStateAsync("state", Given.Ada, state);
+
+        async Task WaitAsync()
+        {
+            await cluster.Client.WaitForSplitAsync("default").WaitAsync(TimeSpan.FromMinutes(1));
+            await Task.Delay(life);
+        }
+
+        async Task<LeaseId[]> HoldingsAsync() => await cluster.Client.ScanAsync("default", "shop/").Select(static entry => entry.Lease)
+            .Where(static lease => !lease.IsNone).ToArrayAsync();
+    }
+
+    [Fact]
     public async Task Silos_that_host_MultiDc_share_grains_only_with_users_who_may_write_the_application()
     {
         await using var cluster = await MultiDcTestCluster.StartAsync(new()

@@ -66,6 +66,10 @@ public sealed class AccessMatrixTests(AccessCluster shared, ITestOutputHelper ou
         ["IRingGrain.AlterKeyspaceAsync"] = (Need.AdminOfKeyspace, static _ => [Keyspace, new KeyspaceChange()]),
         ["IRingGrain.DropKeyspaceAsync"] = (Need.AdminOfKeyspace, static _ => [Keyspace, 12345ul]),
         ["IKeyspaceResetGrain.ResetKeyspaceAsync"] = (Need.AdminOfKeyspace, static _ => [Keyspace, default(Revision)]),
+        ["ISplitGrain.PlanSplitAsync"] = (Need.AdminOfKeyspace, static _ => [Keyspace, new SplitOrder()]),
+        ["ISplitGrain.BeginSplitAsync"] = (Need.AdminOfKeyspace, static _ => [Keyspace, new SplitOrder()]),
+        ["ISplitGrain.CancelSplitAsync"] = (Need.AdminOfKeyspace, static _ => [Keyspace]),
+        ["ISplitGrain.GetSplitAsync"] = (Need.Login, static _ => [Keyspace]),
         ["IRebuildGrain.BeginRebuildAsync"] = (Need.AdminOfKeyspace, static _ => [Keyspace, ImmutableArray<DatacenterId>.Empty]),
         ["IRebuildGrain.GetRebuildAsync"] = (Need.Login, static _ => [Keyspace, 12345ul]),
 

@@ -54,6 +54,9 @@ public sealed class FirstNumbersTests
         var descriptor = new ShardDescriptor(HashRange.Full, [new("dc1")], []) { FirstIndex = 7 };
         Assert.Equal(Golden, Encoding.UTF8.GetString(descriptor.Serialize()));
         Assert.Equal(7UL, ShardDescriptor.Deserialize(Encoding.UTF8.GetBytes(Golden)).FirstIndex);
+        var child = Encoding.UTF8.GetBytes(Golden.Replace("\"format\":5", "\"format\":6", StringComparison.Ordinal));
+        Assert.Equal(child, (descriptor with { IsChild = true }).Serialize());
+        Assert.True(ShardDescriptor.Deserialize(child).IsChild);
         Assert.Equal([2], ShardDescriptor.Deserialize((descriptor with { Replicas = [2] }).Serialize()).Replicas.ToArray());
         Assert.Throws<FormatException>(() => ShardDescriptor.Deserialize(
             Encoding.UTF8.GetBytes(Golden.Replace("\"format\":5", "\"format\":1", StringComparison.Ordinal))));

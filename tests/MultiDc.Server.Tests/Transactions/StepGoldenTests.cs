@@ -39,8 +39,9 @@ public sealed class StepGoldenTests
         ];
 
         // Since release 0.4.0 a scan ends with its priority, whether it counts and its origin, and its reply with the keys left out.
-        var today = Hex.Replace("090309E0", "090309010101010101E0", StringComparison.Ordinal)
-            .Replace("21E8000FE0E0E0", "21E8000FE00101E0E0", StringComparison.Ordinal);
+        // The message of a split follows in both.
+        var today = Hex.Replace("090309E0", "090309010101010101C101E0", StringComparison.Ordinal)
+            .Replace("21E8000FE0E0E0", "21E8000FE00101C101E0E0", StringComparison.Ordinal);
         Assert.Equal(today, Convert.ToHexString(serializer.SerializeToArray(all)));
         Assert.Equal(today, Convert.ToHexString(serializer.SerializeToArray(serializer.Deserialize(Convert.FromHexString(Hex)))));
     }

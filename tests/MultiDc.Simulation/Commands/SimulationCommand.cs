@@ -24,7 +24,9 @@ internal static class SimulationCommand
 
     public static RootCommand Create() => new(Description)
     {
-        RunCommand.Create(), ReplayCommand.Create(), SweepCommand.Create(), RegistersCommand.Create(), TransactionsCommand.Create(),
+        RunCommand.Create(), ReplayCommand.Create(), SweepCommand.Create(), RegistersCommand.Create(),
+        new TransactionsCommand(TransactionRun.Go).Create("transactions", "Three Raft groups, and the product's transactions over them."),
+        new TransactionsCommand(Splits.SplitRun.Go).Create("splits", "Two shards become four, by two of the product's drivers."),
     };
 
     public static Option<ulong> SeedOption() => new("--seed") { Description = "Which run.", Required = true };

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using MultiDc.Grains;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
+using MultiDc.Server.Replicas.Founding;
 using MultiDc.Server.StateMachine;
 using MultiDc.Server.Transactions;
 
@@ -13,7 +14,7 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
 {
     private static readonly TimeSpan PeerPatience = TimeSpan.FromSeconds(1);
 
-    private readonly TransactionWorld world;
+    private readonly ShardWorld world;
     private readonly ProcessScheduler scheduler;
     private ReplicaPump? pump;
     private ShardTransactions? transactions;
@@ -21,7 +22,7 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
     private Action? tick;
     private bool isKilled;
 
-    public ShardProcess(TransactionWorld world, ShardReplica replica)
+    public ShardProcess(ShardWorld world, ShardReplica replica)
     {
         (this.world, Replica) = (world, replica);
         Router = new(world, replica.Endpoint);
@@ -91,7 +92,7 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
 
     private ShardReplica PeerWith(ReplicaId id) => world.ReplicaAt(Replica.Shard, Array.IndexOf(Ids, id));
 
-    private static ReplicaId[] Ids { get; } = Array.ConvertAll(TransactionWorld.Places, static place => GroupMembers.IdOf(place));
+    private static ReplicaId[] Ids { get; } = Array.ConvertAll(ShardWorld.Places, static place => GroupMembers.IdOf(place));
 
     private async Task<T> CallPeerAsync<T>(ShardReplica peer, string what, Func<ReplicaPump, Task<T>> ask, TimeSpan timeout) =>
         await world.CallAsync(Replica.Endpoint, peer, what, async other => new StrongBox<T>(await ask(other.Pump)), timeout) is { } answer
@@ -107,13 +108,16 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
 
     private async Task OpenAsync()
     {
-        var (plan, members, store) = (world.Plan, new GroupMembers(TransactionWorld.Places), new SimulatedStore(Replica.Disk));
+        var (plan, members, store) = (world.Plan, new GroupMembers(ShardWorld.Places), new SimulatedStore(Replica.Disk));
         var storage = (await store.OpenAsync(new($"{Replica}"), new(members.Configuration)))!;
+        var (group, number) = world.Locate(Replica.Shard);
+        storage = group.FirstIndex > 0 ? (await FirstSnapshot.InstallAsync(store, storage, new(group.FirstIndex)))! : storage;
         pump = new(new()
         {
-            Sender = new(new(world.Keyspace.ShardAt(Replica.Shard), Replica.Datacenter), store.Identity.StoreId, storage.Epoch, Guid.Empty),
+            Sender = new(new(group.ShardAt(number), Replica.Datacenter), store.Identity.StoreId, storage.Epoch, Guid.Empty),
             Members = members,
-            Range = world.Keyspace.RangeOf(Replica.Shard),
+            Range = group.RangeOf(number),
+            IsChild = !group.Ancestors.IsEmpty,
             Node = plan.Node with { Id = Replica.Id },
             Options = plan.Pump,
             Storage = storage,
@@ -127,7 +131,7 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
             AskAboutLeases = AskAboutLeasesAsync,
         });
         transactions = new(
-            new(Replica.Shard, pump, Router, new(plan.BudgetBytes), Replica.Clock, world.Random.NextFraction, world.Metrics)
+            new(number, pump, Router, new(plan.BudgetBytes), Replica.Clock, world.Random.NextFraction, world.Metrics)
             {
                 AwaitProposal = static async (proposing, timeout, time) =>
                     await new TimeLimit(time, timeout).WaitAsync(proposing, timeout) ? await proposing : throw new TimeoutException(),

@@ -7,9 +7,9 @@ namespace MultiDc.Simulation.Transactions;
 /// <summary>A replica and its machine. Its processes come and go. It tells the ledger and the faults what its disk sees.</summary>
 internal sealed class ShardReplica : IDiskWitness
 {
-    private readonly TransactionWorld world;
+    private readonly ShardWorld world;
 
-    public ShardReplica(TransactionWorld world, int endpoint)
+    public ShardReplica(ShardWorld world, int endpoint)
     {
         (this.world, Endpoint) = (world, endpoint);
         var plan = world.Plan;
@@ -24,7 +24,7 @@ internal sealed class ShardReplica : IDiskWitness
 
     public int Shard => Endpoint / TransactionRunPlan.Datacenters;
 
-    public DatacenterId Datacenter => TransactionWorld.Places[Endpoint % TransactionRunPlan.Datacenters];
+    public DatacenterId Datacenter => ShardWorld.Places[Endpoint % TransactionRunPlan.Datacenters];
 
     public ReplicaId Id => GroupMembers.IdOf(Datacenter);
 
@@ -61,12 +61,11 @@ internal sealed class ShardReplica : IDiskWitness
         }
     }
 
-    public void Applied(SimulatedStorage opening, StateTable state) =>
-        world.Ledger.Shards[Shard].Applied(this, opening.Image.Accepted, state);
+    public void Applied(SimulatedStorage opening, StateTable state) => world.NoteState(this, opening.Image.Accepted, state);
 
     public void Installed(SimulatedStorage opening, SnapshotMetadata snapshot, StateTable state)
     {
-        world.Ledger.Shards[Shard].Compare(this, state);
+        world.NoteState(this, null, state);
         var rows = Enumerable.Range(0, state.Count).Select(at => state[at].Key).ToArray();
         world.Counts.HitIf(rows.Any(static row => StateRows.IsIntentRow(row.Span)), TransactionEvent.SnapshotWithIntent);
         world.Counts.HitIf(rows.Any(static row => StateRows.IsDecisionRow(row.Span)), TransactionEvent.SnapshotWithDecision);

@@ -8,24 +8,29 @@ using static MultiDc.Simulation.Transactions.TransactionRunPlan;
 namespace MultiDc.Simulation.Transactions;
 
 /// <summary>The router of a client or a silo. It keeps sessions, and repeats writes by <see cref="AttemptDecision"/>.</summary>
-internal sealed class SimulatedRouter(TransactionWorld world, int endpoint) : ITransactionCalls
+internal sealed class SimulatedRouter(ShardWorld world, int endpoint) : ITransactionCalls
 {
-    private readonly int[] leaders = [.. Enumerable.Repeat(endpoint % Datacenters, Shards)];
-    private readonly Stack<ShardSession>[] idle = [.. Enumerable.Range(0, Shards).Select(static _ => new Stack<ShardSession>())];
+    private readonly int[] leaders = [.. Enumerable.Repeat(endpoint % Datacenters, world.ShardCount)];
+    private readonly Stack<ShardSession>[] idle =
+        [.. Enumerable.Range(0, world.ShardCount).Select(static _ => new Stack<ShardSession>())];
 
-    public KeyspaceDescriptor Keyspace => world.Keyspace;
+    public KeyspaceDescriptor Keyspace => world.Locate(endpoint / Datacenters).Group;
 
     /// <summary>A fault keeps answers from the caller until this time.</summary>
     public TimeSpan AnswersWaitUntil { get; set; }
 
     private TimeSpan Now => world.Events.Now;
 
-    public Task<WriteResult> WriteAsync(int shard, TransactionStep step, TimeSpan timeout) => WriteAsync(shard, step, timeout, sent =>
+    public Task<WriteResult> WriteAsync(int shard, TransactionStep step, TimeSpan timeout)
     {
+        var own = endpoint / Datacenters;
+        var first = own - world.Locate(own).Number;
         var kind = step is PrepareOperation ? ProtocolStep.PrepareSent
             : step is AskOperation ? ProtocolStep.AskSent : ProtocolStep.FinishSent;
-        world.Faults.Reached(kind, step.Attempt.Decider, step is AskOperation ? endpoint / Datacenters : shard);
-    });
+        return WriteAsync(
+            first + shard, step, timeout,
+            _ => world.Faults.Reached(kind, first + step.Attempt.Decider, step is AskOperation ? own : first + shard));
+    }
 
     /// <summary>Makes a write, which is applied at most once.</summary>
     /// <param name="shard">The shard.</param>
@@ -93,7 +98,8 @@ internal sealed class SimulatedRouter(TransactionWorld world, int endpoint) : IT
                 return reply;
             }
 
-            if (!await PrepareNextAsync(shard, rejection?.Reason, rejection?.LeaderPlace, end))
+            if (rejection?.Reason == RejectionReason.UnknownKeyspace
+                || !await PrepareNextAsync(shard, rejection?.Reason, rejection?.LeaderPlace, end))
             {
                 return null;
             }
@@ -127,7 +133,7 @@ internal sealed class SimulatedRouter(TransactionWorld world, int endpoint) : IT
     {
         if (reason != RejectionReason.Overloaded)
         {
-            leaders[shard] = leader is { } known ? Array.IndexOf(TransactionWorld.Places, known.Datacenter)
+            leaders[shard] = leader is { } known ? Array.IndexOf(ShardWorld.Places, known.Datacenter)
                 : (leaders[shard] + world.Random.Next(1, Datacenters)) % Datacenters;
         }
 

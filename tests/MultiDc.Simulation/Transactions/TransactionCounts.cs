@@ -69,8 +69,13 @@ internal sealed class TransactionCounts
     ];
 
     private readonly long[] counts = new long[Names.Length];
+    private readonly SortedDictionary<string, long> named = new(StringComparer.Ordinal);
 
-    public IEnumerable<(string Name, long Count)> All => Names.Zip(counts);
+    public IEnumerable<(string Name, long Count)> All =>
+        named.Count > 0 ? named.Select(static one => (one.Key, one.Value)) : Names.Zip(counts);
+
+    /// <summary>Counts an event of another world. Only those are told then.</summary>
+    public void Hit(string name, long times = 1) => named[name] = named.GetValueOrDefault(name) + times;
 
     public void Hit(TransactionEvent kind) => counts[(int)kind]++;
 
@@ -80,6 +85,7 @@ internal sealed class TransactionCounts
 
     public void Add(TransactionCounts other)
     {
+        other.named.ToList().ForEach(one => Hit(one.Key, one.Value));
         for (var i = 0; i < counts.Length; i++)
         {
             counts[i] += other.counts[i];

@@ -3,7 +3,7 @@ using static MultiDc.Simulation.Transactions.TransactionRunPlan;
 namespace MultiDc.Simulation.Transactions;
 
 /// <summary>Crashes, partitions and pauses at any time, and traps that hit a leader just after a step of the protocol.</summary>
-internal sealed class TransactionFaults(TransactionWorld world, RunRandom random)
+internal sealed class TransactionFaults(ShardWorld world, RunRandom random)
 {
     private static readonly ProtocolStep[] Steps = Enum.GetValues<ProtocolStep>();
 
@@ -46,7 +46,8 @@ internal sealed class TransactionFaults(TransactionWorld world, RunRandom random
         }
 
         var isDecider = random.OneIn(2);
-        if (world.LeaderOf(isDecider ? decider : participant ?? ((decider + random.Next(1, Shards)) % Shards)) is not { } leader)
+        var shard = isDecider ? decider : participant ?? ((decider + random.Next(1, world.ShardCount)) % world.ShardCount);
+        if (world.LeaderOf(shard) is not { } leader)
         {
             return;
         }
@@ -100,7 +101,7 @@ internal sealed class TransactionFaults(TransactionWorld world, RunRandom random
                 Cut(one => one % Datacenters == endpoint % Datacenters, static _ => true);
                 break;
             case 6:
-                Cut(one => one / Datacenters == shard, static other => other < Shards * Datacenters);
+                Cut(one => one / Datacenters == shard, other => other < world.ShardCount * Datacenters);
                 break;
             case 7 when world.LeaderOf(shard) is { } leader:
                 world.Conversation.Tell($"FAULT {leader.Replica} is paused");
@@ -119,7 +120,7 @@ internal sealed class TransactionFaults(TransactionWorld world, RunRandom random
         }
     }
 
-    private void Crash(ShardReplica replica)
+    public void Crash(ShardReplica replica)
     {
         if (replica.Process is null)
         {
@@ -170,7 +171,7 @@ internal sealed class TransactionFaults(TransactionWorld world, RunRandom random
 
     private TimeSpan NextLength() => random.BetweenMilliseconds(20, random.PickOf(500, 2_000, 4_000));
 
-    private void After(TimeSpan delay, Action action)
+    public void After(TimeSpan delay, Action action)
     {
         OverAt = world.Events.Now + delay > OverAt ? world.Events.Now + delay : OverAt;
         world.Events.After(delay, action);

@@ -11,9 +11,12 @@ namespace MultiDc.Simulation.Transactions;
 internal sealed record TransactionRunResult(
     ulong Seed, SafetyViolationException? Violation, TimeSpan Time, ulong Digest, TransactionCounts Counts)
 {
+    /// <summary>The command of its world.</summary>
+    public required string World { get; init; }
+
     public string DescribeViolation() =>
         $"VIOLATION in seed {Seed} after {Time.TotalSeconds:0.000} s: {Violation?.Message}\n"
-        + $"replay: dotnet run -c Release --project tests/MultiDc.Simulation -- transactions run --seed {Seed} --verbose";
+        + $"replay: dotnet run -c Release --project tests/MultiDc.Simulation -- {World} run --seed {Seed} --verbose";
 }
 
 /// <summary>One seed: clients under faults, then no client at all, then work that must succeed, then the checks of the history.</summary>
@@ -21,27 +24,31 @@ internal static class TransactionRun
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    public static TransactionRunResult Go(ulong seed, TextWriter? log = null)
+    public static TransactionRunResult Go(ulong seed, TextWriter? log = null) =>
+        Go("transactions", seed, log, () => new TransactionWorld(new(seed), log), Go);
+
+    public static TransactionRunResult Go<T>(string name, ulong seed, TextWriter? log, Func<T> create, Action<T> go)
+        where T : ShardWorld
     {
         // Somebody else's context would take continuations to other threads.
         var caller = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
-        using TransactionWorld world = new(new(seed), log);
+        using var world = create();
         try
         {
             log?.WriteLine(world.Plan);
-            Go(world);
+            go(world);
         }
         catch (SafetyViolationException violation)
         {
-            return new(seed, violation, world.Events.Now, world.Digest.Value, world.Counts);
+            return new(seed, violation, world.Events.Now, world.Digest.Value, world.Counts) { World = name };
         }
         finally
         {
             SynchronizationContext.SetSynchronizationContext(caller);
         }
 
-        return new(seed, null, world.Events.Now, world.Digest.Value, world.Counts);
+        return new(seed, null, world.Events.Now, world.Digest.Value, world.Counts) { World = name };
     }
 
     private static void Go(TransactionWorld world)
@@ -67,7 +74,7 @@ internal static class TransactionRun
         }
     }
 
-    private static void RunUntil(TransactionWorld world, string check, Func<string?> describeMissing)
+    public static void RunUntil(ShardWorld world, string check, Func<string?> describeMissing)
     {
         var until = world.Events.Now + Patience;
         while (describeMissing() is { } missing)

@@ -6,12 +6,12 @@ namespace MultiDc.Simulation.Transactions;
 /// <param name="Counts">How often each event has happened in all.</param>
 internal sealed record TransactionSweep(int Seeds, IReadOnlyList<TransactionRunResult> Failures, TransactionCounts Counts)
 {
-    public static TransactionSweep Go(ulong first, int seeds, int maxFailures)
+    public static TransactionSweep Go(Func<ulong, TextWriter?, TransactionRunResult> run, ulong first, int seeds, int maxFailures)
     {
         var (done, failures, counts) = (0, new List<TransactionRunResult>(), new TransactionCounts());
         for (; done < seeds && failures.Count < maxFailures; done++)
         {
-            var result = TransactionRun.Go(first + (ulong)done);
+            var result = run(first + (ulong)done, null);
             counts.Add(result.Counts);
             if (result.Violation is not null)
             {

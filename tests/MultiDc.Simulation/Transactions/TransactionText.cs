@@ -13,6 +13,7 @@ internal static class TransactionText
         PrepareOperation prepare => $"prepare {prepare.Attempt} {Of(prepare.Part)}",
         DecideOperation decide => $"decide {decide.Attempt} with vote {decide.Vote} {Of(decide.Part)}",
         FinishOperation finish => $"{(finish.IsCommit ? "commit" : "abort")} {finish.Attempt}",
+        SplitCommand step => $"{step.Step} of attempt {step.Attempt}, round {step.Round}, {step.Rows.Length} rows",
         AskOperation ask => $"ask about {ask.Attempt}",
         ForgetDecisionsCommand forget => $"forget {string.Join(' ', forget.Attempts)}",
         BatchOperation batch =>

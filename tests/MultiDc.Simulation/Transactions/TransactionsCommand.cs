@@ -2,27 +2,26 @@ using System.CommandLine;
 
 namespace MultiDc.Simulation.Transactions;
 
-/// <summary><c>transactions</c>: the commands for three shards, with transactions over them.</summary>
-internal static class TransactionsCommand
+/// <summary><c>transactions</c> and <c>splits</c>: the commands of the worlds that have several shards.</summary>
+internal sealed class TransactionsCommand(Func<ulong, TextWriter?, TransactionRunResult> run)
 {
-    public static Command Create() =>
-        new("transactions", "Three Raft groups, and the product's transactions over them.") { Run(), Sweep() };
+    public Command Create(string name, string description) => new(name, description) { Run(), Sweep() };
 
-    private static Command Run()
+    private Command Run()
     {
         var seed = SimulationCommand.SeedOption();
         var verbose = new Option<bool>("--verbose") { Description = "Print everything that happens." };
         var command = new Command("run", "Run one seed.") { seed, verbose };
         command.SetAction(parsed =>
         {
-            var result = TransactionRun.Go(parsed.GetValue(seed), parsed.GetValue(verbose) ? Console.Out : null);
+            var result = run(parsed.GetValue(seed), parsed.GetValue(verbose) ? Console.Out : null);
             Console.WriteLine(result.Violation is null ? $"no violation, digest {result.Digest:x16}" : result.DescribeViolation());
             return result.Violation is null ? SimulationCommand.Clean : SimulationCommand.FoundViolations;
         });
         return command;
     }
 
-    private static Command Sweep()
+    private Command Sweep()
     {
         var first = new Option<ulong>("--first") { Description = "The first seed.", DefaultValueFactory = static _ => 1 };
         var seeds = new Option<int>("--seeds") { Description = "How many.", DefaultValueFactory = static _ => 1000 };
@@ -30,7 +29,7 @@ internal static class TransactionsCommand
         var command = new Command("sweep", "Run many seeds.") { first, seeds, failures };
         command.SetAction(parsed =>
         {
-            var sweep = TransactionSweep.Go(parsed.GetValue(first), parsed.GetValue(seeds), parsed.GetValue(failures));
+            var sweep = TransactionSweep.Go(run, parsed.GetValue(first), parsed.GetValue(seeds), parsed.GetValue(failures));
             Console.WriteLine(sweep);
             return sweep.Failures.Count == 0 ? SimulationCommand.Clean : SimulationCommand.FoundViolations;
         });

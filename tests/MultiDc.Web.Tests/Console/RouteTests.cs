@@ -45,6 +45,18 @@ public sealed class RouteTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_keyspace_shows_its_split_and_the_age_of_its_last_point()
+    {
+        var keyspace = new KeyspaceDescriptor("orders", 2, [.. Three]);
+        var shards = new Pictures { Keyspaces = [keyspace] }.Take().Shards.Where(static one => one.Id.Keyspace == "orders").ToArray();
+        var settings = KeyspaceView.Of(
+            keyspace with { Split = new(SplitPhase.Copying, 5, 5, 1000, 8, []) }, shards,
+            [new("s3://b", true, null, [new("orders", true, TimeSpan.FromSeconds(7), TimeSpan.FromMinutes(1))])], 0).Settings;
+        Assert.Contains(new("split", "into 8 shards: 0 % copied"), settings);
+        Assert.Contains(settings, static one => one is { Name: "last backup point", Value: ['7', ..] });
+    }
+
+    [Fact]
     public void History_and_the_details_of_silos_are_sent_as_in_the_golden_file()
     {
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();

@@ -376,6 +376,7 @@ internal sealed partial class ReplicaFounder(
             {
                 Replicas = keyspace.HasOneReplicaEach ? [] : keyspace.Replicas,
                 FirstIndex = keyspace.FirstIndex,
+                IsChild = !keyspace.Ancestors.IsEmpty,
                 MayBeFounded = !keyspace.IsChangingReplicas && shard != ShardId.Ring,
             }, null!);
     }

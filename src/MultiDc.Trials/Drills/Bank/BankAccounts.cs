@@ -16,7 +16,8 @@ internal sealed class BankAccounts(IMultiDcClient client, string keyspace, strin
     /// <summary>Carries out a drill's orders for the keyspace. "open" and "drop" answer with their problem, or with nothing.</summary>
     public async Task<string?> ObeyAsync(string[] order, CancellationToken stop) => order switch
     {
-        ["open"] => await OpenAsync(stop),
+        ["open"] => await OpenAsync(BankOptions.Shards, stop),
+        ["open", var shards] => await OpenAsync(int.Parse(shards, CultureInfo.InvariantCulture), stop),
         ["group"] => await client.GetRingAsync(stop) is { } ring && ring.TryGetKeyspace(keyspace, out var found) ? found.Group : keyspace,
         ["drop", var name] => await client.DropKeyspaceAsync(name, stop) is Applied ? "" : $"keyspace '{name}' may still be there",
         _ => null,
@@ -41,11 +42,11 @@ internal sealed class BankAccounts(IMultiDcClient client, string keyspace, strin
             : null;
 
     // Adding under a condition opens the accounts once, even if an attempt with an unknown outcome arrives late.
-    private async Task<string> OpenAsync(CancellationToken stop)
+    private async Task<string> OpenAsync(int shards, CancellationToken stop)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var result = await client.CreateKeyspaceAsync(new(keyspace, BankOptions.Shards, default) { HasTransactions = true }, stop);
+            var result = await client.CreateKeyspaceAsync(new(keyspace, shards, default) { HasTransactions = true }, stop);
             result = result is Applied ? await client.TransactAsync(keyspace, FillAsync, Patience, stop) : result;
             if (result is Applied || attempt == OpeningAttempts)
             {

@@ -1,0 +1,44 @@
+using MultiDc.CommandLine;
+using MultiDc.Ring;
+
+namespace MultiDc.Host.Doctor;
+
+/// <summary>Whether keyspaces have enough shards.</summary>
+internal static class ShardChecks
+{
+    // A larger shard takes minutes to move or refill.
+    private const long LargeBytes = 2_000_000_000;
+
+    // A smaller one gains little from a silo of its own.
+    private const long NotableBytes = 100_000_000;
+
+    public static IEnumerable<Finding> Of(SystemFacts facts)
+    {
+        var sizes = facts.Replicas.Where(static one => one.Bytes is not null).GroupBy(static one => SurvivalChecks.AddressOf(one).Shard)
+            .ToLookup(static shard => shard.Key.Keyspace, static shard => shard.Max(static one => one.Bytes!.Value));
+        foreach (var keyspace in facts.Ring?.Keyspaces ?? [])
+        {
+            var (name, count, isHashed) = (keyspace.Name, keyspace.ShardCount, keyspace.Partitioning == Partitioning.Hash);
+
+            // More hashed shards do not help one huge tag, but a split point helps one huge range.
+            var bytes = sizes[keyspace.Group].OrderDescending().ElementAtOrDefault(isHashed ? count / 2 : 0);
+            var silos = keyspace.FullDatacenters.Max(one => facts.Silos.Count(silo => silo.Datacenter == one) / keyspace.ReplicasIn(one));
+            var factor = Math.Min(KeyspaceDescriptor.MaxShardCount / count, Math.Max(2 * bytes / LargeBytes, (silos + count - 1) / count));
+            if (keyspace.Split is { Phase: SplitPhase.Copying } split)
+            {
+                yield return new(
+                    Severity.Note, Check.Shards,
+                    $"Keyspace {name} is being split into {split.ShardCount} shards, and needs its space twice",
+                    facts.Command($"keyspace split {name} --cancel") + "    # only if it does not end");
+            }
+            else if (factor >= 2 && bytes >= NotableBytes)
+            {
+                yield return new(
+                    Severity.Note, Check.Shards,
+                    bytes >= LargeBytes ? $"Shards of keyspace {name} have {ByteCount.Describe(bytes)}, so a move or a refill takes long"
+                        : $"Keyspace {name} has too few shards to use all silos of a datacenter",
+                    facts.Command($"keyspace split {name} {(isHashed ? $"--shards {factor * count}" : "--split KEY")}"));
+            }
+        }
+    }
+}

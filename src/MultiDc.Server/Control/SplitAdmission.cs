@@ -1,0 +1,46 @@
+using System.Collections.Immutable;
+using MultiDc.Grains;
+using MultiDc.Ring;
+
+namespace MultiDc.Server.Control;
+
+/// <summary>Decides whether a split may begin. Pure.</summary>
+internal static class SplitAdmission
+{
+    public static Rejected Refuse(string keyspace, RejectionReason reason, string why) =>
+        new(reason, $"keyspace '{keyspace}' is not split: {why}");
+
+    /// <summary>What the ring alone has against it.</summary>
+    public static Rejected? FindObstacle(RingSnapshot ring, KeyspaceDescriptor keyspace, KeyspaceDescriptor children, SplitOrder order)
+    {
+        var problem = ring.Keyspaces.FirstOrDefault(static one => one.Split is { Phase: not SplitPhase.Retired }) is { } busy
+                ? $"one split runs at a time, and that of '{busy.Name}' has not ended"
+            : keyspace.IsChangingReplicas ? "its replicas are changing. Wait for that"
+            : keyspace.ShardCount == 1 && !order.FromOne
+                ? "it has a single shard, so its applications may rely on one order of all changes, and on batches over any keys. "
+                    + "If they do not, give --from-one"
+            : null;
+        return ReleaseGate.Splits.Ask(ring).Earlier is { } earlier ? EarlierSilos.RefuseSplit(keyspace.Name, EarlierSilos.Describe(earlier))
+            : problem is not null ? Refuse(keyspace.Name, RejectionReason.PreconditionFailed, problem)
+            : KeyspaceAdmission.DescribeExcess(ring, children) is { } excess
+                ? Refuse(keyspace.Name, RejectionReason.LimitReached, $"with the old and the new shards, {excess}")
+            : null;
+    }
+
+    /// <summary>What a datacenter has against it. Default silos: it has not answered.</summary>
+    public static Rejected? FindObstacle(KeyspaceDescriptor keyspace, long bytes, DatacenterId datacenter, ImmutableArray<SiloUsage> silos)
+    {
+        if (silos.IsDefaultOrEmpty)
+        {
+            return Refuse(
+                keyspace.Name, RejectionReason.Unavailable,
+                $"there is no answer from {datacenter}, and new shards need all their datacenters");
+        }
+
+        // The shards spread over the silos. PostgreSQL does not tell its space.
+        var share = keyspace.FullDatacenters.Contains(datacenter) ? bytes * keyspace.ReplicasIn(datacenter) / silos.Length : 0;
+        return silos.FirstOrDefault(silo => silo.DiskSpareBytes < share) is not { } full ? null : Refuse(
+            keyspace.Name, RejectionReason.StoreFull,
+            $"silo {full.Silo} needs {share} bytes for the copy, and has {Math.Max(0, full.DiskSpareBytes!.Value)} above its reserve");
+    }
+}

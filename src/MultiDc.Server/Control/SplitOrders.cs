@@ -1,0 +1,120 @@
+using System.Collections.Immutable;
+using System.Text;
+using MultiDc.Grains;
+using MultiDc.Ring;
+using MultiDc.Server.Ring;
+using MultiDc.Server.Splits;
+
+namespace MultiDc.Server.Control;
+
+/// <summary>Plans, begins and cancels splits, and tells how far they are. <see cref="SplitKeeper"/> does the work.</summary>
+internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, TimeProvider time)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly Unknown NotConfirmed = new("the ring has not confirmed it. Repeat the request");
+
+    // Consul's API keeps nothing else in its keyspace.
+    private static readonly string[] ConsulPrefixes = ["delay/", "kv/", "lock/", "node/", "removal/", "service/", "session/"];
+
+    public Task<SplitReport> BeginAsync(string name, SplitOrder order, bool onlyPlans) => OfAsync(name, async (ring, keyspace) =>
+    {
+        KeyspaceDescriptor children;
+        try
+        {
+            children = keyspace.WithShards(order ?? new());
+        }
+        catch (ArgumentException exception)
+        {
+            return new(SplitAdmission.Refuse(name, RejectionReason.InvalidArgument, exception.Message));
+        }
+
+        if (children.DescribeOther(keyspace.Split is { Phase: SplitPhase.Copying } ? keyspace.OtherGroup! : keyspace) is null)
+        {
+            return Report(keyspace);
+        }
+
+        var refusal = await FindConsulAsync(keyspace) ?? SplitAdmission.FindObstacle(ring, keyspace, children, order!);
+        var parents = refusal is null ? await calls.LookAsync(keyspace) : [];
+        var plan = Report(keyspace) with { ShardCount = children.ShardCount, Bytes = parents.Sum(static one => one?.RowBytes ?? 0) };
+        refusal ??= await FindObstacleAsync(keyspace, plan.Bytes) ?? (parents.All(static one => one?.Bytes is not null) ? null
+            : SplitAdmission.Refuse(name, RejectionReason.Unavailable, "some shards do not answer, or still count their rows. Try again"));
+        if (refusal is not null || onlyPlans)
+        {
+            return refusal is null ? plan : new(refusal);
+        }
+
+        // The parents go on counting until they are sealed.
+        var first = Math.Max(FirstNumbers.IndexAt(ring, 0, time.GetUtcNow()), parents.Max(static one => one!.Revision) + FirstNumbers.Gap);
+        var begun =
+            await ChangeAsync(name, (now, present) => (refusal = SplitAdmission.FindObstacle(now, present, children, order!)) is null
+            ? now.WithSplitBegun(keyspace, children with { FirstIndex = first }) : now);
+        return begun?.OtherGroup?.ShardCount == children.ShardCount && refusal is null ? plan with { Keyspace = begun }
+            : new(refusal ?? (WriteResult)NotConfirmed);
+    });
+
+    public Task<SplitReport> CancelAsync(string name) => OfAsync(name, async (_, _) =>
+        await ChangeAsync(name,
+            static (ring, now) => now.Split?.Phase == SplitPhase.Copying ? ring.WithSplitPhase(now, SplitPhase.Cancelling) : ring) switch
+        {
+            null => new(NotConfirmed),
+            { Parents: not null } late => new(new Rejected(
+                RejectionReason.PreconditionFailed, $"it is too late: keyspace '{name}' has its {late.ShardCount} new shards")),
+            var keyspace => Report(keyspace),
+        });
+
+    public Task<SplitReport> GetAsync(string name) => OfAsync(name, async (_, keyspace) =>
+    {
+        if (keyspace.Split?.Phase != SplitPhase.Copying)
+        {
+            return Report(keyspace);
+        }
+
+        var looks = await Task.WhenAll(calls.LookAsync(keyspace), calls.LookAsync(keyspace.OtherGroup!));
+        return Report(keyspace) with
+        {
+            Bytes = looks[0].Sum(static one => one?.RowBytes ?? 0),
+            CopiedBytes = looks[1].Sum(static one => one?.RowBytes ?? 0),
+            Obstacle = looks[0].Contains(null) ? "some old shards do not answer. 'multidc status' shows them"
+                : looks[1].Contains(null) ? "some new shards do not answer yet. To begin, they need all their datacenters"
+                : looks[0].Min(static one => one!.State.Round) > SplitDriver.LateRound
+                    ? "what is left does not fit a short pause (see event 7312 of the silos). Write less for a moment, or cancel"
+                : null,
+        };
+    });
+
+    private static SplitReport Report(KeyspaceDescriptor keyspace) => new(null)
+    {
+        Keyspace = keyspace, ShardCount = keyspace.Split is { Phase: SplitPhase.Copying } split ? split.ShardCount : keyspace.ShardCount,
+    };
+
+    private async Task<SplitReport> OfAsync(string name, Func<RingSnapshot, KeyspaceDescriptor, Task<SplitReport>> serve) =>
+        await calls.ChangeRingAsync(static ring => ring) is not { } ring
+            ? new(new Rejected(RejectionReason.Unavailable, "the ring does not answer"))
+        : ring.TryGetKeyspace(name, out var keyspace) ? await serve(ring, keyspace)
+        : new(new Rejected(RejectionReason.UnknownKeyspace, $"there is no keyspace '{name}'"));
+
+    private async Task<KeyspaceDescriptor?> ChangeAsync(string name, Func<RingSnapshot, KeyspaceDescriptor, RingSnapshot> change) =>
+        await calls.ChangeRingAsync(ring => ring.TryGetKeyspace(name, out var now) ? change(ring, now) : ring) is { } after
+        && after.TryGetKeyspace(name, out var changed) ? changed : null;
+
+    private async Task<Rejected?> FindObstacleAsync(KeyspaceDescriptor keyspace, long bytes) =>
+        (await Task.WhenAll(keyspace.Datacenters.Select(async datacenter => SplitAdmission.FindObstacle(
+            keyspace, bytes, datacenter,
+            await calls.CallAsync<IUsageGrain, ImmutableArray<SiloUsage>>(datacenter, static grain => grain.GetUsageAsync(), Patience)))))
+        .FirstOrDefault(static refusal => refusal is not null);
+
+    // Its index is the revision of one log. Sessions alone could also be an application's.
+    private async Task<Rejected?> FindConsulAsync(KeyspaceDescriptor keyspace)
+    {
+        var page = keyspace.ShardCount > 1 ? null
+            : await shards.Router.ScanAsync(
+                keyspace.ShardAt(0), keyspace.FullPlaces, new(default, null, 1000, default) { KeysOnly = true }, Patience);
+        var prefixes = page?.Entries.Select(static entry => Encoding.UTF8.GetString(entry.Key.Span).Split('/')[0] + '/').ToHashSet();
+        return page?.Rejection is { } silence ? SplitAdmission.Refuse(keyspace.Name, RejectionReason.Unavailable, silence.Detail)
+            : prefixes is not null
+                && (keyspace.Name == "consul" || (prefixes.IsSubsetOf(ConsulPrefixes) && prefixes.Overlaps(["kv/", "node/", "service/"])))
+                ? SplitAdmission.Refuse(
+                    keyspace.Name, RejectionReason.PreconditionFailed, "it is that of Consul's API, which needs one shard")
+            : null;
+    }
+}

@@ -1,0 +1,106 @@
+using MultiDc.Grains;
+
+namespace MultiDc.Server.StateMachine;
+
+/// <summary>This shard as a parent or a child in a split. All rows of earlier entries are in the store when a step is applied.</summary>
+internal sealed partial class KeyValueStateMachine
+{
+    /// <summary>The most marks that one step deletes. Part of the replicated contract.</summary>
+    public const int MaxSweptMarks = 4096;
+
+    public SplitState Split { get; private set; } = SplitState.None;
+
+    /// <summary>What clients are told by a shard that does not serve.</summary>
+    public static ReadRejected RefusalIn(ShardPhase phase) => phase == ShardPhase.Retired
+        ? new(RejectionReason.UnknownKeyspace, "the keyspace was split, and has other shards now")
+        : new(RejectionReason.NotReady, "the keyspace pauses for a split");
+
+    /// <summary>The result of a new write that must not happen. It does not use up its sequence. Null if the write may go on.</summary>
+    private Rejected? RefusalBySplit(LogIndex index, WriteOperation operation)
+    {
+        // Transactions that are under way must end. A prepare is refused as busy.
+        if (Split.IsServing || operation is PrepareOperation or FinishOperation or AskOperation)
+        {
+            return null;
+        }
+
+        var refusal = RefusalIn(Split.Phase);
+        return new(refusal.Reason, refusal.Detail) { Revision = Split.Phase == ShardPhase.Retired ? new(index.Value) : null };
+    }
+
+    private void AddMarks()
+    {
+        foreach (var row in changed.Keys)
+        {
+            if (StateRows.IsCopied(row.Span))
+            {
+                rows.Changes.Add((StateRows.SplitMarkKey(Split.Round, row.Span), StateRows.Bound));
+            }
+        }
+    }
+
+    private async ValueTask ApplySplitAsync(EntryId entry, SplitCommand command)
+    {
+        var before = Split;
+        Split = command.Step == SplitStep.Sweep ? await SweepAsync(command) : before.After(command, entry.Index);
+        if (ReferenceEquals(Split, before))
+        {
+            return;
+        }
+
+        if (command.Step == SplitStep.Open)
+        {
+            using var view = state.OpenView();
+            await LoadGuardsAsync(view);
+            await LoadLeasesAsync(view);
+            await LoadClockAsync();
+            ClockEntry = entry;
+        }
+
+        // Another driver may have imported the first rows.
+        foreach (var (row, value) in command.Rows.Where(one => IsBetween(before.Position, new(command.From.Pass, one.Key), Split.Position)))
+        {
+            var old = command.From.Pass > 0 && row.Span[0] == StateRows.EntryPrefix ? await CurrentAsync(row) : null;
+            SizeChange += SizeOfRow(row, value) - SizeOfRow(row, old);
+            changed[row] = value;
+        }
+
+        changed[StateRows.SplitKey] = StateRows.Encode(Split);
+    }
+
+    private static bool IsBetween(CopyPosition after, CopyPosition row, CopyPosition upTo) => after.IsBefore(row) && !upTo.IsBefore(row);
+
+    private static ShardSize SizeOfRow(ReadOnlyMemory<byte> row, ReadOnlyMemory<byte>? value) =>
+        value is { } present ? StateRows.SizeOf(new(row, present)) : default;
+
+    private async ValueTask<SplitState> SweepAsync(SplitCommand command)
+    {
+        if (command.Split != Split.Split || command.Round <= Split.Position.Pass)
+        {
+            return Split;
+        }
+
+        var marks = await RowsOfBoundKeysAsync(
+            StateRows.SplitMarkKey(Split.Position.Pass, Split.Position.Row.Span), StateRows.SplitMarkKey(command.Round, []), MaxSweptMarks);
+        Array.ForEach(marks, mark => changed[mark] = null);
+        return Split with { Position = marks.Length < MaxSweptMarks ? new(command.Round, default) : StateRows.PositionOfMark(marks[^1]) };
+    }
+
+    /// <summary>
+    /// All children get a parent's leases. Only one that has all the keys of a lease may use it. Otherwise its holder would believe that
+    /// keys live on, while they end in another child.
+    /// </summary>
+    private async ValueTask<bool> IsPartedAsync(LeaseId lease)
+    {
+        if (lease.Value >= Split.OpenedAt)
+        {
+            return false;
+        }
+
+        // Both as they were before the batch that is being applied.
+        var key = StateRows.LeaseKey(lease);
+        return (changed.TryGetValue(key, out var row) ? row : await state.GetAsync(key)) is { } bytes
+            && StateRows.DecodeLease(bytes.Span) is var record && record.RenewedAt.Value < Split.OpenedAt
+            && (record.Keys == 0 || (await RowsOfLeaseAsync(lease)).Length != record.Keys);
+    }
+}
