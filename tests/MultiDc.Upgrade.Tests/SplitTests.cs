@@ -1,3 +1,5 @@
+using MultiDc.Client;
+
 namespace MultiDc.Upgrade.Tests;
 
 /// <summary>Silos and programs of earlier releases at a split.</summary>

@@ -74,6 +74,8 @@ internal sealed partial class RoutedSplitCalls(
     public async Task<T?> CallAsync<TGrain, T>(DatacenterId datacenter, Func<TGrain, Task<T>> call, TimeSpan timeout)
         where TGrain : class, IGrainWithStringKey
     {
+        // A split by size has no user whose ticket would travel with the call.
+        RequestContext.Set(SignedReplica.ContextKey, gate.Own.Proof.ToArray());
         try
         {
             return links.TryGetLink(datacenter, out var link) && link.IsUp && link.TryGetGrain<TGrain>(datacenter.Value, out var grain)

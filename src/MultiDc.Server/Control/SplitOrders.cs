@@ -16,6 +16,9 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
     // Consul's API keeps nothing else in its keyspace.
     private static readonly string[] ConsulPrefixes = ["delay/", "kv/", "lock/", "node/", "removal/", "service/", "session/"];
 
+    // A look costs each shard a round of messages. So those who wait share one for a while.
+    private volatile Look? lastLook;
+
     public Task<SplitReport> BeginAsync(string name, SplitOrder order, bool onlyPlans) => OfAsync(name, async (ring, keyspace) =>
     {
         KeyspaceDescriptor children;
@@ -69,7 +72,13 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
             return Report(keyspace);
         }
 
-        var looks = await Task.WhenAll(calls.LookAsync(keyspace), calls.LookAsync(keyspace.OtherGroup!));
+        if (lastLook is not { } look || look.Split != keyspace.Split || time.GetElapsedTime(look.At) > Patience)
+        {
+            look = new(keyspace.Split, time.GetTimestamp(), Task.WhenAll(calls.LookAsync(keyspace), calls.LookAsync(keyspace.OtherGroup!)));
+            lastLook = look;
+        }
+
+        var looks = await look.Shards;
         return Report(keyspace) with
         {
             Bytes = looks[0].Sum(static one => one?.RowBytes ?? 0),
@@ -117,4 +126,6 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
                     keyspace.Name, RejectionReason.PreconditionFailed, "it is that of Consul's API, which needs one shard")
             : null;
     }
+
+    private sealed record Look(KeyspaceSplit Split, long At, Task<SplitReply?[][]> Shards);
 }

@@ -34,10 +34,10 @@ internal sealed record Rows(string Prefix, int Count, int ValueBytes)
     }
 
     /// <summary>A scan must find each row once, with its value, and nothing else.</summary>
-    public async Task RequireAllAsync(IMultiDcClient client)
+    public async Task RequireAllAsync(IMultiDcClient client, string keyspace = SizedSystem.Keyspace)
     {
         var found = new BitArray(Count);
-        await foreach (var entry in client.ScanAsync(SizedSystem.Keyspace, Encoding.UTF8.GetBytes(Prefix).AsMemory()))
+        await foreach (var entry in client.ScanAsync(keyspace, Encoding.UTF8.GetBytes(Prefix).AsMemory()))
         {
             var number = int.Parse(entry.Key.Span[^8..], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
             if (number >= Count || found[number] || !entry.Value.Span.SequenceEqual(ValueOf(number)))

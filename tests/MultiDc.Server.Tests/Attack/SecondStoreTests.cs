@@ -171,6 +171,8 @@ public sealed class SecondStoreTests
 
         public Task<ReadOnlyMemory<byte>> ProveAsync(Guid challenge) => throw new NotSupportedException();
 
+        public Task<bool> LearnRingAsync(RingSnapshot ring, SiloCredential credential) => throw new NotSupportedException();
+
         public Task<RingSnapshot> RecallRingAsync(SiloCredential credential) => throw new NotSupportedException();
 
         public Task<int[]> EndReplicasAsync(RingSnapshot ring, KeyspaceDescriptor keyspace, SiloCredential credential) => throw new NotSupportedException();

@@ -26,7 +26,7 @@ public sealed class ReplicaOrdersTests
     {
         orders = new(
             links, new(null!, links, TestGate.Open, time, NullLogger<ReplicaSetChanger>.Instance), new(links, TestGate.Open, null!), null!,
-            time);
+            null!, time);
         ring = new[] { West, North }.Aggregate(
             RingSnapshot.Empty, static (ring, added) => ring.WithDatacenter(new(added, [$"{added}:30000"])));
         ring = links.Datacenters.Aggregate(

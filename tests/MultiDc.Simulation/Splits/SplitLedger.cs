@@ -29,7 +29,15 @@ internal sealed class SplitLedger(SplitWorld world)
 
         if (state.Applied > newest[replica.Shard].Applied)
         {
+            var isStill = PhaseOf(replica.Shard) == ShardPhase.Closed
+                && newest[replica.Shard].Get(StateRows.SplitKey)!.Value.Span.SequenceEqual(state.Get(StateRows.SplitKey)!.Value.Span);
+            var before = isStill ? Describe(RowsOf(replica.Shard)) : null;
             newest[replica.Shard] = state.Freeze();
+            if (before?.SequenceEqual(Describe(RowsOf(replica.Shard))) == false)
+            {
+                world.Violations.Report("ChildrenEqualParents", $"{replica} is closed, and has changed its rows without an import");
+            }
+
             CheckAgainstSwitch(replica.Shard);
             CheckLives();
         }

@@ -53,6 +53,7 @@ internal sealed class SplitWorld : ShardWorld
         var children = Keyspace.WithShards(new() { SplitPoints = [Bytes("b"), Bytes("d")] }) with { FirstIndex = 1_000_000 };
         Change(ring => ring.WithSplitBegun(Keyspace, children));
         Found(Keyspace.OtherGroup!);
+        _ = Random.OneIn(4) ? LagAsync(ReplicaAt(ShardAt(Keyspace.OtherGroup!, Random.Next(Children)), Random.Next(Places.Length))) : null;
     }
 
     public void Cancel()
@@ -88,6 +89,19 @@ internal sealed class SplitWorld : ShardWorld
     }
 
     private static int FirstOf(int group) => group == 0 ? 0 : Parents + ((group - 1) * Children);
+
+    // Clients reach it, but it does not hear of the opening.
+    private async Task LagAsync(ShardReplica child)
+    {
+        var links = Replicas.Where(one => one.Shard == child.Shard && one != child).Select(one => Network[one.Endpoint, child.Endpoint])
+            .ToList();
+        for (links.ForEach(static link => link.Cut()); !Network.IsCalm;)
+        {
+            await DelayAsync(TransactionRunPlan.Tick);
+        }
+
+        links.ForEach(static link => link.Mend());
+    }
 
     private void Found(KeyspaceDescriptor group)
     {

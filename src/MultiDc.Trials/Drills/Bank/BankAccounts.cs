@@ -36,10 +36,14 @@ internal sealed class BankAccounts(IMultiDcClient client, string keyspace, strin
     }
 
     /// <summary>Reads the sum in this keyspace, or in a copy of it. Null if the read was not served.</summary>
-    public async Task<long?> SumAsync(string of, TimeSpan timeout) =>
-        await client.GetManyAsync(of, accounts, timeout) is { Rejection: null } read
-            ? read.Entries.Sum(static entry => long.Parse(entry?.ValueText() ?? "0", CultureInfo.InvariantCulture))
-            : null;
+    public async Task<long?> SumAsync(string of, TimeSpan timeout) => (await AuditAsync(of, timeout)).Sum;
+
+    public async Task<(long? Sum, RejectionReason? Reason)> AuditAsync(string of, TimeSpan timeout)
+    {
+        var read = await client.GetManyAsync(of, accounts, timeout);
+        return read.Rejection is { } rejection ? (null, rejection.Reason)
+            : (read.Entries.Sum(static entry => long.Parse(entry?.ValueText() ?? "0", CultureInfo.InvariantCulture)), null);
+    }
 
     // Adding under a condition opens the accounts once, even if an attempt with an unknown outcome arrives late.
     private async Task<string> OpenAsync(int shards, CancellationToken stop)

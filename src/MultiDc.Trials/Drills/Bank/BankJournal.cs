@@ -35,6 +35,9 @@ internal sealed record BankNote(long Id, BankWork Work, int Client, long Start)
     /// <summary>The sum that an audit has read.</summary>
     public long? Sum { get; init; }
 
+    /// <summary>Why a transfer or an audit was rejected.</summary>
+    public RejectionReason? Reason { get; init; }
+
     /// <summary>The exception that has ended the client.</summary>
     public string? Failure { get; init; }
 

@@ -105,14 +105,16 @@ internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
     {
         var transfer = Bank.ChooseTransfer(random);
         var note = journal.Add(new(Next(), BankWork.Transfer, number, Now));
-        return End(note, ResultOf(await client.TransactAsync(keyspace, transfer, Timeout)));
+        var result = await client.TransactAsync(keyspace, transfer, Timeout);
+        return End(note with { Reason = (result as Rejected)?.Reason }, ResultOf(result));
     }
 
     private async Task<bool> AuditAsync(int number, IRandomSource random)
     {
         await Task.Delay(Pause * random.Next(1, 4));
-        var note = new BankNote(Next(), BankWork.Audit, number, Now) { Sum = await Bank.SumAsync(keyspace, Timeout) };
-        return End(note, note.Sum is null ? OperationResult.Fail : OperationResult.Ok);
+        var note = new BankNote(Next(), BankWork.Audit, number, Now);
+        var (sum, reason) = await Bank.AuditAsync(keyspace, Timeout);
+        return End(note with { Sum = sum, Reason = reason }, sum is null ? OperationResult.Fail : OperationResult.Ok);
     }
 
     private Task<bool> UseListsAsync(int number, IRandomSource random)

@@ -33,13 +33,15 @@ internal sealed class SplitDrill() : Drill<SplitOptions>(
     protected override async Task<DrillReport> PlayAsync(SplitOptions options, DrillStage stage)
     {
         var keyspace = DrillSurroundings.PrefixOf(stage.StartedAt);
-        var banks = stage.StartParts(BankPart.Name, number => [$"{number}", JournalOf(number), "spread"]);
+        var journal = stage.FileOf("bank.ndjson");
+        var bank = stage.StartPart(stage.System.FullDatacenters[^1], BankPart.Name, "0", journal, "spread");
+        stage.Observers = stage.System.FullDatacenters.ToDictionary(static datacenter => datacenter, _ => bank);
         var splitter = stage.StartPart(stage.System.FullDatacenters[0], SplitPart.Name);
         await stage.UntilWholeAsync();
-        await RequireAsync(banks[0], $"open {SplitOptions.Parents}");
+        await RequireAsync(bank, $"open {SplitOptions.Parents}");
         await RequireAsync(splitter, $"fill {options.Keys}");
         await RequireAsync(splitter, $"work {options.Writers}");
-        await stage.OrderAllAsync(banks, static number => $"work {number + 1} {number + 1}");
+        await RequireAsync(bank, "work 1 1 2");
         stage.Tell($"keyspace '{keyspace}' has {SplitOptions.Parents} shards and {options.Keys:n0} keys, and clients work");
         await stage.WaitAsync(options.Length);
 
@@ -54,24 +56,22 @@ internal sealed class SplitDrill() : Drill<SplitOptions>(
 
         await RequireAsync(splitter, "wait");
         stage.Tell($"the keyspace has {SplitOptions.Children} shards");
-        stage.Keyspace = await banks[0].OrderAsync("group", stage.Stop);
+        stage.Keyspace = await bank.OrderAsync("group", stage.Stop);
         await Task.WhenAll(stage.UntilWholeAsync(), stage.WaitAsync(SplitPart.LockLife));
-        await stage.OrderAllAsync(banks, static _ => "rest");
+        await RequireAsync(bank, "rest");
         var seen = JsonSerializer.Deserialize<SplitSeen>(await splitter.OrderAsync("rest", stage.Stop))!;
-        var held = await banks[0].OrderAsync("touch", stage.Stop);
-        var sum = await banks[0].OrderAsync($"sum {keyspace}", stage.Stop);
+        var held = await bank.OrderAsync("touch", stage.Stop);
+        var sum = await bank.OrderAsync($"sum {keyspace}", stage.Stop);
         var report = new SplitDrillReport(
-            options, seen, [.. banks.SelectMany((_, number) => BankJournal.Read(JournalOf(number)))],
+            options, seen, [.. BankJournal.Read(journal)],
             sum.Length > 0 ? long.Parse(sum, CultureInfo.InvariantCulture) : null, held.Split(' ', StringSplitOptions.RemoveEmptyEntries),
             killedAt);
-        if (report.Problems().Count == 0 && await banks[0].OrderAsync($"drop {keyspace}", stage.Stop) is { Length: > 0 } left)
+        if (report.Problems().Count == 0 && await bank.OrderAsync($"drop {keyspace}", stage.Stop) is { Length: > 0 } left)
         {
             stage.Tell(left);
         }
 
         return report;
-
-        string JournalOf(int number) => stage.FileOf($"{number}.ndjson");
 
         async Task RequireAsync(DrillProcess part, string order)
         {

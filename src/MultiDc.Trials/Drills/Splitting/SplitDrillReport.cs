@@ -23,9 +23,15 @@ internal sealed class SplitDrillReport(
 
     private TimeSpan Length => TimeSpan.FromTicks((seen.EndedAt - seen.BegunAt) / TimeSpan.NanosecondsPerTick);
 
-    // An attempt on lists fails if it has a conflict, and is repeated.
-    private int Failed => seen.FailedPuts + notes.Count(static note =>
-        note.Result == OperationResult.Unknown || (note.Result == OperationResult.Fail && note.Work != BankWork.Lists));
+    // An attempt on lists fails if it has a conflict, and is repeated. Rivals for the few accounts may give up, also without a split.
+    private IEnumerable<string> FailedWork => notes.Where(static note => note.Reason != RejectionReason.Overloaded)
+        .Where(static note => note.Result == OperationResult.Unknown || note is { Result: OperationResult.Fail, Work: not BankWork.Lists })
+        .Select(static note =>
+            $"{note.Work} from {note.Start / 1e9:0.0} s to {note.End / 1e9:0.0} s ({note.Reason?.ToString() ?? $"{note.Result}"})");
+
+    private int GivenUp => notes.Count(static note => note.Reason == RejectionReason.Overloaded);
+
+    private int Failed => seen.FailedPuts + FailedWork.Count();
 
     public override IReadOnlyList<string> Problems() =>
     [
@@ -33,7 +39,8 @@ internal sealed class SplitDrillReport(
         {
             seen.RightKeys == options.Keys ? null : $"{seen.RightKeys} keys have their value, and not {options.Keys}",
             seen.WatchProblem,
-            options.Kills || Failed == 0 ? null : $"{Failed} requests have failed",
+            options.Kills || Failed == 0 ? null
+                : $"{Failed} requests have failed: {string.Join(", ", FailedWork.Take(10).Prepend($"{seen.FailedPuts} puts"))}",
             options.Kills || seen.LostLocks == 0 ? null : $"{seen.LostLocks} locks were lost",
         }.OfType<string>(),
         .. bank.Problems(),
@@ -46,7 +53,7 @@ internal sealed class SplitDrillReport(
         $"slowest put  {Seconds(seen.SlowestAtSwitch)} at the switch, and {Seconds(seen.SlowestPut)} in all",
         $"failed       {Failed} requests, {seen.LostLocks} locks",
         $"watch        {seen.Changes:n0} changes",
-        $"bank         {notes.Count:n0} operations; the sum is {sum}",
+        $"bank         {notes.Count:n0} operations, of which {GivenUp} gave up under contention; the sum is {sum}",
     ];
 
     protected override object ToJson() => new
@@ -66,6 +73,7 @@ internal sealed class SplitDrillReport(
         seen.LostLocks,
         seen.Changes,
         BankOperations = notes.Count,
+        GivenUp,
         Sum = sum,
     };
 }
