@@ -51,8 +51,8 @@ internal sealed partial class MultiDcClient
         string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(atLeast);
         var patience = WaitTime.Require(timeout ?? options.DefaultTimeout, nameof(timeout));
+        ArgumentNullException.ThrowIfNull(atLeast);
         var descriptor = await FindForScanAsync(keyspace, patience, cancellationToken).ConfigureAwait(false);
         descriptor = await CatchUpAsync(descriptor, atLeast.Keyspace, cancellationToken).ConfigureAwait(false);
         if (descriptor.Group != atLeast.Keyspace)

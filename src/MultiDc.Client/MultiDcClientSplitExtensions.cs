@@ -74,7 +74,8 @@ public static class MultiDcClientSplitExtensions
             }
             catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
             {
-                var detail = $"datacenter {datacenter} has not answered: {exception.Message}";
+                var detail = exception is TimeoutException ? "no datacenter has answered in time. Try again"
+                    : $"datacenter {datacenter} has not answered: {exception.Message}";
                 failure = isChange ? new Unknown(detail) : new Rejected(RejectionReason.Unavailable, detail);
             }
         }

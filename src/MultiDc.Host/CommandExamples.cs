@@ -17,6 +17,7 @@ internal static class CommandExamples
         multidc drill stuck-watcher --seconds 20s
         multidc drill retry-storm --increments 10000
         multidc drill bank --rounds 3
+        multidc drill split --kill
         multidc drill grains --rounds 3
         multidc drill soak --minutes 2h --output soak
         multidc drill journey

@@ -83,6 +83,11 @@ internal static class ChainCatalog
             progress.Notice($"Left out: keyspace {Shown.Quoted(dropped.Keyspace)} was dropped by then. To get it, name it with --keyspace");
         }
 
+        if (points.Any(one => one.Chain.Name.Kind == ChainKind.Continuous && newest.To - one.Segment.At > TimeSpan.FromSeconds(30)))
+        {
+            progress.Notice("A keyspace that does not change gets a point only every ten minutes. So an older point need not lack a write");
+        }
+
         if (newest.Roles is null)
         {
             progress.Notice("These points have no users and rights, because their writer could not see them");

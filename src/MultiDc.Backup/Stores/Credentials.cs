@@ -33,7 +33,7 @@ internal static class Credentials
             throw new BackupException(
                 BackupError.InvalidArgument,
                 exception is UnauthorizedAccessException ? $"{what} cannot be read: {exception.Message}"
-                    : $"{what} does not exist. Give its path, not its content");
+                    : $"{what} does not exist. Check its path. It is not shown, because it may be the secret itself");
         }
     }
 }

@@ -96,7 +96,7 @@ internal sealed class ObjectCodec(IReadOnlyList<byte[]> keys)
         var id = Convert.ToHexStringLower(stored.AsSpan(IdAt..SaltAt));
         using var cipher = CipherOf(
             keys.FirstOrDefault(key => IdOf(key) == id) ?? throw new BackupDamagedException($"{name} needs the key with the id {id}, but "
-                + (keys.Count == 0 ? "no key file was given" : $"the key files have {string.Join(", ", keys.Select(IdOf))}")),
+                + (keys.Count == 0 ? "no --key-file was given" : $"the key files have {string.Join(", ", keys.Select(IdOf))}")),
             stored);
         var packed = new byte[stored.Length - HeaderBytes - TagBytes];
         cipher.Decrypt(Nonce, stored.AsSpan(HeaderBytes..^TagBytes), stored.AsSpan(^TagBytes), packed, ContextOf(name, stored));

@@ -135,17 +135,24 @@ internal static partial class BackupCommand
     private static Command VerifyCommand(Surroundings surroundings)
     {
         var (folder, id, json, bucket) = (PlaceArgument(), IdOption(), JsonOption(), new BucketOptions(surroundings));
+        var keyspaces = KeyspacesOption("Of an address: the keyspaces. Default: all.");
         var command = new Command("verify", "Read a whole backup, and print where it is damaged. Ends with 7 if it is.")
         {
-            folder, id, json, bucket.At, bucket.System, bucket.KeyFiles, bucket.CredentialsFile,
+            folder, id, json, keyspaces, bucket.At, bucket.System, bucket.KeyFiles, bucket.CredentialsFile,
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
             if (parsed.GetRequiredValue(folder) is var place && bucket.IsAddress(parsed, place))
             {
                 using var actions = new BucketActions(surroundings, bucket.Open(parsed, place), parsed.GetValue(json));
-                await actions.VerifyAsync(bucket.QueryOf(parsed, null, parsed.GetValue(id)), cancellationToken).ConfigureAwait(false);
+                var query = bucket.QueryOf(parsed, NullIfNone(parsed.GetValue(keyspaces)), parsed.GetValue(id));
+                await actions.VerifyAsync(query, cancellationToken).ConfigureAwait(false);
                 return (int)ExitCode.Done;
+            }
+
+            if (parsed.GetResult(keyspaces) is not null)
+            {
+                throw new CommandException(ExitCode.WrongUsage, "an ordinary backup is verified whole, so --keyspace does not go with it");
             }
 
             var (backups, progress) = (Open(surroundings, parsed.GetRequiredValue(folder)), new ProgressLine(surroundings));

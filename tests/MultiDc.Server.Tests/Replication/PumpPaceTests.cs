@@ -139,7 +139,7 @@ public sealed class PumpPaceTests
         var bytes = serializer.SerializeToArray(status);
         Assert.Equal(status.CatchUps, serializer.Deserialize<ReplicaStatus>(bytes)!.CatchUps);
         Assert.Equal(
-            "20E840037241037341037441036441034C0103C101010501070109010B010121000321E840036601030119011DC101E0E0E0",
+            "20E840037241037341037441036441034C0103C101010501070109010B010121000321E840036601030119011DC101E0E0C101E0",
             Convert.ToHexString(bytes));
     }
 
@@ -150,7 +150,7 @@ public sealed class PumpPaceTests
     [Fact]
     public void The_usage_of_a_silo_is_written_as_ever_and_read() => RequireBytes(
         new SiloUsage("s", Guid.Empty, TimeSpan.FromTicks(1), 2, 3, 4) { DiskSpareBytes = -5 },
-        "20E84003734121000000000000000000000000000000008101000000000000000109010D0111C101C101C101C1010113E0");
+        "20E84003734121000000000000000000000000000000008101000000000000000109010D0111C101C101C101C1010113C101E0");
 
     private static void RequireBytes<T>(T value, string hex)
     {

@@ -103,9 +103,15 @@ public sealed class RestoredKeyspaceTests
         var received = serializer.Deserialize(bytes);
         Assert.Equal((Dropped, true), (received, received!.KnowsDropped));
 
-        // Silos of release 0.1.0 do not send the last three fields: six bytes before the end.
-        var earlier = serializer.Deserialize([.. bytes[..^7], bytes[^1]])!;
+        // Silos of release 0.1.0 do not send the last four fields: eight bytes before the end.
+        var earlier = serializer.Deserialize([.. bytes[..^9], bytes[^1]])!;
         Assert.Equal((Dropped.Version, false), (earlier.Version, earlier.KnowsDropped));
+
+        // Later releases lack only the last. But they lose the other shards of a split, so nobody may erase by their copy of such a ring.
+        var split = serializer.SerializeToArray(Dropped.WithSplitBegun(Dropped.Keyspaces[0], Dropped.Keyspaces[0] with { ShardCount = 2 }));
+        Assert.True(serializer.Deserialize([.. bytes[..^3], bytes[^1]])!.KnowsDropped);
+        Assert.False(serializer.Deserialize([.. split[..^3], split[^1]])!.KnowsDropped);
+        Assert.True(serializer.Deserialize(split)!.KnowsDropped);
     }
 
     [Fact]

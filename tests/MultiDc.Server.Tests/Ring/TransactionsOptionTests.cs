@@ -29,7 +29,7 @@ public sealed class TransactionsOptionTests
 
     [Theory]
     [InlineData("\"format\":9", "\"format\":8")]
-    [InlineData("\"format\":9", "\"format\":10")]
+    [InlineData("\"format\":9", "\"format\":11")]
     [InlineData("\"shardCount\":4", "\"shardCount\":1,\"acceptorGeneration\":1")]
     public void What_no_version_writes_is_not_read(string text, string other) =>
         Assert.Throws<FormatException>(() => RingSnapshotJson.Deserialize(Encoding.UTF8.GetBytes(Golden.Replace(text, other))));
