@@ -239,6 +239,7 @@ public sealed class ArgumentTests : IDisposable
         { ParameterType: var type } when type == typeof(WriteOperation) => new DeleteOperation("key"u8.ToArray()),
         { ParameterType: var type } when type == typeof(ScanRequest) => new ScanRequest(default, null, 10, TimeSpan.Zero),
         { ParameterType: var type } when type == typeof(WatchFilter) => WatchFilter.Key("key"u8.ToArray()),
+        { ParameterType: var type } when type == typeof(WatchToken) => WatchToken.OfAllShards("orders", [default]),
         { ParameterType: var type } when type == typeof(Guard) => new Guard("name", 1),
         { ParameterType: var type } when type == typeof(TimeToLive) => new TimeToLive(TimeSpan.FromMinutes(1)),
         { ParameterType: var type } when type == typeof(Func<int, int>) => static (int number) => number,

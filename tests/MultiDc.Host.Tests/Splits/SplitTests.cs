@@ -49,7 +49,7 @@ public sealed class SplitTests(SplitCluster shared) : IClassFixture<SplitCluster
         Assert.Equal(counts, Enumerable.Range(0, 6).Select(number => versions[$"count/{number}"]));
         Assert.DoesNotContain(held.Select(static one => one.Lost).Append(leader.Lost), static lost => lost.IsCancellationRequested);
         Assert.False(waiter.IsCompleted || rival.IsCompleted);
-        Assert.IsAssignableFrom<Applied>(await held[1].PutAsync("guarded", "yes"));
+        Assert.IsAssignableFrom<Applied>(await held[1].PutAsync("{1}/guarded", "yes"));
         await Task.WhenAll(held[0].ReleaseAsync(), leader.ResignAsync(), waiter, rival).WaitAsync(Patience);
         Assert.True((await waiter).Token.Value > held[0].Token.Value);
         await shared.Cluster.WaitForReplicasAsync("children on all silos, and no parent", all =>
