@@ -86,7 +86,7 @@ public sealed class RealStoreTests(ITestOutputHelper output)
             await Task.Delay(life);
         }
 
-        async Task<LeaseId[]> HoldingsAsync() => await cluster.Client.ScanAsync("default", "shop/").Select(static entry => entry.Lease)
+        async Task<LeaseId[]> HoldingsAsync() => await cluster.Client.ScanAsync("default", "").Select(static entry => entry.Lease)
             .Where(static lease => !lease.IsNone).ToArrayAsync();
     }
 
