@@ -223,6 +223,7 @@ public sealed class AccessMatrixTests(AccessCluster shared, ITestOutputHelper ou
         BalanceReport report => RefusalOf(report.Failure),
         ReplicaChangeReport report => RefusalOf(report.Failure),
         RebuildReport report => RefusalOf(report.Failure),
+        SplitReport report => RefusalOf(report.Failure),
         RoleReport report => RefusalOf(report.Failure),
         TokenReport report => RefusalOf(report.Failure),
         _ => null,
