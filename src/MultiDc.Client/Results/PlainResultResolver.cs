@@ -33,6 +33,12 @@ internal sealed class PlainResultResolver : IJsonTypeInfoResolver
         {
             var member = plain.CreateJsonPropertyInfo(property.PropertyType, Json.JsonMembers.NameOf(property.Name, options));
             member.Get = property.GetValue;
+            if (property.PropertyType == typeof(TransactionPart))
+            {
+                // Release 0.2.0 lacks it, and only a watcher that asks gets one.
+                member.ShouldSerialize = static (_, part) => part is not null;
+            }
+
             plain.Properties.Add(member);
         }
 

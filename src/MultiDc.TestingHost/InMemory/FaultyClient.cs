@@ -83,6 +83,13 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcC
         return ScanAsync(keyspace, keys.Prefix, entries, cancellationToken);
     }
 
+    public IAsyncEnumerable<KeyValueEntry> ScanAtLeastAsync(
+        string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        var entries = Inner.ScanAtLeastAsync(keyspace, keys, atLeast, timeout, cancellationToken);
+        return ScanAsync(keyspace, keys.Prefix, entries, cancellationToken);
+    }
+
     public async Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(keys);
