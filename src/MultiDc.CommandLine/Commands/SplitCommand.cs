@@ -84,7 +84,7 @@ internal static class SplitCommand
         surroundings.Error.WriteLine($"""
             Keyspace {name} goes from {keyspace.ShardCount} to {plan.ShardCount} shards. That cannot be undone.
               space    {string.Join(", ", space)}, until ten minutes after the switch
-              pause    requests wait for some round trips at the switch
+              pause    writes wait for some round trips at the switch
               keys     {apart} may part. Then they share no lease or guard{batches}
               clients  of releases up to 0.3.0 go on reading and writing. But they lose their locks, their watches and scans
                        throw, and their tokens are refused. Restart those of 0.1.0 and 0.2.0 afterwards

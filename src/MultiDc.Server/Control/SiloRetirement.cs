@@ -106,13 +106,12 @@ internal sealed partial class SiloRetirement(
     }
 
     // If a shard has no leader without the lost store, that may hold the last copy of acknowledged writes. So it must keep its place. The
-    // ring's own shard has a leader, because it has just answered.
+    // ring's own shard has a leader, because it has just answered. The other shards of a split have only copies.
     private async Task<string?> FindNeededAsync(Guid lost, RegisteredStores registered, RingSnapshot ring)
     {
         var check = new ShardCheck(links, shards.Router, time) { Sign = gate.Sign };
         var keyspaces = ring.Keyspaces
-            .SelectMany(
-                static keyspace => keyspace.HasRegisters ? keyspace.Acceptors : keyspace.Groups, static (owner, one) => (owner, one))
+            .SelectMany(static keyspace => keyspace.HasRegisters ? keyspace.Acceptors : [keyspace], static (owner, one) => (owner, one))
             .ToDictionary(static at => at.one.Group, static at => at.owner);
         foreach (var some in registered.Homes.Where(home => home.Value == lost).Chunk(ShardsAtOnce))
         {

@@ -65,6 +65,12 @@ internal sealed class KeyLeases(
     public void Keep(bool mayExpire)
     {
         var (isReset, changes) = stateMachine.TakeLeaseChanges();
+        if (stateMachine.Split.Phase == ShardPhase.Closed)
+        {
+            // Its parent still renews them. So their time counts from the opening, which loads them again.
+            return;
+        }
+
         if (isReset || changes.Count > 0)
         {
             // The clock is read after the entries were applied: later than necessary, never earlier.

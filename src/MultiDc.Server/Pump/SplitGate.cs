@@ -13,10 +13,11 @@ internal sealed class SplitGate(bool isChild)
 
     public SplitState State => state;
 
-    /// <summary>Null if the shard serves.</summary>
-    public ReadRejected? Refusal => state is { IsServing: false } stopped ? KeyValueStateMachine.RefusalIn(stopped.Phase) : null;
+    /// <summary>Null if the shard serves reads. A sealed parent does, because its children open only after it has retired.</summary>
+    public ReadRejected? Refusal =>
+        state.Phase is (ShardPhase.Retired or ShardPhase.Closed) and var phase ? KeyValueStateMachine.RefusalIn(phase) : null;
 
-    /// <summary>Completes when requests get an answer that lasts. Null if they do now.</summary>
+    /// <summary>Completes when writes get an answer that lasts. Null if they do now.</summary>
     public Task? Pause => !IsPaused ? null
         : LazyInitializer.EnsureInitialized(ref changed, static () => new(TaskCreationOptions.RunContinuationsAsynchronously)).Task
             is var ended && IsPaused ? ended : null;

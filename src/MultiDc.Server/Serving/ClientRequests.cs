@@ -78,7 +78,7 @@ internal sealed class ClientRequests(
     {
         // Wait first: only a leader knows whether the shard is full.
         var startedAt = time.GetTimestamp();
-        var left = await WaitForLeaderAsync(request.Timeout, isWrite: true, mayPause: request.Operation is not TransactionStep);
+        var left = await WaitForLeaderAsync(request.Timeout, isWrite: true, MayPause(request));
         if (RefusalOf(request) is { } refusal)
         {
             CountFailures(IsFailure(refusal) ? 1 : 0);
@@ -109,7 +109,7 @@ internal sealed class ClientRequests(
 
         var startedAt = time.GetTimestamp();
         var shortest = writes.Min(static write => write.Timeout);
-        var waited = shortest - await WaitForLeaderAsync(shortest, isWrite: true, mayPause: writes[0].Operation is not TransactionStep);
+        var waited = shortest - await WaitForLeaderAsync(shortest, isWrite: true, MayPause(writes[0]));
         var decisions = new WriteDecisions(writes.Length);
         var refusals = Array.ConvertAll(writes, RefusalInSharedCall);
         var commands = writes.Where((_, i) => refusals[i] is null).Select(write => CommandOf(write, request.Ticket)).ToArray();
@@ -249,9 +249,13 @@ internal sealed class ClientRequests(
         return results[..count];
     }
 
+    private bool MayPause(WriteRequest request) => request.Operation is not TransactionStep
+        && !(request.Operation is KeepAliveOperation && Pump?.Split.State.Phase == ShardPhase.Sealed);
+
     // Returns the rest of the time limit.
     private ValueTask<TimeSpan> WaitForLeaderAsync(TimeSpan timeout, bool isWrite, bool mayPause = true) =>
         mayPause && activation.Running is { Pump: { Split.Pause: { } pause, Status.Role: RaftRole.Leader } } paused
+        && (isWrite || paused.Pump.Split.Refusal is not null)
             ? paused.Transactions.WaitForSplitAsync(pause, timeout)
             : activation.Running?.LeaderChange.WaitAsync(timeout, isWrite) ?? new(timeout);
 

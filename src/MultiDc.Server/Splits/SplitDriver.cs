@@ -5,7 +5,7 @@ using MultiDc.Server.Transactions;
 namespace MultiDc.Server.Splits;
 
 /// <summary>
-/// Takes a split forward: copy, seal, switch, open, retire. All progress is in the shards and the ring. So a driver may die at any moment,
+/// Takes a split forward: copy, seal, switch, retire, open. All progress is in the shards and the ring. So a driver may die at any moment,
 /// and two do no harm. Parents stop before the switch, children begin after it, and the ring chooses between switch and unseal.
 /// </summary>
 internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
@@ -22,6 +22,9 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
 
     // In late rounds, the pause may be longer rather than never come.
     private const int LatePages = 3;
+
+    // After a page of the first pass, the driver rests as long as it has worked. If clients write, it rests this many times as long.
+    private const int RestsBesideWriters = 3;
 
     private TimeLimit rest = new(time, default);
     private int failedSeals;
@@ -107,7 +110,7 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
     {
         for (var pass = copy.Position.Pass; ;)
         {
-            var begunAt = time.GetTimestamp();
+            var (begunAt, revision) = (time.GetTimestamp(), copy.Parent!.Revision);
 
             // Marks must not fill the disk while a split does not end.
             if (await copy.CopyPageAsync(seals: false, new(time, CallTimeout)) is not { } bytes
@@ -122,7 +125,7 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
             }
 
             // Later passes must outrun the writers.
-            var worked = time.GetElapsedTime(begunAt) - roundTrip;
+            var worked = (time.GetElapsedTime(begunAt) - roundTrip) * (copy.Parent.Revision == revision ? 1 : RestsBesideWriters);
             await calls.PaceAsync(bytes, pass == 0 && worked > TimeSpan.Zero ? worked : default);
             if (slice.Left == TimeSpan.Zero)
             {
@@ -173,19 +176,24 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
         return why;
     }
 
-    // A client that meets a retired parent asks its datacenter for the ring. Those of earlier releases ask only once.
     private async Task<string?> OpenAsync(RingSnapshot ring, KeyspaceDescriptor keyspace)
     {
-        var opening = TellAsync(keyspace, new(SplitStep.Open, keyspace.Incarnation));
+        // A client that meets a retired parent asks its datacenter for the ring. Those of earlier releases ask only once.
         await calls.TellRingAsync(ring);
-        var retired = await TellAsync(keyspace.Parents!, new(SplitStep.Retire, keyspace.Incarnation));
-        if ((await opening).Concat(retired).Contains(null))
+        var parents = keyspace.Parents!;
+        var families = Enumerable.Range(0, keyspace.ShardCount).GroupBy(child => keyspace.ParentOf(child, parents));
+        if ((await AllAsync(families, HandOverAsync)).Contains(false))
         {
             return "some shards have not confirmed the switch";
         }
 
         await calls.ChangeRingAsync(now => now.WithSplitPhase(keyspace, SplitPhase.Retired));
         return null;
+
+        // A sealed parent serves reads and renews leases. So it retires before its children open.
+        async Task<bool> HandOverAsync(IGrouping<int, int> children) =>
+            await TellAsync(parents, children.Key, new(SplitStep.Retire, keyspace.Incarnation)) is not null
+            && !(await AllAsync(children, child => TellAsync(keyspace, child, new(SplitStep.Open, keyspace.Incarnation)))).Contains(null);
     }
 
     private async Task<string?> CancelAsync(KeyspaceDescriptor keyspace)
@@ -205,6 +213,9 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
         return null;
     }
 
-    private Task<SplitReply?[]> TellAsync(KeyspaceDescriptor group, SplitCommand step) => AllAsync(
-        Enumerable.Range(0, group.ShardCount), shard => calls.AskAsync(group, shard, new(KeyValueCommandCodec.Encode(step)), CallTimeout));
+    private Task<SplitReply?[]> TellAsync(KeyspaceDescriptor group, SplitCommand step) =>
+        AllAsync(Enumerable.Range(0, group.ShardCount), shard => TellAsync(group, shard, step));
+
+    private Task<SplitReply?> TellAsync(KeyspaceDescriptor group, int shard, SplitCommand step) =>
+        calls.AskAsync(group, shard, new(KeyValueCommandCodec.Encode(step)), CallTimeout);
 }

@@ -19,7 +19,9 @@ internal sealed partial class KeyValueStateMachine
     private Rejected? RefusalBySplit(LogIndex index, WriteOperation operation)
     {
         // Transactions that are under way must end. A prepare is refused as busy.
-        if (Split.IsServing || operation is PrepareOperation or FinishOperation or AskOperation)
+        // A long pause must not cost locks. Children need not hear of a renewal: they open later, and give each lease a full life.
+        if (Split.IsServing || operation is PrepareOperation or FinishOperation or AskOperation
+            || (Split.Phase == ShardPhase.Sealed && operation is KeepAliveOperation))
         {
             return null;
         }
@@ -50,9 +52,13 @@ internal sealed partial class KeyValueStateMachine
 
         if (command.Step == SplitStep.Open)
         {
-            using var view = state.OpenView();
-            await LoadGuardsAsync(view);
-            await LoadLeasesAsync(view);
+            // The clock needs a view of its own.
+            using (var view = state.OpenView())
+            {
+                await LoadGuardsAsync(view);
+                await LoadLeasesAsync(view);
+            }
+
             await LoadClockAsync();
             ClockEntry = entry;
         }

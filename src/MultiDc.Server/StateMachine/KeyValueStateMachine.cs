@@ -43,6 +43,13 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
     {
         (SizeChange, Loads) = (default, Loads + 1);
         Expiring.Clear();
+        await LoadFromViewAsync();
+        await LoadClockAsync();
+    }
+
+    // A store has few views. Replicas that hold one while they wait for a second can wait for each other.
+    private async ValueTask LoadFromViewAsync()
+    {
         var known = new List<(SessionId, SessionRecord)>();
         using var view = state.OpenView();
         (isMarked, Split) = (false, SplitState.None);
@@ -69,7 +76,6 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         await LoadGuardsAsync(view);
         await LoadLeasesAsync(view);
         await LoadTransactionsAsync(view);
-        await LoadClockAsync();
     }
 
     /// <summary>Counts the rows that entries have read. It wraps around. Any thread may read it.</summary>

@@ -10,7 +10,7 @@ internal enum ShardPhase : byte
     /// <summary>A parent that serves, and marks the rows that change.</summary>
     Marking = 1,
 
-    /// <summary>A parent that only ends its transactions.</summary>
+    /// <summary>A parent that only serves reads, ends its transactions and renews leases.</summary>
     Sealed = 2,
 
     /// <summary>A parent whose children own its keys.</summary>

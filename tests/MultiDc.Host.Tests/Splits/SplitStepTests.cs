@@ -6,9 +6,7 @@ using MultiDc.Client;
 using MultiDc.CommandLine;
 using MultiDc.Host.Tests.Backups;
 using MultiDc.Host.Tests.Buckets;
-using MultiDc.Ring;
 using MultiDc.Server.Control;
-using MultiDc.Server.Splits;
 using MultiDc.Server.StateMachine;
 using MultiDc.Storage;
 using static MultiDc.Host.Tests.Splits.SplitSteps;
@@ -98,7 +96,7 @@ public sealed class SplitStepTests(SplitStepTests.Undriven system) : IClassFixtu
         Task<KeyspaceCut>? cutting = null;
         await DriveAsync("crowded", (step, shard) =>
         {
-            if ((step, shard) == (SplitStep.Open, 0))
+            if ((step, shard) == (SplitStep.Retire, 0))
             {
                 cutting = Client.FindCutAsync(["crowded"], Patience);
                 filling = Task.WhenAll(Enumerable.Range(0, 20_000).Select(key => Client.PutAsync("crowded", $"row/{key}", "", Patience)));
@@ -116,6 +114,7 @@ public sealed class SplitStepTests(SplitStepTests.Undriven system) : IClassFixtu
 
     [Theory]
     [InlineData("Seal")]
+    [InlineData("Retire")]
     [InlineData("Open")]
     public async Task A_keyspace_that_is_dropped_during_its_split_comes_back_with_its_keys(string droppedAt)
     {
@@ -135,13 +134,8 @@ public sealed class SplitStepTests(SplitStepTests.Undriven system) : IClassFixtu
         await Client.FillAsync(name, 40);
     }
 
-    private async Task DriveAsync(string name, Func<SplitStep, int, Task> beforeFirst)
-    {
-        Assert.Null((await Client.SplitKeyspaceAsync(name, new() { ShardCount = 4 })).Failure);
-        var driver = new SplitDriver(new Steps(system.Calls, beforeFirst), TimeProvider.System);
-        await UntilAsync("the end of the split", async () => await driver.StepAsync(name) is null
-            && (await Client.UntilAsync(name, static _ => true)).Split?.Phase is null or SplitPhase.Retired);
-    }
+    private Task DriveAsync(string name, Func<SplitStep, int, Task> beforeFirst) =>
+        SteppedSplit.DriveAsync(system.Cluster, name, beforeFirst);
 
     private async Task<DateTimeOffset> UntilPointAsync()
     {
@@ -186,8 +180,7 @@ public sealed class SplitStepTests(SplitStepTests.Undriven system) : IClassFixtu
             {
                 Datacenters = ["dc1"], ShardCount = 2,
                 OpenStore = async _ => await RocksDbReplicaStore.OpenAsync(new() { Folder = Folder.File("store"), ClusterId = "multidc" }),
-                ConfigureSilo = static silo => silo.Services.AddMultiDcBackups()
-                    .Remove(silo.Services.Single(static one => !one.IsKeyedService && one.ImplementationType == typeof(SplitKeeper))),
+                ConfigureSilo = static silo => SteppedSplit.RemoveKeeper(silo.Services.AddMultiDcBackups()),
                 ConfigureSiloOptions = options =>
                 {
                     (options.Backup.To, options.Backup.PointEvery) = (Address, "200ms");
@@ -214,38 +207,5 @@ public sealed class SplitStepTests(SplitStepTests.Undriven system) : IClassFixtu
 
             return copy;
         }
-    }
-
-    /// <summary>Makes one call after the other, and lets the test act before a shard gets a kind of step for the first time.</summary>
-    private sealed class Steps(ISplitCalls calls, Func<SplitStep, int, Task> beforeFirst) : ISplitCalls
-    {
-        private readonly HashSet<(SplitStep, int)> seen = [];
-        private Task<SplitReply?> last = Task.FromResult<SplitReply?>(null);
-
-        public Task<SplitReply?> AskAsync(KeyspaceDescriptor group, int shard, SplitRequest request, TimeSpan timeout)
-        {
-            lock (seen)
-            {
-                return last = AskAfterAsync(last);
-            }
-
-            async Task<SplitReply?> AskAfterAsync(Task earlier)
-            {
-                await earlier;
-                if (!request.Command.IsEmpty && KeyValueCommandCodec.Decode(request.Command) is Server.StateMachine.SplitCommand command
-                    && seen.Add((command.Step, shard)))
-                {
-                    await beforeFirst(command.Step, shard);
-                }
-
-                return await calls.AskAsync(group, shard, request, timeout);
-            }
-        }
-
-        public Task<RingSnapshot?> ChangeRingAsync(Func<RingSnapshot, RingSnapshot> change) => calls.ChangeRingAsync(change);
-
-        public Task TellRingAsync(RingSnapshot ring) => calls.TellRingAsync(ring);
-
-        public Task PaceAsync(long bytes, TimeSpan took) => Task.CompletedTask;
     }
 }

@@ -118,6 +118,28 @@ public sealed class AddedDatacenterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_datacenter_is_added_beside_a_split_and_then_gets_the_new_shards()
+    {
+        var (client, keys) = (ClientOf(east), Enumerable.Range(0, 20).Select(static at => $"k{at}").ToArray());
+        west = await StartWestAsync(new('k', 32));
+        await UntilAsync("the keyspace is created", () => client.CreateKeyspaceAsync("split", 2), static result => result is Applied);
+        await Assert.AllAsync(keys, async key => Assert.IsType<Applied>(await client.PutAsync("split", key, key)));
+        await UntilAsync(
+            "the split begins", () => client.SplitKeyspaceAsync("split", new() { ShardCount = 4 }), static one => one.Failure is null);
+        await UntilAsync("west is added", async () => (await AddAsync()).Failure, static failure => failure is null);
+
+        // That is refused until the split has ended.
+        await UntilAsync(
+            "west gets replicas", async () => (await Operator.AlterReplicasAsync("split", [West], [1])).Failure,
+            static failure => failure is null);
+        Assert.Equal(4, (await client.WaitForSplitAsync("split")).ShardCount);
+        await Assert.AllAsync(keys, key => UntilAsync(
+            "west has the key",
+            async () => await ClientOf(west).GetRingAsync() is null ? null : await ClientOf(west).GetAsync("split", key, ReadLevel.Local),
+            read => read is ReadServed served && served.Datacenter == West && served.Entry?.ValueText() == key));
+    }
+
+    [Fact]
     public async Task A_datacenter_with_another_key_is_not_added()
     {
         west = await StartWestAsync(new('x', 32));

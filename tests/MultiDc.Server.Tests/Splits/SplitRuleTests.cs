@@ -76,6 +76,22 @@ public sealed class SplitRuleTests
     }
 
     [Fact]
+    public void A_child_with_a_clock_opens_and_restarts_with_one_view_at_a_time()
+    {
+        var (child, deadline) = (new StateMachine.Machine(), StateRows.BoundKey(KeyExpiry.OfDeadline(77), "key"u8));
+        child.Apply(
+            new SplitCommand(SplitStep.Import, 2)
+            {
+                To = new(1, default), Rows = [new(deadline, StateRows.Bound), new(StateRows.ClockKey, StateRows.EncodeClock(9))],
+            },
+            new SplitCommand(SplitStep.Open, 2));
+        Assert.Equal(77UL, child.FirstDeadline);
+        child.Reload();
+        child.Apply(OpenSessionCommand.Instance);
+        Assert.Equal(77UL, child.FirstDeadline);
+    }
+
+    [Fact]
     public void Each_key_stays_within_its_parent()
     {
         var random = new Random(62);

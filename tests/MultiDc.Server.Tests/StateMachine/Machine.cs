@@ -30,7 +30,7 @@ internal sealed class Machine(KeyRange range)
         Opened.WriteAsync(new() { Entries = entries }).AsTask().Wait();
         if (machine is null)
         {
-            machine = new(State, range);
+            machine = new(new OneViewState(State), range);
             machine.LoadAsync().AsTask().Wait();
         }
 

@@ -75,8 +75,12 @@ internal sealed class SplitLedger(SplitWorld world)
     private static string[] Describe(IEnumerable<StateRow> rows) =>
     [
         .. rows.Where(static row => row.Key.Span[0] is not (0x20 or 0x51 or 0x60))
-            .Select(static row => $"{Convert.ToHexString(row.Key.Span)}={Convert.ToHexString(row.Value.Span)}"),
+            .Select(static row => $"{Convert.ToHexString(row.Key.Span)}={ValueOf(row)}"),
     ];
+
+    // A sealed parent renews leases.
+    private static string ValueOf(StateRow row) => StateRows.IsLeaseRow(row.Key.Span)
+        ? $"{StateRows.DecodeLease(row.Value.Span) with { RenewedAt = default }}" : Convert.ToHexString(row.Value.Span);
 
     private IEnumerable<StateRow> RowsOf(int shard) => Enumerable.Range(0, newest[shard].Count).Select(at => newest[shard][at]);
 
