@@ -11,6 +11,9 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
     // A pause is in vain if a leader changes, or still rests from the pause of another backup.
     public const int MostPauses = 5;
 
+    // Open transactions must finish within a pause, and two rounds must follow. Far apart, that takes longer than a usual pause.
+    private const int RoundsOfPause = 8;
+
     private readonly (KeyspaceDescriptor Keyspace, int Number)[] shards =
         [.. keyspaces.SelectMany(static keyspace => Enumerable.Range(0, keyspace.ShardCount).Select(number => (keyspace, number)))];
 
@@ -25,9 +28,12 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
         {
             // These rounds also find all leaders, so that no shard is paused while another one cannot answer.
             ScanReply[]? looks = null;
+            var length = Cut.MaxProlongedPause;
             for (var round = 0; round < RoundsWithoutPause; round++)
             {
-                (var cut, looks) = await LookAgainAsync(looks, timeout, cancellationToken).ConfigureAwait(false);
+                var begunAt = time.GetTimestamp();
+                (var cut, looks) = await LookAgainAsync(looks, CutStep.Look, timeout, cancellationToken).ConfigureAwait(false);
+                length = new(Math.Clamp(RoundsOfPause * time.GetElapsedTime(begunAt).Ticks, Cut.MaxPause.Ticks, length.Ticks));
                 if ((cut ?? FindRefusal(looks)) is { } result)
                 {
                     return result;
@@ -39,20 +45,20 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
                 return GiveUp(looks!);
             }
 
-            var pause = new Deadline(time, Cut.MaxPause);
-            if (await LookInPauseAsync(pause, cancellationToken).ConfigureAwait(false) is { } found)
+            var pause = new Deadline(time, length);
+            if (await LookInPauseAsync(pause, length > Cut.MaxPause, cancellationToken).ConfigureAwait(false) is { } found)
             {
                 return found;
             }
 
             // The random part keeps two backups from ending each other's pauses again.
-            await Task.Delay((Cut.MaxPause - pause.Remaining) * (Cut.RestsOfPause + jitter()), time, cancellationToken)
+            await Task.Delay((length - pause.Remaining) * (Cut.RestsOfPause + jitter()), time, cancellationToken)
                 .ConfigureAwait(false);
         }
     }
 
     // Null if another pause may do better.
-    private async Task<KeyspaceCut?> LookInPauseAsync(Deadline pause, CancellationToken cancellationToken)
+    private async Task<KeyspaceCut?> LookInPauseAsync(Deadline pause, bool prolongs, CancellationToken cancellationToken)
     {
         ScanReply[]? paused = null;
         try
@@ -65,7 +71,8 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
             while (rounds-- > 0 && pause.Remaining is { Ticks: > 0 } left
                 && looks.All(static look => look.Rejection is null || IsDenied(look)))
             {
-                (var cut, looks) = await LookAgainAsync(looks, left, cancellationToken).ConfigureAwait(false);
+                (var cut, looks) = await LookAgainAsync(looks, prolongs && denied < 0 ? CutStep.Prolong : CutStep.Look, left, cancellationToken)
+                    .ConfigureAwait(false);
                 if (cut is not null)
                 {
                     return cut;
@@ -89,10 +96,10 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
     private static bool IsDenied(ScanReply reply) => reply.Rejection is { Reason: RejectionReason.AccessDenied };
 
     private async Task<(KeyspaceCut? Cut, ScanReply[] Looks)> LookAgainAsync(
-        ScanReply[]? earlier, TimeSpan timeout, CancellationToken cancellationToken)
+        ScanReply[]? earlier, CutStep step, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var between = time.GetUtcNow();
-        var looks = await AskAllAsync(CutStep.Look, timeout, cancellationToken).ConfigureAwait(false);
+        var looks = await AskAllAsync(step, timeout, cancellationToken).ConfigureAwait(false);
         return (earlier is not null && Cut.IsExact(earlier, looks) ? new(TokensOf(earlier), between) : null, looks);
     }
 

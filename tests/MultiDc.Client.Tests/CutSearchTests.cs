@@ -12,6 +12,7 @@ public sealed class CutSearchTests
     private readonly FakeTimeProvider time = new();
     private readonly List<(CutStep Step, DateTimeOffset At)> rounds = [];
     private readonly List<string> resumed = [];
+    private TimeSpan roundTime = TimeSpan.FromMilliseconds(100);
     private Func<ShardId, CutStep, ScanReply> answer = static (_, _) => Look(1, 1);
 
     private bool IsPaused => rounds.FindLast(static round => round.Step != CutStep.Look).Step == CutStep.Pause;
@@ -56,6 +57,16 @@ public sealed class CutSearchTests
         Assert.Equal((working, 3 * working, CutStep.Resume), (Pauses, resumed.Count, rounds[^1].Step));
         var begun = rounds.Where(static round => round.Step == CutStep.Pause).Select(static round => round.At).ToArray();
         Assert.All(begun.Zip(begun.Skip(1)), static pair => Assert.True(pair.Second - pair.First >= Cut.MaxPause * (1 + Cut.RestsOfPause)));
+    }
+
+    [Fact]
+    public async Task Far_apart_a_pause_is_prolonged_until_open_transactions_have_finished()
+    {
+        roundTime = TimeSpan.FromMilliseconds(600);
+        answer = (_, _) => rounds.Count(static round => round.Step == CutStep.Prolong) < 4 ? Look(rounds.Count, null) : Look(1000, 1000);
+
+        Assert.Null((await FindAsync()).Rejection);
+        Assert.Equal((1, CutStep.Resume), (Pauses, rounds[^1].Step));
     }
 
     [Fact]
@@ -140,7 +151,7 @@ public sealed class CutSearchTests
         if ((keyspace.Name, number) == ("bank", 0))
         {
             rounds.Add((step, time.GetUtcNow()));
-            time.Advance(TimeSpan.FromMilliseconds(100));
+            time.Advance(roundTime);
         }
 
         if (step == CutStep.Resume)

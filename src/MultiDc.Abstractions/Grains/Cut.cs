@@ -14,6 +14,9 @@ internal enum CutStep
 
     /// <summary>The same, but first the leader ends its pause. It needs that right too.</summary>
     Resume = 3,
+
+    /// <summary>The same, but first the leader prolongs its pause. It needs that right too. Silos up to release 0.3.0 only look.</summary>
+    Prolong = 4,
 }
 
 /// <summary>One revision for each shard, such that all of them belong to the same moment.</summary>
@@ -21,6 +24,9 @@ internal static class Cut
 {
     /// <summary>A pause ends by itself after this time.</summary>
     public static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(2);
+
+    /// <summary>A pause that is prolonged ends after this time at the latest.</summary>
+    public static readonly TimeSpan MaxProlongedPause = TimeSpan.FromSeconds(6);
 
     /// <summary>After a pause, a leader begins no other for this many times its length.</summary>
     public const int RestsOfPause = 4;

@@ -6,8 +6,10 @@ namespace MultiDc.Backup.Chains;
 /// <param name="Deadlines">The latest deadline of each shard that has had one.</param>
 /// <param name="Unasked">The leases whose lengths are not known yet.</param>
 /// <param name="Lengths">Those that became known since the segment before.</param>
+/// <param name="Shortest">The shortest lease of the chain so far. Null: it has none.</param>
 internal sealed record LeaseNotes(
-    IReadOnlyList<LeaseOfShard> Deadlines, IReadOnlyList<LeaseOfShard> Unasked, IReadOnlyList<LeaseLength> Lengths);
+    IReadOnlyList<LeaseOfShard> Deadlines, IReadOnlyList<LeaseOfShard> Unasked, IReadOnlyList<LeaseLength> Lengths,
+    TimeSpan? Shortest = null);
 
 internal sealed record LeaseLength(LeaseOfShard Of, TimeSpan Length);
 
@@ -29,7 +31,7 @@ internal sealed class ChainLeases(SystemWork work, KeyspaceDescriptor keyspace, 
     private readonly HashSet<LeaseOfShard> asked = [];
     private readonly List<LeaseLength> lengths = [];
     private readonly byte[]?[] keys = CommonMoment.KeyOfEachShard(keyspace);
-    private TimeSpan shortest = TimeSpan.MaxValue;
+    private TimeSpan shortest = before?.Shortest ?? TimeSpan.MaxValue;
 
     /// <summary>When keys of a point end. A lease counts from the point. Those that had ended are left out.</summary>
     public static Dictionary<LeaseOfShard, DateTimeOffset> EndsOf(
@@ -79,7 +81,7 @@ internal sealed class ChainLeases(SystemWork work, KeyspaceDescriptor keyspace, 
     {
         lock (gate)
         {
-            LeaseNotes notes = new([.. deadlines.Values], [.. unasked], [.. lengths]);
+            LeaseNotes notes = new([.. deadlines.Values], [.. unasked], [.. lengths], shortest < TimeSpan.MaxValue ? shortest : null);
             lengths.Clear();
             return notes;
         }

@@ -29,6 +29,8 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     // A later point with the same content.
     private ChainPoint? idle;
     private int turns;
+    private long dueAfterTicks;
+    private volatile bool isAbandoned;
 
     public ChainName Name => name;
 
@@ -67,6 +69,12 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
             return null;
         }
     }
+
+    /// <summary>Stores a point after this time, even if nothing changes. It shows that the chain has no gap before a later one.</summary>
+    public void StorePointAfter(DateTimeOffset time) => Volatile.Write(ref dueAfterTicks, time.UtcTicks);
+
+    /// <summary>Ends the chain without another point. One that cannot be restored must not be the newest.</summary>
+    public void Abandon() => isAbandoned = true;
 
     /// <summary>Ends the chain after one more point.</summary>
     public void Finish() => finishing.TrySetResult();
@@ -195,6 +203,11 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
             await work.TryAsync(this, !isScanned ? () => leases.AskAsync(cancellationToken)
                 : async () => point = await FindPointAsync(now, finder, scan, cancellationToken).ConfigureAwait(false))
                 .ConfigureAwait(false);
+            if (isAbandoned)
+            {
+                throw new ChainEndedException("it has lost objects");
+            }
+
             await AddAsync(log, point, isLast, cancellationToken).ConfigureAwait(false);
             if (isLast && point is not null)
             {
@@ -229,7 +242,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     private async Task AddAsync(ChainLog log, ChainPoint? point, bool isLast, CancellationToken cancellationToken)
     {
         if (point is not null && written is not null && !isLast && point.To - written.To < leases.LimitIdle(IdlePointEvery)
-            && IsSame(written, point))
+            && written.To.UtcTicks >= Volatile.Read(ref dueAfterTicks) && IsSame(written, point))
         {
             idle = point;
             if (log.IsAllStored)

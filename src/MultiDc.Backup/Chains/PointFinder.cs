@@ -14,12 +14,13 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(50);
 
-    // Between searches that may pause writes, after one that has succeeded.
+    // Between searches that may pause writes. After a failure, the wait begins shorter and doubles.
     private static readonly TimeSpan PauseEvery = TimeSpan.FromMinutes(5);
 
     private readonly Lock gate = new();
     private List<SeenPart>? seen = isTold ? afterCut : null;
     private (long At, TimeSpan Wait) paused;
+    private BackupException? failure;
 
     /// <summary>Must come before the log gets the revision.</summary>
     public void Note(SeenPart part)
@@ -39,8 +40,9 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
         var (source, from, before) = (work.Source, work.Time.GetUtcNow(), log.Position);
         if (keyspace.HasTransactions && seen is null)
         {
-            return work.Time.GetElapsedTime(paused.At) < paused.Wait ? null
-                : await FindInPauseAsync(keyspace, cancellationToken).ConfigureAwait(false);
+            return work.Time.GetElapsedTime(paused.At) >= paused.Wait
+                ? await FindInPauseAsync(keyspace, cancellationToken).ConfigureAwait(false)
+                : failure is null ? null : throw new BackupException(failure.Error, failure.Message);
         }
 
         Change(parts => parts ?? (isTold && !keyspace.HasTransactions ? [] : null));
@@ -73,6 +75,8 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
         KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
         ExactCut? cut = null;
+        var retryWait = failure is null ? 3 * work.PointEvery : 2 * paused.Wait;
+        failure = null;
         Change(_ => isTold ? [] : null);
         try
         {
@@ -82,9 +86,14 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
             await ReachAsync(moment.Revisions[keyspace.Name], cancellationToken).ConfigureAwait(false);
             return (moment.From, moment.To, cut = new(moment.Revisions[keyspace.Name], []));
         }
+        catch (BackupException exception)
+        {
+            failure = exception;
+            throw;
+        }
         finally
         {
-            paused = (work.Time.GetTimestamp(), cut is null ? 3 * work.PointEvery : PauseEvery);
+            paused = (work.Time.GetTimestamp(), cut is null && retryWait < PauseEvery ? retryWait : PauseEvery);
             Change(parts => cut is null ? null : parts?.FindAll(one => !cut.Contains(one.At)));
         }
     }

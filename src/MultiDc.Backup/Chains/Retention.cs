@@ -8,6 +8,9 @@ internal sealed class Retention(ChainWork work, TimeSpan keep)
 {
     private const int DeletionsAtOnce = 8;
 
+    // The lists of a busy keyspace take over 10 MB.
+    private const int KeyspacesAtOnce = 2;
+
     // A policy can refuse a deletion for weeks. What replaces the chain is not read again at each attempt.
     private readonly ConcurrentDictionary<ChainName, (DateTimeOffset At, SegmentName Point, string? Damage)> verified = [];
 
@@ -43,7 +46,7 @@ internal sealed class Retention(ChainWork work, TimeSpan keep)
     {
         BackupException? problem = null;
         var keyspaces = await work.Bucket.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false);
-        var options = new ParallelOptions { MaxDegreeOfParallelism = DeletionsAtOnce, CancellationToken = cancellationToken };
+        var options = new ParallelOptions { MaxDegreeOfParallelism = KeyspacesAtOnce, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(keyspaces, options, async (keyspace, cancellationToken) =>
         {
             var chains = (await work.Bucket.ListLogsAsync(keyspace, cancellationToken).ConfigureAwait(false))

@@ -24,8 +24,11 @@ internal sealed class Timeline(IReadOnlyList<ListedChain> chains)
     {
         var (before, next) = (Spans.LastOrDefault(span => span.First <= at), Spans.FirstOrDefault(span => span.First > at));
 
+        // A chain that runs makes a point when the next one begins. Without such a point, it has ended.
+        var mayRun = next is null && !chains.Any(chain => chain.Name.Kind == ChainKind.Continuous && chain.Name.BegunAt > before?.Last);
+
         // People type whole seconds.
-        return before is not { IsContinuous: true } || at - before.Last < (next is null ? MaxDistance : TimeSpan.FromSeconds(1)) ? null
+        return before is not { IsContinuous: true } || at - before.Last < (mayRun ? MaxDistance : TimeSpan.FromSeconds(1)) ? null
             : $"its last point before is of {BackupManifest.Precisely(before.Last)}, and "
                 + (next is null ? "none follows" : $"the next of {BackupManifest.Precisely(next.First)}");
     }

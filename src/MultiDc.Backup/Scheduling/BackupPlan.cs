@@ -27,7 +27,11 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
     public required string LockKeyspace { get; init; }
 
     /// <summary>How often old chains are looked for, and the running ones checked.</summary>
-    public TimeSpan UpkeepEvery => TimeSpan.FromTicks(Math.Min(Every.Ticks, TimeSpan.TicksPerHour));
+    public TimeSpan UpkeepEvery
+    {
+        get => field > TimeSpan.Zero ? field : TimeSpan.FromTicks(Math.Min(Every.Ticks, TimeSpan.TicksPerHour));
+        init;
+    }
 
     /// <summary>Reads the keys. It neither reads credentials nor asks the bucket: a silo starts without them.</summary>
     /// <exception cref="OptionsValidationException">A setting is wrong.</exception>

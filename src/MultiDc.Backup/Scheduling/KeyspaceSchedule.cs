@@ -60,6 +60,7 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
         {
             var writer = ChainWriter.Begin(work, keyspace, kind, last);
             (last, dueAt) = (writer.Name, plan.DueAfter(writer.Name.BegunAt));
+            Array.ForEach(running, one => one.Writer.StorePointAfter(writer.Name.BegunAt));
             Start(writer, "begins", cancellationToken);
         }
     }
@@ -137,12 +138,19 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
     // Somebody, or a lifecycle rule, may have deleted objects. No later point of that chain could be restored.
     private async Task CheckAsync(CancellationToken cancellationToken)
     {
-        if (running is [{ Writer: { StoredSegments: > 0 and var stored, StoredParts: var parts } writer }]
-            && await work.Bucket.ListLogAsync(writer.Name, cancellationToken).ConfigureAwait(false) is var chain
-            && (chain.Segments.Select(static one => one.Number).Distinct().Count(number => number < stored) < stored
-                || (await work.Bucket.ListAsync(writer.Name.Parts, cancellationToken).ConfigureAwait(false)).Count < parts))
+        var (name, stored, parts) = running switch
         {
-            work.Observer?.OnProblem(this, $"{writer.Name} has lost objects, so its points cannot be restored");
+            [{ Writer: var writer }] => (writer.Name, writer.StoredSegments, writer.StoredParts),
+            [] when kind != ChainKind.Continuous && failures == 0 => (last, 1, 0),
+            _ => default((ChainName?, int, int)),
+        };
+        if (name is not null && stored > 0
+            && await work.Bucket.ListLogAsync(name, cancellationToken).ConfigureAwait(false) is var chain
+            && (chain.Segments.Select(static one => one.Number).Distinct().Count(number => number < stored) < stored
+                || (await work.Bucket.ListAsync(name.Parts, cancellationToken).ConfigureAwait(false)).Count < parts))
+        {
+            work.Observer?.OnProblem(this, $"{name} has lost objects, so its points cannot be restored");
+            Array.ForEach(running, static one => one.Writer.Abandon());
             await work.Bucket.RequireFormatAsync(mayBegin: true, cancellationToken).ConfigureAwait(false);
             dueAt = default;
         }

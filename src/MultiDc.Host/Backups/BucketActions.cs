@@ -86,25 +86,33 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
             [var only] => only,
             _ => throw ChainCatalog.AskForSystem(bucket.Address, entries),
         };
-        if (!isConfirmed)
-        {
-            throw new CommandException(
-                ExitCode.WrongUsage,
-                $"this would delete all backups of {string.Join(", ", entries.Select(static one => one.Keyspace))} of system {system}, "
-                    + "for good. Add --yes");
-        }
-
+        var plans = new List<(string Keyspace, ChainName[] Chains, bool Spares)>();
         foreach (var entry in entries)
         {
-            var chains = Array.FindAll(await bucket.ListChainsAsync(entry.Keyspace, cancellationToken), chain => chain.System == system);
+            // If a name was used again, its newest keyspace is probably alive.
+            var all = Array.FindAll(await bucket.ListChainsAsync(entry.Keyspace, cancellationToken), chain => chain.System == system);
+            var former = query.Keyspaces is null ? [] : Array.FindAll(all, chain => chain.Origin != all[^1].Origin);
+            plans.Add(former is [] ? (entry.Keyspace, all, false) : (entry.Keyspace, former, true));
+        }
+
+        if (!isConfirmed)
+        {
+            var names = plans.Select(static one => one.Spares ? $"the former keyspaces named {one.Keyspace}" : one.Keyspace);
+            throw new CommandException(
+                ExitCode.WrongUsage, $"this would delete all backups of {string.Join(", ", names)} of system {system}, for good. Add --yes");
+        }
+
+        foreach (var (keyspace, chains, spares) in plans)
+        {
             foreach (var chain in chains)
             {
                 await Retention.DeleteAsync(bucket, chain, cancellationToken);
             }
 
             Write(
-                new { System = system, entry.Keyspace, Chains = chains.Length },
-                $"{entry.Keyspace}: {Counted.Of(chains.Length, "chain")} deleted");
+                new { System = system, Keyspace = keyspace, Chains = chains.Length },
+                $"{keyspace}: {Counted.Of(chains.Length, "chain")} deleted"
+                    + (spares ? ". Those of the newest keyspace of that name stay. The same command would now delete them" : ""));
         }
     }
 

@@ -31,6 +31,18 @@ internal sealed class WritePause(TimeProvider time)
         }
     }
 
+    /// <summary>Lets a pause that is on last as long as a new one, within the limit.</summary>
+    public void Prolong()
+    {
+        lock (access)
+        {
+            if (IsOn && last is { } span && time.GetElapsedTime(span.BegunAt) + Cut.MaxPause is var length)
+            {
+                last = span with { Length = length < Cut.MaxProlongedPause ? length : Cut.MaxProlongedPause };
+            }
+        }
+    }
+
     public void End()
     {
         lock (access)

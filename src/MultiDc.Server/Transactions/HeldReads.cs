@@ -96,6 +96,10 @@ internal sealed class HeldReads(TransactionSetup setup, TransactionWaits waiting
         {
             setup.Pump.Pause.Begin();
         }
+        else if (step == CutStep.Prolong)
+        {
+            setup.Pump.Pause.Prolong();
+        }
         else if (step == CutStep.Resume)
         {
             setup.Pump.Pause.End();

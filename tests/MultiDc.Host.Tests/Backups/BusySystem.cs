@@ -162,6 +162,10 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
         return await plain.GetLeaseAsync(keyspace, key, lease, timeout, cancellationToken);
     }
 
+    IAsyncEnumerable<KeyValueEntry> IMultiDcClient.ScanAtLeastAsync(
+        string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        ((IMultiDcClient)this).ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+
     async IAsyncEnumerable<KeyValueEntry> IMultiDcClient.ScanRangeAsync(
         string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

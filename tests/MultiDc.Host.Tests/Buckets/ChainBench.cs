@@ -14,9 +14,12 @@ namespace MultiDc.Host.Tests.Buckets;
 /// <summary>A store in memory, and what tests do with its chains. Its lists have short pages, and the first one is empty.</summary>
 internal sealed class ChainBench : IBackupStore
 {
-    public ChainBench() => Bucket = Open(this);
+    public ChainBench() => Bucket = Open(this, 0);
 
-    public Bucket Bucket { get; }
+    public Bucket Bucket { get; private set; }
+
+    /// <summary>For writers that start from now on. Zero: the usual period.</summary>
+    public TimeSpan UpkeepEvery { get; set; }
 
     public ConcurrentDictionary<string, (byte[] Content, DateTimeOffset At)> Objects { get; private init; } = [];
 
@@ -41,6 +44,9 @@ internal sealed class ChainBench : IBackupStore
                 static one => Encoding.UTF8.GetString(one.Key.Span), static one => Encoding.UTF8.GetString(one.Value!.Value.Span)),
             StringComparer.Ordinal));
     }
+
+    /// <summary>Each number stands for a key. The first one writes.</summary>
+    public void UseKeys(params byte[] keys) => Bucket = Open(this, keys);
 
     public int Count(string part) => Objects.Keys.Count(name => name.Contains(part, StringComparison.Ordinal));
 
@@ -102,8 +108,12 @@ internal sealed class ChainBench : IBackupStore
         // Its objects outlast a client.
     }
 
-    private static Bucket Open(IBackupStore store) =>
-        new(BackupAddress.Parse("s3://tests"), () => store, new([new byte[32]]), TimeProvider.System) { FirstPause = default };
+    private static Bucket Open(IBackupStore store, params byte[] keys) => new(
+        BackupAddress.Parse("s3://tests"), () => store, new([.. keys.Select(static key => Enumerable.Repeat(key, 32).ToArray())]),
+        TimeProvider.System)
+    {
+        FirstPause = default,
+    };
 
     /// <summary>What a silo does while it holds the lock.</summary>
     internal sealed class Writer : IAsyncDisposable
@@ -115,7 +125,7 @@ internal sealed class ChainBench : IBackupStore
         public Writer(ChainBench bench, IMultiDcClient client, BackupSettings settings)
         {
             (settings.To, settings.Encryption, settings.PointEvery) = ("unused", "none", "20ms");
-            var (plan, time) = (BackupPlan.Read(settings, []), TimeProvider.System);
+            var (plan, time) = (BackupPlan.Read(settings, []) with { UpkeepEvery = bench.UpkeepEvery }, TimeProvider.System);
             monitor = new(plan, time, NullLogger.Instance);
             monitor.Work = Work = new(
                 new(client, TimeSpan.FromMinutes(1), new(null, time), new(null, null, time), time, new()), bench.Bucket,

@@ -120,6 +120,100 @@ public sealed class ChainTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_gap_is_refused_while_the_next_chain_still_scans_but_the_time_of_a_scheduled_scan_is_not()
+    {
+        await using (var writer = Bench.Start(system, new() { Every = "2s" }))
+        {
+            await writer.CatchUpAsync();
+            HoldScansBack();
+            await UntilAsync("a second chain", () => Bench.Count("/0000000000-") == 2);
+            await writer.CatchUpAsync();
+            await writer.CatchUpAsync();
+            await ChooseAsync(new(DateTimeOffset.UtcNow.AddMinutes(1)));
+        }
+
+        Change();
+        system.ForgetChanges();
+        await Task.Delay(5);
+        await using var successor = Bench.Start(system);
+        await UntilAsync("a third chain", () => Bench.Count("/0000000000-") == 3);
+        var refusal = await Assert.ThrowsAsync<BackupException>(() => ChooseAsync(new(DateTimeOffset.UtcNow.AddMinutes(1))));
+        Assert.EndsWith("and none follows", refusal.Message, StringComparison.Ordinal);
+
+        void HoldScansBack() => Bench.BeforeWrite =
+            static (name, stop) => Task.Delay(name.Contains("/parts/", StringComparison.Ordinal) ? Timeout.Infinite : 0, stop);
+    }
+
+    [Fact]
+    public async Task Keys_are_rotated_as_the_manual_says_and_then_the_old_one_is_not_needed()
+    {
+        // Silos restart one by one, so the writer's first key can change back and forth.
+        foreach (var keys in new byte[][] { [0], [0, 1], [1, 0], [0, 1], [1, 0] })
+        {
+            Bench.UseKeys(keys);
+            Change();
+            await RunAsync();
+        }
+
+        Assert.Single(await Bench.ListAsync());
+        await Bench.RequireTruePointsAsync(system);
+        Bench.UseKeys(1);
+        var early = await Assert.ThrowsAsync<BackupDamagedException>(() => Bench.RequireTruePointsAsync(system));
+        Assert.Contains("needs the key with the id", early.Message, StringComparison.Ordinal);
+
+        Bench.UseKeys(1, 0);
+        await BeginChainAsync(afterDays: 1);
+        await BeginChainAsync(afterDays: 8);
+        Bench.UseKeys(1);
+        Assert.Equal(2, await CleanAsync());
+        await Bench.RequireTruePointsAsync(system);
+    }
+
+    [Theory]
+    [InlineData(true, "/parts/")]
+    [InlineData(true, "/log/")]
+    [InlineData(false, "/log/")]
+    public async Task A_chain_that_has_lost_objects_is_followed_by_a_new_one(bool isContinuous, string lost)
+    {
+        Bench.UpkeepEvery = TimeSpan.FromMilliseconds(100);
+        await using var writer = Bench.Start(system, new() { Continuous = isContinuous });
+        await UntilAsync("a point", () => writer.Status.Keyspaces is [{ HasPoint: true }]);
+        var damaged = Assert.Single(await Bench.ListAsync()).Name;
+        Assert.True(Bench.Objects.Remove(Bench.Objects.Keys.Order().First(name => name.Contains(lost, StringComparison.Ordinal)), out _));
+        await UntilAsync("a point of a new chain", () => Bench.Objects.Keys.Any(name =>
+            name.EndsWith("-point", StringComparison.Ordinal) && !name.StartsWith(damaged.Log, StringComparison.Ordinal)));
+        Assert.Equal(system.StateOf("shop"), (await FetchAsync(Bench.Bucket, (await ChooseAsync(new())).Points.Single())).Keys);
+    }
+
+    [Fact]
+    public async Task A_successor_knows_the_shortest_lease_so_that_a_quiet_keyspace_gets_points_within_it()
+    {
+        system.Put("shop", "{a}leased", "1", system.Grant("shop", "{a}", TimeSpan.FromMinutes(4)));
+        await RunAsync();
+        await RunAsync();
+        var head = await ChainHead.ReadAsync(Bench.Bucket, Assert.Single(await Bench.ListAsync()), default);
+        await using var successor = Bench.Start(system);
+        var leases = new ChainLeases(successor.Work.Source, new("shop", 3, []), head.Last.Leases);
+        Assert.Equal(TimeSpan.FromMinutes(1), leases.LimitIdle(ChainWriter.IdlePointEvery));
+    }
+
+    [Fact]
+    public async Task A_cut_that_has_failed_stays_a_problem_while_the_writer_waits()
+    {
+        await system.AlterKeyspaceAsync("shop", new() { TurnsTransactionsOn = true });
+        system.BeforeCut = () => system.Failures.Enqueue(RejectionReason.Unavailable);
+        await using var writer = Bench.Start(system);
+        await UntilAsync("the problem", () => writer.Status.Problem is not null);
+        await UntilAsync("four searches", () =>
+        {
+            Assert.Contains("must be exact", writer.Status.Problem, StringComparison.Ordinal);
+            return system.Cuts.Count >= 4;
+        });
+        system.BeforeCut = static () => { };
+        await UntilAsync("a point", () => writer.Status is { Keyspaces: [{ HasPoint: true }], Problem: null });
+    }
+
+    [Fact]
     public async Task Without_continuous_a_chain_ends_at_its_point_and_a_successor_waits_until_the_next_is_due()
     {
         await RunAsync(new() { Continuous = false });

@@ -69,8 +69,16 @@ public sealed class ServiceTests(ServiceTests.Servers servers) : IClassFixture<S
         Assert.Equal(3, (await run.DoAsync("list", server.Options)).Count('\n'));
         string[] forget = ["--keyspace", "shop", "--credentials-file", server.CredentialsFile];
         Assert.Equal(2, (await run.RunAsync("forget", forget)).ExitCode);
-        Assert.Contains("2 chains deleted", await run.DoAsync("forget", [.. forget, "--yes"]), StringComparison.Ordinal);
-        Assert.Empty(await run.DoAsync("list", server.Options));
+
+        // The name is used again. Only the second command deletes the backup of the new keyspace.
+        await system.CreateKeyspaceAsync("other", 1);
+        await run.DoAsync("create", ["--keyspace", "other", .. server.Options]);
+        await system.DropKeyspaceAsync("shop");
+        await system.CreateKeyspaceAsync("shop", 2);
+        await run.DoAsync("create", ["--keyspace", "shop", .. server.Options]);
+        Assert.Contains("2 chains deleted. Those of", await run.DoAsync("forget", [.. forget, "--yes"]), StringComparison.Ordinal);
+        Assert.Contains("1 chain deleted", await run.DoAsync("forget", [.. forget, "--yes"]), StringComparison.Ordinal);
+        Assert.DoesNotContain("shop", await run.DoAsync("list", server.Options), StringComparison.Ordinal);
         Assert.Empty(await bucket.ListAsync(chains[0].Name.Parts, default));
 
         async Task<string[]> NamesOfAsync(ListedChain chain) =>
