@@ -28,6 +28,7 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
 
     private TimeLimit rest = new(time, default);
     private int failedSeals;
+    private bool hasLooked;
 
     // The quickest look at the shards. Waiting for the network takes nothing from clients.
     private TimeSpan roundTrip = TimeSpan.MaxValue;
@@ -92,7 +93,14 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
             return Silence;
         }
 
+        // The first look has waited for the founding of the children, and would pass for a long way.
         roundTrip = new(Math.Min(roundTrip.Ticks, time.GetElapsedTime(lookedAt).Ticks));
+        if (!hasLooked)
+        {
+            hasLooked = true;
+            return null;
+        }
+
         var (slice, first) = (new TimeLimit(time, Slice), Array.FindAll(copies, static copy => copy.Position.Pass == 0));
         var isCurrent = Array.TrueForAll(copies, static copy => copy.Position.Pass == copy.Parent!.State.Round);
         var copied = await (first.Length > 0
