@@ -63,6 +63,12 @@ internal sealed partial class KeyValueStateMachine
             ClockEntry = entry;
         }
 
+        if (command is { Step: SplitStep.Import, From: { Pass: 1, Row.IsEmpty: true } })
+        {
+            // A view makes the store write the rows that it holds back. At the opening, clients would wait for those of the first pass.
+            state.OpenView().Dispose();
+        }
+
         // Another driver may have imported the first rows.
         foreach (var (row, value) in command.Rows.Where(one => IsBetween(before.Position, new(command.From.Pass, one.Key), Split.Position)))
         {
