@@ -71,8 +71,8 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
             while (rounds-- > 0 && pause.Remaining is { Ticks: > 0 } left
                 && looks.All(static look => look.Rejection is null || IsDenied(look)))
             {
-                (var cut, looks) = await LookAgainAsync(looks, prolongs && denied < 0 ? CutStep.Prolong : CutStep.Look, left, cancellationToken)
-                    .ConfigureAwait(false);
+                var step = prolongs && denied < 0 ? CutStep.Prolong : CutStep.Look;
+                (var cut, looks) = await LookAgainAsync(looks, step, left, cancellationToken).ConfigureAwait(false);
                 if (cut is not null)
                 {
                     return cut;
