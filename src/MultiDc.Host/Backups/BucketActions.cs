@@ -90,7 +90,8 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
         foreach (var entry in entries)
         {
             // If a name was used again, its newest keyspace is probably alive.
-            var all = Array.FindAll(await bucket.ListChainsAsync(entry.Keyspace, cancellationToken), chain => chain.System == system);
+            var all = await (await bucket.ListChainsAsync(entry.Keyspace, cancellationToken)).ToAsyncEnumerable()
+                .Where(chain => chain.System == system).Where(HasObjectsAsync).ToArrayAsync(cancellationToken);
             var former = query.Keyspaces is null ? [] : Array.FindAll(all, chain => chain.Origin != all[^1].Origin);
             plans.Add(former is [] ? (entry.Keyspace, all, false) : (entry.Keyspace, former, true));
         }
@@ -115,6 +116,10 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
                 $"{keyspace}: {Counted.Of(chains.Length, "chain")} deleted"
                     + (spares ? ". Those of the newest keyspace of that name stay. The same command would now delete them" : ""));
         }
+
+        // Some services go on listing an empty folder.
+        async ValueTask<bool> HasObjectsAsync(ChainName chain, CancellationToken stop) =>
+            await bucket.ListAsync(chain.Parts, stop) is [_, ..] || await bucket.ListAsync(chain.Log, stop) is [_, ..];
     }
 
     public void Dispose()
