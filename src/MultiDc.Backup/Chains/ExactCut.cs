@@ -25,14 +25,14 @@ internal sealed record ExactCut(WatchToken Revisions, HashSet<ShardRevision> Fin
     public static ExactCut? Find(WatchToken least, IEnumerable<SeenPart> seen)
     {
         var revisions = NumbersOf(least);
-        var outside = seen.GroupBy(static one => (one.Part.Decider, one.Part.Term, one.Part.Number)).ToHashSet();
+        var outside = seen.GroupBy(TransactionOf).ToHashSet();
         var inside = new List<SeenPart>();
         while (outside.Where(parts => parts.Any(IsInside)).ToArray() is { Length: > 0 } touched)
         {
             outside.ExceptWith(touched);
             foreach (var parts in touched)
             {
-                if (parts.FirstOrDefault(static one => one.At.Shard == one.Part.Decider)?.Part.Participants != parts.Count() - 1)
+                if (parts.FirstOrDefault(IsDecision)?.Part.Participants != parts.Count() - 1)
                 {
                     return null;
                 }
@@ -52,7 +52,21 @@ internal sealed record ExactCut(WatchToken Revisions, HashSet<ShardRevision> Fin
         bool IsInside(SeenPart one) => one.At.Revision <= revisions[one.At.Shard];
     }
 
+    /// <summary>Leaves out the parts whose decision is in an earlier cut.</summary>
+    /// <param name="seen">As for <see cref="Find"/>.</param>
+    /// <param name="old">The parts whose decision the watch has passed.</param>
+    public static List<SeenPart> WithoutOrphans(List<SeenPart> seen, IEnumerable<SeenPart> old)
+    {
+        var orphans = old.Select(TransactionOf).Except(seen.Where(IsDecision).Select(TransactionOf)).ToHashSet();
+        return seen.FindAll(one => !orphans.Contains(TransactionOf(one)));
+    }
+
     public bool Contains(ShardRevision at) => at.Revision <= Revisions.RevisionOf(at.Shard)?.Value || Finishes.Contains(at);
+
+    private static bool IsDecision(SeenPart one) => one.At.Shard == one.Part.Decider;
+
+    private static (int Decider, ulong Term, ulong Number) TransactionOf(SeenPart one) =>
+        (one.Part.Decider, one.Part.Term, one.Part.Number);
 
     private static ulong[] NumbersOf(WatchToken token) => [.. token.Shards.Select(shard => token.RevisionOf(shard)!.Value.Value)];
 }

@@ -12,6 +12,7 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
     public const int MaxSeenParts = 300_000;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan UsualWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(50);
 
     // Between searches that may pause writes. After a failure, the wait begins shorter and doubles.
@@ -46,9 +47,7 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
         }
 
         Change(parts => parts ?? (isTold && !keyspace.HasTransactions ? [] : null));
-        var least = ExactCut.Later(
-            before, await CommonMoment.ReadRevisionsAsync(source.Client, keyspace, source.Timeout, cancellationToken)
-                .ConfigureAwait(false));
+        var least = ExactCut.Later(before, await ReadRevisionsAsync().ConfigureAwait(false));
         var to = work.Time.GetUtcNow();
         await ReachAsync(least, cancellationToken).ConfigureAwait(false);
         for (var begunAt = work.Time.GetTimestamp(); work.Time.GetElapsedTime(begunAt) < Patience && CopySeen() is { } known;)
@@ -64,13 +63,22 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
             }
 
             await Task.Delay(LookPause * 4, work.Time, cancellationToken).ConfigureAwait(false);
+            if (work.Time.GetElapsedTime(begunAt) > UsualWait)
+            {
+                // A decision is older than its other parts. So the watch has passed it at revisions that were read after them.
+                await ReachAsync(await ReadRevisionsAsync().ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+                Change(parts => parts is null ? null : ExactCut.WithoutOrphans(parts, known));
+            }
         }
 
         Change(static _ => null);
         throw BackupProblem.Of(keyspace.Name, RejectionReason.Unavailable, "a committed transaction has not ended in all its shards");
+
+        Task<WatchToken> ReadRevisionsAsync() =>
+            CommonMoment.ReadRevisionsAsync(source.Client, keyspace, source.Timeout, cancellationToken);
     }
 
-    // No transaction is open at such a cut. So later points need no part that is older.
+    // No part that writes is open at such a cut. One that only reads may end after it, and is then an orphan without changes.
     private async Task<(DateTimeOffset From, DateTimeOffset To, ExactCut Cut)> FindInPauseAsync(
         KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {

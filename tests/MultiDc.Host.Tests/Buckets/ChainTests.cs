@@ -214,6 +214,24 @@ public sealed class ChainTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_point_does_not_wait_for_a_decision_that_is_in_an_earlier_cut()
+    {
+        await system.AlterKeyspaceAsync("shop", new() { TurnsTransactionsOn = true });
+        await using var writer = Bench.Start(system);
+        await writer.CatchUpAsync();
+        var (work, keyspace) = (writer.Work, writer.Work.View.Keyspaces.Single());
+        var now = await CommonMoment.ReadRevisionsAsync(system, keyspace, work.Source.Timeout, default);
+        using var log = new ChainLog(work, (await Bench.ListAsync())[0].Name, null, now, new(work.Source, keyspace, null), true);
+        var orphan = new SeenPart(new(1, now.RevisionOf(1)!.Value.Value), new(Decider: 0, 1, 1, 0, PreparedAt: 1));
+        Assert.Equal(now, (await new PointFinder(work, log, isTold: true, [orphan]).FindAsync(keyspace, default))!.Value.Cut.Revisions);
+
+        // The decision of a part that came later may still be on its way.
+        SeenPart[] others =
+            [new(new(1, 90), new(0, 1, 2, 0, 80)), new(new(0, 90), new(0, 1, 2, 1, 90)), new(new(1, 91), new(0, 1, 3, 0, 81))];
+        Assert.Equal(others, ExactCut.WithoutOrphans([orphan, .. others], [orphan, others[0]]));
+    }
+
+    [Fact]
     public async Task Without_continuous_a_chain_ends_at_its_point_and_a_successor_waits_until_the_next_is_due()
     {
         await RunAsync(new() { Continuous = false });
