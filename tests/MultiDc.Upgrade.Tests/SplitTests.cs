@@ -33,7 +33,9 @@ public sealed class SplitTests
             await using var programs = new TwoPrograms(system, earlier);
             await programs.OrderAsync(earlier, "work 1000");
             Assert.Contains($"has {2 * shards} shards", (await SplitAsync("dc2")).EnsureSuccess().Output, StringComparison.Ordinal);
-            await programs.RequireFlawlessHistoryAsync();
+
+            // After an attempt without an answer, earlier clients do not take the refusal of a retired shard as final. Four callers write.
+            await programs.RequireFlawlessHistoryAsync(unknownWrites: 4);
             shards *= 2;
         }
 

@@ -5,10 +5,12 @@ namespace MultiDc.Upgrade.Tests;
 /// <summary>A program of an earlier release in dc1, and today's in dc3. They read and write the same keys, and take orders.</summary>
 internal sealed class TwoPrograms(ThreeDatacenters system, Release earlier) : IAsyncDisposable
 {
+    private const int FirstClientOfToday = 1_000_000;
+
     private static readonly string[] Datacenters = ["dc1", "dc3"];
 
     private readonly RunningProcess then = Start(system, earlier, Datacenters[0], firstClient: 1);
-    private readonly RunningProcess now = Start(system, Release.Today, Datacenters[1], firstClient: 1_000_000);
+    private readonly RunningProcess now = Start(system, Release.Today, Datacenters[1], FirstClientOfToday);
 
     /// <summary>Ends programs that run until their input ends. They must succeed.</summary>
     public static Task FinishAsync(params RunningProcess[] programs) => Task.WhenAll(programs.Select(static async program =>
@@ -33,13 +35,15 @@ internal sealed class TwoPrograms(ThreeDatacenters system, Release earlier) : IA
     }
 
     /// <summary>Ends both. Every operation must have succeeded, in a linearizable order.</summary>
-    public async Task RequireFlawlessHistoryAsync()
+    /// <param name="unknownWrites">So many writes of the earlier program may have ended as unknown.</param>
+    public async Task RequireFlawlessHistoryAsync(int unknownWrites = 0)
     {
         await WorkAsync();
         await FinishAsync(then, now);
         var operations = Datacenters.SelectMany(HistoryOf).ToList();
         Assert.True(operations.Count > 1000, $"only {operations.Count} operations");
-        Assert.Equal([], operations.Where(static operation => operation.Result != OperationResult.Ok));
+        var excused = operations.Where(static one => one is { Result: OperationResult.Unknown, Client: < FirstClientOfToday });
+        Assert.Equal([], operations.Where(static operation => operation.Result != OperationResult.Ok).Except(excused.Take(unknownWrites)));
         Assert.IsType<Linearizable>(LinearizabilityChecker.Check(operations));
     }
 

@@ -87,7 +87,8 @@ internal static class SplitCommand
               pause    writes wait for some round trips at the switch
               keys     {apart} may part. Then they share no lease or guard{batches}
               clients  of releases up to 0.3.0 go on reading and writing. But they lose their locks, their watches and scans
-                       throw, and their tokens are refused. Restart those of 0.1.0 and 0.2.0 afterwards
+                       throw, and their tokens are refused. A write in the pause may end as unknown. Restart those of 0.1.0
+                       and 0.2.0 afterwards
               silos    cannot go back to release 0.3.0 any more
             """);
         if (!isConfirmed)

@@ -144,8 +144,9 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
 
     private async Task<string?> SwitchAsync(KeyspaceDescriptor keyspace, ParentCopy[] copies)
     {
-        // Far datacenters may need more time than the first attempts get.
-        var limit = new TimeLimit(time, LongestSeal * (failedSeals < 2 ? 1 : 2));
+        // A seal takes several round trips, and more if it waits for transactions.
+        var isFar = hasLooked && roundTrip > LongestSeal / 8;
+        var limit = new TimeLimit(time, LongestSeal * (failedSeals < 2 && !isFar ? 1 : 2));
         if ((await AllAsync(copies, SealAsync)).Contains(false))
         {
             return await GiveUpAsync(keyspace, "the last changes were not copied in time");
