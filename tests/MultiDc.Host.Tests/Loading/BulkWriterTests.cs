@@ -170,6 +170,21 @@ public sealed class BulkWriterTests : IDisposable
         Assert.InRange(batches, 12, 15);
     }
 
+    [Fact]
+    public async Task Rows_with_a_time_to_live_share_batches()
+    {
+        var batched = 0;
+        client.OnBatch = (batch, send) =>
+        {
+            Interlocked.Add(ref batched, batch.Then.Length);
+            return send();
+        };
+        var life = new TimeToLive(TimeSpan.FromHours(1));
+        await WriteAsync(Puts(500).Select(put => new ExpiringPutOperation(put.Key, "v"u8.ToArray(), life)));
+        Assert.InRange(batched, 496, 500);
+        Assert.Equal(500, await memory.Client.ScanAsync("default", "").CountAsync(static one => !one.Lease.IsNone));
+    }
+
     [Theory]
     [InlineData(1, 8192)]
     [InlineData(1024, 8192)]

@@ -1,0 +1,87 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using MultiDc.Backup;
+using MultiDc.Backup.Chains;
+using MultiDc.Backup.Stores;
+using MultiDc.Client;
+using MultiDc.Client.Locks;
+using MultiDc.Host.Tests.Backups;
+using MultiDc.Testing.Cluster;
+using static MultiDc.Host.Tests.Buckets.ChainBench;
+
+namespace MultiDc.Host.Tests.Buckets;
+
+/// <summary>Two silos compete for the lock of backups, with a system and a bucket in memory.</summary>
+public sealed class BackupServiceTests
+{
+    [Fact]
+    public async Task A_writer_that_alone_cannot_reach_the_bucket_lets_another_go_on()
+    {
+        using var locks = new InMemoryMultiDc();
+        var (system, bench) = (new BusySystem(TimeProvider.System), new ChainBench());
+        await system.CreateKeyspaceAsync("default", 2);
+        bench.UseKeys();
+        var (cutOff, other) = (new Silo(bench), new Silo(bench));
+        using var first = await cutOff.StartAsync(system, locks.Locks.WithoutGuards());
+        await UntilAsync("a point", () => StatusOf(first).Keyspaces is [{ HasPoint: true }]);
+        using var second = await other.StartAsync(system, locks.Locks.WithoutGuards());
+
+        cutOff.RefusesPuts = true;
+        system.Put("default", "key", "late");
+        await Poll.UntilAsync(
+            "the key in a point", () => FetchNewestAsync(bench.Bucket), static keys => keys.ContainsKey("key"), static _ => "no key",
+            TimeSpan.FromMinutes(1));
+
+        cutOff.RefusesPuts = false;
+        await UntilAsync("one writer", () => StatusOf(first).IsWriter != StatusOf(second).IsWriter);
+        await Task.WhenAll(first.StopAsync(), second.StopAsync());
+
+        static BackupStatus StatusOf(IHost host) => host.Services.GetRequiredService<IBackupReporter>().Status!;
+    }
+
+    private static async Task<SortedDictionary<string, string>> FetchNewestAsync(Bucket bucket)
+    {
+        var chosen = await ChainCatalog.ChooseAsync(bucket, new(), new(null, null, TimeProvider.System), default);
+        return (await FetchAsync(bucket, chosen.Points.Single())).Keys;
+    }
+
+    private sealed class Silo(ChainBench bench) : IBackupSilo, IBackupStoreProvider, IBackupStore
+    {
+        public bool RefusesPuts { get; set; }
+
+        public BackupSettings Settings { get; } = new() { To = "s3://tests", Encryption = "none", PointEvery = "20ms" };
+
+        public string ClusterId => "tests";
+
+        public string SpoolFolder => Path.GetTempPath();
+
+        public long? SpareBytes => null;
+
+        public string Scheme => "s3";
+
+        public async Task<IHost> StartAsync(IMultiDcClient client, IMultiDcLocks locks)
+        {
+            var host = new HostBuilder().ConfigureServices(services => services.AddSingleton(client).AddSingleton(locks)
+                .AddSingleton<IBackupSilo>(this).AddSingleton<IBackupStoreProvider>(this).AddMultiDcBackups()).Build();
+            await host.StartAsync();
+            return host;
+        }
+
+        public IBackupStore Open(BackupAddress address, Func<string, string?> variable) => this;
+
+        public Task PutAsync(string name, byte[] content, CancellationToken cancellationToken) =>
+            RefusesPuts ? throw new BackupStoreException(403, "AccessDenied") : bench.PutAsync(name, content, cancellationToken);
+
+        public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) => bench.GetAsync(name, cancellationToken);
+
+        public Task<StorePage> ListAsync(string folder, string? continuation, CancellationToken cancellationToken) =>
+            bench.ListAsync(folder, continuation, cancellationToken);
+
+        public Task DeleteAsync(string name, CancellationToken cancellationToken) => bench.DeleteAsync(name, cancellationToken);
+
+        void IDisposable.Dispose()
+        {
+            // The bench outlasts a client.
+        }
+    }
+}
