@@ -204,10 +204,11 @@ public sealed class ChainTests : IAsyncLifetime
         system.BeforeCut = () => system.Failures.Enqueue(RejectionReason.Unavailable);
         await using var writer = Bench.Start(system);
         await UntilAsync("the problem", () => writer.Status.Problem is not null);
-        await UntilAsync("four searches", () =>
+        var searches = system.Cuts.Count;
+        await UntilAsync("two more searches", () =>
         {
             Assert.Contains("must be exact", writer.Status.Problem, StringComparison.Ordinal);
-            return system.Cuts.Count >= 4;
+            return system.Cuts.Count >= searches + 2;
         });
         system.BeforeCut = static () => { };
         await UntilAsync("a point", () => writer.Status is { Keyspaces: [{ HasPoint: true }], Problem: null });
