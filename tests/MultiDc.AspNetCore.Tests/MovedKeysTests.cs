@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement;
 
 namespace MultiDc.AspNetCore.Tests;
 
-/// <summary>An application had its DataProtection keys in files, and moves them as docs/aspnetcore.md says.</summary>
+/// <summary>An application had its DataProtection keys in files, and moves them as docs/develop/aspnetcore.md says.</summary>
 public sealed class MovedKeysTests : IDisposable
 {
     private const string Prefix = "shop/{keys}/v1/";

@@ -5,7 +5,7 @@ using MultiDc.Medallion;
 
 namespace MultiDc.AspNetCore.Tests;
 
-/// <summary>The code of docs/aspnetcore.md.</summary>
+/// <summary>The code of docs/develop/aspnetcore.md.</summary>
 internal static class PageExamples
 {
     public static void AddAll(IHostApplicationBuilder builder)

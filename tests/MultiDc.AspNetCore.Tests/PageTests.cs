@@ -18,7 +18,7 @@ public sealed partial class PageTests
         var process = await farm.StartAsync(PageExamples.AddAll);
         var settings = process.Get<IConfiguration>();
 
-        var page = File.ReadLines(Repository.PathOf("docs", "aspnetcore.md"));
+        var page = File.ReadLines(Repository.PathOf("docs", "develop", "aspnetcore.md"));
         var line = Assert.Single(page, static line => line.StartsWith("multidc ", StringComparison.Ordinal));
         Assert.Equal(0, await RunAsync(farm.MultiDc.Client, line));
         await Eventually.HoldsAsync(() => settings["Mail:Host"] == "smtp.example.com");

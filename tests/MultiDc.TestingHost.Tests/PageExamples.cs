@@ -7,7 +7,7 @@ using MultiDc.Client.Hosting;
 
 namespace MultiDc.TestingHost.Tests;
 
-/// <summary>The code of docs/testing.md, word for word.</summary>
+/// <summary>The code of docs/develop/testing.md, word for word.</summary>
 public sealed class PageExamples
 {
     [Fact]

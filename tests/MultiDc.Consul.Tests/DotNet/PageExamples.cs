@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace MultiDc.Consul.Tests.DotNet;
 
-/// <summary>The C# of docs/consul.md.</summary>
+/// <summary>The C# of docs/develop/consul.md.</summary>
 internal static class PageExamples
 {
     public static void Register(WebApplicationBuilder builder)

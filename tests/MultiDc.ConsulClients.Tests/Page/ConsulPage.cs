@@ -15,7 +15,7 @@ internal sealed record Command(string Text, string? Answer) : Step
     public bool Stays => Text.StartsWith("multidc run", StringComparison.Ordinal) && !Text.EndsWith('&');
 }
 
-/// <summary>Reads docs/consul.md and docs/dns.md word for word. Their C# is tested with the code that it shows.</summary>
+/// <summary>Reads docs/develop/consul.md and docs/develop/dns.md word for word. Their C# is tested with the code that it shows.</summary>
 internal static partial class ConsulPage
 {
     public static IEnumerable<string> Headings => SectionsOf("consul").Select(static section => section[..section.IndexOf('\n')]);
@@ -33,7 +33,7 @@ internal static partial class ConsulPage
         })];
     }
 
-    private static string[] SectionsOf(string page) => File.ReadAllText(Repository.PathOf($"docs/{page}.md")).Split("\n## ")[1..];
+    private static string[] SectionsOf(string page) => File.ReadAllText(Repository.PathOf($"docs/develop/{page}.md")).Split("\n## ")[1..];
 
     private static IEnumerable<Step> CommandsOf(string block) => CommandStart().Split(block.TrimEnd())
         .Select(static command => Comment().Split(command))

@@ -1,6 +1,6 @@
 namespace MultiDc.ConsulClients.Tests.Page;
 
-/// <summary>Runs docs/dns.md against a playground.</summary>
+/// <summary>Runs docs/develop/dns.md against a playground.</summary>
 public sealed class DnsPageTests(ITestOutputHelper output)
 {
     private const int PortCount = 15;

@@ -1,6 +1,6 @@
 namespace MultiDc.ConsulClients.Tests.Page;
 
-/// <summary>Runs docs/consul.md against a real silo. The section about Patroni is in <see cref="Patroni.PatroniTests"/>.</summary>
+/// <summary>Runs docs/develop/consul.md against a real silo. The section about Patroni is in <see cref="Patroni.PatroniTests"/>.</summary>
 public sealed class PageTests(ITestOutputHelper output)
 {
     private const string Rights = "Rights and tokens";

@@ -10,13 +10,13 @@ using Xunit.Abstractions;
 
 namespace MultiDc.EndToEnd.Tests.Playground;
 
-/// <summary>docs/playground.md word for word, on the usual ports, and the end by <c>kill -9</c>.</summary>
+/// <summary>docs/tutorials/playground.md word for word, on the usual ports, and the end by <c>kill -9</c>.</summary>
 public sealed class PlaygroundPageTests(ITestOutputHelper output)
 {
     // Where the playground leaves its lock. Clients in other test projects must not see it.
     private const string DataHome = "XDG_DATA_HOME";
 
-    private static readonly string Page = Repository.PathOf("docs", "playground.md");
+    private static readonly string Page = Repository.PathOf("docs", "tutorials", "playground.md");
 
     [Fact]
     public async Task Programs_find_it_without_configuration_while_a_datacenter_is_killed_and_nothing_outlives_it()

@@ -23,7 +23,7 @@ public sealed partial class DisasterTests(ITestOutputHelper output)
     private const int ToSiloPort = 10;
 
     private static readonly string[] Datacenters = ["east", "west", "north"];
-    private static readonly string Page = Repository.PathOf("docs", "disaster.md");
+    private static readonly string Page = Repository.PathOf("docs", "operate", "disaster.md");
 
     [Theory]
     [InlineData("A data folder")]

@@ -10,7 +10,7 @@ public sealed class FirstHourTests(ITestOutputHelper output)
     {
         await using var newcomer = new Newcomer(output);
         await newcomer.FollowAsync(PageWalk.StepsOf(Repository.PathOf("README.md"), "## Start"));
-        var application = Repository.PathOf("docs", "application.md");
+        var application = Repository.PathOf("docs", "develop", "application.md");
         await newcomer.FollowAsync(PageWalk.StepsOf(application, "## Three datacenters on one machine"));
 
         // What comes with the packages.

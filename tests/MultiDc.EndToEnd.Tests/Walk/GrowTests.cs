@@ -9,7 +9,7 @@ public sealed partial class GrowTests(ITestOutputHelper output)
     [Fact]
     public async Task Every_command_of_the_page_does_what_it_says()
     {
-        var page = Repository.PathOf("docs", "grow.md");
+        var page = Repository.PathOf("docs", "operate", "grow.md");
         await using var newcomer = new Newcomer(output);
         newcomer.LinkTool();
         Directory.CreateDirectory(newcomer.PathOf("grow"));

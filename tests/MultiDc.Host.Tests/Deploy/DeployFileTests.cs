@@ -12,7 +12,7 @@ using MultiDc.Server.Hosting;
 
 namespace MultiDc.Host.Tests.Deploy;
 
-/// <summary>The files of infra/deploy fit each other, docs/deploy.md and the program.</summary>
+/// <summary>The files of infra/deploy fit each other, docs/operate/deploy.md and the program.</summary>
 [Trait("Tier", "quick")]
 public sealed partial class DeployFileTests : IDisposable
 {
@@ -88,7 +88,7 @@ public sealed partial class DeployFileTests : IDisposable
         Assert.Contains(
             $"={container.Env.Single().ValueFrom.SecretKeyRef.Key}=$password "
                 + $"--from-literal=redis={service.Metadata.Name}:{service.Spec.Ports.Single().Port},password=$password",
-            File.ReadAllText(Repository.PathOf("docs", "deploy.md")), StringComparison.Ordinal);
+            File.ReadAllText(Repository.PathOf("docs", "operate", "deploy.md")), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed partial class DeployFileTests : IDisposable
         Assert.DoesNotContain("\nRUN ", image, StringComparison.Ordinal); // chiseled images have no shell
         Assert.Contains($"CMD [\"{string.Join("\", \"", command[1..])}\"]", image, StringComparison.Ordinal);
 
-        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "deploy.md"));
+        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "operate", "deploy.md"));
         await ReadSettingsAsync("east", [.. VariablesIn(page)]);
     }
 

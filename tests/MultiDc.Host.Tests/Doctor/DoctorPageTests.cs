@@ -3,7 +3,7 @@ using MultiDc.Host.Tests.Running;
 
 namespace MultiDc.Host.Tests.Doctor;
 
-/// <summary>docs/doctor.md: its command with a real silo, its example from sample facts, and its list of checks.</summary>
+/// <summary>docs/operate/doctor.md: its command with a real silo, its example from sample facts, and its list of checks.</summary>
 [Collection(Alone.Name)]
 [Trait("Tier", "cluster")]
 public sealed class DoctorPageTests : IDisposable
@@ -11,7 +11,7 @@ public sealed class DoctorPageTests : IDisposable
     private const int WidthOfPage = 120;
 
     private readonly TemporaryFolder folder = new();
-    private readonly string page = File.ReadAllText(Repository.PathOf("docs", "doctor.md"));
+    private readonly string page = File.ReadAllText(Repository.PathOf("docs", "operate", "doctor.md"));
 
     public void Dispose() => folder.Dispose();
 

@@ -9,7 +9,7 @@ using MultiDc.Routing;
 namespace MultiDc.Host.Tests.Examples;
 
 /// <summary>
-/// Runs what docs/multidc.md shows, line by line, with a real silo. Whatever addresses a line names, only that silo is asked.
+/// Runs what docs/reference/multidc.md shows, line by line, with a real silo. Whatever addresses a line names, only that silo is asked.
 /// </summary>
 [Collection(Alone.Name)]
 [Trait("Tier", "cluster")]
@@ -35,7 +35,7 @@ public sealed partial class DocumentedCommandTests : IDisposable
             ["< logo.png"] = Picture,
         };
 
-        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "multidc.md"));
+        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "reference", "multidc.md"));
         var lines = Markdown.Blocks(page, "")
             .SelectMany(static block => block.Split('\n'))
             .Select(static line => Comment().Replace(line, "").Trim())

@@ -3,7 +3,7 @@ using System.Reflection;
 
 namespace MultiDc.Host.Tests.Examples;
 
-/// <summary>Each number in the table of docs/limits.md is that of the code.</summary>
+/// <summary>Each number in the table of docs/reference/limits.md is that of the code.</summary>
 public sealed class LimitsPageTests
 {
     private const BindingFlags Any = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;
@@ -77,7 +77,7 @@ public sealed class LimitsPageTests
         var types = Directory.EnumerateFiles(AppContext.BaseDirectory, "*.dll").Select(Path.GetFileNameWithoutExtension)
             .Where(static name => name == "multidc" || name!.StartsWith("MultiDc.", StringComparison.Ordinal))
             .SelectMany(static name => Assembly.Load(name!).GetTypes()).ToLookup(static type => type.Name);
-        var rows = File.ReadLines(Repository.PathOf("docs", "limits.md")).Where(static line => line.StartsWith('|')).Skip(2)
+        var rows = File.ReadLines(Repository.PathOf("docs", "reference", "limits.md")).Where(static line => line.StartsWith('|')).Skip(2)
             .Select(static line => line.Split('|', StringSplitOptions.TrimEntries));
         Assert.Equal(
             Sources.Select(source => $"{source.Key}: {ValueOf(source.Value.Split('.'))}").Order(),

@@ -20,7 +20,7 @@ public sealed partial class RegistersPageTests : IDisposable
     [Fact]
     public async Task The_commands_and_the_code_of_the_page_do_what_they_say()
     {
-        var commands = Command().Matches(await File.ReadAllTextAsync(Repository.PathOf("docs", "registers.md")));
+        var commands = Command().Matches(await File.ReadAllTextAsync(Repository.PathOf("docs", "concepts", "registers.md")));
         Assert.Equal(8, commands.Count);
 
         var ports = FreePorts.Find();

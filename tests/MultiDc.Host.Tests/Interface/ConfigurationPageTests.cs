@@ -33,7 +33,7 @@ public sealed partial class ConfigurationPageTests
     [Fact]
     public void The_page_has_every_setting()
     {
-        var file = Repository.PathOf("docs", "configuration.md");
+        var file = Repository.PathOf("docs", "reference", "configuration.md");
         var page = File.ReadAllText(file);
         var wanted = new StringBuilder(page[..(page.IndexOf(Mark, StringComparison.Ordinal) + Mark.Length)]);
         foreach (var (heading, section, options) in Tables)

@@ -20,7 +20,7 @@ public sealed class MemoryPlanTests
         MemoryPlan[] plans = [MemoryPlan.Of(Machine, new(limitMiB * MiB)), MemoryPlan.Of(Container(limitMiB), new())];
         Assert.All(plans, plan => Assert.Contains(
             $"| {limitMiB} | {plan.HeapBytes / MiB} | {plan.CacheBytes / MiB} | 200 | {plan.SlackBytes / MiB} |",
-            Repository.Read("docs", "memory.md"), StringComparison.Ordinal));
+            Repository.Read("docs", "operate", "memory.md"), StringComparison.Ordinal));
     }
 
     [Fact]

@@ -3,7 +3,7 @@ using MultiDc.OrleansProviders.Tests.Silos;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 
-/// <summary>The code of docs/global-grains.md, word for word. It is only compiled.</summary>
+/// <summary>The code of docs/develop/global-grains.md, word for word. It is only compiled.</summary>
 internal static class GlobalGrainsPage
 {
     public static void AddGlobalSilo(HostApplicationBuilder builder)

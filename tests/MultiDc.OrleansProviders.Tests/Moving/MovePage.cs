@@ -4,7 +4,7 @@ using Orleans.Persistence;
 
 namespace MultiDc.OrleansProviders.Tests.Moving;
 
-/// <summary>The code of the move in docs/orleans.md, word for word.</summary>
+/// <summary>The code of the move in docs/develop/orleans.md, word for word.</summary>
 internal static class MovePage
 {
     public static async Task<MigrationReport> CheckAsync(IServiceProvider services)

@@ -5,10 +5,10 @@ using MultiDc.Server.Hosting;
 
 namespace MultiDc.OrleansProviders.Tests.Silos;
 
-/// <summary>The code of docs/orleans.md, word for word.</summary>
+/// <summary>The code of docs/develop/orleans.md, word for word.</summary>
 internal static class Page
 {
-    public static string Text { get; } = Repository.Read("docs/orleans.md");
+    public static string Text { get; } = Repository.Read("docs/develop/orleans.md");
 
     /// <summary>The page's blocks of JSON, one over the other, and then these settings.</summary>
     public static IConfiguration Settings(int blocks, params string[] settings)

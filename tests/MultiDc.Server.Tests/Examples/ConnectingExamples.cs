@@ -6,7 +6,7 @@ using MultiDc.Client.Locks;
 
 namespace MultiDc.Server.Tests.Examples;
 
-/// <summary>What docs/connecting.md and docs/locks.md show, word for word: each region is one block.</summary>
+/// <summary>What docs/develop/connecting.md and docs/develop/locks.md show, word for word: each region is one block.</summary>
 internal static class ConnectingExamples
 {
     public static void AddClients(IHostApplicationBuilder builder)

@@ -16,7 +16,7 @@ using Orleans.TestingHost;
 
 namespace MultiDc.Server.Tests.Examples;
 
-/// <summary>Clients of two systems with one silo each, made as docs/connecting.md shows.</summary>
+/// <summary>Clients of two systems with one silo each, made as docs/develop/connecting.md shows.</summary>
 [Trait("Tier", "cluster")]
 public sealed class ConnectingPageTests(ConnectingPageTests.TwoSystems systems) : IClassFixture<ConnectingPageTests.TwoSystems>
 {
@@ -28,7 +28,7 @@ public sealed class ConnectingPageTests(ConnectingPageTests.TwoSystems systems) 
 
     [Fact]
     public void The_page_has_every_keyword() => Assert.All(
-        ConnectionString.KeywordNames, static name => Assert.Contains($"`{name}`", Repository.Read("docs/connecting.md")));
+        ConnectionString.KeywordNames, static name => Assert.Contains($"`{name}`", Repository.Read("docs/develop/connecting.md")));
 
     [Fact]
     public async Task Two_systems_in_one_host_have_their_own_keys_locks_and_checks()
@@ -130,7 +130,7 @@ public sealed class ConnectingPageTests(ConnectingPageTests.TwoSystems systems) 
             silent.Bind(new IPEndPoint(IPAddress.Loopback, 0));
             var shop = Add("shop", "dc1", static _ => { });
             var archive = Add("archive", "vault", options => certificates.Configure(options.Tls, certificates.OfSilos("vault")));
-            settings = Markdown.Blocks(Repository.Read("docs/connecting.md"), "json")[0]
+            settings = Markdown.Blocks(Repository.Read("docs/develop/connecting.md"), "json")[0]
                 .Replace("east.example:30000", shop).Replace("west.example:30000", $"{silent.LocalEndPoint}")
                 .Replace("vault.example:30000", $"{archive};Timeout=60")
                 .Replace("certs/ca.pem", certificates.CaFile).Replace("certs/app.pem", certificates.OfClient("app"));

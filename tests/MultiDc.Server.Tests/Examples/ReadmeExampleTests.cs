@@ -85,7 +85,8 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
     }
 
     // What the README shows and the pages under docs/ do. Whole programs are built and run by MultiDc.EndToEnd.Tests/Walk.
-    private static IEnumerable<string> Blocks() => Directory.GetFiles(Repository.PathOf("docs"), "*.md").Order(StringComparer.Ordinal).Prepend("README.md")
+    private static IEnumerable<string> Blocks() => Directory.GetFiles(Repository.PathOf("docs"), "*.md", SearchOption.AllDirectories)
+        .Order(StringComparer.Ordinal).Prepend("README.md")
         .SelectMany(static page => Markdown.Blocks(Repository.Read(page), "csharp")).Select(Unindented)
         .Where(static block => !block.Contains("Run();", StringComparison.Ordinal));
 
