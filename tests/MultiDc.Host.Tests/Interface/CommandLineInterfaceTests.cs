@@ -6,7 +6,7 @@ namespace MultiDc.Host.Tests.Interface;
 /// <summary>
 /// What programs rely on when they call <c>multidc</c>: commands, arguments, options, exit codes and the members of JSON output.
 /// CommandLine.Shipped.txt has what was released, CommandLine.Unshipped.txt what is different today. MULTIDC_REWRITE=1 writes the second;
-/// MULTIDC_REWRITE=release, at a release, the first.
+/// infra/release.sh writes the first.
 /// </summary>
 [Collection(Alone.Name)]
 [Trait("Tier", "quick")]
@@ -25,11 +25,6 @@ public sealed class CommandLineInterfaceTests
     {
         var today = await DescribeAsync();
         var rewrite = Environment.GetEnvironmentVariable("MULTIDC_REWRITE");
-        if (rewrite == "release")
-        {
-            Write(Shipped, today);
-        }
-
         var released = Read(Shipped);
         var gone = released.Except(today).Select(static line => Removed + line);
         string[] difference = [.. gone.Concat(today.Except(released)).Order(StringComparer.Ordinal)];
