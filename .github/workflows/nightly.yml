@@ -1,0 +1,22 @@
+# This workflow is checked with actionlint, but has not run on GitHub yet.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *" # Every night: the gate and all groups.
+    - cron: "17 6 * * 6" # Every Saturday: the long tier.
+  workflow_dispatch:
+    inputs:
+      mode:
+        description: The tests to run
+        type: choice
+        options: [all, long]
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    uses: ./.github/workflows/tests.yml
+    with:
+      mode: ${{ inputs.mode || (github.event.schedule == '17 6 * * 6' && 'long') || 'all' }}
