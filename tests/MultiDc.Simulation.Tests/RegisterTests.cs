@@ -1,4 +1,5 @@
 using System.Globalization;
+using MultiDc.Seeding;
 using MultiDc.Simulation.Registers;
 using Xunit.Abstractions;
 
@@ -12,12 +13,12 @@ public sealed class RegisterTests(ITestOutputHelper output)
     public static TheoryData<string> Casts => [.. OrderSearch.Casts.Keys];
 
     [Fact]
-    public void Fresh_seeds_find_no_violation() => Sweep(SweepTests.First, QuickSeeds);
+    public void Fresh_seeds_find_no_violation() => Sweep(TestSeed.First, QuickSeeds);
 
     [Fact]
     [Trait("Tier", "cluster")]
     public void Many_more_fresh_seeds_find_no_violation_and_reach_every_event() => Assert.All(
-        Sweep(SweepTests.First + QuickSeeds, 2000).Counts, static count => Assert.True(count.Value > 0, $"never reached: {count.Key}"));
+        Sweep(TestSeed.First + QuickSeeds, 2000).Counts, static count => Assert.True(count.Value > 0, $"never reached: {count.Key}"));
 
     [Fact]
     public void A_seed_gives_the_same_run_twice()

@@ -1,3 +1,4 @@
+using MultiDc.Seeding;
 using MultiDc.Simulation.Splits;
 using MultiDc.Simulation.Transactions;
 using Xunit.Abstractions;
@@ -31,8 +32,8 @@ public sealed class SplitTests(ITestOutputHelper output)
 
     private TransactionSweep Sweep(int seeds)
     {
-        var sweep = TransactionSweep.Go(SplitRun.Go, SweepTests.First, seeds, maxFailures: 1);
-        output.WriteLine($"seeds from {SweepTests.First}\n{sweep}");
+        var sweep = TransactionSweep.Go(SplitRun.Go, TestSeed.First, seeds, maxFailures: 1);
+        output.WriteLine($"seeds from {TestSeed.First}\n{sweep}");
         Assert.True(sweep.Failures.Count == 0, sweep.ToString());
         return sweep;
     }

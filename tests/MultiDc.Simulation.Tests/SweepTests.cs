@@ -1,32 +1,27 @@
 using System.Globalization;
+using MultiDc.Seeding;
 using Xunit.Abstractions;
 
 namespace MultiDc.Simulation.Tests;
 
-/// <summary>Fresh seeds at every run of the tests, and every seed that ever failed.</summary>
+/// <summary>The seeds of this run, and every seed that ever failed.</summary>
 public sealed class SweepTests(ITestOutputHelper output)
 {
     private const int QuickSeeds = 20;
     private const int FreshSeeds = 200;
 
-    // MULTIDC_FIRST_SEED repeats a run of the tests; otherwise each begins elsewhere.
-    internal static readonly ulong First =
-        ulong.TryParse(Environment.GetEnvironmentVariable("MULTIDC_FIRST_SEED"), CultureInfo.InvariantCulture, out var given)
-            ? given
-            : 1_000_000 + ((ulong)TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() * 1000);
-
     [Fact]
-    public void Fresh_seeds_find_no_violation() => Sweep(new() { First = First, Seeds = QuickSeeds, Jobs = 2, AgainOneIn = 50 });
+    public void Fresh_seeds_find_no_violation() => Sweep(new() { First = TestSeed.First, Seeds = QuickSeeds, Jobs = 2, AgainOneIn = 50 });
 
     [Fact]
     [Trait("Tier", "cluster")]
     public void Many_more_fresh_seeds_find_no_violation() =>
-        Sweep(new() { First = First + QuickSeeds, Seeds = FreshSeeds - QuickSeeds, Jobs = 2, AgainOneIn = 50 });
+        Sweep(new() { First = TestSeed.First + QuickSeeds, Seeds = FreshSeeds - QuickSeeds, Jobs = 2, AgainOneIn = 50 });
 
     [Fact]
     [Trait("Tier", "long")]
     public void Five_thousand_fresh_seeds_find_no_violation() =>
-        Sweep(new() { First = First + FreshSeeds, Seeds = 5_000, Jobs = Environment.ProcessorCount, AgainOneIn = 100 });
+        Sweep(new() { First = TestSeed.First + FreshSeeds, Seeds = 5_000, Jobs = Environment.ProcessorCount, AgainOneIn = 100 });
 
     [Fact]
     public void Seeds_that_ever_failed_find_no_violation() => Parallel.ForEach(

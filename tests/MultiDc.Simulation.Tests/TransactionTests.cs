@@ -1,3 +1,4 @@
+using MultiDc.Seeding;
 using MultiDc.Simulation.Transactions;
 using Xunit.Abstractions;
 
@@ -9,12 +10,12 @@ public sealed class TransactionTests(ITestOutputHelper output)
     private const int QuickSeeds = 20;
 
     [Fact]
-    public void Fresh_seeds_find_no_violation() => Sweep(SweepTests.First, QuickSeeds);
+    public void Fresh_seeds_find_no_violation() => Sweep(TestSeed.First, QuickSeeds);
 
     [Fact]
     [Trait("Tier", "cluster")]
     public void Many_more_fresh_seeds_find_no_violation_reach_every_event_and_kill_a_leader_after_every_step() => Assert.All(
-        Sweep(SweepTests.First + QuickSeeds, 300).Counts.All, static one => Assert.True(one.Count > 0, $"never reached: {one.Name}"));
+        Sweep(TestSeed.First + QuickSeeds, 300).Counts.All, static one => Assert.True(one.Count > 0, $"never reached: {one.Name}"));
 
     [Theory]
     [InlineData(340)] // A batch over several shards did not wake a silent group whose leader was lost.

@@ -50,7 +50,8 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
 
     private static readonly string[] Everything =
     [
-        "global.json", ".editorconfig", "Directory.Build.props", "Directory.Packages.props", "tests/Directory.Build.props", "src", SimulationProject, "tests/MultiDc.Testing",
+        "global.json", ".editorconfig", "Directory.Build.props", "Directory.Packages.props", "tests/Directory.Build.props", "src",
+        SimulationProject, "tests/MultiDc.Testing", "tests/Shared",
     ];
 
     public string Folder => repository.TestBuildFolder;

@@ -8,7 +8,7 @@ public sealed class ClusterTests
     [InlineData(3)]
     [InlineData(5)]
     public void Whatever_the_network_and_crashes_do_the_group_stays_safe_and_recovers(int size) =>
-        Gen.ULong.Sample(seed => Run(seed, size, steps: 6000), iter: FreshSeeds, threads: 2);
+        Gen.ULong.Sample(seed => Run(seed, size, steps: 6000), iter: FreshSeeds);
 
     /// <summary>Found once: a host that stamps a snapshot request with its present term instead of the one in which it was asked for.</summary>
     [Theory]

@@ -9,7 +9,7 @@ public sealed class MembershipClusterTests
 
     [Fact]
     public void Whatever_the_membership_becomes_the_group_stays_safe_and_recovers() =>
-        Gen.ULong.Sample(seed => Run(seed), iter: FreshSeeds, threads: 2);
+        Gen.ULong.Sample(seed => Run(seed), iter: FreshSeeds);
 
     /// <summary>
     /// Found once: a replica that an uncommitted configuration removes did not stand although nobody else could win (125, 185); a change

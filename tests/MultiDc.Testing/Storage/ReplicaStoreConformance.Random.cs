@@ -7,7 +7,7 @@ namespace MultiDc.Testing.Storage;
 public abstract partial class ReplicaStoreConformance
 {
     /// <summary>Some seeds that stay, and a new one at every run.</summary>
-    public static TheoryData<int> Seeds => [1, 2, 3, 4, Random.Shared.Next()];
+    public static TheoryData<int> Seeds => [1, 2, 3, 4, (int)(Seeding.TestSeed.First % int.MaxValue)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
