@@ -1,1 +1,2 @@
 [assembly: AssemblyTrait("Tier", "system")]
+[assembly: AssemblyTrait("Group", "load")]

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 namespace MultiDc.EndToEnd.Tests;
 
 /// <summary>A real silo under the limits of a small container.</summary>
+[Trait("Group", "load")]
 public sealed class ProcessLimitTests
 {
     // Below the ports that the system gives to outgoing connections, and below those of test clusters.

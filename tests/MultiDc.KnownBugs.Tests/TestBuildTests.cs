@@ -4,6 +4,7 @@ namespace MultiDc.KnownBugs.Tests;
 
 /// <summary>The test build itself: with a bug awake a run fails, with none the same run is clean.</summary>
 [Trait("Tier", "system")]
+[Trait("Group", "load")]
 public sealed class TestBuildTests(TestBuildTests.Planted planted, ITestOutputHelper output) : IClassFixture<TestBuildTests.Planted>
 {
     // Nearly every seed finds these, so their recorded seeds outlive changes of the product.

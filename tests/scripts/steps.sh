@@ -3,6 +3,8 @@
 
 # shellcheck source=infra/functions.sh
 source infra/functions.sh
+# shellcheck source=tests/scripts/schedule.sh
+source tests/scripts/schedule.sh
 
 # The longest come first, so that the lanes end together.
 all_projects() {
@@ -12,29 +14,46 @@ all_projects() {
 
 # These only compute, and have no time limits. They get the processor time that the others leave.
 patient='Simulation|Raft'
+# These take all processors, so tests that wait for elections must not run beside them.
+computing='KnownBugs|Linearizability'
+# These start many processes. Side by side on two processors, their clients do not even connect in time. So they share a lane.
+crowded='EndToEnd|Upgrade'
 
 is_ci() { [ "${CI:-}" = true ]; }
 
+is_group() { grep -qxF -- "$1" tests/scripts/groups.txt; }
+
 is_all_slow() { grep -qsE 'AssemblyTrait\("Tier", "(cluster|system)"\)' "tests/MultiDc.$1.Tests/TestAssembly.cs"; }
 
-# names_tier NAME TIERS
-names_tier() { grep -rqE --include='*.cs' --exclude-dir={bin,obj,node_modules} "Trait\(\"Tier\", \"($2)\"\)" "tests/MultiDc.$1.Tests"; }
+is_all_in_a_group() { grep -qsF 'AssemblyTrait("Group",' "tests/MultiDc.$1.Tests/TestAssembly.cs"; }
 
-# jobs_of MODE NAMES. A job, such as Server.slow, is one process of tests.
-# Quick tests compute, so they get no process with tests that wait.
+# has_trait NAME TRAIT VALUES
+has_trait() { grep -rqE --include='*.cs' --exclude-dir={bin,obj,node_modules} "Trait\(\"$2\", \"($3)\"\)" "tests/MultiDc.$1.Tests"; }
+
+# jobs_of PART NAMES. A job, such as Server.slow or EndToEnd.load, is one process of tests.
 jobs_of() {
     local name
     for name in $2; do
         case $1 in
             quick) is_all_slow "$name" || echo "$name.quick" ;;
-            long) ! names_tier "$name" long || echo "$name.long" ;;
-            *)
-                if [[ $name =~ ^($patient)$ ]] || is_all_slow "$name" || ! names_tier "$name" 'cluster|system'; then echo "$name.all"
-                else printf '%s\n' "$name.slow" "$name.quick"; fi
-                ;;
+            long) ! has_trait "$name" Tier long || echo "$name.long" ;;
+            named) quick_and_slow_jobs "$name" ;;
+            gate) is_all_in_a_group "$name" || quick_and_slow_jobs "$name" ;;
+            *) ! has_trait "$name" Group "$1" || echo "$name.$1" ;;
         esac
-    done
+    done | awk '!seen[$0]++'
 }
+
+# Quick tests compute, so they get no process with tests that wait.
+quick_and_slow_jobs() {
+    if [[ $1 =~ ^($patient|$computing)$ ]] || is_all_slow "$1" || ! has_trait "$1" Tier 'cluster|system'; then
+        echo "$1.all"
+    else
+        printf '%s\n' "$1.slow" "$1.quick"
+    fi
+}
+
+projects_of_jobs() { awk '{ sub(/\.[a-z]+$/, "") } !seen[$0]++'; }
 
 # solution_of NAMES: writes a solution filter, and prints its path.
 solution_of() {
@@ -63,13 +82,27 @@ lint_scripts() {
     fi
 }
 
+lint_workflows() {
+    local code=0
+    tests/scripts/lint-workflows.sh || code=$?
+    [ $code -eq 69 ] || return $code
+    echo "skipped: without actionlint, the workflows are not checked"
+    ! is_ci || die 1 "CI may not skip that"
+}
+
 # in_lanes STEP LINES: does a step for each line, two at a time. Fails at the end if one of them has failed.
 in_lanes() {
     # shellcheck disable=SC2016 # the inner shell expands it
     [ -z "$2" ] || xargs -L 1 -P "${TEST_LANES:-2}" bash -c 'source tests/scripts/steps.sh; "$0" "$@" || exit 1' "$1" <<<"$2"
 }
 
-# A project's prepare.sh builds what its slow tests need besides the solution.
+# prepare_projects NAMES
+prepare_projects() {
+    in_lanes prepare "$1" || { echo "these tests did not run, because a preparation failed"; return 1; }
+    precompile "$1"
+}
+
+# A project's prepare.sh builds what its slow tests need besides the solution. TEST_PART is "gate", a group, or empty for all tests.
 prepare() {
     local script=tests/MultiDc.$1.Tests/prepare.sh log=$TEST_RESULTS/$1.prepare.log
     [ -f "$script" ] || return 0
@@ -86,6 +119,21 @@ precompile() {
     done
     tests/scripts/precompile.sh "${folders[@]}" >"$log" 2>&1 || { cat "$log"; return 1; }
     echo "precompiled in $((SECONDS - began)) s"
+}
+
+# run_side_by_side JOBS
+run_side_by_side() {
+    local jobs=$1 background code=0
+    only() { grep -E "^($1)\." <<<"$jobs" || true; }
+    without() { grep -vE "^($1)\." <<<"$jobs" || true; }
+
+    TEST_LANES=1 in_lanes run_when_idle "$(only "$patient")" &
+    background=$!
+    in_lanes run_jobs "$(only "$computing")" || code=1
+    in_lanes run_tuned_jobs "$(only "$crowded" | xargs | grep .; without "$computing|$patient|$crowded")" || code=1
+    wait $background || code=1
+    print_etcd_figures "$jobs" || code=1
+    return $code
 }
 
 # run_jobs JOB...: one after the other.
@@ -127,19 +175,33 @@ run_job() {
         slow) filter='(Tier=cluster|Tier=system)&Tier!=long' ;;
         all) filter='Tier!=long' ;;
         long) filter='Tier=long' hang=4h ;;
+        *) filter="Group=${1##*.}&Tier!=long" ;;
     esac
+    [ "${TEST_PART:-}" != gate ] || filter+=$(all_groups | xargs printf '&Group!=%s')
     times=$({ time dotnet test "tests/MultiDc.$name.Tests/bin/Release/net10.0/MultiDc.$name.Tests.dll" --filter "$filter" \
         --results-directory "$TEST_RESULTS" --logger "console;verbosity=minimal" --logger "trx;LogFileName=$1.trx" \
         --blame-hang-timeout "$hang" --blame-hang-dump-type none "${settings[@]}" >"$TEST_RESULTS/$1.log" 2>&1; } 2>&1) || outcome=FAILED
     count=$(grep -sc '<UnitTestResult ' "$TEST_RESULTS/$1.trx") || outcome='FAILED: it ran no test'
     [ "$outcome" = passed ] || mv "$TEST_RESULTS/$1.log" "$TEST_RESULTS/$1.failed.log"
     read -r wall user system <<<"${times##*$'\n'}"
-    printf '%-24s %5d tests %5d s, processor %4d s  %s\n' "$1" "${count:-0}" "$wall" $((user + system)) "$outcome"
+    printf '%-28s %5d tests %5d s, processor %4d s  %s\n' "$1" "${count:-0}" "$wall" $((user + system)) "$outcome"
     [ "$outcome" = passed ]
 }
 
-# print_etcd_figures NAMES: how far our Raft agrees with the cases of etcd's library.
-print_etcd_figures() { ! grep -qx Raft <<<"$1" || dotnet tests/MultiDc.Raft.Tests/bin/Release/net10.0/MultiDc.Raft.Tests.dll; }
+# print_etcd_figures JOBS: how far our Raft agrees with the cases of etcd's library.
+print_etcd_figures() { ! grep -qxF Raft.all <<<"$1" || dotnet tests/MultiDc.Raft.Tests/bin/Release/net10.0/MultiDc.Raft.Tests.dll; }
+
+# The logs of a failed run outlive later runs, because a rare failure may not happen again.
+clear_results() {
+    mkdir -p "$TEST_RESULTS"
+    find "$TEST_RESULTS" -mindepth 1 -maxdepth 1 ! -name last-failure -exec rm -rf {} +
+}
+
+keep_failure() {
+    rm -rf "$TEST_RESULTS/last-failure"
+    mkdir "$TEST_RESULTS/last-failure"
+    find "$TEST_RESULTS" -maxdepth 1 -type f -exec cp {} "$TEST_RESULTS/last-failure" \;
+}
 
 # Failures come last, because who reads a long log reads its end.
 report() {
@@ -147,5 +209,6 @@ report() {
     for log in "$TEST_RESULTS"/*.failed.log; do
         [ ! -f "$log" ] || { echo "== ${log##*/}"; cat "$log"; }
     done
+    compgen -G "$TEST_RESULTS/*.trx" >/dev/null || { echo "no test has run"; return 1; }
     awk -v allowedSkips="$(! is_ci || echo tests/scripts/allowed-skips.txt)" -f tests/scripts/report.awk "$TEST_RESULTS"/*.trx
 }

@@ -1,6 +1,7 @@
 namespace MultiDc.Consul.Tests.Conformance;
 
 [Trait("Tier", "system")]
+[Trait("Group", "integrations")]
 public sealed class RealConsulTests(RealConsul consul) : IClassFixture<RealConsul>
 {
     public static TheoryData<string> Topics => [.. Table.Topics];

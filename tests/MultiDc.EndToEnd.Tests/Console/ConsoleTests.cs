@@ -13,9 +13,11 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
     public Task The_page_tells_the_loss_of_one_datacenter_of_two_and_their_return() => LookAsync("losses.mjs");
 
     [BrowserFact]
+    [Trait("Group", "integrations")]
     public Task A_pause_that_nobody_has_watched_is_there_afterwards_with_its_true_times() => LookAsync("pause.mjs");
 
     [BrowserFact]
+    [Trait("Group", "integrations")]
     public async Task Every_screen_is_accessible_and_shows_markup_as_text()
     {
         const string Markup = """<img src=x onerror="document.body.dataset.ran=1" class=planted><b class=planted>""";

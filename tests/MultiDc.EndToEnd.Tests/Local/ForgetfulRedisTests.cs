@@ -7,6 +7,7 @@ namespace MultiDc.EndToEnd.Tests.Local;
 /// This needs a new system. The drill's restarts must raise the version of the emptied membership table above the one that the silos know,
 /// and each earlier restart raises that one.
 /// </summary>
+[Trait("Group", "operations")]
 public sealed class ForgetfulRedisTests(ITestOutputHelper output)
 {
     [Fact]

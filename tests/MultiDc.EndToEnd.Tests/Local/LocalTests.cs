@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace MultiDc.EndToEnd.Tests.Local;
 
 /// <summary>Three datacenters as an operator has them on one machine: silos, Redis, the sample web app, and a WAN.</summary>
+[Trait("Group", "operations")]
 public sealed class LocalTests(FullSystem system, ITestOutputHelper output) : IClassFixture<FullSystem>
 {
     private const string Patience = "60";

@@ -7,6 +7,7 @@ namespace MultiDc.EndToEnd.Tests.Local;
 /// answered by a result, memory stays bounded, and normal load is served again.
 /// </summary>
 [Collection(SmallSystemTests.Name)]
+[Trait("Group", "load")]
 public sealed class OverloadTests(SmallSystem system, ITestOutputHelper output)
 {
     // What the drill may find on a busy machine, or in so short an overload. "As before" compares latencies.

@@ -5,6 +5,7 @@ namespace MultiDc.EndToEnd.Tests.Local;
 
 /// <summary>One round of the soak, with real processes.</summary>
 [Collection(SmallSystemTests.Name)]
+[Trait("Group", "load")]
 public sealed class SoakTests(SmallSystem system, ITestOutputHelper output)
 {
     [Fact]

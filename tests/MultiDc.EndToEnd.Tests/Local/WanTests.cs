@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace MultiDc.EndToEnd.Tests.Local;
 
 /// <summary>Namespaces and the WAN between them, with nothing else in them: real packets, real devices.</summary>
+[Trait("Group", "operations")]
 public sealed class WanTests(ITestOutputHelper output)
 {
     private const int TimedOut = 124;

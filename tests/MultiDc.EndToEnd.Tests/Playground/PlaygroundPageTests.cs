@@ -11,6 +11,7 @@ using Xunit.Abstractions;
 namespace MultiDc.EndToEnd.Tests.Playground;
 
 /// <summary>docs/tutorials/playground.md word for word, on the usual ports, and the end by <c>kill -9</c>.</summary>
+[Trait("Group", "integrations")]
 public sealed class PlaygroundPageTests(ITestOutputHelper output)
 {
     // Where the playground leaves its lock. Clients in other test projects must not see it.

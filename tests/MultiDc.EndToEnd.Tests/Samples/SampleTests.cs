@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace MultiDc.EndToEnd.Tests.Samples;
 
 /// <summary>Each sample starts by one command, and answers as its README says.</summary>
+[Trait("Group", "integrations")]
 public sealed class SampleTests(ITestOutputHelper output)
 {
     [Fact]

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace MultiDc.EndToEnd.Tests.Sizes;
 
 /// <summary>A restart costs what was missed, however much is stored.</summary>
+[Trait("Group", "load")]
 public sealed class SizeTests(ITestOutputHelper output)
 {
     private const long GiB = 1024 * 1024 * 1024;

@@ -17,6 +17,7 @@ namespace MultiDc.EndToEnd.Tests.Walk;
 /// The page about disasters, walked with real silos: two of three datacenters are destroyed under load, and the third is killed. Only the
 /// page's examples of a folder, a database and ports are replaced.
 /// </summary>
+[Trait("Group", "recovery")]
 public sealed partial class DisasterTests(ITestOutputHelper output)
 {
     private const int NewPort = 21104;

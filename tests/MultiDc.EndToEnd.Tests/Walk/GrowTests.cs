@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace MultiDc.EndToEnd.Tests.Walk;
 
 /// <summary>The page about growing, walked with real silos: silos are added, drained, replaced and lost.</summary>
+[Trait("Group", "operations")]
 public sealed partial class GrowTests(ITestOutputHelper output)
 {
     [Fact]

@@ -9,6 +9,7 @@ namespace MultiDc.Host.Tests.Buckets;
 /// <summary>A folder, and the makers' libraries with real servers. A proxy adds the errors of the real services.</summary>
 [Collection(Alone.Name)]
 [Trait("Tier", "system")]
+[Trait("Group", "recovery")]
 public sealed class ServiceTests(ServiceTests.Servers servers) : IClassFixture<ServiceTests.Servers>
 {
     private static readonly byte[] Content = [.. Enumerable.Range(0, 100).SelectMany(static _ => Guid.NewGuid().ToByteArray())];

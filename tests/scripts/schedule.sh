@@ -1,0 +1,45 @@
+# shellcheck shell=bash
+# Decides which seeds and groups a run uses. Both follow from the commit hash, so that a failed run can be repeated.
+
+# CI has 90 minutes. A group that starts before this limit finishes in time even on a slow machine.
+readonly ci_start_limit_minutes=55
+
+all_groups() { cat tests/scripts/groups.txt; }
+
+# first_seed_of COMMIT. A run uses fewer than 10,000 consecutive seeds.
+first_seed_of() { echo $((16#${1:0:10} * 10000)); }
+
+# groups_of COMMIT: all groups, rotated so that each one comes first for some commits.
+groups_of() {
+    local groups first
+    mapfile -t groups < <(all_groups)
+    first=$((16#${1:0:10} % ${#groups[@]}))
+    printf '%s\n' "${groups[@]:first}" "${groups[@]:0:first}"
+}
+
+duration() { echo "$(($1 / 60)) min $(($1 % 60)) s"; }
+
+# run_parts MODE PART...: calls run_part for each one, also after a failure, and adds a line about it to the array "summary".
+run_parts() {
+    local part began outcome command code=0
+    for part in "${@:2}"; do
+        command="tests/run.sh --group $part"
+        if [ "$part" = gate ]; then
+            command="tests/run.sh --gate"
+        elif [ "$1" = ci ] && [ $SECONDS -ge $((ci_start_limit_minutes * 60)) ]; then
+            summary+=("$part: left out, because no group starts after $ci_start_limit_minutes minutes. To run it: $command")
+            continue
+        fi
+
+        echo "== $part"
+        began=$SECONDS
+        if run_part "$part"; then
+            outcome="passed in $(duration $((SECONDS - began)))"
+        else
+            outcome="FAILED after $(duration $((SECONDS - began))). To run it again: $command"
+            code=1
+        fi
+        summary+=("$part: $outcome")
+    done
+    return $code
+}
