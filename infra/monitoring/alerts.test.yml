@@ -50,7 +50,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, system: killed }
             exp_annotations: &down
-              summary: no silo answers and runs a replica
+              summary: no reachable silo is running a replica
               runbook: docs/alerts.md#multidcsystemdown
           - { exp_labels: { severity: critical, system: removed }, exp_annotations: *down }
           - { exp_labels: { severity: critical, system: waiting }, exp_annotations: *down }
@@ -82,7 +82,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: 2 shards have no leader and cannot be used
+              summary: 2 shards have no leader and are unavailable
               runbook: docs/alerts.md#multidcshardunavailable
       - { alertname: MultiDcShardUnavailable, eval_time: 9m, exp_alerts: [] }
 
@@ -104,7 +104,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, system: shop, datacenter: north }
             exp_annotations:
-              summary: no other datacenter reaches north
+              summary: no other datacenter can reach north
               runbook: docs/alerts.md#multidcdatacenterunreachable
       - { alertname: MultiDcSiloDown, eval_time: 2m, exp_alerts: [] }
       - alertname: MultiDcSiloDown
@@ -112,14 +112,14 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: multidc-north, system: shop, location: north, datacenter: north, instance: north-1 }
             exp_annotations:
-              summary: the silo north-1 does not answer
+              summary: the silo north-1 is not responding
               runbook: docs/alerts.md#multidcsilodown
       - alertname: MultiDcLossNotSurvivable
         eval_time: 7m
         exp_alerts:
           - exp_labels: { severity: warning, system: shop, datacenter: west }
             exp_annotations:
-              summary: if west is lost now, shards stop
+              summary: if west is lost now, shards become unavailable
               runbook: docs/alerts.md#multidclossnotsurvivable
 
   - name: a replica that does not catch up
@@ -190,7 +190,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: east-1 }
             exp_annotations:
-              summary: the store of east-1 writes nothing (health 1)
+              summary: the store of east-1 cannot accept writes (health 1)
               runbook: docs/alerts.md#multidcstoreunusable
 
   - name: a disk near a large reserve
@@ -222,11 +222,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: east-1 }
             exp_annotations:
-              summary: east-1 has refused requests, because it had too many
+              summary: east-1 is overloaded and has rejected requests
               runbook: docs/alerts.md#multidcoverloaded
           - exp_labels: { severity: warning, instance: west-1 }
             exp_annotations:
-              summary: west-1 has refused requests, because it had too many
+              summary: west-1 is overloaded and has rejected requests
               runbook: docs/alerts.md#multidcoverloaded
       - { alertname: MultiDcOverloaded, eval_time: 7m, exp_alerts: [] }
       - alertname: MultiDcStoreRolledBack
@@ -234,7 +234,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: east-1 }
             exp_annotations:
-              summary: east-1 has met an older copy of a store
+              summary: east-1 has detected a rolled-back store
               runbook: docs/alerts.md#multidcstorerolledback
       - { alertname: MultiDcStoreRolledBack, eval_time: 65m, exp_alerts: [] }
       - { alertname: MultiDcMembershipLost, eval_time: 60m, exp_alerts: [] }
@@ -274,7 +274,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, location: east, certificate: own }
             exp_annotations:
-              summary: a certificate of east (own) ends in 10d 0h 0m 0s
+              summary: a certificate of east (own) expires in 10d 0h 0m 0s
               runbook: docs/alerts.md#multidccertificateends
 
   - name: the last point gets too old, and then nobody writes backups
@@ -292,14 +292,14 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, keyspace: orders }
             exp_annotations:
-              summary: the backup of orders lacks the last 15m 0s
+              summary: the backup of orders is behind by 15m 0s
               runbook: docs/alerts.md#multidcbackuppointtooold
       - alertname: MultiDcNoBackupWriter
         eval_time: 30m
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: no silo writes backups
+              summary: no silo is writing backups
               runbook: docs/alerts.md#multidcnobackupwriter
 
   - name: no backup for more than 26 hours

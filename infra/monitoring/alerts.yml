@@ -13,7 +13,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'no silo answers and runs a replica'
+          summary: 'no reachable silo is running a replica'
           runbook: docs/alerts.md#multidcsystemdown
 
       # A silo that is cut off sees no leaders elsewhere. So the silo that sees the fewest problems decides, here and below.
@@ -22,7 +22,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} shards have no leader and cannot be used'
+          summary: '{{ $value }} shards have no leader and are unavailable'
           runbook: docs/alerts.md#multidcshardunavailable
 
       # Sooner than what follows from it, so that alertmanager.yml can hold that back.
@@ -31,7 +31,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: 'no other datacenter reaches {{ $labels.datacenter }}'
+          summary: 'no other datacenter can reach {{ $labels.datacenter }}'
           runbook: docs/alerts.md#multidcdatacenterunreachable
 
       - alert: MultiDcSiloDown
@@ -39,7 +39,7 @@ groups:
         for: 2m
         labels: { severity: warning, datacenter: '{{ $labels.location }}' }
         annotations:
-          summary: 'the silo {{ $labels.instance }} does not answer'
+          summary: 'the silo {{ $labels.instance }} is not responding'
           runbook: docs/alerts.md#multidcsilodown
 
       - alert: MultiDcLossNotSurvivable
@@ -47,7 +47,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'if {{ $labels.datacenter }} is lost now, shards stop'
+          summary: 'if {{ $labels.datacenter }} is lost now, shards become unavailable'
           runbook: docs/alerts.md#multidclossnotsurvivable
 
       # Who does not reach a leader or a replica reports too little, never too much. So here the greatest number counts.
@@ -94,14 +94,14 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'the store of {{ $labels.instance }} writes nothing (health {{ $value }})'
+          summary: 'the store of {{ $labels.instance }} cannot accept writes (health {{ $value }})'
           runbook: docs/alerts.md#multidcstoreunusable
 
       - alert: MultiDcStoreRolledBack
         expr: increase(multidc_replica_rollbacks_total[1h]) > 0
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} has met an older copy of a store'
+          summary: '{{ $labels.instance }} has detected a rolled-back store'
           runbook: docs/alerts.md#multidcstorerolledback
 
       - alert: MultiDcMembershipLost
@@ -125,14 +125,14 @@ groups:
           or increase(multidc_client_requests_refused_total[5m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has refused requests, because it had too many'
+          summary: '{{ $labels.instance }} is overloaded and has rejected requests'
           runbook: docs/alerts.md#multidcoverloaded
 
       - alert: MultiDcCertificateEnds
         expr: min by (system, location, certificate) (multidc_tls_time_left_seconds) < 30 * 86400
         labels: { severity: warning }
         annotations:
-          summary: 'a certificate of {{ $labels.location }} ({{ $labels.certificate }}) ends in {{ $value | humanizeDuration }}'
+          summary: 'a certificate of {{ $labels.location }} ({{ $labels.certificate }}) expires in {{ $value | humanizeDuration }}'
           runbook: docs/alerts.md#multidccertificateends
 
       # A silo that has just taken over may know an old point at first.
@@ -141,7 +141,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: 'the backup of {{ $labels.keyspace }} lacks the last {{ $value | humanizeDuration }}'
+          summary: 'the backup of {{ $labels.keyspace }} is behind by {{ $value | humanizeDuration }}'
           runbook: docs/alerts.md#multidcbackuppointtooold
 
       - alert: MultiDcNoBackupWriter
@@ -149,7 +149,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: no silo writes backups
+          summary: no silo is writing backups
           runbook: docs/alerts.md#multidcnobackupwriter
 
       # From backup-age.sh. 26 hours, because a nightly backup may take long.

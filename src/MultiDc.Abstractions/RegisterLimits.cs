@@ -13,8 +13,8 @@ public static class RegisterLimits
 
     /// <summary>Says that a keyspace of registers lacks something, such as <c>scans</c>.</summary>
     public static string DescribeLack(string keyspace, string what) =>
-        $"keyspace '{keyspace}' has registers, which have no {what}: each key is decided by itself. "
-        + "Use a keyspace with Raft shards for that";
+        $"keyspace '{keyspace}' has registers, which have no {what}: each key is replicated independently. Use a keyspace with Raft shards "
+        + "for that";
 
     /// <summary>Describes what is wrong with a key. Null if nothing is.</summary>
     public static string? DescribeKeyProblem(ReadOnlySpan<byte> key) => key.Length > MaxKeyBytes

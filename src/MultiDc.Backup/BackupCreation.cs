@@ -123,13 +123,13 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
 
         if (goesOn)
         {
-            work.Progress.Notice($"Going on with the backup that began at {Shown(earlier!.StartedAt)} and was not finished");
+            work.Progress.Notice($"Resuming the backup that began at {Shown(earlier!.StartedAt)} and was not finished");
             return earlier.StartedAt;
         }
 
         if (earlier is not null)
         {
-            work.Progress.Notice($"The unfinished backup in {work.Folder.Path} is of another system, so a new one begins");
+            work.Progress.Notice($"The unfinished backup in {work.Folder.Path} belongs to another system, so a new one begins");
         }
 
         Directory.CreateDirectory(work.Folder.Unfinished);
@@ -242,9 +242,9 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
             }
 
             work.Progress.Notice(successor is null
-                ? $"{keyspace.Name}: it was dropped meanwhile, so the backup is without it"
-                : successor.Origin == keyspace.Origin ? $"{keyspace.Name}: it was split meanwhile, so it is read anew"
-                : $"{keyspace.Name}: it was dropped and created again meanwhile, so it is read anew");
+                ? $"{keyspace.Name}: it was dropped meanwhile, so the backup does not include it"
+                : successor.Origin == keyspace.Origin ? $"{keyspace.Name}: it was split meanwhile, so it is read again"
+                : $"{keyspace.Name}: it was dropped and created again meanwhile, so it is read again");
         }
 
         var turnedOn = present.Where(one => one.HasTransactions && keyspaces.Any(old => old.Group == one.Group && !old.HasTransactions))
@@ -260,7 +260,7 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
 
     private async Task<IReadOnlyList<KeyspaceDescriptor>> ListAsync(CancellationToken cancellationToken) =>
         await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells its keyspaces");
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces");
 
     private async Task ForgetAsync(KeyspaceDescriptor keyspace)
     {

@@ -183,7 +183,7 @@ internal sealed class BackupFolder(string path)
 
         return isWhole && entries.Count == part.Keys && entries[^1].Key.Span.SequenceEqual(part.Last) ? entries
             : throw new BackupDamagedException(
-                $"{file} is not the part that belongs here: its SHA-256, its last key or its number of keys is another");
+                $"{file} is not the part that belongs here: its SHA-256, its last key or its number of keys does not match");
     }
 
     /// <summary>The names of all parts that belong to a complete backup.</summary>

@@ -143,7 +143,7 @@ internal sealed record BackupManifest(
 
             if (Parse<EndLine>(last, "end").Sha256 != HashOf(content.AsSpan(0, endAt)))
             {
-                throw new BackupDamagedException($"{file} is damaged: its checksum, in the last line, is another");
+                throw new BackupDamagedException($"{file} is damaged: its checksum, in the last line, does not match");
             }
 
             var keyspaces = new List<KeyspaceBackup>();

@@ -128,7 +128,7 @@ public sealed class BackupRepository
         return options.NewName is not null && chosen.Length != 1
             ? throw new BackupException(
                 BackupError.InvalidArgument,
-                $"{Words.NewName} goes with one keyspace, not {chosen.Length}: choose it with {Words.Keyspaces}")
+                $"{Words.NewName} requires exactly one keyspace, not {chosen.Length}: choose it with {Words.Keyspaces}")
             : (manifest, chosen.Select(keyspace => (keyspace, options.NewName ?? keyspace.Settings.Name)).ToArray());
     }
 

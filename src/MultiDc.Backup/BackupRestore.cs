@@ -45,7 +45,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
     private async Task<KeyspaceDescriptor?> ListAsync(string name, CancellationToken cancellationToken) =>
         (await client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells its keyspaces"))
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces"))
         .FirstOrDefault(keyspace => keyspace.Name == name);
 
     private async Task<ExistingKeyspace> ExamineAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
@@ -69,7 +69,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
                 BackupError.Rejected,
                 $"keyspace {Shown.Quoted(name)} has keys, so nothing was written to it. Restore under another name with "
                     + $"{work.Words.NewName}, or give {work.Words.Overwrite}: then the keyspace gets exactly the keys of the backup, and "
-                    + "loses all others. To go on with an interrupted restore, also name its backup, and only its unfinished keyspaces");
+                    + "loses all others. To resume an interrupted restore, also name its backup, and only its unfinished keyspaces");
     }
 
     /// <summary>
@@ -349,7 +349,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
     private async Task<KeyspaceDescriptor> FitAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
         var ring = await client.GetRingAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells which datacenters there are");
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned the list of datacenters");
         var known = ring.Members.Select(static member => member.Datacenter).ToHashSet();
         if (known.IsSupersetOf(keyspace.Datacenters))
         {

@@ -32,7 +32,7 @@ internal sealed class BackupRights(SystemWork work)
             // A backup of the keys is better than none. Where rights are off, nobody misses them.
             if (report is not { Mode: AccessMode.Off, Failure: Rejected { Reason: RejectionReason.AccessDenied } })
             {
-                progress.Notice($"The backup is without users and rights: {Outcomes.Describe(failure)}");
+                progress.Notice($"The backup does not include users and permissions: {Outcomes.Describe(failure)}");
             }
 
             return null;
@@ -77,7 +77,8 @@ internal sealed class BackupRights(SystemWork work)
     /// <exception cref="BackupException">The backup has none, or a role cannot be granted.</exception>
     public async Task RestoreAsync(BackupManifest manifest, CancellationToken cancellationToken)
     {
-        var roles = manifest.Access ?? throw new BackupException(BackupError.Rejected, $"backup {manifest.Id} has no users and rights");
+        var roles = manifest.Access ?? throw new BackupException(BackupError.Rejected,
+            $"backup {manifest.Id} has no users and permissions");
         var report = await GetAsync(cancellationToken).ConfigureAwait(false);
         await (report.Failure is { } failure
             ? throw new BackupException(BackupProblem.ErrorOf(failure), Outcomes.Describe(failure))

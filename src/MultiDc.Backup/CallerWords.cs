@@ -24,10 +24,10 @@ internal sealed record CallerWords
 
     /// <summary>How to go on with a restore of the backup with this id.</summary>
     public Func<string, string> RestoreRest { get; init; } =
-        static id => $"repeat the call with {nameof(RestoreOptions.Overwrite)} and {nameof(RestoreOptions.BackupId)} {id}";
+        static id => $"retry the call with {nameof(RestoreOptions.Overwrite)} and {nameof(RestoreOptions.BackupId)} {id}";
 
     /// <summary>How to name keyspaces.</summary>
     public Func<IEnumerable<string>, string> Listed { get; init; } = static names => string.Join(", ", names);
 
-    public string GoesOn => $"The same {Call} goes on from here";
+    public string GoesOn => $"The same {Call} resumes from here";
 }

@@ -106,7 +106,7 @@ internal sealed record CommonMoment(
         {
             throw new BackupException(
                 BackupProblem.ErrorOf(rejection.Reason),
-                $"the backup of {string.Join(", ", names)} must be exact, because of transactions: "
+                $"the backup of {string.Join(", ", names)} must be a consistent snapshot, because of transactions: "
                     + Outcomes.Describe(rejection.Reason, rejection.Detail));
         }
 

@@ -38,7 +38,7 @@ internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? na
     {
         using var opened = work.Folder.Open();
         var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells its ring");
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its ring");
         var chosen = await ChooseAsync(work, names, cancellationToken).ConfigureAwait(false);
         var clusterId = await FindClusterIdAsync(work, assumedClusterId, cancellationToken).ConfigureAwait(false);
         var creation = new BackupCreation(work, clusterId, ring.Version)
@@ -60,7 +60,7 @@ internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? na
         SystemWork work, IReadOnlyCollection<string>? names, CancellationToken cancellationToken)
     {
         var known = await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells its keyspaces");
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces");
         return names?.FirstOrDefault(name => known.All(keyspace => keyspace.Name != name)) is { } missing
             ? throw new BackupException(BackupError.Rejected, $"there is no keyspace {Shown.Quoted(missing)}")
             : names is not null ? [.. known.Where(keyspace => names.Contains(keyspace.Name))]
@@ -91,7 +91,7 @@ internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? na
         };
         var answer = await request.SendAsync(links, work.Timeout, cancellationToken).ConfigureAwait(false);
         return answer.Failure is Rejected { Reason: RejectionReason.Unavailable } silence
-            ? throw new BackupException(BackupError.Unavailable, $"no datacenter tells the name of the system: {silence.Detail}")
+            ? throw new BackupException(BackupError.Unavailable, $"no datacenter returned the name of the system: {silence.Detail}")
             : answer.ClusterId ?? assumedClusterId;
     }
 
@@ -101,7 +101,7 @@ internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? na
         var present = await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false) ?? [];
         foreach (var name in present.Select(static one => one.Name).Except(backup.Keyspaces))
         {
-            work.Progress.Notice($"{name}: it was created meanwhile, so the backup is without it. The next one will have it");
+            work.Progress.Notice($"{name}: it was created meanwhile, so the backup does not include it. The next one will have it");
         }
     }
 

@@ -98,9 +98,9 @@ internal sealed class RestoreRun
         }
 
         string Describe(string cause, bool isRefused) =>
-            $"keyspace {Shown.Quoted(name)} is not restored: {cause}. What was written stays. To go on, "
+            $"keyspace {Shown.Quoted(name)} is not restored: {cause}. What was written stays. To continue, "
             + (!isRefused && !options.Overwrite && checkpoints.Read(into.Keyspace) is not null
-                ? $"repeat the {work.Words.Call}. If there is a newer backup by then, add {work.Words.BackupId} {manifest.Id}"
+                ? $"rerun the {work.Words.Call}. If there is a newer backup by then, add {work.Words.BackupId} {manifest.Id}"
                 : rest + (isCreated && backup.HasLimits ? ". Then set the limits of sizes with 'multidc keyspace alter'" : ""));
     }
 

@@ -41,14 +41,14 @@ internal sealed class RestoredRevisions(BackupWork work)
         }
 
         var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new BackupException(BackupError.Unavailable, "no datacenter tells its ring");
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its ring");
 
         // If it is unknown, ask for the reset: the silo checks again, and its refusal ends the restore.
         if (ReleaseGate.FirstIndex.Ask(ring).Earlier is { } earlier)
         {
             work.Progress.Notice(
                 $"{keyspace.Name}: its revisions and fencing tokens will be smaller than those in the backup, because silo {earlier.Silo} "
-                + $"of datacenter {earlier.Datacenter} is of an earlier release. Restart all applications that use it");
+                + $"of datacenter {earlier.Datacenter} runs an earlier release. Restart all applications that use it");
             return false;
         }
 
@@ -60,9 +60,9 @@ internal sealed class RestoredRevisions(BackupWork work)
         {
             throw new BackupException(
                 BackupProblem.ErrorOf(reset),
-                $"keyspace {Shown.Quoted(keyspace.Name)} has smaller revisions than the backup, so fencing tokens would go back. It cannot "
-                    + $"be replaced by a new one: {Outcomes.Describe(reset)}. If nobody keeps its revisions or tokens, give "
-                    + work.Words.AllowLowerRevisions);
+                $"keyspace {Shown.Quoted(keyspace.Name)} has smaller revisions than the backup, so fencing tokens would decrease. It "
+                    + $"cannot be replaced by a new one: {Outcomes.Describe(reset)}. If no application stores its revisions or tokens, "
+                    + "give " + work.Words.AllowLowerRevisions);
         }
 
         work.Progress.Notice(

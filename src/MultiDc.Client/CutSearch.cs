@@ -81,8 +81,8 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
 
             return denied < 0 ? null : KeyspaceCut.Refused(
                 RejectionReason.AccessDenied,
-                "keys keep changing, so an exact cut must pause writes for a moment. That needs the right 'write' on all of "
-                    + $"keyspace '{shards[denied].Keyspace.Name}'. Grant it, or try again when nobody writes");
+                "keys keep changing, so a consistent snapshot must pause writes for a moment. That needs the 'write' permission on all of "
+                    + $"keyspace '{shards[denied].Keyspace.Name}'. Grant it, or try again when there are no writes");
         }
         finally
         {

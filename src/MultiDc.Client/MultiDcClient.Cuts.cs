@@ -25,7 +25,8 @@ internal sealed partial class MultiDcClient
             if (found is not { HasTransactions: true })
             {
                 return found is null ? KeyspaceCut.Refused(unknown!.Reason, unknown.Detail)
-                    : KeyspaceCut.Refused(RejectionReason.InvalidArgument, $"keyspace '{name}' has no transactions, so it has no cuts");
+                    : KeyspaceCut.Refused(RejectionReason.InvalidArgument,
+                        $"keyspace '{name}' has no transactions, so it does not support consistent snapshots (cuts)");
             }
 
             descriptors.Add(found);

@@ -210,9 +210,10 @@ internal sealed partial class MultiDcClient
 
     private static string? DescribeProblem(ScanToken? token, KeyspaceDescriptor descriptor, ReadOnlyMemory<byte> prefix) => token is null ? null
         : token.Group == descriptor.Group || descriptor.DescendsFrom(token.Group)
-            ? token.Prefix.Span.SequenceEqual(prefix.Span) ? null : "the token is of a scan of another prefix"
-        : Names.KeyspaceOf(token.Group) == descriptor.Name ? $"the token is of a keyspace '{descriptor.Name}' that was dropped; the one of that name now is another"
-        : $"the token is of keyspace '{Names.KeyspaceOf(token.Group)}', the scan of '{descriptor.Name}'";
+            ? token.Prefix.Span.SequenceEqual(prefix.Span) ? null : "the token belongs to a scan of another prefix"
+        : Names.KeyspaceOf(token.Group) == descriptor.Name
+            ? $"the token belongs to a keyspace '{descriptor.Name}' that was dropped; a different keyspace now has that name"
+        : $"the token belongs to keyspace '{Names.KeyspaceOf(token.Group)}', but the scan is for '{descriptor.Name}'";
 
     private static ScanPage Refused(ReadRejected rejection) => new([], null, rejection);
 

@@ -41,7 +41,8 @@ internal sealed partial class MultiDcClient
             (found, last) => found.Group == descriptor.Group || found.DescendsFrom(descriptor.Group) || start == WatchStart.Now
                 ? ThroughSplitsAsync(found, filter, last is null ? start : WatchStart.After(last.Token), timeout, cancellationToken)
                 : throw new MultiDcUnavailableException(
-                    RejectionReason.UnknownKeyspace, $"keyspace '{keyspace}' was dropped; the one of that name now is another"),
+                    RejectionReason.UnknownKeyspace,
+                    $"keyspace '{keyspace}' was dropped; the current keyspace with that name is a different one"),
             cancellationToken);
         await foreach (var batch in batches.ConfigureAwait(false))
         {
@@ -159,10 +160,12 @@ internal sealed partial class MultiDcClient
 
     private static string? DescribeProblem(WatchToken? from, KeyspaceDescriptor descriptor, int[] shards) => from is null ? null
         : from.Keyspace != descriptor.Group && Names.KeyspaceOf(from.Keyspace) == descriptor.Name
-            ? $"the token is of a keyspace '{descriptor.Name}' that was dropped; the one of that name now is another"
+            ? $"the token belongs to a keyspace '{descriptor.Name}' that was dropped; a different keyspace now has that name"
         : from.Keyspace != descriptor.Group || from.ShardCount != descriptor.ShardCount
-            ? $"the token is of keyspace '{from.Keyspace}' with {from.ShardCount} shards, the watch of '{descriptor.Name}' with {descriptor.ShardCount}"
-        : !from.Shards.SequenceEqual(shards) ? "the token is of a watch of other shards: of one key where a prefix is watched, or the other way round, or of a key elsewhere"
+            ? $"the token belongs to keyspace '{from.Keyspace}' with {from.ShardCount} shards, but the watch is for '{descriptor.Name}' "
+                + $"with {descriptor.ShardCount}"
+        : !from.Shards.SequenceEqual(shards) ? "the token belongs to a watch of other shards: it was issued for a single key instead of a "
+            + "prefix, for a prefix instead of a key, or for a key in another shard"
         : null;
 
     // Waits for the ring as long as the watch would wait for a shard.

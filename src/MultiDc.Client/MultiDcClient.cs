@@ -185,7 +185,7 @@ internal sealed partial class MultiDcClient(
         return result is Rejected { Reason: RejectionReason.UnknownKeyspace } && await ring.FindSuccessorAsync(descriptor, cancellationToken).ConfigureAwait(false) is { } successor
             ? await WriteAsync(successor, operation, deadline, cancellationToken).ConfigureAwait(false)
             : result is Rejected { Reason: RejectionReason.UnknownKeyspace, Revision: not null }
-                ? new Rejected(RejectionReason.Unavailable, $"keyspace '{keyspace}' was split, and no datacenter tells its new shards")
+                ? new Rejected(RejectionReason.Unavailable, $"keyspace '{keyspace}' was split, and no datacenter returned its new shards")
             : result;
     }
 
@@ -197,7 +197,7 @@ internal sealed partial class MultiDcClient(
                 RejectionReason.UnknownKeyspace,
                 descriptor.DescendsFrom(BoundKeyspace!.Group) ? $"keyspace '{descriptor.Name}' was split, and has other shards now"
                 : descriptor.Name == BoundKeyspace.Name
-                    ? $"keyspace '{descriptor.Name}' was dropped; the one of that name now is another"
+                    ? $"keyspace '{descriptor.Name}' was dropped; the current keyspace with that name is a different one"
                     : $"this client writes only to keyspace '{BoundKeyspace.Name}'"));
         }
 

@@ -36,7 +36,8 @@ internal static class DurationOption
         CustomParser = result => Read(result, name, TimeUnit.Seconds, leastSeconds, mostSeconds),
     };
 
-    private static string Describe(string description, TimeUnit unit) => $"{description} In {unit.Name}, or as {unit.Examples}.";
+    private static string Describe(string description, TimeUnit unit) =>
+        $"{description} Specify {unit.Name}, or a duration such as {unit.Examples}.";
 
     private static T? Read<T>(ArgumentResult result, string name, TimeUnit unit, T least, T most)
         where T : struct, INumber<T>
@@ -50,7 +51,7 @@ internal static class DurationOption
         }
         else if (number is int && length % 1 > 0)
         {
-            result.AddError($"{name}: '{text}' is no whole number of {unit.Name}");
+            result.AddError($"{name}: '{text}' is not a whole number of {unit.Name}");
         }
         else if (!(number >= least && number <= most))
         {

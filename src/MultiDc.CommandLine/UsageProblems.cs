@@ -34,7 +34,7 @@ internal static partial class UsageProblems
         {
             var problem = Describe(taken, command);
             var stop = problem.EndsWith('?') ? "" : ".";
-            yield return $"{problem}{stop} Text that begins with a hyphen stands after '--', as in: -- {taken}";
+            yield return $"{problem}{stop} Text that begins with a hyphen must come after '--', as in: -- {taken}";
             yield break;
         }
 
@@ -99,13 +99,13 @@ internal static partial class UsageProblems
         var meant = isOption ? NearestName(token, command, static name => name.Length > 2 ? MostTypos : 0)
             : MeantCommand(token, command) ?? NearestName(token, command, name => IsReordered(token, name) ? MostTypos : token.Length / 3);
         var hint = meant is null ? "" : $": did you mean '{meant}'?";
-        return isOption && meant == token.Split('=', 2)[0] ? $"'{meant}' must stand behind '{command.Name}'"
+        return isOption && meant == token.Split('=', 2)[0] ? $"'{meant}' must come after '{command.Name}'"
             : isOption ? $"there is no option '{token}'{hint}"
             : command.Subcommands.Count > 0 ? $"there is no command '{token}'{hint}"
             : OneTooMany(token);
     }
 
-    private static string OneTooMany(string token) => $"'{token}' is one argument too many: text with spaces stands in quotes";
+    private static string OneTooMany(string token) => $"unexpected argument '{token}': put text that contains spaces in quotes";
 
     private static bool IsReordered(string one, string other) => one.Order().SequenceEqual(other.Order());
 
@@ -128,12 +128,12 @@ internal static partial class UsageProblems
         var choices = wrong.Groups["choices"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         var expected =
             choices.Length > 0
-                ? $"none of {string.Join(", ", choices.Select(static choice => choice.ToLowerInvariant()))}"
+                ? $"not one of {string.Join(", ", choices.Select(static choice => choice.ToLowerInvariant()))}"
                 : wrong.Groups["type"].Value switch
                 {
-                    "System.Double" => "no number",
+                    "System.Double" => "not a number",
                     "System.Boolean" => "neither true nor false",
-                    _ => "no whole number that is allowed here",
+                    _ => "not a whole number in the allowed range",
                 };
         return $"{wrong.Groups["name"].Value}: '{wrong.Groups["text"].Value}' is {expected}";
     }

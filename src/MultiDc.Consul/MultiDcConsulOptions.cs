@@ -31,7 +31,7 @@ public class MultiDcRegistryOptions
     {
         if (Keyspace is null || !Names.IsKeyspace(Keyspace) || Names.IsSystemKeyspace(Keyspace))
         {
-            yield return $"Keyspace '{Keyspace}' is no name of a keyspace. A name has {Names.Rule}";
+            yield return $"Keyspace '{Keyspace}' is not a valid keyspace name. A name has {Names.Rule}";
         }
 
         if (RequestTimeout < TimeSpan.FromMilliseconds(100) || RequestTimeout > TimeSpan.FromMinutes(1))
@@ -64,7 +64,7 @@ public sealed class MultiDcConsulOptions : MultiDcRegistryOptions
 
     internal override IEnumerable<string> Problems() => base.Problems().Concat(CheckNetworks
         .Where(static network => !IPNetwork.TryParse(network, out _))
-        .Select(static network => $"CheckNetworks: '{network}' is no network, such as 10.1.0.0/16"))
+        .Select(static network => $"CheckNetworks: '{network}' is not a network, such as 10.1.0.0/16"))
         .Concat(HostAddress is null || Uri.CheckHostName(HostAddress) != UriHostNameType.Unknown
             ? [] : [$"HostAddress '{HostAddress}' is neither a name nor an address"]);
 }

@@ -30,7 +30,7 @@ internal static class MultiDcCommand
     public static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(40);
 
     private const string Description = """
-        MultiDc is a strongly consistent key-value store over several datacenters, built on Orleans.
+        MultiDc is a strongly consistent key-value store that spans several datacenters, built on Orleans.
 
         Try it:
           multidc playground                runs three datacenters, with a console that can kill them
@@ -38,24 +38,24 @@ internal static class MultiDcCommand
           multidc run                       runs a silo for development, with its data in ./data
           multidc put greeting hello        in another terminal
           multidc get greeting
-          multidc help put                  the options and examples of a command
+          multidc help put                  shows the options and examples of a command
 
         Exit codes:
           0    success
           1    get: the key does not exist; keyspace show, services, grains, access token revoke: what
                you have named does not exist
-          2    the command line is wrong
+          2    the command line is invalid
           3    rejected: it did not happen and never will. For example, cas found another value, a
                condition of batch does not hold, the keyspace does not exist, or watch asks for
-               changes that are no longer in memory; lock: it stays taken
-          4    unknown: the write may have happened, or may still happen. Only if it was a batch with
-               the condition 'modified KEY = REVISION' does the next put of that key settle it
-          5    unavailable: nothing happened, because no answer came in time. Try again
-          6    demo, drill: clients saw a violation of what MultiDc promises; drill: or the trial was
+               changes that are no longer in memory; lock: the lock could not be acquired
+          4    unknown: the write may have happened, or may still happen. The next put of the key settles
+               it only if it was a batch with the condition 'modified KEY = REVISION'
+          5    unavailable: nothing happened, because the request timed out. Try again
+          6    demo, drill: clients saw a violation of MultiDc's guarantees; drill: or the trial was
                too weak to prove anything
           7    store, backup: the store or the backup is damaged
-          8    doctor: something should be mended before the next incident;
-               access revoke: other roles keep the access
+          8    doctor: something should be fixed before the next incident;
+               access revoke: the user still has access through other roles
           9    lock: the lock was lost while the command ran
           65   load, demo, batch: the file cannot be read or has bad lines; export: some keys or
                values are not text
@@ -65,9 +65,9 @@ internal static class MultiDcCommand
                written
           74   the output cannot be written, as on a full disk. A write may have happened
           75   run: the silo's cluster has declared it dead. Start it again
-          78   the configuration is missing or wrong
+          78   the configuration is missing or invalid
           127  lock: the command cannot be started
-          130  interrupted. watch ends with 0 instead, because it runs until it is interrupted
+          130  interrupted. watch exits with code 0 instead, because it runs until it is interrupted
         """;
 
     /// <summary>The width of the help if no terminal determines it.</summary>
@@ -92,7 +92,11 @@ internal static class MultiDcCommand
 
     private static RootCommand CreateTree(Surroundings surroundings) => new(Description)
     {
-        new Option<bool>("--verbose") { Description = "Show warnings of libraries, and the stack traces of unexpected errors.", Recursive = true },
+        new Option<bool>("--verbose")
+        {
+            Description = "Show warnings from libraries, and stack traces for unexpected errors.",
+            Recursive = true,
+        },
         PlaygroundCommand.Create(surroundings),
         PlaygroundSiloCommand.Create(surroundings),
         Sweeper.CreateCommand(surroundings),
@@ -204,7 +208,7 @@ internal static class MultiDcCommand
             var verbose = parsed.GetValue<bool>("--verbose");
             Tell(surroundings, verbose
                 ? $"multidc: unexpected error: {exception}"
-                : $"multidc: unexpected error: {exception.GetType().Name}: {FirstLineOf(exception.Message)} (--verbose tells more)");
+                : $"multidc: unexpected error: {exception.GetType().Name}: {FirstLineOf(exception.Message)} (use --verbose for details)");
             return (int)ExitCode.InternalError;
         }
     }

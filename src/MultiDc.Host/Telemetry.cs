@@ -86,7 +86,7 @@ internal sealed class Telemetry : IDisposable
     internal static Uri? ReadAddress(string variable, string? text) => text is null or "" ? null
         : Uri.TryCreate(text, UriKind.Absolute, out var address) && address.Scheme is "http" or "https" ? address
         : throw new CommandException(
-            ExitCode.WrongConfiguration, $"{variable} is '{text}', which is no address such as http://127.0.0.1:4317");
+            ExitCode.WrongConfiguration, $"{variable} is '{text}', which is not an address such as http://127.0.0.1:4317");
 
     /// <summary>How traces or metrics are sent.</summary>
     /// <param name="Variables">What OpenTelemetry reads instead of the environment.</param>

@@ -30,7 +30,7 @@ internal sealed class LockProvider(IMultiDcLocks locks, MultiDcLockProviderOptio
     private async Task<IDistributedSynchronizationHandle> AcquireAsync(
         string name, TimeSpan timeout, CancellationToken cancellationToken) =>
         await TryAcquireAsync(name, timeout, cancellationToken).ConfigureAwait(false)
-        ?? throw new TimeoutException($"Others have held the lock '{name}' for the whole time limit of {timeout}.");
+        ?? throw new TimeoutException($"Others have held the lock '{name}' for the whole timeout of {timeout}.");
 
     private sealed class NamedLock(LockProvider provider, string name) : IDistributedLock
     {

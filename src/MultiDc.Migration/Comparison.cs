@@ -84,7 +84,7 @@ internal sealed class Comparison(IServiceProvider services, Action<string, strin
     }
 
     private static string DescribeDifference(string key, string mark) =>
-        $"The former provider has changed it since its copy. Stop its silos, delete '{key}' and '{mark}', and repeat.";
+        $"The former provider has changed it since its copy. Stop its silos, delete '{key}' and '{mark}', and try again.";
 
     private ProviderConnection ConnectionOf(MultiDcProviderOptions options) => connections.GetOrAdd(options, one => new(services, one));
 
@@ -93,7 +93,7 @@ internal sealed class Comparison(IServiceProvider services, Action<string, strin
     {
         if (await connection.Keyspace.GetEntryAsync(markKey, cancellationToken) is not { } mark)
         {
-            fail(what, "It has no copy. Stop the silos that use the former provider, and repeat.");
+            fail(what, "It has no copy. Stop the silos that use the former provider, and try again.");
             return null;
         }
 

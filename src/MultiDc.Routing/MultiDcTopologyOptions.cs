@@ -9,8 +9,8 @@ public class MultiDcTopologyOptions
     internal const string DefaultClusterId = "multidc";
 
     /// <summary>
-    /// The name of the whole system, with all its datacenters. Silos refuse stores and datacenters of another system. A client that keeps
-    /// the default accepts any system. Default: <c>multidc</c>.
+    /// The name of the whole system, including all its datacenters. Silos reject stores and datacenters that belong to another system. A
+    /// client that keeps the default accepts any system. Default: <c>multidc</c>.
     /// </summary>
     public string ClusterId { get; set; } = DefaultClusterId;
 
@@ -18,8 +18,9 @@ public class MultiDcTopologyOptions
     public string Datacenter { get; set; } = "";
 
     /// <summary>
-    /// All datacenters, the same in every silo. To survive the loss of one, use an odd number of at least three. One of three may be a
-    /// <see cref="DatacenterOptions.Witness"/>. A client needs only one, which forwards requests for the others. No default.
+    /// The list of all datacenters, which must be the same on every silo. To survive the loss of one, use an odd number of at least three.
+    /// One of three may be a <see cref="DatacenterOptions.Witness"/>. A client needs only one, which forwards requests for the others. No
+    /// default.
     /// </summary>
     public IList<DatacenterOptions> Datacenters { get; init; } = [];
 
@@ -37,8 +38,8 @@ public sealed class DatacenterOptions
     public string Name { get; set => field = value ?? ""; } = "";
 
     /// <summary>
-    /// The gateways of the datacenter's own Orleans cluster, as <c>host:port</c>. The address may be translated on the way, but not the
-    /// port. Empty (the default): its silos belong to this process's own Orleans cluster.
+    /// The gateways of the datacenter's own Orleans cluster, as <c>host:port</c>. NAT may translate the address, but not the port. Empty
+    /// (the default): its silos belong to this process's own Orleans cluster.
     /// </summary>
     public IList<string> Gateways { get; init; } = [];
 

@@ -283,7 +283,8 @@ internal sealed class PostgresDatabase : IAsyncDisposable
             Require(
                 await TryReadAsync(connection, async).ConfigureAwait(false),
                 "holds the remains of a store, but not whose store it is: the table multidc.store is empty. If other datacenters have its "
-                + "replicas, start with an empty database and let them be refilled. Otherwise keep it, and see docs/disaster.md");
+                + "replicas, start with an empty database and let them be rebuilt from snapshots. Otherwise keep it, and see "
+                + "docs/operate/disaster.md");
         }
     }
 

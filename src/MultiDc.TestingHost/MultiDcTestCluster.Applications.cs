@@ -74,7 +74,7 @@ public sealed partial class MultiDcTestCluster
             ?? throw new InvalidOperationException("Users log in by certificates. Start the cluster with UseTls = true");
         var role = new AccessRole(name, keyspace, prefix, right);
         var failure = await WaitAsync(
-            $"user '{name}' gets his right",
+            $"user '{name}' is granted the permission",
             async () => Observer.Links is { } links && links.TryGetLink(links.Local, out var link)
                 && link.TryGetGrain<IAccessGrain>(links.Local.Value, out var rights)
                     ? (await rights.GrantAsync(role)).Failure
@@ -87,7 +87,7 @@ public sealed partial class MultiDcTestCluster
         }
 
         await WaitAsync(
-            $"all silos know the right of user '{name}'",
+            $"all silos know the permission of user '{name}'",
             () => Task.FromResult(Silos.Where(
                 silo => silo.IsUp && !silo.Services.GetRequiredService<AccessKeeper>().Policy.RolesOf(name).Contains(role)).ToArray()),
             static unaware => unaware.Length == 0,

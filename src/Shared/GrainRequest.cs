@@ -124,6 +124,6 @@ internal static class AccessRequest
             IsRead = isRead,
             DescribeEarlier = static datacenter => new Rejected(
                 RejectionReason.PreconditionFailed,
-                $"the silos of datacenter {datacenter} are of release 0.1.0, which knows no users. Upgrade them first"),
+                $"the silos of datacenter {datacenter} run release 0.1.0, which does not support users. Upgrade them first"),
         };
 }

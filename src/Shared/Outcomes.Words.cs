@@ -10,7 +10,7 @@ namespace MultiDc.CommandLine.Output;
 internal static partial class Outcomes
 {
     /// <summary>What to do after an unknown outcome, if the command can be repeated.</summary>
-    public const string RepeatAdvice = "If you repeat the command, nothing happens twice";
+    public const string RepeatAdvice = "It is safe to rerun the command: nothing is applied twice";
 
     /// <summary>Why a write is not known to have happened, in the words that all commands use.</summary>
     public static string Describe(WriteResult result) => result switch

@@ -97,7 +97,7 @@ public sealed class CutSearchTests
         var refusal = (await FindAsync()).Rejection!;
 
         Assert.Equal(RejectionReason.AccessDenied, refusal.Reason);
-        Assert.Contains("the right 'write' on all of keyspace 'shop'", refusal.Detail, StringComparison.Ordinal);
+        Assert.Contains("the 'write' permission on all of keyspace 'shop'", refusal.Detail, StringComparison.Ordinal);
         Assert.Equal(["bank/0", "bank/1"], resumed);
     }
 

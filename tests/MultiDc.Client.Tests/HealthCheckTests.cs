@@ -54,7 +54,7 @@ public sealed class HealthCheckTests : IDisposable
         world.Down.Add(C);
         var result = await CheckAsync();
         Assert.Equal(HealthStatus.Degraded, result.Status);
-        Assert.Equal("all goes on, but datacenter c: it does not answer", result.Description);
+        Assert.Equal("the service is available, but datacenter c: it does not answer", result.Description);
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class HealthCheckTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false, HealthStatus.Degraded, "all goes on, but the store")]
+    [InlineData(false, HealthStatus.Degraded, "the service is available, but the store")]
     [InlineData(true, HealthStatus.Unhealthy, "the store")]
     public async Task A_silo_tells_of_its_store(bool isForGood, HealthStatus status, string description)
     {

@@ -113,7 +113,7 @@ public sealed class ScanPageTests : IDisposable
     [Fact]
     public async Task A_token_of_something_else_is_refused_with_the_reason()
     {
-        await RefusedAsync("of keyspace 'ranges', the scan of 'hashes'", ScanToken.Of("ranges", default, Bytes("k")));
+        await RefusedAsync("to keyspace 'ranges', but the scan is for 'hashes'", ScanToken.Of("ranges", default, Bytes("k")));
         await RefusedAsync("another prefix", ScanToken.Of("hashes", Bytes("k"), Bytes("k1")));
         ring = ring.WithoutKeyspace("hashes", null).WithKeyspace(new("hashes", 5, [A, B, C]));
         await RefusedAsync("was dropped", ScanToken.Of("hashes", default, Bytes("k")));

@@ -37,7 +37,7 @@ public sealed class TransactionsOptionTests : IDisposable
     {
         var before = ring = ring.WithMembersOf(B, [new("old", B, 1) { Protocol = 2 }]);
         Assert.All(await TurnOnBothWaysAsync(), static result => Assert.Contains(
-            "silo old of datacenter b is of an earlier release, which has no transactions", Assert.IsType<Rejected>(result).Detail));
+            "silo old of datacenter b runs an earlier release, which has no transactions", Assert.IsType<Rejected>(result).Detail));
         Assert.Same(before, ring);
 
         ring = ring.WithMembersOf(B, [new("old", B, 1) { Protocol = 3 }]);

@@ -79,7 +79,7 @@ public sealed partial class ValueTests : IDisposable
     {
         await client.PutAsync("default", "cart/42", stored);
         var exception = await Assert.ThrowsAsync<ValueFormatException>(() => client.GetValueAsync<Cart>("default", "cart/42"));
-        Assert.StartsWith("the value of key 'cart/42' is no Cart: ", exception.Message);
+        Assert.StartsWith("the value of key 'cart/42' is not a valid Cart: ", exception.Message);
         Assert.Contains(detail, exception.Message);
         Assert.Equal("cart/42"u8.ToArray(), exception.Key.ToArray());
         var entry = Assert.IsType<ReadServed>(await client.GetAsync("default", "cart/42")).Entry!;

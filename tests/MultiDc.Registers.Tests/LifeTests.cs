@@ -93,7 +93,7 @@ public sealed class LifeTests(LifeCluster shared) : IClassFixture<LifeCluster>, 
 
         await Cluster.WaitAsync(
             "a read tells what to do", () => Cluster.Client.GetAsync("dying", "primary"u8.ToArray(), ReadLevel.Linearizable, Short),
-            static read => Assert.IsType<ReadRejected>(read).Detail.Contains("repeat 'multidc keyspace rebuild'", StringComparison.Ordinal),
+            static read => Assert.IsType<ReadRejected>(read).Detail.Contains("rerun 'multidc keyspace rebuild'", StringComparison.Ordinal),
             static read => $"{read}");
         Assert.Equal(first.Generation, (await Cluster.DescribeAsync("dying")).NextAcceptors?.Generation);
 

@@ -55,7 +55,8 @@ public sealed class OperatingTests
         // The acceptor that has moved is needed now.
         await cluster.KillAsync("dc3");
         Assert.Equal("pg1", await flags.GetStringAsync("primary"));
-        await UntilAsync("the silo misses one", HealthAsync, "Degraded all goes on", "acceptor of keyspace flags in dc3 is unreachable");
+        await UntilAsync(
+            "the silo misses one", HealthAsync, "Degraded the service is available", "acceptor of keyspace flags in dc3 is unreachable");
         await UntilAsync(
             "no other may be lost", async () => string.Join("; ", (await VerdictAsync()).Reasons),
             "datacenter dc3 does not answer", "without dc1, 3 shards of 3 would stop");

@@ -12,7 +12,7 @@ internal static class RegisterSteps
     /// <summary>The silo of dc1 must be of an earlier release, and the others of today's.</summary>
     public static Task RequireRefusedCreationAsync(ThreeDatacenters system) => RequireRefusalAsync(
         system, Release.Today, "keyspace create flags --registers --replicas dc2=1,dc3=1",
-        "is of an earlier release, which has no registers");
+        "runs an earlier release, which has no registers");
 
     /// <summary>All silos must be of today's release.</summary>
     public static async Task CreateAndUseAsync(ThreeDatacenters system)

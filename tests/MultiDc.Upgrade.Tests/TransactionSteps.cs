@@ -21,7 +21,7 @@ internal static class TransactionSteps
         var ended = await Task.WhenAll(
             system.RunAsync(Release.Today, "dc1", "keyspace", "alter", "default", "--transactions", "on"),
             system.RunAsync(Release.Today, "dc2", "keyspace", "create", "bank", "--transactions", "on"));
-        const string Reason = "of datacenter dc1 is of an earlier release, which has no transactions";
+        const string Reason = "of datacenter dc1 runs an earlier release, which has no transactions";
         Assert.All(ended, static one => Assert.True(one.ExitCode == 3 && one.All.Contains(Reason), one.ToString()));
     }
 

@@ -37,12 +37,13 @@ public sealed record AccessRole(
     public string? DescribeProblem() =>
         DescribeUserProblem(User)
         ?? (Keyspace != AllKeyspaces && (Keyspace is null || !Names.IsKeyspace(Keyspace) || Names.IsSystemKeyspace(Keyspace))
-                ? $"'{Keyspace}' is no keyspace. A name has {Names.Rule}; '{AllKeyspaces}' stands for all"
+                ? $"'{Keyspace}' is not a valid keyspace name. A name has {Names.Rule}; '{AllKeyspaces}' stands for all"
             : Prefix is null ? "the prefix is missing"
             : UnicodeText.DescribeProblem(Prefix) is { } problem ? $"the prefix: {problem}"
             : System.Text.Encoding.UTF8.GetByteCount(Prefix) > KeyLimits.MaxKeyBytes ? $"a prefix has at most {KeyLimits.MaxKeyBytes} bytes"
-            : !Enum.IsDefined(Right) ? $"there is no right {Right}"
-            : Right == AccessRight.Admin && Prefix.Length > 0 ? "the right 'admin' is for whole keyspaces, so it has no prefix"
+            : !Enum.IsDefined(Right) ? $"there is no permission {Right}"
+            : Right == AccessRight.Admin && Prefix.Length > 0
+                ? "the 'admin' permission applies to whole keyspaces, so it cannot have a prefix"
             : null);
 
     /// <summary>Describes what is wrong with the name of a user. Null if nothing is.</summary>

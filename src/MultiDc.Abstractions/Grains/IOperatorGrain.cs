@@ -230,5 +230,5 @@ public sealed record ForgetSiloReply(
     /// <summary>The answer for a datacenter without an <see cref="IOperatorGrain"/>.</summary>
     public static ForgetSiloReply NotSupported(DatacenterId datacenter) => Rejected(
         RejectionReason.PreconditionFailed,
-        $"the silos of datacenter {datacenter} are of release 0.1.0, which cannot forget a silo or move replicas. Upgrade them first");
+        $"the silos of datacenter {datacenter} run release 0.1.0, which cannot forget a silo or move replicas. Upgrade them first");
 }

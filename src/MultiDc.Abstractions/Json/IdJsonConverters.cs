@@ -38,7 +38,7 @@ public sealed class WatchTokenJsonConverter : JsonConverter<WatchToken>
 {
     /// <inheritdoc/>
     public override WatchToken Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        WatchToken.TryParse(reader.GetString(), out var token) ? token : throw new JsonException("the text is no token of a watch");
+        WatchToken.TryParse(reader.GetString(), out var token) ? token : throw new JsonException("the text is not a watch token");
 
     /// <inheritdoc/>
     public override void Write(Utf8JsonWriter writer, WatchToken value, JsonSerializerOptions options) =>
@@ -51,7 +51,7 @@ public sealed class ScanTokenJsonConverter : JsonConverter<ScanToken>
 {
     /// <inheritdoc/>
     public override ScanToken Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        ScanToken.TryParse(reader.GetString(), out var token) ? token : throw new JsonException("the text is no token of a scan");
+        ScanToken.TryParse(reader.GetString(), out var token) ? token : throw new JsonException("the text is not a scan token");
 
     /// <inheritdoc/>
     public override void Write(Utf8JsonWriter writer, ScanToken value, JsonSerializerOptions options) =>

@@ -9,7 +9,7 @@ internal static class EarlierSilos
 
     public static Rejected RefuseSplit(string keyspace, string silo) => new(
         RejectionReason.PreconditionFailed,
-        $"keyspace '{keyspace}' cannot be split: {silo} is of an earlier release. Upgrade all silos first");
+        $"keyspace '{keyspace}' cannot be split: {silo} runs an earlier release. Upgrade all silos first");
 
     public static Rejected RefuseCreation(KeyspaceDescriptor keyspace, string silo) =>
         Refuse($"keyspace '{keyspace.Name}' is not created", silo, keyspace.HasRegisters ? "registers" : "transactions");
@@ -21,5 +21,5 @@ internal static class EarlierSilos
         Refuse($"keyspace '{keyspace}' cannot get that policy", silo, "policies for leaders");
 
     private static Rejected Refuse(string what, string silo, string lack) =>
-        new(RejectionReason.PreconditionFailed, $"{what}: {silo} is of an earlier release, which has no {lack}. Upgrade all silos first");
+        new(RejectionReason.PreconditionFailed, $"{what}: {silo} runs an earlier release, which has no {lack}. Upgrade all silos first");
 }

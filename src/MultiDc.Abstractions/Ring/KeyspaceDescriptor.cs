@@ -432,8 +432,8 @@ public sealed partial record KeyspaceDescriptor(
         Splits.Length == other.Splits.Length && Splits.Zip(other.Splits).All(static pair => pair.First.Span.SequenceEqual(pair.Second.Span));
 
     private string? DescribeRegistersProblem() =>
-        Partitioning != Partitioning.Hash || !Splits.IsEmpty ? "which have no ranges: each key is decided by itself"
-        : ShardCount != 1 ? "which have no shards: each key is decided by itself"
+        Partitioning != Partitioning.Hash || !Splits.IsEmpty ? "which have no ranges: each key is replicated independently"
+        : ShardCount != 1 ? "which have no shards: each key is replicated independently"
         : !HasOneReplicaEach || IsChangingReplicas ? "which have one acceptor in each datacenter, not several replicas"
         : !KnownWitnesses.IsEmpty
             ? $"whose acceptors keep the data, so none can be in a witness ({Words(KnownWitnesses)}). "
@@ -441,7 +441,7 @@ public sealed partial record KeyspaceDescriptor(
         : !Leaders.IsEmpty || LeaderPolicy is not null ? "which have no leaders"
         : ReadDefault is not null ? "which have no default for reads: all reads are linearizable"
         : MaxShardBytes is not null ? "which have no shards whose size could be limited"
-        : HasTransactions ? "which have no transactions: each key is decided by itself"
+        : HasTransactions ? "which have no transactions: each key is replicated independently"
         : MaxValueBytes > RegisterLimits.MaxValueBytes ? $"whose values have at most {RegisterLimits.MaxValueBytes} bytes"
         : null;
 
@@ -462,7 +462,7 @@ public sealed partial record KeyspaceDescriptor(
         : MaxShardBytes < 1 ? $"shards of at most {MaxShardBytes} bytes; at least 1 is allowed"
         : SplitAtBytes < 1 ? $"a split at {SplitAtBytes} bytes; at least 1 is allowed"
         : SplitAtBytes is not null && (Partitioning != Partitioning.Hash || ShardCount < 2)
-            ? "only a keyspace of two or more hashed shards can split by itself"
+            ? "only a keyspace of two or more hashed shards can split automatically"
         : Survives is { } goal ? Changed.DescribeWhyNot(goal)
         : null;
 

@@ -33,7 +33,7 @@ public readonly record struct WatchFilter([property: Id(0)] ReadOnlyMemory<byte>
     public bool Matches(ReadOnlySpan<byte> key) => IsPrefix ? key.StartsWith(Bytes.Span) : key.SequenceEqual(Bytes.Span);
 
     /// <summary>Describes what is wrong with the filter. Null if nothing is.</summary>
-    public string? DescribeProblem() => TellsTransactions && !Bytes.IsEmpty ? "only a watch of all keys tells transactions"
+    public string? DescribeProblem() => TellsTransactions && !Bytes.IsEmpty ? "only a watch of all keys reports transactions"
         : !IsPrefix ? KeyLimits.DescribeKeyProblem(Bytes.Span)
         : Bytes.Length > KeyLimits.MaxKeyBytes ? $"the prefix has {Bytes.Length} bytes; keys have at most {KeyLimits.MaxKeyBytes}"
         : null;

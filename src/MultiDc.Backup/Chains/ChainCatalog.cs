@@ -69,10 +69,10 @@ internal static class ChainCatalog
                     throw Wrong($"{BackupManifest.Precisely(query.At!.Value)} is in a gap of keyspace {Shown.Quoted(name)}: {gap}");
                 case { Chosen: { } point }:
                     points.Add(point);
-                    progress.Notice($"{name}: taking its point of {BackupManifest.Precisely(point.Segment.At)}");
+                    progress.Notice($"{name}: taking its restore point of {BackupManifest.Precisely(point.Segment.At)}");
                     break;
                 case var entry:
-                    var lack = $"keyspace {Shown.Quoted(name)} has no point{DescribeFirst(entry?.Spans ?? [])}";
+                    var lack = $"keyspace {Shown.Quoted(name)} has no restore point{DescribeFirst(entry?.Spans ?? [])}";
                     progress.Notice(query.Keyspaces is null ? $"Left out: {lack}" : throw Wrong(lack));
                     break;
             }
@@ -85,12 +85,13 @@ internal static class ChainCatalog
 
         if (points.Any(one => one.Chain.Name.Kind == ChainKind.Continuous && newest.To - one.Segment.At > TimeSpan.FromSeconds(30)))
         {
-            progress.Notice("A keyspace that does not change gets a point only every ten minutes. So an older point need not lack a write");
+            progress.Notice("A keyspace that does not change gets a restore point only every ten minutes, so an older restore point may "
+                + "still contain all writes");
         }
 
         if (newest.Roles is null)
         {
-            progress.Notice("These points have no users and rights, because their writer could not see them");
+            progress.Notice("These restore points have no users and permissions, because their writer could not see them");
         }
 
         return new(points, newest);
@@ -98,7 +99,7 @@ internal static class ChainCatalog
 
     /// <summary>Asks which system is meant.</summary>
     public static BackupException AskForSystem(BackupAddress address, IEnumerable<CatalogEntry> entries) => Wrong(
-        $"{address} has backups of several systems, for example because one was founded anew. Choose one:" + string.Concat(
+        $"{address} has backups of several systems, for example because one was bootstrapped again. Choose one:" + string.Concat(
             from entry in entries
             from span in entry.Spans
             group span by entry.System into spans
@@ -114,7 +115,7 @@ internal static class ChainCatalog
             .OrderByDescending(static point => point.Segment.At).TakeWhile(_ => newest?.Roles is null))
         {
             var point = (await bucket.WalkBackAsync(chain, last, cancellationToken).FirstAsync(cancellationToken).ConfigureAwait(false))
-                .Segment.Point ?? throw new BackupDamagedException($"{chain.Name.Log}{last} has no point");
+                .Segment.Point ?? throw new BackupDamagedException($"{chain.Name.Log}{last} has no restore point");
             newest = (newest ?? point) with { Roles = point.Roles };
         }
 
@@ -129,7 +130,7 @@ internal static class ChainCatalog
         var running = Array.FindAll(systems, static system => system.Any(static entry => entry.Gap is null));
         return (running.Length > 0 ? running : systems) switch
         {
-            [] => throw Wrong($"{address} has no point{(query.System is null ? "" : " of that system")}"
+            [] => throw Wrong($"{address} has no restore point{(query.System is null ? "" : " of that system")}"
                 + DescribeFirst([.. entries.SelectMany(static entry => entry.Spans)])),
             [var only] => entries.FindAll(entry => entry.System == only.Key),
             _ => throw AskForSystem(address, entries),
@@ -137,7 +138,7 @@ internal static class ChainCatalog
     }
 
     private static string DescribeFirst(IReadOnlyList<PointSpan> spans) =>
-        spans.Count == 0 ? "" : $" by then. The first is of {BackupManifest.Precisely(spans.Min(static span => span.First))}";
+        spans.Count == 0 ? "" : $" by then. The first is from {BackupManifest.Precisely(spans.Min(static span => span.First))}";
 
     private static BackupException Wrong(string message) => new(BackupError.InvalidArgument, message);
 }

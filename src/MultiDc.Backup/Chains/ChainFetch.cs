@@ -62,7 +62,7 @@ internal sealed class ChainFetch(Bucket bucket, BackupFolder folder, Reporter pr
 
         void Add(string place, Segment segment)
         {
-            point ??= segment.Point ?? throw new BackupDamagedException($"{place} has no point");
+            point ??= segment.Point ?? throw new BackupDamagedException($"{place} has no restore point");
             settings ??= BackupManifest.FromJson(point.Settings);
             foreach (var (lease, length) in segment.Leases.Lengths)
             {

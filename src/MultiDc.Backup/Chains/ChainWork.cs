@@ -65,13 +65,13 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
         var ring = await source.Client.GetRingAsync(cancellationToken).ConfigureAwait(false);
         if (keyspaces is null || ring is null)
         {
-            throw new BackupException(BackupError.Unavailable, "no datacenter tells its keyspaces");
+            throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces");
         }
 
         string? notice = null;
         var rights = new BackupRights(source with { Progress = new(null, text => notice = text, Time) });
         var roles = await rights.ReadAsync(null, cancellationToken).ConfigureAwait(false);
-        Observer?.OnProblem(this, rights.HasFailed ? "no datacenter tells the roles of users" : null);
+        Observer?.OnProblem(this, rights.HasFailed ? "no datacenter returned the roles of users" : null);
         roles = rights.HasFailed ? View.Roles : roles ?? (notice is null ? [] : null);
         if (notice is not null && Interlocked.Exchange(ref rolesNotice, notice) != notice)
         {

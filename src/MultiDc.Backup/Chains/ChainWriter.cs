@@ -65,7 +65,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
         }
         catch (BackupDamagedException exception)
         {
-            work.Source.Progress.Notice($"{keyspace.Name}: its chain cannot go on: {exception.Message}");
+            work.Source.Progress.Notice($"{keyspace.Name}: its chain cannot continue: {exception.Message}");
             return null;
         }
     }

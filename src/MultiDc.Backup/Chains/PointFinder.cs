@@ -90,7 +90,7 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
         {
             var moment = await CommonMoment.FindAsync(work.Source.Client, [keyspace], work.Source.Timeout, work.Time, cancellationToken)
                 .ConfigureAwait(false);
-            work.Source.Progress.Notice($"{keyspace.Name}: an exact cut was searched, for which writes may have paused");
+            work.Source.Progress.Notice($"{keyspace.Name}: writes may have been paused to take a consistent snapshot");
             await ReachAsync(moment.Revisions[keyspace.Name], cancellationToken).ConfigureAwait(false);
             return (moment.From, moment.To, cut = new(moment.Revisions[keyspace.Name], []));
         }

@@ -34,7 +34,7 @@ internal sealed record Segment(
         }
         catch (JsonException exception)
         {
-            throw new BackupDamagedException($"{name} is no segment: {exception.Message}");
+            throw new BackupDamagedException($"{name} is not a segment: {exception.Message}");
         }
     }
 

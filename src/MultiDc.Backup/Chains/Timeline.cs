@@ -29,7 +29,7 @@ internal sealed class Timeline(IReadOnlyList<ListedChain> chains)
 
         // People type whole seconds.
         return before is not { IsContinuous: true } || at - before.Last < (mayRun ? MaxDistance : TimeSpan.FromSeconds(1)) ? null
-            : $"its last point before is of {BackupManifest.Precisely(before.Last)}, and "
+            : $"its previous restore point is from {BackupManifest.Precisely(before.Last)}, and "
                 + (next is null ? "none follows" : $"the next of {BackupManifest.Precisely(next.First)}");
     }
 

@@ -40,13 +40,15 @@ internal sealed partial class BackupMonitor(BackupPlan plan, TimeProvider time, 
     public void Publish(Meter meter)
     {
         meter.CreateObservableGauge(
-            "multidc.backup.writer", () => Work is null ? 0 : 1, null, "1 on the silo that writes backups, 0 on those that stand by.");
+            "multidc.backup.writer", () => Work is null ? 0 : 1, null, "1 on the silo that writes backups, 0 on standby silos.");
         meter.CreateObservableGauge(
             "multidc.backup.point_age", () => Measure(static one => one.Age), "s",
-            "By keyspace: all older writes are in the backup. Without a point, how long the writer has tried.");
+            "Backup lag, by keyspace: all older writes are backed up. Without a restore point, how long the writer has tried.");
         meter.CreateObservableGauge(
-            "multidc.backup.point_age_limit", () => Measure(static one => one.Limit), "s", "By keyspace: a greater age shows a fault.");
-        meter.CreateObservableGauge("multidc.backup.spooled", () => Work?.Spool.Bytes ?? 0, "By", "Changes that wait for the bucket.");
+            "multidc.backup.point_age_limit", () => Measure(static one => one.Limit), "s",
+            "The backup lag above which a fault is indicated, by keyspace.");
+        meter.CreateObservableGauge("multidc.backup.spooled", () => Work?.Spool.Bytes ?? 0, "By",
+            "Changes waiting to be uploaded to the bucket.");
     }
 
     public void OnStored(KeyspaceDescriptor keyspace, DateTimeOffset upTo)

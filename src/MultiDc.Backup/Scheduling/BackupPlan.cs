@@ -45,7 +45,7 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
             ("aes", [_, ..]) or ("none", []) => Check("KeyFiles", () => ObjectCodec.OfFiles(files)),
             ("aes", _) =>
                 throw Wrong("KeyFiles", "name a file of 'multidc backup key FILE'. For backups without a key, set Encryption=none"),
-            ("none", _) => throw Wrong("Encryption", "it is none, but there are KeyFiles. Remove one of the two"),
+            ("none", _) => throw Wrong("Encryption", "it is set to none, but KeyFiles is also set. Remove one of the two"),
             _ => throw Wrong("Encryption", "it must be aes or none"),
         };
         return new(address, open, codec)
@@ -55,11 +55,11 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
             PointEvery = LengthOf("PointEvery", settings.PointEvery, "10ms", "5m"),
             At = string.IsNullOrEmpty(settings.At) ? null
                 : TimeOnly.TryParseExact(settings.At, ["H:mm", "H:mm:ss"], CultureInfo.InvariantCulture, default, out var at)
-                    ? at.ToTimeSpan() : throw Wrong("At", $"{Shown.Quoted(settings.At)} is no time of day, such as 02:00. It is in UTC"),
+                    ? at.ToTimeSpan() : throw Wrong("At", $"{Shown.Quoted(settings.At)} is not a time of day, such as 02:00. It is in UTC"),
             IsContinuous = settings.Continuous,
             MaxBytesPerSecond = string.IsNullOrEmpty(settings.MaxRate) ? null
                 : ByteCount.TryParse(settings.MaxRate, out var rate) && rate > 0 ? rate
-                : throw Wrong("MaxRate", $"{Shown.Quoted(settings.MaxRate)} is no number of bytes, such as 20MB"),
+                : throw Wrong("MaxRate", $"{Shown.Quoted(settings.MaxRate)} is not a number of bytes, such as 20MB"),
             LockKeyspace = settings.LockKeyspace is { } name && Names.IsKeyspace(name) && !Names.IsSystemKeyspace(name) ? name
                 : throw Wrong("LockKeyspace", $"the name of a keyspace has {Names.Rule}"),
         };
@@ -82,7 +82,7 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
         var length = TimeSpan.TryParseExact(text, [@"h\:mm\:ss", @"d\.hh\:mm\:ss"], CultureInfo.InvariantCulture, out var usual)
             ? (decimal)usual.TotalMilliseconds : Duration.Parse(text?.Trim().ToLowerInvariant() ?? "", unit);
         return length >= Duration.Parse(least, unit) && length <= Duration.Parse(most, unit) ? unit * (double)length.Value
-            : throw Wrong(name, $"{Shown.Quoted(text ?? "")} is no time from {least} to {most}. Write it like 30s, 12h or 7d");
+            : throw Wrong(name, $"{Shown.Quoted(text ?? "")} is not a duration from {least} to {most}. Write it like 30s, 12h or 7d");
     }
 
     private static T Check<T>(string name, Func<T> read)

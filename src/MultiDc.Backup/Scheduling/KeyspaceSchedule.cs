@@ -149,7 +149,7 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
             && (chain.Segments.Select(static one => one.Number).Distinct().Count(number => number < stored) < stored
                 || (await work.Bucket.ListAsync(name.Parts, cancellationToken).ConfigureAwait(false)).Count < parts))
         {
-            work.Observer?.OnProblem(this, $"{name} has lost objects, so its points cannot be restored");
+            work.Observer?.OnProblem(this, $"{name} has lost objects, so its restore points cannot be restored");
             Array.ForEach(running, static one => one.Writer.Abandon());
             await work.Bucket.RequireFormatAsync(mayBegin: true, cancellationToken).ConfigureAwait(false);
             dueAt = default;

@@ -62,7 +62,7 @@ internal sealed class ObjectCodec(IReadOnlyList<byte[]> keys)
     {
         if (stored.Length < HeaderBytes + TagBytes || !stored.AsSpan().StartsWith(Format))
         {
-            throw new BackupDamagedException($"{name} is no object of a backup, or one of a later version of multidc");
+            throw new BackupDamagedException($"{name} is not a backup object, or was written by a later version of multidc");
         }
 
         try

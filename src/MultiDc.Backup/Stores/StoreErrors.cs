@@ -12,7 +12,7 @@ internal static class StoreErrors
     /// <summary>The cause, and the setting that mends it.</summary>
     public static string Describe(BackupStoreException error) => (error.Status, error.Code) switch
     {
-        (0, _) => "the service gave no whole answer. Check the network, and ?endpoint= in the address",
+        (0, _) => "the service did not return a complete response. Check the network, and ?endpoint= in the address",
         _ when IsTransient(error) => "the service is busy or has failed",
         _ when IsImmutable(error) => "a policy or a legal hold still protects it",
         (_, "NoSuchBucket" or "ContainerNotFound") => "the bucket or container does not exist. Create it, or correct the address",

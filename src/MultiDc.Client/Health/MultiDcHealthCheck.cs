@@ -60,7 +60,7 @@ internal sealed class MultiDcHealthCheck(IDatacenterLinks links, RingCache ring,
         }
 
         string[] missing = trouble is { } one ? [one.Problem, .. away, .. lacks] : [.. away, .. lacks];
-        return missing.Length > 0 ? HealthCheckResult.Degraded($"all goes on, but {string.Join("; ", missing)}", null, data)
+        return missing.Length > 0 ? HealthCheckResult.Degraded($"the service is available, but {string.Join("; ", missing)}", null, data)
             : HealthCheckResult.Healthy(null, data);
     }
 

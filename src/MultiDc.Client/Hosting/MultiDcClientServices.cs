@@ -196,8 +196,8 @@ internal static class MultiDcClientServices
         options.RingRefreshPeriod == Timeout.InfiniteTimeSpan ? null : options.RingRefreshPeriod;
 
     private static OptionsValidationException SecondClient(string name) => Invalid(
-        $"AddMultiDcClient(\"{name}\") cannot stand beside UseMultiDc or another AddMultiDcClient: a host has one client without a key. "
-        + $"Use AddKeyedMultiDcClient(\"{name}\")");
+        $"AddMultiDcClient(\"{name}\") cannot be combined with UseMultiDc or another AddMultiDcClient: a host has one client without a "
+        + $"key. Use AddKeyedMultiDcClient(\"{name}\")");
 
     private static string Named(string problem) => $"MultiDc options: {problem}";
 

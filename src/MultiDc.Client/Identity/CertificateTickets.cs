@@ -146,7 +146,7 @@ internal sealed partial class CertificateTickets(
             catch (ArgumentException)
             {
                 isAnswered = true;
-                problem ??= $"the silos of datacenter {datacenter} are of release 0.1.0, which knows no users";
+                problem ??= $"the silos of datacenter {datacenter} run release 0.1.0, which does not support users";
             }
             catch (Exception exception)
             {

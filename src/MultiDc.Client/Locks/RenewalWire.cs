@@ -57,7 +57,7 @@ internal static class RenewalWire
         head.StartsWith(Mark) && head[Mark.Length] == Version
         && BinaryPrimitives.ReadInt32LittleEndian(head[sizeof(int)..]) is > 0 and <= MaxBodyBytes and var length
             ? length
-            : throw new InvalidDataException("the other end refuses the connection, or is of another release");
+            : throw new InvalidDataException("the other end refuses the connection, or runs another release");
 
     public static byte[] Encode(RenewalRequest request) => Write(writer =>
     {

@@ -58,8 +58,8 @@ public static class MultiDcResults
         ArgumentNullException.ThrowIfNull(unknown);
         return new(
             $"MultiDc cannot tell whether it wrote {Place(keyspace, key)}: {unknown.Detail.TrimEnd('.')}. The write may have happened, or "
-            + "may still happen, even after later writes. Only if it was conditional on the key's revision, as UpdateAsync and TryPutAsync "
-            + "are, does the next put of the key settle it.");
+            + "may still happen, even after later writes. The next put of the key settles the outcome only if the write was conditional on "
+            + "the key's revision, as UpdateAsync and TryPutAsync are.");
     }
 
     private static MultiDcRejectedException Of(

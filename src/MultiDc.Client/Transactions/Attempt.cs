@@ -6,7 +6,7 @@ namespace MultiDc.Client.Transactions;
 /// <summary>The requests of one run of a transaction's function. An outcome of null is a conflict: nothing has happened.</summary>
 internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, Deadline deadline, CancellationToken cancellationToken)
 {
-    public static readonly Rejected TooLate = new(RejectionReason.Unavailable, "the time limit of the transaction has passed");
+    public static readonly Rejected TooLate = new(RejectionReason.Unavailable, "the transaction has timed out");
 
     // Reads of one moment: those of a batch, or those that have refuted the last run.
     private KeyRead[] held = [];

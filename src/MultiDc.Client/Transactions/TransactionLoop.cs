@@ -102,7 +102,7 @@ internal static class TransactionLoop
 
     private static Rejected AfterConflicts(int conflicts, string? whyNoBatch)
     {
-        var detail = $"others changed its keys during {conflicts} of its attempts, and the time limit allows no more. "
+        var detail = $"others changed its keys during {conflicts} of its attempts, and the timeout allows no more. "
             + (whyNoBatch is null
                 ? "Read fewer keys, or add to counters without reading them"
                 : $"A batch of gets can read busy keys, but it failed: {whyNoBatch}");

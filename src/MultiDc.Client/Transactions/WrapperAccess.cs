@@ -40,7 +40,8 @@ internal sealed class WrapperAccess(IMultiDcClient client) : IShardAccess
         var (found, problem) = await FindAsync(keyspace.Name, timeout, cancellationToken).ConfigureAwait(false);
         return found is null || found.Group == keyspace.Group
             ? problem
-            : new(RejectionReason.UnknownKeyspace, $"keyspace '{keyspace.Name}' was dropped; the one of that name now is another");
+            : new(RejectionReason.UnknownKeyspace,
+                $"keyspace '{keyspace.Name}' was dropped; the current keyspace with that name is a different one");
     }
 
     public Task<ReadResult[]> ReadAsync(

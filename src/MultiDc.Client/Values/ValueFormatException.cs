@@ -7,7 +7,7 @@ namespace MultiDc.Client;
 /// <param name="cause">The serializer's exception. Null if none.</param>
 [GenerateSerializer, Alias("MultiDc.ValueFormatException")]
 public sealed class ValueFormatException(ReadOnlyMemory<byte> key, Type type, string reason, Exception? cause)
-    : FormatException($"the value of key '{System.Text.Encoding.UTF8.GetString(key.Span)}' is no {type?.Name}: {reason}", cause)
+    : FormatException($"the value of key '{System.Text.Encoding.UTF8.GetString(key.Span)}' is not a valid {type?.Name}: {reason}", cause)
 {
     /// <summary>The key.</summary>
     [Id(0)]

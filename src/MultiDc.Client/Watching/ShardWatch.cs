@@ -145,7 +145,8 @@ internal sealed class ShardWatch
                 .WaitAsync(patience + answerTime + ReplyAllowance, context.Time, ended.Token).ConfigureAwait(false);
             return filter.TellsTransactions && !reply.TellsTransactions
                 && reply.Rejection is null or { Reason: RejectionReason.TooStale or RejectionReason.NotReady }
-                ? Unavailable(reply.Rejection?.Detail ?? $"the replica in {replica} is of an earlier release, and tells no transactions")
+                ? Unavailable(reply.Rejection?.Detail ?? $"the replica in {replica} runs an earlier release, and does not report "
+                    + "transactions")
                 : reply;
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)

@@ -6,7 +6,8 @@ namespace MultiDc.Client;
 /// </summary>
 [GenerateSerializer, Alias("MultiDc.WatchCompactedException")]
 public sealed class WatchCompactedException(ShardId shard, Revision asked, Revision oldest)
-    : Exception($"shard {shard}: changes after revision {asked} were asked for, and only those after {oldest} are remembered; read the state anew and watch from there")
+    : Exception($"shard {shard}: changes after revision {asked} were asked for, and only those after {oldest} are remembered; read the "
+        + "state again and watch from there")
 {
     /// <summary>The shard.</summary>
     [Id(0)]

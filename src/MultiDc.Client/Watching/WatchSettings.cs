@@ -4,16 +4,15 @@ namespace MultiDc.Client;
 public sealed class WatchSettings
 {
     /// <summary>
-    /// How long a replica waits for a change before it answers that there is none. Then it is asked again. If a silo is lost without a
-    /// trace, this is also the time until the watch gives it up. 100 ms to 20 s. Default: 4 s, because Orleans logs calls that take longer
-    /// than 5 s.
+    /// How long a replica waits for a change before it answers that there is none. Then it is asked again. If a silo fails silently, this
+    /// is also how long the watch takes to fail over. 100 ms to 20 s. Default: 4 s, because Orleans logs calls that take longer than 5 s.
     /// </summary>
     public TimeSpan PollTime { get; set; } = TimeSpan.FromSeconds(4);
 
     /// <summary>
     /// A replica without new changes must have known within this time that its state was up to date. Otherwise the watch continues at
-    /// another replica. So a replica that is cut off delays a watch by at most this time and <see cref="PollTime"/>. At least 100 ms.
-    /// Default: 10 s.
+    /// another replica. A replica behind a network partition therefore delays a watch by at most this time and <see cref="PollTime"/>. At
+    /// least 100 ms. Default: 10 s.
     /// </summary>
     public TimeSpan MaxStaleness { get; set; } = TimeSpan.FromSeconds(10);
 

@@ -97,7 +97,7 @@ internal sealed class BatchScript
         [{ Text: "version" }, var key, var relation, var number] => Compare.Version(Bytes(key), RelationOf(relation), NumberOf(number)),
         [{ Text: "created" }, var key, var relation, var number] => Compare.CreateRevision(Bytes(key), RelationOf(relation), new(NumberOf(number))),
         [{ Text: "modified" }, var key, var relation, var number] => Compare.ModifyRevision(Bytes(key), RelationOf(relation), new(NumberOf(number))),
-        _ => throw new BatchStatementException($"'{TextOf(words)}' is no condition: {Conditions}"),
+        _ => throw new BatchStatementException($"'{TextOf(words)}' is not a condition: {Conditions}"),
     };
 
     private static WriteOperation OperationOf(Word[] words) => words switch
@@ -110,7 +110,7 @@ internal sealed class BatchScript
         [{ Text: "add" }, var key, var number] => Do.Add(key.Text, SignedOf(number)),
         [{ Text: "append" }, var key, var value] => Do.Append(key.Text, value.Text),
         [{ Text: "max" }, var key, var number] => Do.Max(key.Text, SignedOf(number)),
-        _ => throw new BatchStatementException($"'{TextOf(words)}' is no operation: {Operations}"),
+        _ => throw new BatchStatementException($"'{TextOf(words)}' is not an operation: {Operations}"),
     };
 
     private static CompareRelation RelationOf(Word word) => word.Text switch
@@ -123,11 +123,11 @@ internal sealed class BatchScript
 
     private static ulong NumberOf(Word word) => ulong.TryParse(word.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
         ? number
-        : throw new BatchStatementException($"'{word.Text}' is no revision or version: a whole number from 0 to {ulong.MaxValue}");
+        : throw new BatchStatementException($"'{word.Text}' is not a revision or version: a whole number from 0 to {ulong.MaxValue}");
 
     private static long SignedOf(Word word) => long.TryParse(word.Text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
         ? number
-        : throw new BatchStatementException($"'{word.Text}' is no whole number from {long.MinValue} to {long.MaxValue}");
+        : throw new BatchStatementException($"'{word.Text}' is not a whole number from {long.MinValue} to {long.MaxValue}");
 
     private static TimeSpan TimeOf(Word word) =>
         (double.TryParse(word.Text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var bare)
@@ -135,7 +135,7 @@ internal sealed class BatchScript
             && seconds >= TimeToLive.MinLength.TotalSeconds && seconds <= TimeToLive.MaxLength.TotalSeconds
             ? TimeSpan.FromSeconds(seconds)
             : throw new BatchStatementException(
-                $"'{word.Text}' is no time to live: 1 to {TimeToLive.MaxLength.TotalSeconds} seconds, or a time such as 20m");
+                $"'{word.Text}' is not a time to live: 1 to {TimeToLive.MaxLength.TotalSeconds} seconds, or a time such as 20m");
 
     private static byte[] Bytes(Word word) => Encoding.UTF8.GetBytes(word.Text);
 

@@ -53,8 +53,8 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
             ? Write(AuthorityFile, $"{present.ExportCertificatePem()}\n", Everybody, "the only CA to trust, for all silos and clients")
             : throw new CommandException(
                 ExitCode.DataFolderUnusable,
-                $"{string.Join(", ", old)}: not of the present CA, so nobody would trust them. Create them again with 'multidc certs silo' "
-                + "or 'certs client', or delete them");
+                $"{string.Join(", ", old)}: not issued by the current CA, so they would not be trusted. Create them again with 'multidc "
+                + "certs silo' or 'certs client', or delete them");
     }
 
     /// <summary>True if there is a CA.</summary>
@@ -105,7 +105,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         return CertificateCheck.EndOf(authority) is var end && end <= time.GetUtcNow()
             ? throw new CommandException(
                 ExitCode.DataFolderUnusable,
-                $"the CA in {file} has ended on {end:yyyy-MM-dd}: create a new one with 'multidc certs renew-ca'")
+                $"the CA in {file} expired on {end:yyyy-MM-dd}: create a new one with 'multidc certs renew-ca'")
             : new(authority);
     }
 

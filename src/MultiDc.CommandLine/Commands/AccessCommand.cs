@@ -11,7 +11,7 @@ internal static class AccessCommand
     private static readonly Dictionary<string, AccessRight> Rights =
         Enum.GetValues<AccessRight>().ToDictionary(static right => AccessJson.NameOf(right));
 
-    public static Command Create(Surroundings surroundings) => new("access", "Give users rights, take them away, and list them.")
+    public static Command Create(Surroundings surroundings) => new("access", "Grant, revoke and list the permissions of users.")
     {
         GrantCommand(surroundings),
         RevokeCommand(surroundings),
@@ -21,21 +21,22 @@ internal static class AccessCommand
 
     private static Command GrantCommand(Surroundings surroundings)
     {
-        var user = UserArgument($" '{AccessRole.Everybody}' stands for every user who has logged in.");
+        var user = UserArgument($" '{AccessRole.Everybody}' means every user who has logged in.");
         var right = new Argument<string>("RIGHT")
         {
-            Description = "'read'; 'write', which includes reading; or 'admin', which includes both, and is for whole keyspaces.",
+            Description = "The permission: 'read', 'write' (includes reading) or 'admin' (includes both, and applies only to whole "
+                + "keyspaces).",
         };
         right.AcceptOnlyFromAmong([.. Rights.Keys]);
         var keyspace = new Argument<string>("KEYSPACE")
         {
-            Description = $"The keyspace. '{AccessRole.AllKeyspaces}' stands for all. "
-                + "Whoever is 'admin' of all also changes silos, datacenters and rights.",
+            Description = $"The keyspace, or '{AccessRole.AllKeyspaces}' for all keyspaces. An 'admin' of all keyspaces can also manage "
+                + "silos, datacenters and permissions.",
         };
-        var prefix = PrefixOption("Only keys, locks and semaphores whose names begin with this.");
+        var prefix = PrefixOption("Limit the permission to keys, locks and semaphores whose names begin with this prefix.");
         var command = new Command(
             "grant",
-            "Give a user a right. It replaces the one that he has for the same keyspace and prefix.")
+            "Grant a permission to a user. It replaces the user's existing permission for the same keyspace and prefix.")
         { user, right, keyspace, prefix };
         return command.Connected(surroundings, parsed =>
         {
@@ -56,7 +57,8 @@ internal static class AccessCommand
                 {
                     var near = Suggestion.For(role.Keyspace, [.. keyspaces.Select(static one => one.Name)]);
                     surroundings.Error.WriteLine(
-                        $"there is no keyspace {Shown.Quoted(role.Keyspace)} yet{near}. The right holds when it is created");
+                        $"there is no keyspace {Shown.Quoted(role.Keyspace)} yet{near}. The permission takes effect when the keyspace is "
+                        + "created");
                 }
 
                 return exitCode;
@@ -69,13 +71,14 @@ internal static class AccessCommand
         var user = UserArgument("");
         var keyspace = new Argument<string?>("KEYSPACE")
         {
-            Description = "Only the rights for this keyspace. Default: all rights of the user.",
+            Description = "Revoke only the permissions for this keyspace. Default: all of the user's permissions.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var prefix = PrefixOption("Only the right for exactly this prefix.");
+        var prefix = PrefixOption("Revoke only the permission for exactly this prefix.");
         var command = new Command(
             "revoke",
-            "Take rights away from a user. All silos refuse him within a few seconds. Ends with 8 if other roles still give him access.")
+            "Revoke permissions from a user. The change reaches all silos within a few seconds. Exits with code 8 if the user still has "
+            + "access through other roles.")
         { user, keyspace, prefix };
         return command.Connected(surroundings, parsed =>
         {
@@ -84,7 +87,7 @@ internal static class AccessCommand
         });
     }
 
-    private static Command ListCommand(Surroundings surroundings) => new Command("list", "Print the rights of all users.")
+    private static Command ListCommand(Surroundings surroundings) => new Command("list", "List the permissions of all users.")
         .Connected(surroundings, static _ => async (work, cancellationToken) =>
         {
             var report = await RequestOf<RoleReport>(
@@ -116,7 +119,7 @@ internal static class AccessCommand
 
     private static Argument<string> UserArgument(string more) => new("USER")
     {
-        Description = $"The user: the common name of his certificate.{more}",
+        Description = $"The user name, which is the common name (CN) in the user's certificate.{more}",
     };
 
     private static Option<string?> PrefixOption(string description) => new("--prefix") { Description = description, HelpName = "text" };
@@ -126,7 +129,7 @@ internal static class AccessCommand
 internal static class WhoAmICommand
 {
     public static Command Create(Surroundings surroundings) =>
-        new Command("whoami", "Print as whom you are logged in, and your rights. Ends with 3 if the silo does not accept your login.")
+        new Command("whoami", "Show your user name and permissions. Exits with code 3 if the silo rejects your login.")
         .Connected(surroundings, static _ => async (work, cancellationToken) =>
         {
             var (report, failure) = await AccessCommand.RequestOf<Answer>(

@@ -11,13 +11,13 @@ internal static class AddCommand
     public static Command Create(Surroundings surroundings)
     {
         var key = ClientCommand.KeyArgument();
-        var number = new Argument<long>("NUMBER") { Description = "What to add; may be negative." };
+        var number = new Argument<long>("NUMBER") { Description = "The amount to add, which can be negative." };
         var keyspace = ClientCommand.KeyspaceOption();
         var session = ReadLevelOption.CreateSession();
         return new Command(
             "add",
-            "Add to the number of a key, and print the sum. An absent key counts as 0. The number is added once, even if the client has to "
-            + "repeat the request.")
+            "Atomically add to the number stored in a key, and print the result. A missing key counts as 0. The amount is added only once, "
+            + "even if the client has to retry the request.")
         { key, number, keyspace, session }
             .Connected(surroundings, parsed => async (work, cancellationToken) =>
             {

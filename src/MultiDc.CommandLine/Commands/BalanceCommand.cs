@@ -15,17 +15,17 @@ internal static class BalanceCommand
         var datacenters = DatacentersArgument();
         var command = new Command(
             "balance",
-            "Print how the replicas are spread over the silos of each datacenter, which ones move, and what keeps others from moving.")
+            "Show how replicas are distributed across silos, which ones are moving, and what blocks a move.")
         {
             datacenters,
             SwitchCommand(
                 surroundings,
                 isOn: true,
-                "Spread the replicas of a datacenter evenly over its silos, now and whenever a silo is added."),
+                "Turn on automatic balancing. Replicas are spread evenly across a datacenter's silos, now and whenever a silo is added."),
             SwitchCommand(
                 surroundings,
                 isOn: false,
-                "Let replicas stay where they are. They still leave silos that 'multidc silo drain' names."),
+                "Turn off automatic balancing. Replicas still move off silos that you drain with 'multidc silo drain'."),
         };
         return command.Connected(surroundings, parsed =>
         {
@@ -44,14 +44,15 @@ internal static class BalanceCommand
         var datacenters = DatacentersArgument();
         var atOnce = new Option<int?>("--at-once")
         {
-            Description = "How many replicas of the datacenter may move at the same time. Default: as before, at first 4.",
+            Description = "The maximum number of replicas that move at the same time in the datacenter. Default: unchanged (initially 4).",
             HelpName = "count",
         };
         atOnce.RequireRange(1, MostMovesAtOnce);
         var rate = new Option<long?>("--rate")
         {
-            Description = "How many bytes per second each silo of the datacenter may send when it copies replicas, such as 32MB. It "
-                + "applies at once, also to copies that are under way. 0: as in the silos' configuration. Default: as before.",
+            Description = "The maximum number of bytes per second that each silo in the datacenter sends when copying replicas, such as "
+                + "32MB. The limit also applies to copies in progress. Use 0 for the limit in the silos' configuration. Default: "
+                + "unchanged.",
             HelpName = "bytes",
             CustomParser = static result =>
             {
@@ -60,7 +61,7 @@ internal static class BalanceCommand
                     return bytes;
                 }
 
-                result.AddError($"--rate: '{result.Tokens[0].Value}' is no number of bytes, as in 32MB");
+                result.AddError($"--rate: '{result.Tokens[0].Value}' is not a number of bytes, as in 32MB");
                 return null;
             },
         };
@@ -97,7 +98,7 @@ internal static class BalanceCommand
             _ => Enumerable.Empty<Token>(),
         }) ?? [])
         {
-            result.AddError($"'{token.Value}' must stand behind '{result.Command.Name}'");
+            result.AddError($"'{token.Value}' must come after '{result.Command.Name}'");
         }
     }
 
@@ -109,7 +110,7 @@ internal static class BalanceCommand
 
     public static DatacenterId[] DatacentersOf(string[]? names) =>
         names?.FirstOrDefault(static name => !Names.IsDatacenter(name)) is { } wrong
-            ? throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(wrong)} is no datacenter, as in east")
+            ? throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(wrong)} is not a valid datacenter name, as in east")
             : [.. (names ?? []).Distinct().Select(static name => new DatacenterId(name))];
 
     public static async Task<(DatacenterId Datacenter, TReply Reply)[]> AskAllAsync<TReply>(

@@ -15,12 +15,12 @@ internal static class BatchCommand
 
     private const int MostTold = 1000;
     private const string Description = """
-        Carry out several operations as one. If all conditions hold, these are the operations after 'then', otherwise those after 'else'.
-        The first line of the answer names the branch. Each further line is the result of an operation. Ends with 3 if a condition does
-        not hold and there is no 'else'.
+        Run several operations atomically. The 'then' operations run if all conditions hold; otherwise the 'else' operations run.
+        The first line of output names the branch that ran, and each following line is the result of an operation. Exits with code 3 if a
+        condition does not hold and there is no 'else'.
 
-        Keys with a common {tag} are in one shard, and change at one revision. Keys in several shards need a keyspace with
-        '--transactions on'. Such a batch has no 'else', and the revision in its answer is that of only one of the shards.
+        Keys that share a {tag} are in the same shard and change at the same revision. Keys in several shards need a keyspace with
+        '--transactions on'. Such a batch has no 'else', and the revision that it prints belongs to only one of the shards.
 
           multidc batch --if 'value {o}state = new' --then 'put {o}state paid' --then 'add {o}count 1' --else 'get {o}state'
 
@@ -34,12 +34,13 @@ internal static class BatchCommand
     {
         var file = new Argument<string?>("FILE")
         {
-            Description = "A file of such lines, or '-' for standard input. Conditions and operations of the options are added after it.",
+            Description = "A file with conditions and operations, or '-' for standard input. Those given as options are added after the "
+                + "file's.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var conditions = Statements("--if", "A condition.", "condition", BatchSection.If);
-        var then = Statements("--then", "What to do if all conditions hold.", "operation", BatchSection.Then);
-        var otherwise = Statements("--else", "What to do otherwise.", "operation", BatchSection.Else);
+        var then = Statements("--then", "An operation to run if all conditions hold.", "operation", BatchSection.Then);
+        var otherwise = Statements("--else", "An operation to run if any condition does not hold.", "operation", BatchSection.Else);
         var keyspace = ClientCommand.KeyspaceOption();
         var session = ReadLevelOption.CreateSession();
         var command = new Command("batch", Description) { file, conditions, then, otherwise, keyspace, session };
@@ -61,7 +62,7 @@ internal static class BatchCommand
 
             if (script.IsEmpty)
             {
-                const string Problem = "the batch is empty: give a FILE, '-' for standard input, or --then and the like";
+                const string Problem = "the batch is empty: specify a FILE, '-' for standard input, or options such as --then";
                 throw new CommandException(ExitCode.WrongUsage, Problem);
             }
 
@@ -81,7 +82,13 @@ internal static class BatchCommand
 
     private static Option<string[]> Statements(string name, string description, string form, BatchSection section)
     {
-        var option = new Option<string[]>(name) { Description = $"{description} May be given several times.", HelpName = form, Arity = ArgumentArity.OneOrMore, AllowMultipleArgumentsPerToken = false };
+        var option = new Option<string[]>(name)
+        {
+            Description = $"{description} Can be specified more than once.",
+            HelpName = form,
+            Arity = ArgumentArity.OneOrMore,
+            AllowMultipleArgumentsPerToken = false,
+        };
         option.Validators.Add(result =>
         {
             foreach (var token in result.Tokens)

@@ -11,14 +11,14 @@ internal static class CasCommand
     {
         var key = ClientCommand.KeyArgument();
         var value = new Argument<string>("VALUE") { Description = "The new value." };
-        var expect = new Option<string?>("--expect") { Description = "The value that the key must have.", HelpName = "value" };
-        var expectAbsent = new Option<bool>("--expect-absent") { Description = "The key must be absent." };
+        var expect = new Option<string?>("--expect") { Description = "The value that the key must currently have.", HelpName = "value" };
+        var expectAbsent = new Option<bool>("--expect-absent") { Description = "Set the value only if the key does not exist." };
         var keyspace = ClientCommand.KeyspaceOption();
         var session = ReadLevelOption.CreateSession();
         var command = new Command(
             "cas",
-            "Compare and set: set the value of a key only if it has the expected value, or is absent as expected. Otherwise nothing "
-            + "changes, and the command ends with 3.")
+            "Set a key only if it has the expected value (compare-and-set). You can also require that the key does not exist. If the "
+            + "comparison fails, nothing changes and the command exits with code 3.")
         {
             key, value, expect, expectAbsent, keyspace, session,
         };

@@ -24,8 +24,8 @@ internal static class CertsCommand
         var datacenters = DatacentersArgument();
         return new Command(
             "init",
-            "Create a CA of your own, a certificate for the silos of each datacenter, and one for an administrator. Changes nothing if the "
-            + "folder has a CA.")
+            "Create a certificate authority (CA) and the first certificates. There is one certificate for the silos of each datacenter, "
+            + "and one for an administrator. Nothing changes if the folder already contains a CA.")
         { datacenters }.Writing(surroundings, (parsed, folder, lifetime) =>
         {
             var names = NamesOf(parsed.GetRequiredValue(datacenters));
@@ -46,7 +46,7 @@ internal static class CertsCommand
     private static Command SiloCommand(Surroundings surroundings)
     {
         var datacenters = DatacentersArgument();
-        return new Command("silo", "Create a certificate for the silos of each datacenter, or replace it by a new one.") { datacenters }
+        return new Command("silo", "Create or renew the silo certificate of each specified datacenter.") { datacenters }
             .Writing(surroundings, (parsed, folder, lifetime) =>
                 [.. NamesOf(parsed.GetRequiredValue(datacenters)).Select(name => folder.IssueForSilos(name, lifetime))]);
     }
@@ -54,19 +54,20 @@ internal static class CertsCommand
     private static Command ClientCommand(Surroundings surroundings)
     {
         var user = new Argument<string>("USER") { Description = "The name of a person or an application." };
-        return new Command("client", "Create a certificate for a client, or replace it by a new one.") { user }
+        return new Command("client", "Create or renew a client certificate.") { user }
             .Writing(surroundings, (parsed, folder, lifetime) => [folder.IssueForClient(UserOf(parsed.GetRequiredValue(user)), lifetime)]);
     }
 
     private static Command RenewCommand(Surroundings surroundings) => new Command(
         "renew-ca",
-        "Create a new CA beside the present one. Give the new ca.pem to all silos and clients first, because it has both. Then create "
-        + "their certificates again. 'certs forget-ca' comes last.")
+        "Start a CA rotation by creating a new CA alongside the current one. First deploy the new ca.pem, which contains both CAs, to all "
+        + "silos and clients. Then reissue their certificates, and finally run 'certs forget-ca'.")
         .Writing(surroundings, static (_, folder, _) => folder.CreateAuthority(), issues: false);
 
     private static Command ForgetCommand(Surroundings surroundings) => new Command(
         "forget-ca",
-        "Remove former CAs from ca.pem. Do it when all silos and clients have certificates of the new CA, and then give ca.pem to all.")
+        "Finish a CA rotation by removing the old CAs from ca.pem. Run this command when all silos and clients have certificates from the "
+        + "new CA, and then deploy ca.pem to all of them.")
         .Writing(surroundings, static (_, folder, _) => [folder.ForgetAuthorities()], issues: false);
 
     private static Command Writing(
@@ -75,7 +76,7 @@ internal static class CertsCommand
     {
         var folder = new Option<string>("--folder", "-f")
         {
-            Description = "The folder of the certificates.",
+            Description = "The folder that contains the certificates.",
             HelpName = "folder",
             DefaultValueFactory = static _ => "certs",
         };
@@ -118,7 +119,7 @@ internal static class CertsCommand
     private static IEnumerable<string> NamesOf(IEnumerable<string> datacenters) =>
     [
         .. datacenters.Select(static name => Names.IsDatacenter(name) ? NotReserved(name, "ca", "ca-key", Administrator)
-            : throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(name)} is no datacenter, as in east")),
+            : throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(name)} is not a valid datacenter name, as in east")),
     ];
 
     // It becomes the name of a file, and the common name in the certificate.
@@ -128,6 +129,6 @@ internal static class CertsCommand
             ? NotReserved(user, "ca", "ca-key")
             : throw new CommandException(
                 ExitCode.WrongUsage,
-                $"{Shown.Quoted(user)} is no user: 1 to {MaxUserLength} letters, digits, '.', '-', '_' or '@', "
-                    + "beginning with a letter or digit");
+                $"{Shown.Quoted(user)} is not a valid user name: 1 to {MaxUserLength} letters, digits, '.', '-', '_' or '@', beginning "
+                    + "with a letter or digit");
 }

@@ -17,7 +17,7 @@ internal static class Confirmation
     {
         if (!surroundings.ErrorIsTerminal)
         {
-            var extent = isForGood ? ", for good" : "";
+            var extent = isForGood ? " permanently" : "";
             throw new CommandException(ExitCode.WrongUsage, $"this {what}{extent}: give --yes if that is what you want");
         }
     }

@@ -21,23 +21,23 @@ internal static class DatacenterCommand
         var name = NameArgument();
         var clusterId = new Option<string?>("--orleans-cluster-id")
         {
-            Description = "The Orleans ClusterId of the new datacenter. Default: its name",
+            Description = "The Orleans ClusterId of the new datacenter. Default: the datacenter's name.",
             HelpName = "id",
         };
         var serviceId = new Option<string?>("--orleans-service-id")
         {
-            Description = "The Orleans ServiceId of the new datacenter. Default: the name of the system",
+            Description = "The Orleans ServiceId of the new datacenter. Default: the name of the system.",
             HelpName = "id",
         };
         var connecting = new ConnectOptions(
             surroundings,
-            "The gateways of the new datacenter, as host:port, with commas between them. "
-            + "With a datacenter's name, as in dc1=host:port, it is "
-            + "instead where to send the request. Default for that: dc1=" + ConnectOptions.DefaultGateway);
+            "The gateways of the new datacenter, as a comma-separated list of host:port. A value that includes a datacenter name, such as "
+            + "dc1=host:port, instead specifies where to send the request. By default, the request goes to "
+            + "dc1=" + ConnectOptions.DefaultGateway);
         var command = new Command(
             "add",
-            "Add a datacenter while all silos run. Start its silos first, with all datacenters in their configuration. Then give keyspaces "
-            + "replicas there, with 'multidc keyspace alter'. The command changes nothing if something is missing.")
+            "Add a datacenter to a running system. Start its silos first, with all datacenters listed in their configuration. Afterwards, "
+            + "use 'multidc keyspace alter' to place replicas there. Nothing changes if a prerequisite is not met.")
         { name, clusterId, serviceId };
         return command.Connected(surroundings, connecting, parsed =>
         {
@@ -68,11 +68,12 @@ internal static class DatacenterCommand
     private static Command ReplaceCommand(Surroundings surroundings)
     {
         var name = NameArgument();
-        var successor = new Argument<string>("SUCCESSOR") { Description = "The datacenter that gets its replicas." };
+        var successor = new Argument<string>("SUCCESSOR") { Description = "The datacenter that receives the replicas." };
         var command = new Command(
             "replace",
-            "Move all replicas of a datacenter to another one, while clients read and write. 'multidc keyspace list' shows how far they "
-            + "are. Add the other one first, with 'multidc datacenter add'. The command changes nothing if something is missing.")
+            "Move all replicas from one datacenter to another while clients keep reading and writing. Add the new datacenter first with "
+            + "'multidc datacenter add', and follow the progress with 'multidc keyspace list'. Nothing changes if a prerequisite is not "
+            + "met.")
         { name, successor };
         return command.Connected(surroundings, parsed =>
         {
@@ -111,12 +112,12 @@ internal static class DatacenterCommand
     }
 
     private static Command ListCommand(Surroundings surroundings) =>
-        new Command("list", "Print all datacenters. Ends with 5 if none answers.")
+        new Command("list", "List all datacenters. Exits with code 5 if none responds.")
         .Connected(surroundings, _ => async (work, cancellationToken) =>
         {
             if (await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false) is not { } ring)
             {
-                throw new CommandException(ExitCode.Unavailable, "no datacenter tells the ring");
+                throw new CommandException(ExitCode.Unavailable, "no datacenter returned the ring");
             }
 
             work.Results.Datacenters(Describe(ring, work));
@@ -142,7 +143,7 @@ internal static class DatacenterCommand
     private static Argument<string> NameArgument() => new("DATACENTER") { Description = "The name of the datacenter." };
 
     private static DatacenterId NameOf(string name) => Names.IsDatacenter(name) ? new(name)
-        : throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(name)} is no datacenter, as in east");
+        : throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(name)} is not a valid datacenter name, as in east");
 }
 
 /// <summary>What <c>multidc datacenter list</c> prints of a datacenter.</summary>

@@ -9,8 +9,8 @@ namespace MultiDc.CommandLine.Commands;
 internal static class DeleteCommand
 {
     private const string Description = """
-        Remove a key. It is no error if there is none. With --prefix, remove all keys that begin with it. On a terminal, the command
-        first prints their number and asks whether to go on. Anywhere else it needs --yes.
+        Delete a key, or all keys with a prefix. Deleting a key that does not exist is not an error. With --prefix, the command shows the
+        number of keys and asks for confirmation. When it is not run in a terminal, --prefix requires --yes.
         """;
 
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromMilliseconds(250);
@@ -24,10 +24,10 @@ internal static class DeleteCommand
         };
         var prefix = new Option<string?>("--prefix", "-p")
         {
-            Description = "Instead of KEY: remove all keys that begin with this. '' removes all keys.",
+            Description = "Delete all keys that begin with this prefix, instead of a single KEY. Use '' to delete all keys.",
             HelpName = "prefix",
         };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask whether to remove all keys with the prefix." };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation." };
         var keyspace = ClientCommand.KeyspaceOption();
         var session = ReadLevelOption.CreateSession();
         var command = new Command("delete", Description) { key, prefix, yes, keyspace, session };
@@ -75,13 +75,13 @@ internal static class DeleteCommand
 
                     if (count > 0)
                     {
-                        var question = $"This deletes {Counted.Of(count.Value, "key")}{what}, for good. Type yes to go on: ";
+                        var question = $"This permanently deletes {Counted.Of(count.Value, "key")}{what}. Type yes to continue: ";
                         var answer = await Task.Run(() => Confirmation.Ask(surroundings, question), CancellationToken.None)
                             .WaitAsync(cancellationToken)
                             .ConfigureAwait(false);
                         if (answer is not ("yes" or "y"))
                         {
-                            throw new CommandException(ExitCode.Cancelled, "that is not yes: nothing was deleted");
+                            throw new CommandException(ExitCode.Cancelled, "not confirmed: nothing was deleted");
                         }
                     }
                 }

@@ -14,20 +14,21 @@ internal static class ExportCommand
 
     private const string Description = """
         Print keys and values as a table with the columns 'key' and 'value', for spreadsheets and other programs. 'multidc load FILE --key
-        key --value value' takes it back. Keys and values that are not text are left out, and the command then ends with 65. Use 'multidc
-        backup' to keep everything.
+        key --value value' imports the table again. Keys and values that are not text are skipped, and the command then exits with code
+        65. Use 'multidc backup' to keep everything.
         """;
 
     public static Command Create(Surroundings surroundings)
     {
         var prefix = new Argument<string>("PREFIX")
         {
-            Description = "Only keys that begin with this. Default: all keys.",
+            Description = "Export only keys that begin with this prefix. Default: all keys.",
             DefaultValueFactory = static _ => "",
         };
         var format = new Option<string>("--format")
         {
-            Description = "csv: spreadsheets open it, and no text in it runs as a formula. jsonl: one JSON object per line.",
+            Description = "The output format. Use csv for spreadsheets (text is escaped so that it cannot run as a formula), or jsonl for "
+                + "one JSON object per line.",
             HelpName = "csv|jsonl",
             DefaultValueFactory = static _ => "csv",
         };

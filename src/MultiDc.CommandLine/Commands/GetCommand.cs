@@ -14,12 +14,13 @@ internal static class GetCommand
         var level = ReadLevelOption.Create();
         var raw = new Option<bool>("--raw")
         {
-            Description = "Print exactly the bytes of the value, without a line break at the end. 'put KEY -' writes a value in the same "
+            Description = "Print the exact bytes of the value, without a trailing newline. Use 'put KEY -' to write a value in the same "
                 + "way.",
         };
         var command = new Command(
             "get",
-            "Print the value of a key. It is never stale, unless --level or the keyspace allows that. Ends with 1 if there is no such key.")
+            "Print the value of a key. The value is always current, unless --level or the keyspace's settings allow stale reads. Exits "
+            + "with code 1 if the key does not exist.")
         {
             key, keyspace, level, raw,
         };
@@ -27,7 +28,7 @@ internal static class GetCommand
         {
             if (result.GetValue(raw) && result.GetValue<bool>("--json"))
             {
-                result.AddError("give either --raw or --json");
+                result.AddError("specify either --raw or --json");
             }
         });
         return command.Connected(surroundings, parsed => async (work, cancellationToken) =>

@@ -37,20 +37,22 @@ internal static class KeyspaceCommand
         var replicas = ReplicasOption();
         var registers = new Option<bool>("--registers")
         {
-            Description = "Instead of Raft shards: Paxos decides each key by itself, so nothing pauses when a datacenter is lost. "
-                + "Registers have no scans, watches, leases or times to live. --replicas dc1=1,dc2=1,dc3=1 chooses their datacenters.",
+            Description = "Use registers instead of Raft shards. Each key is replicated independently with Paxos, so there is no failover "
+                + "pause when a datacenter is lost. Registers do not support scans, watches, leases or a time to live. Choose their "
+                + "datacenters with --replicas dc1=1,dc2=1,dc3=1.",
         };
         var policy = new PolicyOptions();
         var command = new Command(
             "create",
-            "Create a keyspace. It is no error if the same one exists. 'multidc keyspace split' can add shards later.")
+            "Create a keyspace. The command also succeeds if an identical keyspace already exists. You can add shards later with 'multidc "
+            + "keyspace split'.")
         { name, shards, splits, replicas, registers };
         policy.AddTo(command);
         command.Validators.Add(result =>
         {
             if (result.GetResult(shards) is { Implicit: false } && result.GetResult(splits) is { Implicit: false })
             {
-                result.AddError("give either --shards, of hashed keys, or --split, of ranges of keys");
+                result.AddError("specify either --shards (for hashed keys) or --split (for key ranges)");
             }
         });
         return command.Connected(surroundings, parsed => async (work, cancellationToken) =>
@@ -82,12 +84,12 @@ internal static class KeyspaceCommand
             : change;
 
     private static Command ListCommand(Surroundings surroundings) =>
-        new Command("list", "Print all keyspaces. Ends with 5 if no datacenter answers.")
+        new Command("list", "List all keyspaces. Exits with code 5 if no datacenter responds.")
         .Connected(surroundings, _ => async (work, cancellationToken) =>
         {
             if (await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false) is not { } keyspaces)
             {
-                throw new CommandException(ExitCode.Unavailable, "no datacenter tells its keyspaces");
+                throw new CommandException(ExitCode.Unavailable, "no datacenter returned its keyspaces");
             }
 
             work.Results.Keyspaces(keyspaces);
@@ -97,12 +99,12 @@ internal static class KeyspaceCommand
     private static Command ShowCommand(Surroundings surroundings)
     {
         var name = NameArgument();
-        return new Command("show", "Print one keyspace. Ends with 1 if there is none with that name.") { name }
+        return new Command("show", "Show the details of a keyspace. Exits with code 1 if the keyspace does not exist.") { name }
             .Connected(surroundings, parsed => async (work, cancellationToken) =>
             {
                 if (await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false) is not { } keyspaces)
                 {
-                    throw new CommandException(ExitCode.Unavailable, "no datacenter tells its keyspaces");
+                    throw new CommandException(ExitCode.Unavailable, "no datacenter returned its keyspaces");
                 }
 
                 // The system's own keyspace is in no list.
@@ -140,8 +142,8 @@ internal static class KeyspaceCommand
         name.Arity = ArgumentArity.ZeroOrOne;
         var all = new Option<bool>("--all")
         {
-            Description = "With --replicas: change all keyspaces with Raft shards, and the ring (multidc.ring). Either all of "
-                + "them begin to change, or none.",
+            Description = "Apply --replicas to all keyspaces with Raft shards, and to the ring (multidc.ring). The change starts either "
+                + "for all of them or for none.",
         };
         var shards = ShardsOption();
         var splits = SplitOption();
@@ -149,8 +151,8 @@ internal static class KeyspaceCommand
         var policy = new PolicyOptions();
         var command = new Command(
             "alter",
-            "Change settings of a keyspace. Settings that you do not name stay as they are. --replicas has a command of its own, and "
-            + "'multidc keyspace show' tells how far that is.")
+            "Change the settings of a keyspace. Settings that you do not specify stay unchanged. --replicas cannot be combined with other "
+            + "settings; follow its progress with 'multidc keyspace show'.")
         {
             name, shards, splits, replicas, all,
         };
@@ -163,17 +165,17 @@ internal static class KeyspaceCommand
             }
             else if (result.GetValue(all) && result.GetResult(replicas) is not { Implicit: false })
             {
-                result.AddError("--all goes with --replicas only");
+                result.AddError("--all can only be used with --replicas");
             }
         });
-        replicas.Description = "The number of replicas that each shard shall have in a datacenter. Datacenters that you do not name keep "
-            + "theirs; 0 removes them. Each replica needs a silo of its own. Clients can read and write meanwhile.";
+        replicas.Description = "The number of replicas per shard in each datacenter. Datacenters that you omit keep their replicas, and 0 "
+            + "removes them. Each replica of a shard needs a separate silo. Clients can keep reading and writing during the change.";
         shards.Hidden = splits.Hidden = true;
         return command.Connected(surroundings, parsed =>
         {
             if (parsed.GetResult(shards) is { Implicit: false } || parsed.GetResult(splits) is { Implicit: false })
             {
-                throw new CommandException(ExitCode.Rejected, "alter does not change shards. 'multidc keyspace split' adds some");
+                throw new CommandException(ExitCode.Rejected, "alter does not change shards. Use 'multidc keyspace split' to add shards");
             }
 
             var change = policy.ChangeOf(parsed);
@@ -220,11 +222,12 @@ internal static class KeyspaceCommand
     {
         var name = NameArgument();
         var yes = YesOption();
-        var now = new Option<bool>("--now") { Description = "Erase the data at once, so that the keyspace can never be restored." };
+        var now = new Option<bool>("--now") { Description = "Erase the data immediately. The keyspace cannot be restored afterwards." };
         var command = new Command(
             "drop",
-            $"Drop a keyspace with all its data. For {DroppedKeyspace.Hours} hours, 'multidc keyspace restore' brings it back. Until then, "
-            + "its data need their space on the disks. On a terminal, the command asks for the name again. Anywhere else it needs --yes.")
+            $"Drop a keyspace and all its data. You can undo this with 'multidc keyspace restore' for {DroppedKeyspace.Hours} hours, "
+            + "during which the data still uses disk space. In a terminal, the command asks you to confirm the name; otherwise it requires "
+            + "--yes.")
         { name, yes, now };
         return command.Connected(surroundings, parsed =>
         {
@@ -232,7 +235,7 @@ internal static class KeyspaceCommand
             var isForGood = parsed.GetValue(now);
             if (!parsed.GetValue(yes))
             {
-                RequireConfirmation(surroundings, keyspace, $"drops keyspace {Shown.Quoted(keyspace)} with all that is in it", isForGood);
+                RequireConfirmation(surroundings, keyspace, $"drops keyspace {Shown.Quoted(keyspace)} and all its data", isForGood);
             }
 
             return async (work, cancellationToken) =>
@@ -274,17 +277,17 @@ internal static class KeyspaceCommand
             Advice = DropAdvice,
             DescribeEarlier = static datacenter => new Rejected(
                 RejectionReason.PreconditionFailed,
-                $"the silos of datacenter {datacenter} are of release 0.1.0, which cannot keep a dropped keyspace. Upgrade them first, or "
-                + "drop the keyspace for good, with --now"),
+                $"the silos of datacenter {datacenter} run release 0.1.0, which cannot keep a dropped keyspace. Upgrade them first, or "
+                + "drop the keyspace permanently, with --now"),
         }.SendAsync(work, cancellationToken);
 
     private static Command DroppedCommand(Surroundings surroundings) =>
-        new Command("dropped", "Print the dropped keyspaces that can be restored. Ends with 5 if no datacenter answers.")
+        new Command("dropped", "List the dropped keyspaces that can still be restored. Exits with code 5 if no datacenter responds.")
         .Connected(surroundings, _ => async (work, cancellationToken) =>
         {
             if (await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false) is not { } ring)
             {
-                throw new CommandException(ExitCode.Unavailable, "no datacenter tells its keyspaces");
+                throw new CommandException(ExitCode.Unavailable, "no datacenter returned its keyspaces");
             }
 
             work.Results.DroppedKeyspaces(ring.DroppedKeyspaces);
@@ -296,7 +299,7 @@ internal static class KeyspaceCommand
         var (name, drop) = (NameArgument(), DropOption());
         var command = new Command(
             "restore",
-            "Bring a dropped keyspace back, with all keys and settings. That is possible while no other keyspace has its name.")
+            "Restore a dropped keyspace with all its keys and settings. Its name must not be in use by another keyspace.")
         { name, drop };
         return command.Connected(surroundings, parsed => async (work, cancellationToken) =>
         {
@@ -314,8 +317,8 @@ internal static class KeyspaceCommand
         var (name, drop, yes) = (NameArgument(), DropOption(), YesOption());
         var command = new Command(
             "erase",
-            "Erase the data of a dropped keyspace now, so that their space on the disks becomes free. A keyspace that is in use is not "
-            + "touched. On a terminal, the command asks for the name again. Anywhere else it needs --yes.")
+            "Permanently erase a dropped keyspace to free its disk space. Keyspaces that are in use are never affected. In a terminal, the "
+            + "command asks you to confirm the name; otherwise it requires --yes.")
         { name, drop, yes };
         return command.Connected(surroundings, parsed =>
         {
@@ -345,20 +348,21 @@ internal static class KeyspaceCommand
     private static void RequireConfirmation(Surroundings surroundings, string keyspace, string what, bool isForGood)
     {
         Confirmation.RequirePerson(surroundings, what, isForGood);
-        if (Confirmation.Ask(surroundings, $"This {what}{(isForGood ? ", for good" : "")}. Type its name to go on: ") != keyspace)
+        if (Confirmation.Ask(surroundings, $"This {what}{(isForGood ? " permanently" : "")}. Type its name to continue: ") != keyspace)
         {
-            throw new CommandException(ExitCode.Cancelled, "that is not its name: nothing has changed");
+            throw new CommandException(ExitCode.Cancelled, "the name does not match: nothing has changed");
         }
     }
 
     private static WriteResult Advise(WriteResult result, string advice) =>
         result is Unknown unknown ? Outcomes.Advise(unknown, advice) : result;
 
-    private static Option<bool> YesOption() => new("--yes", "-y") { Description = "Do not ask for the name again." };
+    private static Option<bool> YesOption() => new("--yes", "-y") { Description = "Do not ask for confirmation." };
 
     private static Option<ulong?> DropOption() => new("--drop")
     {
-        Description = "Which one, if several dropped keyspaces have the name: its number, as 'multidc keyspace dropped' prints it.",
+        Description = "The number of the drop, as shown by 'multidc keyspace dropped'. Use it when several dropped keyspaces have the same "
+            + "name.",
         HelpName = "number",
     };
 
@@ -368,7 +372,7 @@ internal static class KeyspaceCommand
     {
         var shards = new Option<int?>("--shards", "-s")
         {
-            Description = "The number of shards. Keys are spread over them by their hashes. Default: 8.",
+            Description = "The number of shards. Keys are assigned to shards by hash. Default: 8.",
             HelpName = "count",
         };
         shards.RequireRange(1, KeyspaceDescriptor.MaxShardCount);
@@ -377,16 +381,16 @@ internal static class KeyspaceCommand
 
     private static Option<ReadOnlyMemory<byte>[]?> SplitOption() => new("--split")
     {
-        Description = "Instead of --shards: each shard has a range of keys. List the first key of the second shard and of each further "
-            + "one, in ascending order. '' makes one shard.",
+        Description = "Partition by key range instead of by hash (--shards). List the first key of every shard except the first, in "
+            + "ascending order. Use '' for a single shard.",
         HelpName = "key,key...",
         CustomParser = static result => [.. result.Tokens[0].Value.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(static key => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(key))],
     };
 
     private static Option<(DatacenterId Datacenter, int Count)[]?> ReplicasOption() => new("--replicas")
     {
-        Description = "The datacenters of the keyspace, and the number of replicas that each shard has there. Each replica needs a silo "
-            + "of its own. Default: one replica in every datacenter.",
+        Description = "The datacenters that store the keyspace, and the number of replicas per shard in each. Each replica of a shard "
+            + "needs a separate silo. Default: one replica in every datacenter.",
         HelpName = "dc=n,dc=n...",
         CustomParser = static result =>
         {
@@ -395,7 +399,7 @@ internal static class KeyspaceCommand
             {
                 if (part.Split('=') is not [var name, var text] || !Names.IsDatacenter(name) || !int.TryParse(text, out var count) || !counts.TryAdd(new(name), count))
                 {
-                    result.AddError($"--replicas: '{part}' is no datacenter with a number, as in dc1=2, or names one twice");
+                    result.AddError($"--replicas: '{part}' is not of the form dc1=2, or names a datacenter twice");
                     return null;
                 }
             }
@@ -409,14 +413,15 @@ internal static class KeyspaceCommand
     {
         private readonly Option<string?> leaders = new("--leaders")
         {
-            Description = "The datacenters where the leaders should be, best first; '' removes that list. Or 'auto', the default: they "
-                + "follow the load. Or 'spread', or 'stay'. The silos' PreferredLeaderDatacenters wins over these three.",
+            Description = "Where to place shard leaders. Specify datacenters in order of preference ('' clears the list), or a policy: "
+                + "'auto' (the default; leaders follow the load), 'spread' or 'stay'. The silo setting PreferredLeaderDatacenters takes "
+                + "precedence over these three policies.",
             HelpName = "dc,dc...",
         };
 
         private readonly Option<ReadDefault?> read = new("--read")
         {
-            Description = $"The level of reads that do not name one: {ReadDefault.Forms}.",
+            Description = $"The default consistency level for reads: {ReadDefault.Forms}.",
             HelpName = "level",
             CustomParser = static result =>
             {
@@ -425,7 +430,7 @@ internal static class KeyspaceCommand
                     return level;
                 }
 
-                result.AddError($"--read: '{result.Tokens[0].Value}' is none of {ReadDefault.Forms}");
+                result.AddError($"--read: '{result.Tokens[0].Value}' is not one of {ReadDefault.Forms}");
                 return null;
             },
         };
@@ -438,8 +443,9 @@ internal static class KeyspaceCommand
 
         private readonly Option<long?> splitAt = new("--split-at")
         {
-            Description = "Double the shards when the median one has been larger than this for ten minutes, such as 2GB. 0: never, as in a "
-                + "new keyspace. Clients up to release 0.3.0 lose their locks and watches at each split.",
+            Description = "Automatically double the number of shards when the median shard has exceeded this size, such as 2GB, for ten "
+                + "minutes. 0 turns automatic splitting off, as in a new keyspace. Clients of release 0.3.0 or earlier lose their locks "
+                + "and watches at each split.",
             HelpName = "size",
             CustomParser = static result =>
             {
@@ -461,15 +467,15 @@ internal static class KeyspaceCommand
 
         private readonly Option<SurvivalGoal?> survives = new("--survives")
         {
-            Description = "What the keyspace must survive the loss of: silo or datacenter. The command is refused if the replicas cannot "
-                + "do that.",
+            Description = "The failure that the keyspace must survive: the loss of a silo or of a datacenter. The command is rejected if "
+                + "the replicas do not meet this requirement.",
             HelpName = "what",
         };
 
         private readonly Option<string?> transactions = new("--transactions")
         {
-            Description = $"on: a batch or transaction may write in up to {TransactionLimits.MaxShards} shards. A new keyspace has off. "
-                + "You can turn it on later, but never off again.",
+            Description = $"Set to 'on' to let a batch or transaction write to up to {TransactionLimits.MaxShards} shards. Transactions "
+                + "are off in a new keyspace. You can turn them on later, but you cannot turn them off again.",
         };
 
         public void AddTo(Command command)
@@ -493,7 +499,7 @@ internal static class KeyspaceCommand
             ParseResult parsed, string keyspace, ClientWork work, CancellationToken cancellationToken) =>
             !SaysTransactionsOff(parsed) ? null
             : await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false) is not { } keyspaces
-                ? new Rejected(RejectionReason.Unavailable, "no datacenter tells its keyspaces")
+                ? new Rejected(RejectionReason.Unavailable, "no datacenter returned its keyspaces")
             : keyspaces.Any(one => one.Name == keyspace && one.HasTransactions) ? new Rejected(
                 RejectionReason.InvalidArgument,
                 $"keyspace '{keyspace}' has transactions, and they cannot be turned off: its shards may hold parts of them. "

@@ -12,8 +12,8 @@ internal static class LoadCommand
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromMilliseconds(250);
 
     private const string Description = """
-        Write every row of a file. The key is the content of the key column, and the value is the whole row as JSON. If several rows have
-        the same key, the last one counts. You can load a file again without harm.
+        Import the rows of a CSV or JSON file. The key is the content of the key column, and the value is the whole row as JSON. If
+        several rows have the same key, the last one wins. It is safe to load the same file again.
         """;
 
     public static Command Create(Surroundings surroundings)
@@ -26,39 +26,39 @@ internal static class LoadCommand
         };
         var key = new Option<string>("--key")
         {
-            Description = "The column whose content is the key.",
+            Description = "The column that contains the key.",
             HelpName = "column",
             Required = true,
         };
         var value = new Option<string?>("--value")
         {
-            Description = "The column whose content is the value, as in files of 'multidc export'. Default: the whole row is the value, as "
-                + "JSON.",
+            Description = "The column that contains the value, as in files written by 'multidc export'. Default: the whole row, as JSON.",
             HelpName = "column",
         };
         var writing = new RowFileArguments();
         var onBadLine = new Option<string>("--on-bad-line")
         {
-            Description = "stop: check the whole file first, and load nothing if a line is bad. skip: print the bad lines, and load the "
-                + "others.",
+            Description = "How to handle invalid lines. 'stop' checks the whole file first and loads nothing if any line is invalid. "
+                + "'skip' reports the invalid lines and loads the rest.",
             HelpName = "stop|skip",
             DefaultValueFactory = static _ => "stop",
         };
         onBadLine.AcceptOnlyFromAmong("stop", "skip");
         var concurrency = new Option<int>("--concurrency")
         {
-            Description = "The most batches of rows that are written at once. The default grows with the distance to the leaders.",
+            Description = "The maximum number of batches written concurrently. The default increases with the latency to the leaders.",
             HelpName = "count",
             DefaultValueFactory = static _ => BulkWriter.DefaultConcurrency,
         };
         concurrency.RequireRange(1, MaxConcurrency);
         var dryRun = new Option<bool>("--dry-run")
         {
-            Description = "Print the keys and values, but write nothing and connect to no datacenter.",
+            Description = "Print the keys and values without connecting or writing anything.",
         };
         var resume = new Option<bool>("--resume")
         {
-            Description = "Leave out the rows that an interrupted load has stored. If rows or keyspace are not the same, load all.",
+            Description = "Skip the rows that an interrupted load has already stored. If the rows or the keyspace differ, all rows are "
+                + "loaded.",
         };
         var connecting = new ConnectOptions(surroundings);
         var keyspace = ClientCommand.KeyspaceOption();
@@ -102,7 +102,7 @@ internal static class LoadCommand
                 var exitCode = Conclude(work.Results, rows, summary, stopOnBadLine, surroundings.Error, cancellationToken);
                 if (summary.CheckpointRows > 0)
                 {
-                    progress.Notice($"To go on after {Counted.Of(summary.CheckpointRows, "row")}, repeat the command with --resume");
+                    progress.Notice($"To continue after {Counted.Of(summary.CheckpointRows, "row")}, rerun the command with --resume");
                 }
 
                 return exitCode;
@@ -136,7 +136,7 @@ internal static class LoadCommand
             : throw new CommandException(
                 ExitCode.BadInputFile,
                 $"nothing was loaded: {file.Name} has {Counted.Of(problems, "bad line")}, "
-                    + (problems > MaxProblemsTold ? $"of which the first {MaxProblemsTold} are told above" : "told above")
+                    + (problems > MaxProblemsTold ? $"of which the first {MaxProblemsTold} are shown above" : "shown above")
                     + (endsFile ? "" : "; --on-bad-line skip loads the others"));
     }
 
@@ -148,7 +148,7 @@ internal static class LoadCommand
         if (first is RowProblem { EndsFile: true } problem)
         {
             error.WriteLine(file.Describe(problem));
-            throw new CommandException(ExitCode.BadInputFile, $"nothing was loaded: {file.Name} has 1 bad line, told above");
+            throw new CommandException(ExitCode.BadInputFile, $"nothing was loaded: {file.Name} has 1 bad line, shown above");
         }
 
         return first is null ? [] : AllOf();

@@ -16,8 +16,8 @@ internal static class PutCommand
         var session = ReadLevelOption.CreateSession();
         var timeToLive = DurationOption.Optional(
             "--ttl",
-            "The time to live: the key is removed after this time, from 1 second to 366 days. It is never removed earlier, and often up "
-                + "to a hundredth of the time later.",
+            "The time to live, from 1 second to 366 days, after which the key is deleted. The key never expires early, but often expires "
+                + "up to 1% late.",
             TimeToLive.MinLength.TotalSeconds, TimeToLive.MaxLength.TotalSeconds);
         return new Command("put", "Set the value of a key.") { key, value, keyspace, session, timeToLive }
             .Connected(surroundings, parsed =>

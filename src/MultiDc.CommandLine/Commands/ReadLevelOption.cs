@@ -10,8 +10,8 @@ internal static class ReadLevelOption
 
     public static Option<ReadLevel?> Create() => new("--level", "-l")
     {
-        Description = $"How fresh the value must be: {Forms}. Default: the level of the keyspace. "
-            + "With --verbose or --json, the answer names its level, its age and its datacenter, and the token of a session.",
+        Description = $"The consistency level of the read: {Forms}. Default: the keyspace's level. With --verbose or --json, the output "
+            + "includes the level, the age of the value, the datacenter that served it, and any session token.",
         HelpName = "level",
         CustomParser = static result =>
         {
@@ -55,7 +55,7 @@ internal static class ReadLevelOption
 
     public static bool TryParse(string text, out ReadLevel level, out string problem)
     {
-        (level, problem) = (default, $"'{text}' is none of {Forms}");
+        (level, problem) = (default, $"'{text}' is not one of {Forms}");
         if (TryParseDefault(text, out var simple))
         {
             level = simple.ReadLevel;
@@ -67,7 +67,7 @@ internal static class ReadLevelOption
             return false;
         }
 
-        problem = "what follows 'session:' is no session's token";
+        problem = "the text after 'session:' is not a session token";
         var seen = SessionToken.Empty;
         if (text is not "session" && !SessionToken.TryParse(text["session:".Length..], out seen))
         {

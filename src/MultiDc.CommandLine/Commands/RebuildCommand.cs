@@ -8,25 +8,25 @@ namespace MultiDc.CommandLine.Commands;
 /// <summary><c>multidc keyspace rebuild</c></summary>
 internal static class RebuildCommand
 {
-    private const string Advice = "The keyspace may be paused until a rebuild finishes. If 'multidc keyspace show' still tells of one, "
-        + "repeat the command";
+    private const string Advice = "The keyspace may be paused until a rebuild finishes. If 'multidc keyspace show' still reports one, "
+        + "rerun the command";
 
     // A silo holds a question for a second, and --timeout may be shorter.
     private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(15);
 
     public static Command Create(Surroundings surroundings)
     {
-        var name = new Argument<string>("NAME") { Description = "The keyspace of registers." };
+        var name = new Argument<string>("NAME") { Description = "The register keyspace to rebuild." };
         var datacenters = new Option<string?>("--datacenters")
         {
-            Description = "The datacenters of the new acceptors. Default: those of the present ones.",
+            Description = "The datacenters for the new acceptors. Default: the same datacenters as now.",
             HelpName = "dc,dc...",
         };
         var command = new Command(
             "rebuild",
-            "Give a keyspace of registers new acceptors: after a lost disk or a rolled-back store, or in other datacenters. A majority of "
-            + "the present ones must answer. The keyspace pauses while its keys are copied. If the rebuild fails then, the keyspace stays "
-            + "paused until you repeat the command.")
+            "Replace the acceptors of a register keyspace. Use this command after a disk was lost or a store was rolled back, or to move "
+            + "to other datacenters. A majority of the current acceptors must be available. The keyspace is paused while its keys are "
+            + "copied; if the rebuild fails at that stage, it stays paused until you run the command again.")
         { name, datacenters };
         return command.Connected(surroundings, parsed =>
         {
@@ -59,7 +59,7 @@ internal static class RebuildCommand
             return new(begun.Failure, false);
         }
 
-        Tell($"Datacenter {begun.Datacenter} starts the new acceptors. The rebuild goes on if you end this command");
+        Tell($"Datacenter {begun.Datacenter} starts the new acceptors. The rebuild continues if you end this command");
         var poll = Request(begun.Datacenter, grain => grain.GetRebuildAsync(keyspace, begun.Generation)) with { IsRead = true };
         var report = begun;
         while (report is { Failure: null, Outcome: null })
@@ -73,7 +73,7 @@ internal static class RebuildCommand
         }
 
         var why = (report.Failure as Rejected)?.Detail.TrimEnd('.');
-        return report.Outcome ?? new(new Unknown($"nobody tells how far the rebuild is: {why}. {Advice}"), false);
+        return report.Outcome ?? new(new Unknown($"the progress of the rebuild is unknown: {why}. {Advice}"), false);
 
         void Tell(string progress)
         {
@@ -90,6 +90,6 @@ internal static class RebuildCommand
         {
             Advice = Advice,
             DescribeEarlier = static earlier => new Rejected(
-                RejectionReason.PreconditionFailed, $"the silos of datacenter {earlier} are of a release that has no registers"),
+                RejectionReason.PreconditionFailed, $"the silos of datacenter {earlier} run a release that has no registers"),
         };
 }

@@ -6,23 +6,23 @@ namespace MultiDc.CommandLine.Commands;
 /// <summary><c>multidc replica move</c></summary>
 internal static class ReplicaCommand
 {
-    public static Command Create(Surroundings surroundings) => new("replica", "Move single replicas.") { MoveCommand(surroundings) };
+    public static Command Create(Surroundings surroundings) => new("replica", "Move individual replicas.") { MoveCommand(surroundings) };
 
     private static Command MoveCommand(Surroundings surroundings)
     {
         var replica = new Argument<string>("REPLICA") { Description = "The replica as 'multidc status' shows it, such as orders/3@east." };
-        var silo = SiloName.Argument("Another silo of the same datacenter");
+        var silo = SiloName.Argument("The target silo, in the same datacenter");
         var command = new Command(
             "move",
-            "Move one replica to another silo of its datacenter. It keeps its address, so clients need no change. 'multidc balance' shows "
-            + "how far it is. After 'multidc balance on', replicas may move again later, until they are spread evenly.")
+            "Move a replica to another silo in the same datacenter. The replica keeps its address, so clients need no changes. Follow the "
+            + "progress with 'multidc balance'. If automatic balancing is on, replicas may move again later until they are spread evenly.")
         { replica, silo };
         return command.Connected(surroundings, parsed =>
         {
             var text = parsed.GetRequiredValue(replica);
             if (!ReplicaAddress.TryParse(text, out var seat))
             {
-                throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(text)} is no replica, as in orders/3@east");
+                throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(text)} is not a valid replica name, as in orders/3@east");
             }
 
             var target = SiloName.Parse(parsed.GetRequiredValue(silo));

@@ -9,14 +9,14 @@ internal sealed class RowFileArguments
 {
     private readonly Option<string?> format = new("--format")
     {
-        Description = "The format. Default: what the file's name says, else its content.",
+        Description = "The file format. Default: detected from the file name, or else from the content.",
         HelpName = "csv|jsonl",
     };
 
     private readonly Option<string?> separator = new("--separator", "--delimiter")
     {
         Description =
-            "What separates CSV columns: one character, or 'tab'. Default: whichever of , ; | and tab the header with the key column has.",
+            "The CSV column delimiter: one character, or 'tab'. Default: a comma, semicolon, | or tab, detected from the header row.",
         HelpName = "character",
     };
 
@@ -32,7 +32,7 @@ internal sealed class RowFileArguments
             }
 
             result.AddError(
-                $"--encoding: '{result.Tokens[0].Value}' is no known encoding; give one such as windows-1252, iso-8859-2 or shift_jis"
+                $"--encoding: '{result.Tokens[0].Value}' is not a known encoding; give one such as windows-1252, iso-8859-2 or shift_jis"
             );
             return null;
         },
@@ -41,14 +41,14 @@ internal sealed class RowFileArguments
     private readonly Option<int?> headerRow = new("--header-row")
     {
         Description =
-            "The line of a CSV file's header; what is above it is passed over. "
-            + "Default: the first line with the key column, below titles only.",
+            "The line number of the CSV header. Lines above it are skipped. Default: the first line that contains the key column, provided "
+            + "that only titles precede it.",
         HelpName = "line",
     };
 
     private readonly Option<bool> keepSpaces = new("--keep-spaces")
     {
-        Description = "Keep spaces and tabs around CSV fields. Those within quotes always stay.",
+        Description = "Keep spaces and tabs around CSV fields. Whitespace inside quotes is always kept.",
     };
 
     public RowFileArguments()

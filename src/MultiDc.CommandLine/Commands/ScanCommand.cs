@@ -13,7 +13,7 @@ internal static class ScanCommand
     {
         var prefix = new Argument<string?>("PREFIX")
         {
-            Description = "What the keys begin with. Default: all keys; with --token, the prefix of the earlier scan.",
+            Description = "The key prefix. Default: all keys or, with --token, the prefix of the earlier scan.",
             DefaultValueFactory = static _ => null,
         };
         var limit = new Option<long?>("--limit", "-n")
@@ -26,8 +26,8 @@ internal static class ScanCommand
         var keyspace = ClientCommand.KeyspaceOption();
         return new Command(
             "scan",
-            "Print keys and values in key order, separated by a tab. The scan reads page by page. Each page is up to date, but the pages "
-            + "are not all from the same moment.") { prefix, limit, token, keyspace }
+            "Print keys and values in key order, separated by a tab. The scan reads one page at a time. Each page is up to date, but "
+            + "together the pages are not a consistent snapshot.") { prefix, limit, token, keyspace }
             .Connected(surroundings, parsed =>
             {
                 var begun = parsed.GetValue(token);
@@ -72,7 +72,7 @@ internal static class ScanCommand
                 return token;
             }
 
-            result.AddError("--token: this is no scan token that this version reads, or it was changed");
+            result.AddError("--token: the scan token was modified, or this version cannot read it");
             return null;
         },
     };

@@ -6,7 +6,7 @@ namespace MultiDc.CommandLine.Commands;
 /// <summary><c>multidc silo list|drain|remove|forget</c></summary>
 internal static class SiloCommand
 {
-    public static Command Create(Surroundings surroundings) => new("silo", "List silos, and take them away.")
+    public static Command Create(Surroundings surroundings) => new("silo", "List, drain and remove silos.")
     {
         SiloListCommand.Create(surroundings),
         DrainCommand(surroundings),
@@ -17,12 +17,12 @@ internal static class SiloCommand
     private static Command DrainCommand(Surroundings surroundings)
     {
         var silo = SiloName.Argument("The silo");
-        var cancel = new Option<bool>("--cancel") { Description = "End that: the silo keeps the replicas that it still has." };
+        var cancel = new Option<bool>("--cancel") { Description = "Cancel the drain. The silo keeps its remaining replicas." };
         var command = new Command(
             "drain",
-            "Move all replicas of a silo to the other silos of its datacenter, so that you can stop it for good. 'multidc balance' shows "
-            + "how far they are. Keep the silo running until it has none. Then remove it, with 'multidc silo remove'. The command "
-            + "changes nothing if there are too few other silos.")
+            "Move all replicas off a silo so that you can decommission it. They move to the other silos in its datacenter. Keep the silo "
+            + "running until 'multidc balance' shows that it has no replicas, and then run 'multidc silo remove'. Nothing changes if there "
+            + "are too few other silos.")
         { silo, cancel };
         return command.Connected(surroundings, parsed =>
         {
@@ -44,8 +44,8 @@ internal static class SiloCommand
         var silo = SiloName.Argument("The silo");
         var command = new Command(
             "remove",
-            "Take a silo that was drained off the list of 'multidc balance', for good. It never gets replicas again, so stop it. The "
-            + "command changes nothing if the silo still has replicas.")
+            "Permanently remove a drained silo. It no longer appears in 'multidc balance' and never receives replicas again, so you should "
+            + "stop it. Nothing changes if the silo still has replicas.")
         { silo };
         return command.Connected(surroundings, parsed =>
         {
@@ -62,11 +62,11 @@ internal static class SiloCommand
     private static Command ForgetCommand(Surroundings surroundings)
     {
         var silo = SiloName.Argument("The silo");
-        var lost = new Option<bool>("--lost") { Description = "Confirm that the silo is dead and never comes back. Required." };
+        var lost = new Option<bool>("--lost") { Description = "Confirm that the silo is permanently lost. Required." };
         var command = new Command(
             "forget",
-            "Forget a silo that is dead and never comes back, so that other silos of its datacenter take its replicas over. If its store "
-            + "returns, the other replicas refuse it. The command changes nothing if there are too few other silos.")
+            "Forget a permanently lost silo, so that other silos in its datacenter take over its replicas. If its store comes back, the "
+            + "other replicas reject it. Nothing changes if there are too few other silos.")
         { silo, lost };
         return command.Connected(surroundings, parsed =>
         {
@@ -75,7 +75,7 @@ internal static class SiloCommand
             {
                 throw new CommandException(
                     ExitCode.WrongUsage,
-                    $"this forgets silo {name} for good: other silos take its replicas over, and its store is refused if it returns. "
+                    $"this forgets silo {name} permanently: other silos take its replicas over, and its store is refused if it returns. "
                     + "Give --lost if the silo never comes back. If it has only lost its disk, start it with an empty folder, under its "
                     + "old name");
             }

@@ -11,7 +11,7 @@ internal static class SiloListCommand
     {
         var datacenters = BalanceCommand.DatacentersArgument();
         var connecting = new ConnectOptions(surroundings);
-        var command = new Command("list", "Print the silos of each datacenter, whether they run, and how many replicas they have.")
+        var command = new Command("list", "List the silos in each datacenter, with their state and number of replicas.")
         {
             datacenters,
         };

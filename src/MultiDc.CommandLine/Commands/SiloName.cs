@@ -21,7 +21,7 @@ internal readonly record struct SiloName(DatacenterId Datacenter, string Name)
     public static SiloName Parse(string text) =>
         text.IndexOf('/') is > 0 and var slash && slash < text.Length - 1 && Names.IsDatacenter(text[..slash])
             ? new(new(text[..slash]), text[(slash + 1)..])
-            : throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(text)} is no silo with its datacenter, as in dc1/silo-2");
+            : throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(text)} is not of the form DATACENTER/SILO, as in dc1/silo-2");
 
     public override string ToString() => $"{Datacenter}/{Name}";
 }

@@ -14,17 +14,28 @@ internal static class SplitCommand
     {
         var name = new Argument<string>("NAME") { Description = "The keyspace." };
         var shards =
-            new Option<int?>("--shards") { Description = "For hashed keys: a multiple of the present number.", HelpName = "number" };
+            new Option<int?>("--shards")
+            {
+                Description = "The new number of shards, for a keyspace with hashed keys. It must be a multiple of the current number.",
+                HelpName = "number",
+            };
         var points =
-            new Option<string?>("--split") { Description = "For ranges: further keys at which shards begin.", HelpName = "key,key..." };
-        var fromOne = new Option<bool>("--from-one") { Description = "Split a single shard, although all its keys share one log." };
-        var yes = new Option<bool>("--yes") { Description = "Do not ask." };
-        var cancel = new Option<bool>("--cancel") { Description = "End the split that is under way, and keep the old shards." };
+            new Option<string?>("--split")
+            {
+                Description = "Additional keys at which shards begin, for a keyspace with key ranges.",
+                HelpName = "key,key...",
+            };
+        var fromOne = new Option<bool>("--from-one")
+        {
+            Description = "Allow splitting a keyspace that has only one shard. Its keys will no longer share one log.",
+        };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
+        var cancel = new Option<bool>("--cancel") { Description = "Cancel the split in progress and keep the old shards." };
         var connecting = new ConnectOptions(surroundings);
         var command = new Command(
             "split",
-            "Give a running keyspace more shards. It shows the plan, asks, and waits. The silos go on if you end the command, and the same "
-            + "command waits again.")
+            "Increase the number of shards while the keyspace stays online. The command shows the plan, asks for confirmation and waits "
+            + "for the split to finish. Ctrl-C does not cancel the split; run the same command to resume waiting.")
         { name, shards, points, fromOne, yes, cancel };
         return command.Connected(surroundings, connecting, parsed =>
         {
@@ -38,7 +49,7 @@ internal static class SplitCommand
             };
             if (new[] { order.ShardCount is not null, !order.SplitPoints.IsEmpty, cancels }.Count(static given => given) != 1)
             {
-                throw new CommandException(ExitCode.WrongUsage, "give one of --shards, --split and --cancel");
+                throw new CommandException(ExitCode.WrongUsage, "specify one of --shards, --split and --cancel");
             }
 
             return async (work, cancellationToken) =>
@@ -84,12 +95,12 @@ internal static class SplitCommand
         surroundings.Error.WriteLine($"""
             Keyspace {name} goes from {keyspace.ShardCount} to {plan.ShardCount} shards. That cannot be undone.
               space    {string.Join(", ", space)}, until ten minutes after the switch
-              pause    writes wait for some round trips at the switch
-              keys     {apart} may part. Then they share no lease or guard{batches}
-              clients  of releases up to 0.3.0 go on reading and writing. But they lose their locks, their watches and scans
+              pause    writes wait for a few round trips at the switch
+              keys     {apart} may end up in different shards, which share no lease or guard{batches}
+              clients  of releases up to 0.3.0 keep reading and writing, but they lose their locks, their watches and scans
                        throw, and their tokens are refused. A write in the pause may end as unknown. Restart those of 0.1.0
                        and 0.2.0 afterwards
-              silos    cannot go back to release 0.3.0 any more
+              silos    can no longer be downgraded to release 0.3.0
             """);
         if (!isConfirmed)
         {
@@ -116,7 +127,8 @@ internal static class SplitCommand
         catch (OperationCanceledException exception)
         {
             throw new CommandException(
-                ExitCode.Cancelled, "the silos go on. The same command waits again, and --cancel ends a split", exception);
+                ExitCode.Cancelled,
+                "the split continues on the silos. Run the same command to resume waiting, or use --cancel to cancel it", exception);
         }
     }
 

@@ -9,10 +9,11 @@ namespace MultiDc.CommandLine.Commands;
 internal static class StatusCommand
 {
     private const string Description = """
-        Print the members and keyspaces of the system, the state of every replica, and a verdict. It is "safe" if every replica runs,
-        follows its leader and has caught up. Ends with 5 if no replica answers, or if the list of replicas is not complete.
+        Print the members and keyspaces of the system, the state of every replica, and a verdict. The verdict is "safe" if every replica
+        is running, follows its leader and has caught up. Exits with code 5 if no replica answers, or if the list of replicas is not
+        complete.
 
-        A script that restarts one silo after the other waits in between:
+        During a rolling restart, wait after each silo:
 
           multidc status --wait safe --timeout 600
         """;
@@ -21,7 +22,7 @@ internal static class StatusCommand
     {
         var wait = new Option<string?>("--wait")
         {
-            Description = "Wait until the verdict is this. Ends with 5 if --timeout comes first.",
+            Description = "Wait until the system reaches this verdict. Exits with code 5 if --timeout expires first.",
         };
         wait.AcceptOnlyFromAmong("safe");
         return new Command("status", Description) { wait }.Connected(surroundings, parsed => async (work, cancellationToken) =>

@@ -16,7 +16,7 @@ internal static class TokenCommand
     private const int RandomBytes = 32;
 
     public static Command Create(Surroundings surroundings) =>
-        new("token", "Create, list and revoke tokens. With a token, a client of Consul's API proves which user it is.")
+        new("token", "Create, list and revoke the tokens that authenticate clients of the Consul API.")
         {
             CreateCommand(surroundings),
             ListCommand(surroundings),
@@ -25,9 +25,13 @@ internal static class TokenCommand
 
     private static Command CreateCommand(Surroundings surroundings)
     {
-        var user = new Argument<string>("USER") { Description = "The user whose rights the token has. He needs no certificate." };
+        var user = new Argument<string>("USER")
+        {
+            Description = "The user whose permissions the token carries. The user does not need a certificate.",
+        };
         var command =
-            new Command("create", "Create a token, and print it. Nobody can show it again: the silos get only its hash.") { user };
+            new Command("create",
+                "Create a token and print it. The token cannot be shown again, because the silos store only its hash.") { user };
         return command.Connected(surroundings, parsed =>
         {
             var name = parsed.GetRequiredValue(user);
@@ -52,7 +56,7 @@ internal static class TokenCommand
         });
     }
 
-    private static Command ListCommand(Surroundings surroundings) => new Command("list", "Print the id and the user of each token.")
+    private static Command ListCommand(Surroundings surroundings) => new Command("list", "List the id and user of each token.")
         .Connected(surroundings, static _ => async (work, cancellationToken) =>
         {
             var request = RequestOf<TokenReport>(
@@ -70,7 +74,8 @@ internal static class TokenCommand
     private static Command RevokeCommand(Surroundings surroundings)
     {
         var id = new Argument<string>("ID") { Description = "The id of the token, as 'multidc access token list' prints it." };
-        var command = new Command("revoke", "Remove a token. All silos refuse it within a few seconds. Ends with 1 if it does not exist.")
+        var command = new Command("revoke",
+            "Revoke a token. All silos reject it within a few seconds. Exits with code 1 if the token does not exist.")
         {
             id,
         };
@@ -105,6 +110,6 @@ internal static class TokenCommand
         {
             DescribeEarlier = static datacenter => new Rejected(
                 RejectionReason.PreconditionFailed,
-                $"the silos of datacenter {datacenter} are of release 0.2.0 or earlier, which knows no tokens. Upgrade them first"),
+                $"the silos of datacenter {datacenter} run release 0.2.0 or earlier, which does not support tokens. Upgrade them first"),
         };
 }

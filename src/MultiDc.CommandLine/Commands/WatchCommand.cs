@@ -10,7 +10,7 @@ internal static class WatchCommand
 {
     private const string Description = """
         Print changes as they happen, until Ctrl-C. Each line has the revision, put or delete, the key and the value, separated by tabs.
-        The changes of a shard come in order, and each comes once. At the end the command prints a token for --from. With --json, each line
+        Each shard's changes arrive in order, exactly once. When it stops, the command prints a token for --from. With --json, each line
         has all changes of one revision, and a token.
         """;
 
@@ -19,12 +19,12 @@ internal static class WatchCommand
         var key = new Argument<string?>("KEY") { Description = "The key to watch.", Arity = ArgumentArity.ZeroOrOne };
         var prefix = new Option<string?>("--prefix", "-p")
         {
-            Description = "Instead of KEY: watch all keys that begin with this. '' watches all keys.",
+            Description = "Watch all keys that begin with this prefix, instead of a single KEY. Use '' to watch all keys.",
             HelpName = "prefix",
         };
         var from = new Option<string?>("--from")
         {
-            Description = "Continue where an earlier watch of the same keys ended, by its token. Default: start now",
+            Description = "Resume from the token that an earlier watch of the same keys printed. Default: start now.",
             HelpName = "token",
         };
         var limit = new Option<long?>("--limit", "-n") { Description = "Stop after this many changes.", HelpName = "count" };
@@ -33,7 +33,7 @@ internal static class WatchCommand
         {
             if (result.Tokens.Count == 1 && !WatchToken.TryParse(result.Tokens[0].Value, out _))
             {
-                result.AddError($"--from: '{result.Tokens[0].Value}' is no token of a watch, or not all of one");
+                result.AddError($"--from: '{result.Tokens[0].Value}' is not a complete watch token");
             }
         });
         var keyspace = ClientCommand.KeyspaceOption();
@@ -42,7 +42,7 @@ internal static class WatchCommand
         {
             if (result.GetResult(key) is { Tokens.Count: > 0 } == result.GetResult(prefix) is { Implicit: false })
             {
-                result.AddError("give either a KEY or --prefix");
+                result.AddError("specify either a KEY or --prefix");
             }
         });
         return command.Connected(surroundings, parsed => (work, cancellationToken) =>

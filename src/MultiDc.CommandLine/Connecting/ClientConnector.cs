@@ -130,7 +130,7 @@ internal static class ClientConnector
         reached.TrueForAll(static one => one.Link.Trouble == LinkTrouble.ClosedAtOnce.Text)
             ? $"Is {string.Join(", ", reached.Select(static one => $"'{one.Datacenter.Name}'"))} the name that the silo there has in MultiDc:Datacenter?"
                 + " Give its own, as in --gateway NAME=host:port"
-            : "Does it run, and is the datacenter's name its own?";
+            : "Is it running, and is the datacenter name correct?";
 
     private static string Describe(IEnumerable<(DatacenterOptions Datacenter, IDatacenterLink Link)> reached) =>
         string.Join("; ", reached.Select(static d =>

@@ -62,7 +62,8 @@ internal sealed class RowFile : IDisposable
             {
                 line = new RowProblem(
                     last + 1,
-                    $"from here on, bytes mean nothing in the file's encoding ({Convert.ToHexString(exception.BytesUnknown ?? [])}): is --encoding right?",
+                    $"from here on, the bytes are not valid in the file's encoding ({Convert.ToHexString(exception.BytesUnknown ?? [])}): "
+                    + "is --encoding right?",
                     EndsFile: true);
             }
 

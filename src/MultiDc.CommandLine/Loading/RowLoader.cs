@@ -37,7 +37,7 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
         if (Resumes && keyspaces is null)
         {
             // Beginning at the first row would overwrite what others have written since the checkpoint.
-            throw new CommandException(ExitCode.Unavailable, "nothing was loaded: no datacenter tells its keyspaces");
+            throw new CommandException(ExitCode.Unavailable, "nothing was loaded: no datacenter returned its keyspaces");
         }
 
         var found = keyspaces?.FirstOrDefault(one => one.Name == keyspace);

@@ -15,8 +15,9 @@ internal sealed class ConsulMetrics : IDisposable
         meter = meters?.Create(options) ?? new Meter(options);
         requests = meter.CreateCounter<long>("multidc.consul.requests", "{request}", "Requests to Consul's API, by status code.");
         checks = meter.CreateCounter<long>("multidc.consul.checks", "{check}", "HTTP and TCP checks of services, by status.");
-        meter.CreateObservableGauge("multidc.consul.blocking_queries", blockingQueries, "{query}", "Queries of Consul's API that wait.");
-        meter.CreateObservableGauge("multidc.consul.request_memory", requestBytes, "By", "What running requests to Consul's API hold.");
+        meter.CreateObservableGauge("multidc.consul.blocking_queries", blockingQueries, "{query}",
+            "Blocking Consul queries that are waiting.");
+        meter.CreateObservableGauge("multidc.consul.request_memory", requestBytes, "By", "Memory held by running Consul API requests.");
         meter.CreateObservableGauge("multidc.consul.registry_memory", registryBytes, "By", "The size of all services and their checks.");
     }
 

@@ -105,7 +105,7 @@ internal readonly struct JsonFields
     public TimeSpan? Duration(string name) => Find(name).ValueKind == JsonValueKind.Number
         ? TimeSpan.FromTicks((long)Number(name, long.MaxValue) / TimeSpan.NanosecondsPerTick)
         : Text(name) is not { Length: > 0 } text ? null
-        : GoDuration.Parse(text) ?? throw Wrong($"{name} \"{text}\" is no duration, such as \"30s\" or \"1m30s\"");
+        : GoDuration.Parse(text) ?? throw Wrong($"{name} \"{text}\" is not a duration, such as \"30s\" or \"1m30s\"");
 
     /// <summary>The same, but a number below 1,000 means seconds. Consul reads a session's lock delay so.</summary>
     public TimeSpan? DurationOrSeconds(string name) => Find(name).ValueKind == JsonValueKind.Number && Number(name) is < 1000 and var small

@@ -110,7 +110,7 @@ internal sealed class Store(IMultiDcClient client, string keyspace, TimeSpan tim
             }
         }
 
-        throw new MultiDcUnavailableException(RejectionReason.Unavailable, $"no silo tells what this client may read: {problem}");
+        throw new MultiDcUnavailableException(RejectionReason.Unavailable, $"no silo reported what this client may read: {problem}");
     }
 
     public async Task<AppliedBatch> CommitAsync(

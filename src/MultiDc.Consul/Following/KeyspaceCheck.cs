@@ -11,7 +11,7 @@ internal sealed class KeyspaceCheck(Store store)
         var name = store.Keyspace;
         var advice = $"multidc keyspace create {name} --shards 1";
         var ring = await store.Client.GetRingAsync(cancellationToken)
-            ?? throw RefusedException.Of(RejectionReason.Unavailable, "no datacenter tells which keyspaces there are");
+            ?? throw RefusedException.Of(RejectionReason.Unavailable, "no datacenter returned the list of keyspaces");
 
         // If it is unknown, go on: shards refuse a time to live until they know.
         if (ReleaseGate.ShardClocks.Ask(ring).Earlier is { } earlier)
@@ -27,7 +27,7 @@ internal sealed class KeyspaceCheck(Store store)
 
         if (keyspace is null && !mayCreate)
         {
-            throw Missing($"keyspace '{name}' was dropped. Restore it, or create it anew: {advice}");
+            throw Missing($"keyspace '{name}' was dropped. Restore it, or create it again: {advice}");
         }
 
         switch (keyspace is null ? await store.Client.CreateKeyspaceAsync(name, 1, cancellationToken) : null)

@@ -45,8 +45,8 @@ internal sealed class Door(Store store)
             return isLoopback && IsNameOfThisMachine(context.Request.Host.Host)
                 && !HeadersOfProxies.Any(context.Request.Headers.ContainsKey)
                 ? Rights.OfAnybody : throw RefusedException.Denied(
-                    "without rights, only this machine is served: by the name localhost or a loopback address, and through no HTTP proxy. "
-                    + "For others, turn on MultiDc:Tls and set MultiDc:Access:Mode to Enforce");
+                    "without access control, only this machine is served: by the name localhost or a loopback address, and through no HTTP "
+                    + "proxy. For others, turn on MultiDc:Tls and set MultiDc:Access:Mode to Enforce");
         }
 
         var problem = !isLoopback && !context.Request.IsHttps ? "other machines must use HTTPS"
@@ -109,7 +109,7 @@ internal sealed class Door(Store store)
             }
         }
 
-        throw RefusedException.Of(RejectionReason.Unavailable, $"no silo tells who may do what: {problem ?? "none is connected"}");
+        throw RefusedException.Of(RejectionReason.Unavailable, $"no silo returned the permissions: {problem ?? "none is connected"}");
     }
 
     private static string TokenOf(HttpRequest request)

@@ -97,7 +97,7 @@ internal sealed partial class Filter
             "==" or "!=" when !isNegated => Match(left, operation == "!=", node => IsEqual(node, value)),
             "in" or "contains" => Match(operation == "in" ? right : left, isNegated, node => Contains(node, value)),
             "matches" when PatternOf(value) is var pattern => Match(left, isNegated, node => pattern.IsMatch(TextOf(node))),
-            _ => throw Wrong($"{operation} is no operator here. There are ==, !=, in, contains, matches and is empty"),
+            _ => throw Wrong($"{operation} is not an operator here. There are ==, !=, in, contains, matches and is empty"),
         };
     }
 
@@ -106,7 +106,7 @@ internal sealed partial class Filter
     {
         string[] path = Selector().Match(selector) is { Success: true } parts
             ? [.. parts.Groups["part"].Captures.Select(static part => ValueOf(part.Value))]
-            : throw Wrong($"{selector} is no selector");
+            : throw Wrong($"{selector} is not a selector");
         var toMap = Array.FindIndex(path, IsMap);
         return Select(sample, toMap < 0 ? path : path[..(toMap + 1)]).Any(static node => node is not null)
             ? item => Select(item, path).Any(node => test(node) != isNegated)
@@ -177,7 +177,7 @@ internal sealed partial class Filter
                 ['`', .. var raw, '`'] => raw,
                 ['"', .., '"'] => JsonElement.Parse(token).GetString()!,
                 [var first, ..] when char.IsAsciiLetterOrDigit(first) || first is '-' or '_' => token,
-                _ => throw Wrong($"{token} is no value"),
+                _ => throw Wrong($"{token} is not a value"),
             };
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException or ArgumentException)

@@ -78,7 +78,7 @@ internal sealed class RouteTable(
         {
             // Not 404: clients take that for "nothing there".
             throw path.StartsWith("acl/", StringComparison.Ordinal)
-                ? new RefusedException(401, "ACL support disabled: MultiDc has its own rights and tokens, see 'multidc access --help'")
+                ? new RefusedException(401, "ACL support disabled: MultiDc has its own permissions and tokens, see 'multidc access --help'")
                 : new RefusedException(501, $"MultiDc does not serve {Root}{path}. It serves keys, sessions, services and their checks");
         }
 

@@ -82,7 +82,7 @@ internal sealed class SessionRoutes(Store store, Mirror mirror, BlockingQueries 
         if (!request.Rights.HasSome(AccessRight.Write))
         {
             throw RefusedException.Denied(
-                $"user '{request.Rights.User}' may write nothing in keyspace '{store.Keyspace}', so he needs no session");
+                $"user '{request.Rights.User}' may write nothing in keyspace '{store.Keyspace}', so the user needs no session");
         }
     }
 

@@ -12,8 +12,8 @@ internal static partial class BackupCommand
 
     private static Command KeyCommand(Surroundings surroundings)
     {
-        var file = new Argument<string>("FILE") { Description = "The file. It must not exist." };
-        var command = new Command("key", "Create a key that encrypts backups.") { file };
+        var file = new Argument<string>("FILE") { Description = "The key file to create. It must not exist yet." };
+        var command = new Command("key", "Create an encryption key for backups.") { file };
         command.SetAction(parsed =>
         {
             var (path, key) = (parsed.GetRequiredValue(file), RandomNumberGenerator.GetBytes(ObjectCodec.KeyBytes));
@@ -44,8 +44,9 @@ internal static partial class BackupCommand
     private static Command FetchCommand(Surroundings surroundings)
     {
         var (address, bucket, json) = (AddressArgument(), new BucketOptions(surroundings), JsonOption());
-        var (folder, keyspaces) = (FolderArgument("The folder for the backup."), KeyspacesOption("The keyspaces. Default: all."));
-        var command = new Command("fetch", "Copy a point in time from an address into a folder, as an ordinary backup without encryption.")
+        var (folder, keyspaces) = (FolderArgument(
+            "The folder to write the backup to."), KeyspacesOption("The keyspaces to fetch. Default: all."));
+        var command = new Command("fetch", "Download a restore point from a backup address into a folder, as an unencrypted folder backup.")
         {
             address, folder, bucket.At, keyspaces, bucket.System, bucket.KeyFiles, bucket.CredentialsFile, json,
         };
@@ -63,9 +64,13 @@ internal static partial class BackupCommand
     private static Command ForgetCommand(Surroundings surroundings)
     {
         var (address, bucket, json) = (AddressArgument(), new BucketOptions(surroundings), JsonOption());
-        var keyspaces = KeyspacesOption("The keyspaces. Default: all of --system.");
-        var yes = new Option<bool>("--yes") { Description = "Delete them. Without it, the command only says what it would delete." };
-        var command = new Command("forget", "Delete all backups of a dropped keyspace or of a former system. Silos always keep the last.")
+        var keyspaces = KeyspacesOption("The keyspaces whose backups to delete. Default: all keyspaces of --system.");
+        var yes = new Option<bool>("--yes")
+        {
+            Description = "Delete the backups. Without this option, the command only shows what it would delete.",
+        };
+        var command = new Command("forget",
+            "Delete all backups of a dropped keyspace or a former system. Silos never delete the last backup automatically.")
         {
             address, keyspaces, bucket.System, yes, bucket.CredentialsFile, json,
         };

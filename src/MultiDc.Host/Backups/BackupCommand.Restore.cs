@@ -15,34 +15,36 @@ internal static partial class BackupCommand
         var workFolder = new Option<string?>("--work-folder")
         {
             Description =
-                "For an address: where the keys lie, without encryption, until they are restored. Default: beside the checkpoints.",
+                "The folder that temporarily holds the unencrypted data during a restore from a backup address. Default: next to the "
+                + "checkpoints.",
             HelpName = "folder",
         };
-        var keyspaces = KeyspacesOption("The keyspaces to restore. Default: all of the backup.");
+        var keyspaces = KeyspacesOption("The keyspaces to restore. Default: all keyspaces in the backup.");
         var name = new Option<string?>("--as")
         {
-            Description = "Another name for the keyspace, if only one is restored.",
+            Description = "Restore the keyspace under this name. Applies only when you restore a single keyspace.",
             HelpName = "name",
         };
         var overwrite = new Option<bool>("--overwrite")
         {
-            Description = "Restore into keyspaces that have keys: these get the values of the backup, and keys that the backup does not "
-                + "have are deleted, for good.",
+            Description = "Allow restoring into keyspaces that are not empty. Existing values are overwritten, and keys that are not in "
+                + "the backup are permanently deleted.",
         };
         var allowLower = new Option<bool>(Words.AllowLowerRevisions)
         {
-            Description = "Do not replace a keyspace whose revisions are smaller than those of the backup. Fencing tokens then go back.",
+            Description = "Keep a keyspace whose revisions are lower than the backup's, instead of replacing it. Fencing tokens will then "
+                + "decrease.",
         };
         var onlyRights = new Option<bool>("--only-rights")
         {
-            Description = "Restore no keys, but add the roles of users that the backup has and the system lacks.",
+            Description = "Restore only permissions: add the user roles that are in the backup but missing from the system.",
         };
-        var rate = RateOption("How many bytes to write per second, such as 20MB. Default: no limit.");
+        var rate = RateOption("The maximum number of bytes to write per second, such as 20MB. Default: no limit.");
         var connecting = new ConnectOptions(surroundings);
         var command = new Command(
             "restore",
-            "Write keyspaces of a backup to a running system. Keyspaces that do not exist are created with their settings. The backup is "
-            + "checked first. After an interruption, the same command goes on.")
+            "Restore keyspaces from a backup into a running system. The backup is verified first, and missing keyspaces are created with "
+            + "their original settings. If the restore is interrupted, run the same command to resume it.")
         {
             folder, id, keyspaces, name, overwrite, allowLower, onlyRights, rate, bucket.At, bucket.System, bucket.KeyFiles,
             bucket.CredentialsFile, workFolder,
@@ -62,7 +64,7 @@ internal static partial class BackupCommand
             };
             if (parsed.GetValue(onlyRights) && wanted is { Keyspaces: not null } or { NewName: not null })
             {
-                throw new CommandException(ExitCode.WrongUsage, $"{onlyRights.Name} goes with neither --keyspace nor --as");
+                throw new CommandException(ExitCode.WrongUsage, $"{onlyRights.Name} cannot be combined with --keyspace or --as");
             }
 
             if (!bucket.IsAddress(parsed, place))

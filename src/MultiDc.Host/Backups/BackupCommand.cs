@@ -19,8 +19,8 @@ internal static partial class BackupCommand
         Overwrite = "--overwrite",
         AllowLowerRevisions = "--allow-lower-revisions",
         Lists = "'multidc backup list' prints",
-        AddRights = static id => $"repeat the command with --only-rights --backup {id}",
-        RestoreRest = static id => $"repeat the command with --overwrite --backup {id}",
+        AddRights = static id => $"rerun the command with --only-rights --backup {id}",
+        RestoreRest = static id => $"rerun the command with --overwrite --backup {id}",
         Listed = static names => string.Join(' ', names.Select(static name => $"--keyspace {name}")),
     };
 
@@ -48,16 +48,20 @@ internal static partial class BackupCommand
 
     private static Command CreateCommand(Surroundings surroundings)
     {
-        var folder = FolderArgument($"A folder, whose backups share what has not changed. Or an address: {Addresses}.");
+        var folder = FolderArgument($"A folder, in which backups share unchanged data, or a backup address: {Addresses}.");
         var bucket = new BucketOptions(surroundings);
-        var encryption = new Option<string?>("--encryption") { Description = "For an address: back up without a key." };
+        var encryption = new Option<string?>("--encryption")
+        {
+            Description = "Specify 'none' to write to a backup address without an encryption key.",
+        };
         encryption.AcceptOnlyFromAmong("none");
-        var keyspaces = KeyspacesOption("The keyspaces. Default: all.");
-        var rate = RateOption("How many bytes to read per second, such as 20MB. Changes meanwhile come on top. Default: no limit.");
+        var keyspaces = KeyspacesOption("The keyspaces to back up. Default: all.");
+        var rate = RateOption("The maximum number of bytes to read per second, such as 20MB. Concurrent changes do not count toward the "
+            + "limit. Default: no limit.");
         var connecting = new ConnectOptions(surroundings);
         var command = new Command(
             "create",
-            "Back up keyspaces while they are used. If the command is ended before it is done, the same command goes on from there.")
+            "Back up keyspaces while they are in use. If the backup is interrupted, run the same command to resume it.")
         { folder, keyspaces, rate, bucket.KeyFiles, encryption, bucket.CredentialsFile };
         return command.Connected(surroundings, connecting, parsed =>
         {
@@ -66,7 +70,7 @@ internal static partial class BackupCommand
             if (address is not null && (parsed.GetValue(bucket.KeyFiles) is [_, ..]) == (parsed.GetValue(encryption) is not null))
             {
                 throw new CommandException(
-                    ExitCode.WrongUsage, "give either --key-file with a file of 'multidc backup key FILE', or --encryption none");
+                    ExitCode.WrongUsage, "specify either --key-file with a file of 'multidc backup key FILE', or --encryption none");
             }
 
             var backups = address is null ? Open(surroundings, place, clusterId) : null;
@@ -99,7 +103,8 @@ internal static partial class BackupCommand
     private static Command ListCommand(Surroundings surroundings)
     {
         var (folder, json, bucket) = (PlaceArgument(), JsonOption(), new BucketOptions(surroundings));
-        var command = new Command("list", "Print the complete backups in a folder, or the points and gaps at an address, oldest first.")
+        var command = new Command("list",
+            "List the complete backups in a folder, or the restore points and gaps at a backup address, oldest first.")
         {
             folder, json, bucket.KeyFiles, bucket.CredentialsFile,
         };
@@ -135,8 +140,8 @@ internal static partial class BackupCommand
     private static Command VerifyCommand(Surroundings surroundings)
     {
         var (folder, id, json, bucket) = (PlaceArgument(), IdOption(), JsonOption(), new BucketOptions(surroundings));
-        var keyspaces = KeyspacesOption("Of an address: the keyspaces. Default: all.");
-        var command = new Command("verify", "Read a whole backup, and print where it is damaged. Ends with 7 if it is.")
+        var keyspaces = KeyspacesOption("The keyspaces to verify at a backup address. Default: all.");
+        var command = new Command("verify", "Read a whole backup and report any damage. Exits with code 7 if the backup is damaged.")
         {
             folder, id, json, keyspaces, bucket.At, bucket.System, bucket.KeyFiles, bucket.CredentialsFile,
         };
@@ -152,7 +157,8 @@ internal static partial class BackupCommand
 
             if (parsed.GetResult(keyspaces) is not null)
             {
-                throw new CommandException(ExitCode.WrongUsage, "an ordinary backup is verified whole, so --keyspace does not go with it");
+                throw new CommandException(ExitCode.WrongUsage,
+                    "a folder backup is always verified as a whole, so --keyspace cannot be used");
             }
 
             var (backups, progress) = (Open(surroundings, parsed.GetRequiredValue(folder)), new ProgressLine(surroundings));
@@ -165,7 +171,8 @@ internal static partial class BackupCommand
     }
 
     private static BackupRepository Open(Surroundings surroundings, string path, string clusterId = "") =>
-        Backup.Stores.BackupAddress.IsUrl(path) ? throw new CommandException(ExitCode.WrongUsage, "name a folder here, and no address")
+        Backup.Stores.BackupAddress.IsUrl(path) ? throw new CommandException(ExitCode.WrongUsage,
+            "specify a folder here, not a backup address")
         : path.Length > 0 ? new(path, surroundings.Time) { Words = Words, AssumedClusterId = clusterId }
         : throw new CommandException(ExitCode.DataFolderUnusable, "the name of the folder is empty");
 
@@ -199,7 +206,7 @@ internal static partial class BackupCommand
 
     private static BackupReport ReportOf(Surroundings surroundings, bool json) => new(surroundings.Out, json);
 
-    private static Argument<string> PlaceArgument() => FolderArgument($"A folder, or an address: {Addresses}.");
+    private static Argument<string> PlaceArgument() => FolderArgument($"A folder or a backup address: {Addresses}.");
 
     private static Argument<string> FolderArgument(string description) => new("FOLDER") { Description = description };
 
@@ -208,11 +215,11 @@ internal static partial class BackupCommand
 
     private static Option<string?> IdOption() => new("--backup")
     {
-        Description = "The backup, as 'multidc backup list' prints it. Default: the newest.",
+        Description = "The id of the backup, as shown by 'multidc backup list'. Default: the newest.",
         HelpName = "id",
     };
 
-    private static Option<bool> JsonOption() => new("--json") { Description = "Answer with one JSON object per line." };
+    private static Option<bool> JsonOption() => new("--json") { Description = "Print the output as JSON, one object per line." };
 
     private static Option<long?> RateOption(string description) => new("--max-rate")
     {
@@ -225,7 +232,7 @@ internal static partial class BackupCommand
                 return bytes;
             }
 
-            result.AddError($"--max-rate: '{result.Tokens[0].Value}' is no number of bytes, such as 20MB");
+            result.AddError($"--max-rate: '{result.Tokens[0].Value}' is not a number of bytes, such as 20MB");
             return null;
         },
     };

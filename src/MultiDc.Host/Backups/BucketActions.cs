@@ -101,7 +101,7 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
             var names = plans.Select(static one => one.Spares ? $"the former keyspaces named {one.Keyspace}" : one.Keyspace);
             throw new CommandException(
                 ExitCode.WrongUsage,
-                $"this would delete all backups of {string.Join(", ", names)} of system {system}, for good. Add --yes");
+                $"this would delete all backups of {string.Join(", ", names)} of system {system} permanently. Add --yes");
         }
 
         foreach (var (keyspace, chains, spares) in plans)

@@ -15,30 +15,36 @@ internal sealed class BucketOptions(Surroundings surroundings)
 
     public Option<string[]?> KeyFiles { get; } = new("--key-file")
     {
-        Description = "For an address: a file with the key. Repeat the option for earlier keys.", HelpName = "file",
+        Description = "The file that contains the encryption key for a backup address. Specify the option again for each earlier "
+            + "key.",
+        HelpName = "file",
     };
 
     public Option<string?> CredentialsFile { get; } = new("--credentials-file")
     {
-        Description = "For an address: a file with lines of NAME=VALUE. Default: use the environment.", HelpName = "file",
+        Description = "A file with the credentials for a backup address, as NAME=VALUE lines. Default: environment "
+            + "variables.",
+        HelpName = "file",
     };
 
     public Option<string?> At { get; } = new("--at")
     {
-        Description = $"For an address: take the last point by this time, such as {TypedTime.Examples}. Default: the newest.",
+        Description = $"Use the latest restore point at or before this time, such as {TypedTime.Examples}. Applies only to a backup "
+            + "address. Default: the newest.",
         HelpName = "time",
     };
 
     public Option<string?> System { get; } = new("--system")
     {
-        Description = "For an address with backups of several systems: one of them, as 'multidc backup list' prints it.", HelpName = "id",
+        Description = "The system to use when a backup address contains several, as shown by 'multidc backup list'.", HelpName = "id",
     };
 
     /// <summary>False if the place is a folder of ordinary backups, or may become one.</summary>
     public bool IsAddress(ParseResult parsed, string place) => BackupAddress.IsUrl(place) || (place.Length > 0 && Bucket.IsIn(place))
         || (new Option[] { KeyFiles, CredentialsFile, At, System }.FirstOrDefault(one => parsed.GetResult(one) is not null) is { } given
             && (!Directory.Exists(Path.Combine(place, "backups")) ? true : throw new CommandException(
-                ExitCode.WrongUsage, $"{place} has ordinary backups, without keys and points. So {given.Name} does not go with it")));
+                ExitCode.WrongUsage,
+                $"{place} contains folder backups, which have no encryption keys or restore points, so {given.Name} cannot be used")));
 
     public Bucket Open(ParseResult parsed, string place)
     {

@@ -62,7 +62,7 @@ internal static partial class TypedTime
                 ? date : throw Wrong(text, "has a day that is wrong or ambiguous. Write it like 2026-12-30"),
         }).ToDateTime(time);
         return zone.IsInvalidTime(wall) || zone.IsAmbiguousTime(wall)
-            ? throw Wrong(text, $"falls into a change of the clocks in {zone.Id}. Give the zone as an offset, like +01:00")
+            ? throw Wrong(text, $"falls within a daylight saving time change in {zone.Id}. Give the zone as an offset, like +01:00")
             : name.Length == 0 && zone.GetUtcOffset(wall) != TimeSpan.Zero
                 ? throw Wrong(text, $"needs a zone, because this machine is in {zone.Id} and backups are listed in UTC. Add UTC or local")
             : new(wall, zone.GetUtcOffset(wall));

@@ -13,8 +13,8 @@ internal sealed class ConsulApiOptions
     public const string DefaultKeyspace = "consul";
 
     /// <summary>
-    /// The address and port on which it listens, such as <c>127.0.0.1:8500</c>. Port 0: any free one. An address that other machines can
-    /// reach needs TLS and enforced rights, and serves HTTPS. Default: none, it is off.
+    /// The address and port to listen on, such as <c>127.0.0.1:8500</c>. Port 0 selects a free port. An address that other machines can
+    /// reach needs TLS and enforced permissions, and serves HTTPS. Default: none (disabled).
     /// </summary>
     public string Address { get; set => field = value ?? ""; } = "";
 
@@ -24,7 +24,8 @@ internal sealed class ConsulApiOptions
     public string Keyspace { get; set => field = value ?? ""; } = DefaultKeyspace;
 
     /// <summary>
-    /// The list of networks to which HTTP and TCP checks may connect, such as <c>10.1.0.0/16</c>. Default: none, such checks are refused.
+    /// The list of networks to which HTTP and TCP checks may connect, such as <c>10.1.0.0/16</c>. Default: none, so such checks are
+    /// rejected.
     /// </summary>
     public IList<string> CheckNetworks { get; set; } = [];
 
@@ -35,7 +36,7 @@ internal sealed class ConsulApiOptions
     public bool IdsSpanDatacenter { get; set; }
 
     /// <summary>
-    /// The certificate for HTTPS in PEM format, then the CAs between it and the root, and the private key. Default: plain HTTP on the
+    /// The certificate for HTTPS in PEM format, followed by any intermediate CAs and the private key. Default: plain HTTP on the
     /// loopback address, and elsewhere the certificate of the silo (<c>MultiDc:Tls</c>).
     /// </summary>
     public string CertificateFile { get; set => field = value ?? ""; } = "";

@@ -33,7 +33,7 @@ internal sealed record ConsulSettings(ConsulApiOptions Options, IPEndPoint Endpo
         {
             settings = WebAddress.Parse(options.Address, ConsulApiOptions.DefaultAddress) is { } endpoint ? new(options, endpoint) : null;
             problems = settings is not null ? [.. settings.FindProblems(multiDc)]
-                : [$"{AddressName} '{options.Address}' is no address with a port, such as {ConsulApiOptions.DefaultAddress}"];
+                : [$"{AddressName} '{options.Address}' is not an address with a port, such as {ConsulApiOptions.DefaultAddress}"];
         }
 
         return problems.Count > 0 ? throw new OptionsValidationException(Section, typeof(ConsulApiOptions), problems) : settings;
@@ -44,8 +44,8 @@ internal sealed record ConsulSettings(ConsulApiOptions Options, IPEndPoint Endpo
     {
         if (!IPAddress.IsLoopback(Endpoint.Address) && !WebAddress.IsGuarded(multiDc))
         {
-            yield return $"other machines can reach {AddressName} {Options.Address}, and could change everything without saying who they "
-                + "are. Turn on MultiDc:Tls and set MultiDc:Access:Mode to Enforce, or listen on 127.0.0.1";
+            yield return $"other machines can reach {AddressName} {Options.Address}, and could change everything without authenticating. "
+                + "Turn on MultiDc:Tls and set MultiDc:Access:Mode to Enforce, or listen on 127.0.0.1";
         }
 
         if (!Names.IsKeyspace(Options.Keyspace) || Names.IsSystemKeyspace(Options.Keyspace))
@@ -61,7 +61,7 @@ internal sealed record ConsulSettings(ConsulApiOptions Options, IPEndPoint Endpo
 
         foreach (var network in Options.CheckNetworks.Where(static one => !IPNetwork.TryParse(one, out _)))
         {
-            yield return $"{Section}:CheckNetworks: '{network}' is no network, such as 10.1.0.0/16";
+            yield return $"{Section}:CheckNetworks: '{network}' is not a network, such as 10.1.0.0/16";
         }
 
         if (Certificate.DescribeProblem() is { } problem)

@@ -20,13 +20,13 @@ internal static class ServicesCommand
     {
         var service = new Argument<string?>("NAME")
         {
-            Description = "Only the instances of this service. Ends with 1 if it has none.",
+            Description = "Show only the instances of this service. Exits with code 1 if it has none.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var keyspace = ClientCommand.KeyspaceOption();
         keyspace.DefaultValueFactory = static _ => ConsulApiOptions.DefaultKeyspace;
         var connecting = new ConnectOptions(surroundings);
-        var command = new Command("services", "Print the registered services of all datacenters, and their health.") { service, keyspace };
+        var command = new Command("services", "List the registered services in all datacenters, with their health.") { service, keyspace };
         return command.Connected(surroundings, connecting, parsed => async (work, cancellationToken) =>
         {
             var (name, of) = (parsed.GetValue(service), parsed.GetRequiredValue(keyspace));
@@ -63,7 +63,8 @@ internal static class ServicesCommand
     {
         if (!Names.IsKeyspace(keyspace))
         {
-            throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(keyspace)} is no keyspace. A name has {Names.Rule}");
+            throw new CommandException(ExitCode.WrongUsage,
+                $"{Shown.Quoted(keyspace)} is not a valid keyspace name. A name has {Names.Rule}");
         }
 
         try

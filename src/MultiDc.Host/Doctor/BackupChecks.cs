@@ -3,7 +3,7 @@ namespace MultiDc.Host.Doctor;
 /// <summary>The backups that silos make by themselves.</summary>
 internal static class BackupChecks
 {
-    private const string SameSettings = "Give all silos the same section MultiDc:Backup";
+    private const string SameSettings = "Use the same MultiDc:Backup section on all silos";
 
     public static IEnumerable<Finding> Of(SystemFacts facts)
     {
@@ -31,18 +31,18 @@ internal static class BackupChecks
         {
             yield return new(
                 Severity.Critical, Check.Backups,
-                $"No silo that answers writes backups{(all.Max(static one => one.Status.Problem) is { } cause ? $": {cause}" : "")}",
-                "Silos need the bucket, and the keyspace of MultiDc:Backup:LockKeyspace. They try again each minute");
+                $"No reachable silo is writing backups{(all.Max(static one => one.Status.Problem) is { } cause ? $": {cause}" : "")}",
+                "Check that silos can reach the bucket and the keyspace in MultiDc:Backup:LockKeyspace. They retry once a minute");
             yield break;
         }
 
-        var remedy = $"The log of silo {writer.Name} tells more. It tries again by itself";
+        var remedy = $"See the log of silo {writer.Name} for details. The silo retries automatically";
         foreach (var same in all.Where(static one => one.Status.Problem is not null).GroupBy(static one => one.Status.Problem))
         {
             yield return new(
                 Severity.Warning, Check.Backups,
                 $"Backups, on {Examination.Name([.. same.Select(static one => one.Silo.Name)])}: {same.Key}",
-                "Mend that. The silo tries again by itself");
+                "Fix the cause. The silo retries automatically");
         }
 
         string[] late = [.. status.Keyspaces.Where(static one => one.Age > one.Limit).Select(Describe)];
@@ -54,12 +54,12 @@ internal static class BackupChecks
         {
             yield return new(
                 Severity.Note, Check.Backups, $"Silo {writer.Name} backs up to {status.To}. The furthest behind: {Describe(oldest)}",
-                "Nothing. 'multidc backup list' with the address shows all points");
+                "No action is needed. Run 'multidc backup list' with the address to see all restore points");
         }
     }
 
-    private static string Describe(BackupAge last) => !last.HasPoint ? $"{last.Keyspace} has no known point"
-        : $"the last point of {last.Keyspace} is "
+    private static string Describe(BackupAge last) => !last.HasPoint ? $"{last.Keyspace} has no known restore point"
+        : $"the last restore point of {last.Keyspace} is "
             + (last.Age.TotalMinutes < 2 ? $"{last.Age.TotalSeconds:0} s old"
                 : last.Age.TotalHours < 2 ? $"{last.Age.TotalMinutes:0} min old" : $"{last.Age.TotalHours:0} h old");
 }

@@ -29,9 +29,9 @@ internal static class BalanceChecks
                     yield return new(
                         Severity.Warning, Check.Silos,
                         $"Silo {name} is down. " + (silo.Replicas == 0 ? "It had no replicas"
-                            : $"{Counted.Of(silo.Replicas, "replica")} of it {(silo.Replicas == 1 ? "is" : "are")} missing, "
-                                + "so their shards survive fewer losses"),
-                        $"Start it. If it never comes back: {facts.Command($"silo forget {name} --lost")}");
+                            : $"{Counted.Of(silo.Replicas, "replica")} on it {(silo.Replicas == 1 ? "is" : "are")} unavailable, so the "
+                                + "affected shards tolerate fewer failures"),
+                        $"Start the silo. If it is permanently lost: {facts.Command($"silo forget {name} --lost")}");
                 }
                 else if (silo.IsLeaving)
                 {

@@ -21,14 +21,15 @@ internal static class ConfigurationChecks
             yield return new(
                 Severity.Critical, Check.Settings,
                 $"A silo with this configuration does not start: {string.Join("; ", facts.WrongSettings)}",
-                "Correct the file of --config before the silo is restarted. If the silo gets more by --set, give doctor the same");
+                "Correct the --config file before restarting the silo. If the silo is started with --set options, pass the same ones to "
+                + "doctor");
         }
 
         foreach (var silent in facts.SilentGateways.Where(static one => one.NameProblem is not null))
         {
             yield return new(
                 Severity.Warning, Check.Gateways,
-                $"The gateway {silent.Gateway} of {silent.Datacenter} has no address: {silent.NameProblem}",
+                $"The gateway {silent.Gateway} of {silent.Datacenter} cannot be resolved: {silent.NameProblem}",
                 "Correct MultiDc:Datacenters, or the name servers");
         }
 
@@ -43,7 +44,7 @@ internal static class ConfigurationChecks
         {
             yield return new(
                 Severity.Warning, Check.Gateways,
-                $"Nobody answers at {Examination.Name(addresses)}. The configuration names {(addresses.Length == 1 ? "it" : "them")} as "
+                $"No response from {Examination.Name(addresses)}. The configuration lists {(addresses.Length == 1 ? "it" : "them")} as "
                 + (addresses.Length == 1 ? "a gateway" : "gateways"),
                 "Start the silo there, correct MultiDc:Datacenters, or open the firewall");
         }
@@ -62,8 +63,8 @@ internal static class ConfigurationChecks
         {
             yield return new(
                 Severity.Critical, Check.Redis,
-                $"{name} does not answer. Silos go on without it, but none can start",
-                "Start it, and stop no silo of this datacenter until then");
+                $"{name} does not answer. Running silos continue without it, but no silo can start",
+                "Start Redis, and do not stop any silo in this datacenter until it is running");
             yield break;
         }
 
@@ -72,7 +73,7 @@ internal static class ConfigurationChecks
             // Managed services say no more, and refuse "config set" too.
             yield return new(
                 Severity.Warning, Check.Redis,
-                $"{name} may forget the list of silos when it restarts: appendonly is off, and it does not tell whether it writes "
+                $"{name} may lose the membership table when it restarts: appendonly is off, and it does not report whether it writes "
                 + "snapshots. Silos may then stop",
                 "Turn on appendonly where the service is configured");
         }
@@ -81,8 +82,9 @@ internal static class ConfigurationChecks
             yield return new(
                 redis.Snapshots is { Length: > 0 } ? Severity.Warning : Severity.Critical, Check.Redis,
                 redis.Snapshots is { Length: > 0 }
-                    ? $"{name} forgets the last minutes when it restarts, because it only writes snapshots. Silos may then stop"
-                    : $"{name} forgets the list of silos when it restarts, because it writes nothing to disk. Silos may then stop",
+                    ? $"{name} loses the last few minutes of changes when it restarts, because it only writes snapshots. Silos may then "
+                        + "stop"
+                    : $"{name} loses the membership table when it restarts, because it writes nothing to disk. Silos may then stop",
                 $"{set} appendonly yes    # also in its configuration file");
         }
 
@@ -91,7 +93,7 @@ internal static class ConfigurationChecks
         {
             yield return new(
                 Severity.Critical, Check.Redis,
-                $"{name} deletes the list of silos when its memory is full (maxmemory-policy is {redis.Eviction}). Silos may then stop",
+                $"{name} evicts the membership table when its memory is full (maxmemory-policy is {redis.Eviction}). Silos may then stop",
                 $"{set} maxmemory-policy noeviction    # also in its configuration file");
         }
 
@@ -123,8 +125,9 @@ internal static class ConfigurationChecks
         {
             yield return new(
                 Severity.Critical, Check.Backups,
-                $"The newest backup in {backups.Folder} is of another system, {Shown.Quoted(other)}, and this one is {Shown.Quoted(own)}",
-                facts.Command($"backup create {Shown.Argument($"{backups.Folder.TrimEnd('/')}-{own}")}") + "    # a folder of its own");
+                $"The newest backup in {backups.Folder} belongs to another system, {Shown.Quoted(other)}, and this one is "
+                + $"{Shown.Quoted(own)}",
+                facts.Command($"backup create {Shown.Argument($"{backups.Folder.TrimEnd('/')}-{own}")}") + "    # use a separate folder");
             yield break;
         }
 

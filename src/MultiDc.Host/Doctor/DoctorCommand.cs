@@ -10,12 +10,12 @@ namespace MultiDc.Host.Doctor;
 internal static class DoctorCommand
 {
     private const string Description = """
-        Say what would hurt in the next incident, and how to mend it. It changes nothing.
+        Find problems that would make the next incident worse, and show how to fix them. The command changes nothing.
 
-        With --config, it also checks the configuration of a silo, and the Redis of its cluster. Run it on the
-        machine of the silo then. Each question waits for an answer as long as --timeout says.
+        With --config, it also checks the configuration of a silo, and the Redis of its cluster. In that case, run it on the silo's
+        machine. --timeout applies to each request.
 
-        Ends with 8 if something should be mended, and with 5 if no datacenter answers. Notes do not count.
+        Exits with code 8 if something should be fixed, and with code 5 if no datacenter answers. Notes do not affect the exit code.
         """;
 
     public static Command Create(Surroundings surroundings)
@@ -25,9 +25,10 @@ internal static class DoctorCommand
             Description = "The folder where 'multidc backup create' stores backups. The newest one is checked.",
             HelpName = "folder",
         };
-        var age = DurationOption.Create("--backup-age", "How old the newest backup may be.", TimeUnit.Hours, 24, 1, 100_000);
+        var age = DurationOption.Create("--backup-age", "The maximum acceptable age of the newest backup.", TimeUnit.Hours, 24, 1, 100_000);
         var set = RunCommand.SetOption(
-            "A setting that the silo gets by 'run --set'. It counts for the check of --config, and not for where doctor connects.");
+            "A setting that the silo receives through 'run --set'. It is used to check --config, and does not affect where doctor "
+            + "connects.");
         var connecting = new ConnectOptions(surroundings);
         var command = new Command("doctor", Description) { backups, age, set };
         connecting.AddTo(command);
@@ -42,12 +43,13 @@ internal static class DoctorCommand
             var config = connecting.ConfigOf(parsed)?.FullName;
             if (config is null && finder.Settings.Count > 0)
             {
-                throw new CommandException(ExitCode.WrongUsage, "--set goes with the --config of a silo");
+                throw new CommandException(ExitCode.WrongUsage, "--set requires the --config of a silo");
             }
 
             if (parsed.GetValue(backups) is { } place && (BackupAddress.IsUrl(place) || Bucket.IsIn(place)))
             {
-                throw new CommandException(ExitCode.WrongUsage, "--backups takes no address: silos tell of their own backups without it");
+                throw new CommandException(ExitCode.WrongUsage,
+                    "--backups takes a folder, not an address: backups that silos write are checked automatically");
             }
 
             var facts = await finder.FindAsync(

@@ -24,8 +24,8 @@ internal static class Examination
         {
             yield return new(
                 $"{Check.Machines}, {Check.Clocks}, {Check.Certificates}",
-                earlier.Length == 1 ? $"{earlier[0]} is of an earlier release, and does not tell them"
-                    : $"{Name(earlier)} are of an earlier release, and do not tell them");
+                earlier.Length == 1 ? $"{earlier[0]} runs an earlier release, which does not report them"
+                    : $"{Name(earlier)} run an earlier release, which does not report them");
         }
     }
 

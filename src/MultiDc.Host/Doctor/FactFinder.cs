@@ -58,7 +58,7 @@ internal sealed class FactFinder(
         var facts = await FindSystemAsync(cancellationToken).ConfigureAwait(false);
         if (backups is null && facts.Silos.All(static silo => silo.Usage.Backups is null))
         {
-            unknown.Enqueue(new(Check.Backups, "name their folder with --backups"));
+            unknown.Enqueue(new(Check.Backups, "specify the backup folder with --backups"));
         }
 
         return facts with
@@ -171,7 +171,7 @@ internal sealed class FactFinder(
         var isComplete = replicas.All(static one => one.Replica != ReplicaStatus.Others);
         var ring = await TryAsync(
             Check.Copies, async () => (isComplete ? await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false) : null)
-                ?? throw new InvalidOperationException("no datacenter tells the keyspaces"), cancellationToken).ConfigureAwait(false);
+                ?? throw new InvalidOperationException("no datacenter returned the keyspaces"), cancellationToken).ConfigureAwait(false);
         return new()
         {
             At = Time.GetUtcNow(),
@@ -214,7 +214,7 @@ internal sealed class FactFinder(
             {
                 if (!link.TryGetGrain<IUsageGrain>(name.Value, out var grain))
                 {
-                    throw new InvalidOperationException("this machine reaches no gateway there");
+                    throw new InvalidOperationException("this machine cannot reach any gateway there");
                 }
 
                 var askedAt = Time.GetUtcNow();
@@ -279,7 +279,7 @@ internal sealed class FactFinder(
                 TimeoutException => $"no answer within {limit.TotalSeconds:0.###} s",
 
                 // Orleans knows no such grain there.
-                ArgumentException => "the silos are of an earlier release, which does not tell it",
+                ArgumentException => "the silos run an earlier release, which does not report it",
                 _ => exception.Message.Split('\n', 2)[0].TrimEnd(),
             }));
             return null;

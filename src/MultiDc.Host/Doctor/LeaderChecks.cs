@@ -48,8 +48,8 @@ internal static class LeaderChecks
                     Severity.Warning, Check.Leaders,
                     $"{elsewhere.Length} of {Counted.Of(keyspace.ShardCount, "shard")} of keyspace {keyspace.Name} "
                     + $"{(elsewhere.Length == 1 ? "is" : "are")} led from {places}, and should be led from {best}",
-                    $"Wait a minute, because they move by themselves. If they do not, '{facts.Command("status")}' shows which replicas in "
-                    + $"{best} are behind");
+                    $"Wait a minute, because leaders move automatically. If they do not, '{facts.Command("status")}' shows which replicas "
+                    + $"in {best} are behind");
             }
         }
 
@@ -65,9 +65,9 @@ internal static class LeaderChecks
         {
             yield return new(
                 Severity.Note, Check.Leaders,
-                $"The {spread.ShardCount} shards of keyspace {spread.Name} are led from several datacenters. Led from one, they need less "
-                + "processor time, but all of them pause if it is lost",
-                facts.Command($"keyspace alter {spread.Name} --leaders auto") + "    # they gather where most requests come from");
+                $"The {spread.ShardCount} shards of keyspace {spread.Name} are led from several datacenters. Leading them from one "
+                + "datacenter uses less CPU, but all of them pause if that datacenter is lost",
+                facts.Command($"keyspace alter {spread.Name} --leaders auto") + "    # leaders move to where most requests come from");
         }
 
         (ShardId Shard, DatacenterId Datacenter, string Silo)[] free = [.. unbound.SelectMany(one => leaders[one.Group])];
@@ -87,9 +87,9 @@ internal static class LeaderChecks
             var others = unbound[0].FullDatacenters.OrderBy(one => one == free[0].Datacenter ? 1 : 0);
             yield return new(
                 Severity.Note, Check.Leaders,
-                $"{free[0].Datacenter} leads all {free.Length} shards: if it is lost, all writes pause until others are elected",
+                $"{free[0].Datacenter} leads all {free.Length} shards: if it is lost, all writes pause until new leaders are elected",
                 facts.Command($"keyspace alter {unbound[0].Name} --leaders {string.Join(',', others)}")
-                + "    # the best first. Do it for some of the keyspaces");
+                + "    # in order of preference. Do this for some of the keyspaces");
         }
     }
 

@@ -28,14 +28,15 @@ internal static class ShardChecks
             {
                 yield return new(
                     Severity.Note, Check.Shards,
-                    $"Keyspace {name} is being split into {split.ShardCount} shards, and needs its space twice",
-                    facts.Command($"keyspace split {name} --cancel") + "    # only if it does not end");
+                    $"Keyspace {name} is being split into {split.ShardCount} shards, and needs twice its usual disk space",
+                    facts.Command($"keyspace split {name} --cancel") + "    # only if it does not finish");
             }
             else if (factor >= 2 && bytes >= NotableBytes)
             {
                 yield return new(
                     Severity.Note, Check.Shards,
-                    bytes >= LargeBytes ? $"Shards of keyspace {name} have {ByteCount.Describe(bytes)}, so a move or a refill takes long"
+                    bytes >= LargeBytes ? $"Shards of keyspace {name} hold {ByteCount.Describe(bytes)}, so moving or rebuilding a replica "
+                        + "takes a long time"
                         : $"Keyspace {name} has too few shards to use all silos of a datacenter",
                     facts.Command($"keyspace split {name} {(isHashed ? $"--shards {factor * count}" : "--split KEY")}"));
             }

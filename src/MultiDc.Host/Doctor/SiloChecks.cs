@@ -30,16 +30,16 @@ internal static class SiloChecks
         .GroupBy(static one => one.Usage.DiskSpareBytes < 0, static one => one.Name)
         .Select(static silos => new Finding(
             silos.Key ? Severity.Critical : Severity.Warning, Check.Disks,
-            $"The disk of {Examination.Name([.. silos])} {(silos.Key ? "has reached" : $"is within {DiskWarningMiB} MiB of")} "
-            + "the store's reserve. Below it, a silo writes nothing",
+            $"The disk of {Examination.Name([.. silos])} {(silos.Key ? "has reached" : $"is within {DiskWarningMiB} MiB of")} the store's "
+            + "reserve. A silo rejects writes when its free space falls below the reserve",
             "Free some space, or make the disk larger: docs/alerts.md"));
 
     private static Finding DescribeDevelopment(SystemFacts facts) => new(
         Severity.Note, Check.Machines,
         (facts.Silos.Count == 1 ? "The only silo has the only copy of all data" : "All silos run on one machine")
-        + (facts.Datacenters.Any(static one => one.System?.Open is not null) ? ", and take connections without TLS" : "")
-        + ". That is for development",
-        "For production, see docs/topologies.md");
+        + (facts.Datacenters.Any(static one => one.System?.Open is not null) ? ", and accept connections without TLS" : "")
+        + ". This is suitable only for development",
+        "For production, see docs/concepts/topologies.md");
 
     private static IEnumerable<Finding> OfMachines(SystemFacts facts)
     {
@@ -51,16 +51,16 @@ internal static class SiloChecks
             {
                 yield return new(
                     Severity.Critical, Check.Machines,
-                    $"{string.Join(" and ", datacenters)} share a machine: its loss takes silos of both ({Examination.Name(silos)})",
-                    "Move the silos of one datacenter to another machine: docs/grow.md");
+                    $"{string.Join(" and ", datacenters)} share a machine: if it fails, both lose silos ({Examination.Name(silos)})",
+                    "Move the silos of one datacenter to another machine: docs/operate/grow.md");
             }
             else if (silos.Length > 1
                 && (facts.Ring?.Keyspaces ?? []).FirstOrDefault(one => one.ReplicasIn(datacenters[0]) > 1) is { } keyspace)
             {
                 yield return new(
                     Severity.Warning, Check.Machines,
-                    $"{Examination.Name(silos)} share a machine: its loss takes several replicas of keyspace {keyspace.Name} at once",
-                    "Move one of the silos to another machine: docs/grow.md");
+                    $"{Examination.Name(silos)} share a machine: if it fails, keyspace {keyspace.Name} loses several replicas at once",
+                    "Move one of the silos to another machine: docs/operate/grow.md");
             }
         }
     }
@@ -69,8 +69,8 @@ internal static class SiloChecks
         .Where(static one => one.System?.Open is not null).GroupBy(static one => one.System!.Open)
         .Select(static same => new Finding(
             Severity.Warning, Check.Access,
-            $"Strangers can use {string.Join(" and ", same.Select(static one => one.Name))}: {same.Key}",
-            "Turn TLS on, while the system runs: docs/security.md"));
+            $"Unauthenticated clients can use {string.Join(" and ", same.Select(static one => one.Name))}: {same.Key}",
+            "Turn on TLS, which needs no downtime: docs/operate/security.md"));
 
     private static IEnumerable<Finding> OfRights(SystemFacts facts)
     {
@@ -87,15 +87,15 @@ internal static class SiloChecks
                 yield return new(
                     Severity.Warning, Check.Access,
                     $"Silos differ in {name}: {Describe(kinds)}",
-                    "Finish the change, one silo after the other: docs/security.md");
+                    "Finish the change, one silo at a time: docs/operate/security.md");
             }
         }
 
         if (silos.Length > 0 && silos.All(static one => one.Tls == "Require" && one.Access != "Enforce"))
         {
             yield return new(
-                Severity.Note, Check.Access, "Everybody who has a certificate may read, write and drop everything",
-                "Turn rights on, while the system runs: docs/security.md");
+                Severity.Note, Check.Access, "Anyone with a certificate can read, write and drop everything",
+                "Turn on access control, which needs no downtime: docs/operate/security.md");
         }
     }
 
@@ -128,7 +128,7 @@ internal static class SiloChecks
             yield return new(
                 Severity.Warning, Check.Releases,
                 $"Silos run different releases: {Describe(releases)}",
-                "Finish the upgrade, one silo after the other: docs/upgrading.md");
+                "Finish the rolling upgrade, one silo at a time: docs/operate/upgrading.md");
         }
     }
 
@@ -141,8 +141,8 @@ internal static class SiloChecks
         {
             yield return new(
                 end - facts.At < CertificateAlarm ? Severity.Critical : Severity.Warning, Check.Certificates,
-                $"The CA ends on {DayOf(end)}, and no certificate is valid for longer. Then nobody can connect",
-                "multidc certs renew-ca    # the first of three steps: docs/security.md, \"Exchange certificates\"");
+                $"The CA expires on {DayOf(end)}, and all certificates expire with it. After that, all connections fail",
+                "multidc certs renew-ca    # the first of three steps: docs/operate/security.md");
             yield break;
         }
 
@@ -152,10 +152,10 @@ internal static class SiloChecks
             var first = ending.Min(static one => one.Usage.CertificateEnd!.Value);
             yield return new(
                 first - facts.At < CertificateAlarm ? Severity.Critical : Severity.Warning, Check.Certificates,
-                $"The certificate of {Examination.Name([.. ending.Select(static one => one.Name)])}, or its CA, "
-                + $"ends on {DayOf(first)}. Then nobody can connect",
+                $"The certificate of {Examination.Name([.. ending.Select(static one => one.Name)])}, or its CA, expires on {DayOf(first)}. "
+                + "After that, connections fail",
                 $"multidc certs silo {string.Join(' ', ending.Select(static one => one.Datacenter).Distinct())}    # and copy the files"
-                + (facts.AuthorityEnd is null ? ". For a new CA, see docs/security.md" : ""));
+                + (facts.AuthorityEnd is null ? ". For a new CA, see docs/operate/security.md" : ""));
         }
     }
 

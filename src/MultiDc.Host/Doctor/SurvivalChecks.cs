@@ -97,7 +97,7 @@ internal static class SurvivalChecks
         {
             yield return new(
                 Severity.Warning, Check.Copies,
-                $"{Describe(single)} one copy of each key. If its disk is lost, they are lost",
+                $"{Describe(single)} one copy of each key. If that disk fails, the keys are lost",
                 Strengthen(facts, single[0].Changed));
         }
 
@@ -115,7 +115,7 @@ internal static class SurvivalChecks
                 $"{Describe(weak)} too few replicas elsewhere: after the loss of one datacenter, no majority is left, and writes stop",
                 isPossible
                     ? Strengthen(facts, weak[0].Changed) + (weak[0].HasRegisters ? "" : "    # or --survives silo, if that is intended")
-                    : "Add a third datacenter, which can be small: docs/grow.md");
+                    : "Add a third datacenter, which can be small: docs/operate/grow.md");
         }
 
         static string Describe(KeyspaceDescriptor[] keyspaces) =>
@@ -136,7 +136,8 @@ internal static class SurvivalChecks
         DatacenterId[] places =
             [.. keyspace.Datacenters.Union(facts.Datacenters.Select(static one => one.Name)).Except(witnesses).Take(FewestDatacenters)];
         return places.Length < FewestDatacenters
-            ? "Registers need three datacenters that are no witnesses. Add what is missing (docs/grow.md), and rebuild the keyspace"
+            ? "Registers need three datacenters that are not witnesses. Add what is missing (docs/operate/grow.md), and rebuild the "
+                + "keyspace"
             : facts.Command($"keyspace rebuild {keyspace.Name} --datacenters {string.Join(',', places)}");
     }
 
@@ -165,11 +166,11 @@ internal static class SurvivalChecks
         {
             var ((silo, state), count, detail) = (same.Key, same.Count(), same.First().Detail);
             yield return state == Running
-                ? new(Severity.Warning, Check.Replicas, $"Silo {silo}: {detail}", "See the log of the silo, and docs/operating.md")
+                ? new(Severity.Warning, Check.Replicas, $"Silo {silo}: {detail}", "See the log of the silo, and docs/operate/operating.md")
                 : new(
                     state is "founding" or "joining" or "presenting" ? Severity.Note : Severity.Warning, Check.Replicas,
                     $"{Counted.Of(count, "replica")} on silo {silo} {(count == 1 ? "is" : "are")} {state}: {detail}",
-                    $"{facts.Command("status")}    # shows them. docs/stores.md says what to do");
+                    $"{facts.Command("status")}    # shows them. docs/operate/stores.md says what to do");
         }
     }
 
@@ -191,9 +192,9 @@ internal static class SurvivalChecks
             {
                 yield return new(
                     Severity.Warning, Check.Replicas,
-                    $"The rebuild of keyspace {keyspace.Name} has not finished. Its registers may serve nobody until it has",
+                    $"The rebuild of keyspace {keyspace.Name} has not finished. Its registers may be unavailable until it does",
                     facts.Command($"keyspace rebuild {keyspace.Name} --datacenters {string.Join(',', next.Datacenters)}")
-                        + "    # unless it still runs");
+                        + "    # unless it is still running");
             }
         }
     }

@@ -29,18 +29,20 @@ internal sealed class GrainsCommand(Surroundings surroundings)
         var cluster = new Argument<string>("CLUSTER") { Description = "Orleans' ClusterId." };
         var clusters = new Argument<string[]>("CLUSTERS")
         {
-            Description = "The ClusterIds of all its clusters. One that you leave out may go on with activations of its own.",
+            Description = "The ClusterIds of all the application's clusters. A cluster that you omit may keep running its own activations.",
             Arity = ArgumentArity.OneOrMore,
         };
-        var types = new Argument<string[]>("TYPES") { Description = "Only these grain types, such as cart. Default: all." };
-        return new("grains", "Show and operate an application's global grains.")
+        var types = new Argument<string[]>("TYPES") { Description = "Apply only to these grain types, such as cart. Default: all." };
+        return new("grains", "Inspect and manage an application's global grains.")
         {
-            Of("list", "Print the application's clusters. Ends with 1 if it has none.", null, ListAsync),
-            Of("locate", "Print the cluster and the silo that own a grain. Ends with 1 if it is not active.", grain, LocateAsync),
-            Order("drain", "Move all global grains out of a cluster, and wait for that.", cluster, static orders => orders.DrainAsync),
+            Of("list", "List the application's clusters. Exits with code 1 if it has none.", null, ListAsync),
+            Of("locate", "Print the cluster and the silo that own a grain. Exits with code 1 if it is not active.", grain, LocateAsync),
+            Order("drain",
+                "Move all global grains out of a cluster, and wait until they have left.", cluster, static orders => orders.DrainAsync),
             Order("open", "Let a drained cluster own grains again.", cluster, static orders => orders.OpenAsync),
-            Order("off", "Give each cluster its own activations, as a rollout needs.", types, static orders => orders.TurnOffAsync),
-            Order("on", "Turn global grains on after a rollout. Calls wait for a moment.", clusters, static orders => orders.TurnOnAsync),
+            Order("off", "Turn global grains off, so that each cluster has its own activations during a "
+                + "rollout.", types, static orders => orders.TurnOffAsync),
+            Order("on", "Turn global grains on after a rollout. Calls are paused briefly.", clusters, static orders => orders.TurnOnAsync),
         };
 
         async Task<ExitCode> LocateAsync(ParseResult parsed, ApplicationOrders orders, bool isJson, CancellationToken stop)
@@ -110,13 +112,17 @@ internal sealed class GrainsCommand(Surroundings surroundings)
             catch (MultiDcException exception) when (exception is not MultiDcRejectedException { IsTransient: false })
             {
                 // A read may fail after the order was stored.
-                throw new CommandException(ExitCode.UnknownOutcome, $"the order may go on. Repeat the command: {exception.Message}");
+                throw new CommandException(ExitCode.UnknownOutcome,
+                    $"the operation may still be running. Rerun the command: {exception.Message}");
             }
         });
 
     private Command Of(string name, string description, Argument? argument, Work work)
     {
-        var application = new Argument<string>("APPLICATION") { Description = "Its name, as in the setting MultiDc:Application." };
+        var application = new Argument<string>("APPLICATION")
+        {
+            Description = "The application's name, as in the MultiDc:Application setting.",
+        };
         var (keyspace, connecting) = (ClientCommand.KeyspaceOption(), new ConnectOptions(surroundings));
         var command = new Command(name, description) { application, keyspace };
         if (argument is not null)
@@ -130,8 +136,9 @@ internal sealed class GrainsCommand(Surroundings surroundings)
             if (!ApplicationKeys.IsName(named) || !Names.IsKeyspace(of))
             {
                 throw new CommandException(ExitCode.WrongUsage, Names.IsKeyspace(of)
-                    ? $"{Shown.Quoted(named)} is no application. A name has 1 to {Names.MaxLength} letters, digits, dots, - and _"
-                    : $"{Shown.Quoted(of)} is no keyspace. A name has {Names.Rule}");
+                    ? $"{Shown.Quoted(named)} is not a valid application name. A name has 1 to {Names.MaxLength} letters, digits, dots, - "
+                        + "and _"
+                    : $"{Shown.Quoted(of)} is not a valid keyspace name. A name has {Names.Rule}");
             }
 
             return async (connected, stop) =>

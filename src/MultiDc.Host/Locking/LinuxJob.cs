@@ -180,7 +180,7 @@ internal sealed class LinuxJob : IJob
             (reason, watchdogs) = (exception.Message, MaxWatchdogs + 1);
         }
 
-        Say($"multidc: the command will go on if multidc is killed or paused, because there is no {Watchdog.Name}: {reason}");
+        Say($"multidc: the command will continue if multidc is killed or paused, because there is no {Watchdog.Name}: {reason}");
     }
 
     private void PassSignals()

@@ -18,12 +18,13 @@ internal static class LockCommand
     private const string WordsName = "COMMAND";
 
     private const string Description = $"""
-        Run a command while holding a lock. The command stands after '--', and no shell reads it. It finds the fencing token in
-        {LockedCommand.TokenVariable}, and gets each signal that would end multidc, once. If the lock is lost, the command and its children
-        are killed at once, because the next holder may already run. On Linux that also happens if multidc is killed or stays paused.
+        Run a command while holding a lock. Put the command after '--'; it runs directly, without a shell. It receives the fencing token in
+        {LockedCommand.TokenVariable}, and each signal that would terminate multidc is forwarded to it once. If the lock is lost, the
+        command and its children are killed immediately, because the next holder may already be running. On Linux that also happens if
+        multidc is killed or stays paused.
 
-        Ends with the command's exit code. Otherwise with 3 if the lock stays taken, 9 if it was lost, and 127 if the command cannot be
-        started.
+        Exits with the command's exit code, or with code 3 if the lock cannot be acquired, 9 if it was lost, and 127 if the command cannot
+        be started.
         """;
 
     public static Command Create(Surroundings surroundings)
@@ -32,17 +33,17 @@ internal static class LockCommand
         var words = new Argument<string[]>(WordsName) { Description = "The program and its arguments.", Arity = ArgumentArity.ZeroOrMore };
         var keyspace = ClientCommand.KeyspaceOption();
         var wait = DurationOption.Optional(
-            "--wait", "How long to wait for the lock. 0: try once. Default: no limit.", 0, TimeSpan.FromDays(30).TotalSeconds);
+            "--wait", "How long to wait for the lock. Use 0 to try only once. Default: no limit.", 0, TimeSpan.FromDays(30).TotalSeconds);
         var timeToLive = DurationOption.Create(
-            "--ttl", "How long the lock stays taken if multidc dies or is cut off.", TimeUnit.Seconds, 10,
+            "--ttl", "How long the lock remains held if multidc crashes or loses its connection.", TimeUnit.Seconds, 10,
             LeaseLimits.MinTtl.TotalSeconds, LeaseLimits.MaxTtl.TotalSeconds);
         var commandOnly = new Option<bool>("--signal-command-only")
         {
-            Description = "Pass no signal to the processes below the command, so that it can let its running step finish.",
+            Description = "Forward signals only to the command, not to its child processes, so that it can let its current step finish.",
         };
         var waitForAll = new Option<bool>("--wait-for-all")
         {
-            Description = "Keep the lock until the processes that the command leaves behind have ended too. Only on Linux.",
+            Description = "Hold the lock until any processes that the command leaves running have also exited. Linux only.",
         };
         var command = new Command(Name, Description) { name, words, keyspace, wait, timeToLive, commandOnly, waitForAll };
         return command.Connected(surroundings, parsed =>
@@ -51,7 +52,7 @@ internal static class LockCommand
             var given = parsed.GetValue(words) ?? [];
             if (given.Length == 0 || parsed.Tokens.SkipWhile(static token => token.Type != TokenType.DoubleDash).Count() <= given.Length)
             {
-                throw new CommandException(ExitCode.WrongUsage, "the command stands after '--', as in: multidc lock NAME -- ls -l");
+                throw new CommandException(ExitCode.WrongUsage, "the command must come after '--', as in: multidc lock NAME -- ls -l");
             }
 
             var job = new LockedCommand(Executable.WordsOf(given, surroundings), parsed.GetValue(commandOnly), parsed.GetValue(waitForAll));

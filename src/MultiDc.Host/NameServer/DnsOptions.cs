@@ -17,16 +17,22 @@ internal sealed class DnsOptions
     /// <summary>Where it listens without another address, as Consul does.</summary>
     public const string DefaultAddress = "127.0.0.1:8600";
 
-    /// <summary>The address and port for UDP and TCP, such as <c>127.0.0.1:8600</c>. Port 0: any. Default: none, it is off.</summary>
+    /// <summary>
+    /// The address and port for UDP and TCP, such as <c>127.0.0.1:8600</c>. Port 0 selects a free port. Default: none (disabled).
+    /// </summary>
     public string Address { get; set => field = value ?? ""; } = "";
 
-    /// <summary>The end of all names that it answers for. Default: <c>consul</c>.</summary>
+    /// <summary>The domain suffix that the DNS server answers for. Default: <c>consul</c>.</summary>
     public string Domain { get; set => field = value ?? ""; } = "consul";
 
-    /// <summary>The user whose rights all queries have. It is required if rights are enforced, and has no effect otherwise.</summary>
+    /// <summary>
+    /// The user whose permissions apply to all queries. It is required if permissions are enforced, and has no effect otherwise.
+    /// </summary>
     public string User { get; set => field = value ?? ""; } = "";
 
-    /// <summary>How many queries of one client address are answered in a second. More get <c>REFUSED</c>. Default: 10,000.</summary>
+    /// <summary>
+    /// The maximum number of queries per second from one client address. Further queries get <c>REFUSED</c>. Default: 10,000.
+    /// </summary>
     public int MaxQueriesPerSecond { get; set; } = 10_000;
 
     internal IPEndPoint Endpoint => WebAddress.Parse(Address, DefaultAddress)!;
@@ -48,13 +54,13 @@ internal sealed class DnsOptions
     private IEnumerable<string> FindProblems(MultiDcOptions multiDc) => new[]
     {
         WebAddress.Parse(Address, DefaultAddress) is null
-            ? $"{AddressName} '{Address}' is no address with a port, such as {DefaultAddress}" : null,
+            ? $"{AddressName} '{Address}' is not an address with a port, such as {DefaultAddress}" : null,
         Domain.Length > 100 || DnsResponse.EncodeName(Zone) is null
-            ? $"{Section}:Domain '{Domain}' is no name of at most 100 letters, digits, '-' and '.', such as consul" : null,
+            ? $"{Section}:Domain '{Domain}' is not a name of at most 100 letters, digits, '-' and '.', such as consul" : null,
         MaxQueriesPerSecond < 1 ? $"{Section}:MaxQueriesPerSecond must be at least 1" : null,
         multiDc.Access.Mode == AccessMode.Enforce && User.Length == 0
-            ? $"rights are enforced, but queries of DNS prove no user. Name one in {Section}:User. Everybody who reaches the port can "
-                + "find the services that this user may read"
+            ? $"permissions are enforced, but DNS queries are not authenticated. Name one in {Section}:User. Everybody who reaches the "
+                + "port can find the services that this user may read"
             : null,
     }.OfType<string>();
 }

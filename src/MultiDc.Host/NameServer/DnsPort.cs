@@ -35,8 +35,8 @@ internal sealed partial class DnsPort : IDisposable
     {
         (this.responder, this.limit, this.logger) = (responder, limit, logger);
         (udp, tcp) = Open(endpoint, tries: endpoint.Port == 0 ? 10 : 1);
-        queries = meter?.CreateCounter<long>("multidc.dns.queries", "{query}", "Queries of DNS, by the code of the response.");
-        evictions = meter?.CreateCounter<long>("multidc.dns.evictions", "{connection}", "Connections of DNS closed for new ones.");
+        queries = meter?.CreateCounter<long>("multidc.dns.queries", "{query}", "DNS queries, by response code.");
+        evictions = meter?.CreateCounter<long>("multidc.dns.evictions", "{connection}", "DNS connections closed to admit new ones.");
     }
 
     public IPEndPoint Endpoint => (IPEndPoint)tcp.LocalEndPoint!;

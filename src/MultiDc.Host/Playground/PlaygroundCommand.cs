@@ -20,8 +20,9 @@ internal static class PlaygroundCommand
         var usual = PlaygroundPorts.Usual;
         var port = new Option<int?>("--port")
         {
-            Description = $"Use the {PlaygroundPorts.Count} ports that begin with this one, and the next for DNS. Default: those from "
-                + $"{usual.First} for the silos, {usual.Console} for the console, {usual.Consul} for Consul's API, and {usual.Dns} for DNS",
+            Description = $"Use {PlaygroundPorts.Count} consecutive ports starting at this one, plus the next port for DNS. Default: ports "
+                + $"from {usual.First} for the silos, {usual.Console} for the console, {usual.Consul} for the Consul API, and {usual.Dns} "
+                + "for DNS.",
             HelpName = "first",
         };
         port.RequireRange(1, IPEndPoint.MaxPort - PlaygroundPorts.Count + 1);

@@ -13,10 +13,10 @@ internal static class AssembleCommand
     /// <summary>Adds the command to <c>multidc backup</c>.</summary>
     public static Command AddTo(Command backup, Surroundings surroundings)
     {
-        var folder = new Argument<string>("FOLDER") { Description = "The folder of the backup." };
+        var folder = new Argument<string>("FOLDER") { Description = "The folder to write the backup to." };
         var files = new Argument<string[]>("FILE")
         {
-            Description = "The files of 'multidc store salvage', one of each surviving store.",
+            Description = "The files written by 'multidc store salvage', one for each surviving store.",
             Arity = ArgumentArity.OneOrMore,
         };
         var incomplete = new Option<bool>("--incomplete")
@@ -26,8 +26,8 @@ internal static class AssembleCommand
         var json = StoreCommand.JsonOption();
         var command = new Command(
             "assemble",
-            "After a disaster: make a backup from salvaged stores, and print up to which entry it has each shard. Ends with 7 and writes "
-            + "nothing if a shard has no good copy. See docs/disaster.md.")
+            "Build a backup from salvaged stores, for disaster recovery. Prints the last recovered log entry of each shard. If a shard has "
+            + "no usable copy, the command writes nothing and exits with code 7. See docs/operate/disaster.md.")
         { folder, files, incomplete, json };
         command.SetAction((parsed, cancellationToken) => Task.Run(
             () =>
@@ -91,7 +91,8 @@ internal static class AssembleCommand
         [var one] => one.Store.ClusterId,
         var several => throw new CommandException(
             ExitCode.WrongUsage,
-            "the files are of different systems: " + string.Join(", ", several.Select(static f => $"{f.Path} of '{f.Store.ClusterId}'"))),
+            "the files belong to different "
+            + "systems: " + string.Join(", ", several.Select(static f => $"{f.Path} of '{f.Store.ClusterId}'"))),
     };
 
     private static void RequireEnough(SalvagePlan plan, bool mayBeIncomplete, TextWriter error)

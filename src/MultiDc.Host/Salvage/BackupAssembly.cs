@@ -92,6 +92,6 @@ internal sealed class BackupAssembly(
         var isParent = plan.Keyspace.DescendsFrom(copy.Address.Shard.Keyspace);
         return files[copy.File].Read(copy.Replica with { Keys = keys }).Where(entry =>
             plan.Keyspace.ShardOf(entry.Key.Span).Number == (isParent ? shard.Shard : copy.Address.Shard).Number || (isParent ? false
-            : throw new BackupDamagedException($"{copy.Address} in {copy.File} has keys of other shards: it is of another system")));
+            : throw new BackupDamagedException($"{copy.Address} in {copy.File} has keys of other shards: it belongs to another system")));
     }
 }

@@ -25,12 +25,12 @@ internal static class SalvageCommand
             Description = "Read this database (Silo:Postgres) instead of a folder. The password can be in the variable PGPASSWORD.",
             HelpName = "connection",
         };
-        var file = new Option<string>("--out", "-o") { Description = "The new file.", HelpName = "file", Required = true };
+        var file = new Option<string>("--out", "-o") { Description = "The file to create.", HelpName = "file", Required = true };
         var json = StoreCommand.JsonOption();
         var command = new Command(
             "salvage",
-            "After a disaster: write all keys of a store to a file, for 'multidc backup assemble'. Ends with 7 if a part is damaged; the "
-            + "file then has the rest. See docs/disaster.md.")
+            "Extract all keys from a store, for disaster recovery. Pass the resulting file to 'multidc backup assemble'. If part of the "
+            + "store is damaged, the file contains the rest and the command exits with code 7. See docs/operate/disaster.md.")
         { folder, postgres, file, json };
         command.SetAction((parsed, cancellationToken) => Task.Run(
             async () =>

@@ -85,7 +85,7 @@ internal sealed class SalvageFile : IDisposable
         var length = RandomAccess.GetLength(file);
         if (length < Format.Length + EndBytes || !Format.SequenceEqual(Read(0, Format.Length)))
         {
-            throw new BackupDamagedException($"{Path} is not a file of 'multidc store salvage', or is of a later version");
+            throw new BackupDamagedException($"{Path} is not a file of 'multidc store salvage', or was written by a later version");
         }
 
         var end = Read(length - EndBytes, EndBytes);

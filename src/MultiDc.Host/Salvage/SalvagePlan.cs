@@ -153,7 +153,7 @@ internal sealed class SalvagePlan
         {
             if (!ring.HasDropped(group.Key))
             {
-                gaps.Add($"the registers of acceptor {group.Key} are left out: the ring does not tell their keyspace");
+                gaps.Add($"the registers of acceptor {group.Key} are left out: the ring does not identify their keyspace");
             }
 
             return;

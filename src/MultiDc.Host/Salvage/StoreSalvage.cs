@@ -57,7 +57,7 @@ internal sealed class StoreSalvage(IStoppedStore store, SalvageWriter file, Prog
         }
         catch (StoreCorruptedException exception)
         {
-            progress.Notice($"The silo's own copy of the ring or the rights is left out: {exception.Message}");
+            progress.Notice($"The silo's own copy of the ring or the permissions is left out: {exception.Message}");
             return null;
         }
     }

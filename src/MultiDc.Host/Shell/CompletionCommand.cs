@@ -9,7 +9,7 @@ namespace MultiDc.Host.Shell;
 internal static class CompletionCommand
 {
     private const string Description = """
-        Print a script that lets a shell complete commands and options with the Tab key. Load it in the shell's start file:
+        Print a script that lets a shell complete commands and options with the Tab key. Load it in the shell's startup file:
 
           bash, ~/.bashrc                     source <(multidc completion bash)
           zsh, ~/.zshrc, after compinit       source <(multidc completion zsh)

@@ -59,7 +59,7 @@ internal sealed class SiloOptions
 
     /// <summary>
     /// After this many missed probes in a row, the cluster declares a silo dead and continues without it. With the defaults, that takes
-    /// about eight seconds. A silo that was declared dead by mistake ends itself, for example one that starts on a busy machine. Shards
+    /// about eight seconds. A silo that was declared dead by mistake shuts down, for example one that starts on a busy machine. Shards
     /// elect leaders without waiting for this. Default: 3.
     /// </summary>
     public int MissedProbes { get; set; } = 3;

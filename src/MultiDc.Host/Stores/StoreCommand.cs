@@ -8,7 +8,8 @@ namespace MultiDc.Host.Stores;
 internal static class StoreCommand
 {
     public static Command Create(Surroundings surroundings) =>
-        new("store", "Inspect the data folder of a stopped silo. The folder never changes. No silo can start in it meanwhile.")
+        new("store",
+            "Inspect the data folder of a stopped silo. The folder is never modified, and no silo can start in it while the command runs.")
         {
             StoreVerifyCommand.Create(surroundings),
             StoreInfoCommand.Create(surroundings),
@@ -18,7 +19,7 @@ internal static class StoreCommand
 
     public static Argument<string> FolderArgument() => new("FOLDER") { Description = "The data folder (MultiDc:DataFolder) of a stopped silo." };
 
-    public static Option<bool> JsonOption() => new("--json") { Description = "Answer with one JSON object per line." };
+    public static Option<bool> JsonOption() => new("--json") { Description = "Print the output as JSON, one object per line." };
 
     /// <summary>Runs the inspection on a thread of the pool, because it blocks while it reads from the disk.</summary>
     public static void Inspecting(this Command command, Argument<string> folder, Func<ParseResult, StoreInspection, CancellationToken, ExitCode> inspect) =>

@@ -14,12 +14,15 @@ internal static class StoreExportCommand
         var folder = StoreCommand.FolderArgument();
         var replica = new Option<string[]>("--replica")
         {
-            Description = "Print only this replica. Its name is keyspace/shard@datacenter. Repeat the option for more. Default: all replicas, "
-                + "and the store's records.",
+            Description = "Export only this replica, specified as keyspace/shard@datacenter. Can be specified more than once. Default: all "
+                + "replicas and the store's records.",
             HelpName = "name",
         };
-        var log = new Option<bool>("--log") { Description = "Print the logs only. With --state too: both." };
-        var state = new Option<bool>("--state") { Description = "Print the states only, with their whole logs applied. With --log too: both." };
+        var log = new Option<bool>("--log") { Description = "Export only the logs. Combine with --state to export both." };
+        var state = new Option<bool>("--state")
+        {
+            Description = "Export only the state of each replica, with its whole log applied. Combine with --log to export both.",
+        };
         var file = new Option<string?>("--out", "-o") { Description = "Write to this new file instead of standard output.", HelpName = "file" };
         var command = new Command(
             "export",

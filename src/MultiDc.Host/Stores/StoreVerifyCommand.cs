@@ -15,8 +15,8 @@ internal static class StoreVerifyCommand
         var json = StoreCommand.JsonOption();
         var command = new Command(
             "verify",
-            "Check the whole store and print each problem. Reads every byte, compares all checksums, and checks that records, logs and states "
-            + "fit together. Ends with 7 if there is a problem.")
+            "Check the whole store and print each problem. Reads every byte, compares all checksums, and checks that records, logs and "
+            + "states are consistent. Exits with code 7 if there is a problem.")
         { folder, json };
         command.SetAction((parsed, cancellationToken) => Task.Run(
             () => (int)Verify(parsed.GetRequiredValue(folder), surroundings.Out, parsed.GetValue(json), cancellationToken), cancellationToken));

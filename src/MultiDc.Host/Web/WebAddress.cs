@@ -31,9 +31,9 @@ internal static class WebAddress
 
     /// <summary>Why the web face must not listen there. Null if it may.</summary>
     public static string? DescribeProblem(WebOptions web, MultiDcOptions multiDc) => Parse(web.Address) is not { } endpoint
-            ? $"Web:Address '{web.Address}' is no address with a port, such as {WebOptions.DefaultAddress}"
+            ? $"Web:Address '{web.Address}' is not an address with a port, such as {WebOptions.DefaultAddress}"
         : IPAddress.IsLoopback(endpoint.Address) || web.Open || IsGuarded(multiDc) ? null
-        : $"other machines can reach Web:Address {web.Address}, and nobody would have to say who he is. Turn on MultiDc:Tls and set "
+        : $"other machines can reach Web:Address {web.Address}, and visitors would not have to authenticate. Turn on MultiDc:Tls and set "
             + "MultiDc:Access:Mode to Enforce, or listen on 127.0.0.1. If everybody may see the console, set Web:Open to true";
 
     /// <summary>Why everybody who reaches the web face can see the console. Null if not.</summary>
@@ -41,7 +41,7 @@ internal static class WebAddress
         web.Open && multiDc.Access.Mode != AccessMode.Enforce
             && Parse(web.Address) is { } endpoint && !IPAddress.IsLoopback(endpoint.Address)
             ? $"whoever reaches {endpoint} can see the console and the metrics, because Web:Open is true"
-                + (web.ShowData ? ". He can read all keys and values, because Web:ShowData is true" : "")
+                + (web.ShowData ? ". They can read all keys and values, because Web:ShowData is true" : "")
             : null;
 
     /// <summary>True if visitors must say who they are, and nobody can listen in.</summary>

@@ -103,7 +103,7 @@ internal sealed partial class WebFace : IAsyncDisposable
         }
 
         HealthEndpoints.Map(application, "/health", silo);
-        await ListenAsync(application, $"the web face cannot listen on {endpoint} (Web:Address, --web)", cancellationToken)
+        await ListenAsync(application, $"the web server cannot listen on {endpoint} (Web:Address, --web)", cancellationToken)
             .ConfigureAwait(false);
         if (WebAddress.DescribeOpen(web, multiDc) is { } reason)
         {

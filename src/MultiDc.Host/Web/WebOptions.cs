@@ -7,24 +7,24 @@ internal sealed class WebOptions
     public const string DefaultAddress = "127.0.0.1:8090";
 
     /// <summary>
-    /// The address and port on which it listens, such as <c>127.0.0.1:8090</c>. Port 0: any free one. Default: none, it is off.
+    /// The address and port to listen on, such as <c>127.0.0.1:8090</c>. Port 0 selects a free port. Default: none (disabled).
     /// </summary>
     public string Address { get; set => field = value ?? ""; } = "";
 
     /// <summary>
     /// True if everybody who reaches the address may see the console and the metrics. Not needed on the loopback address, or if TLS is on
-    /// and rights are enforced. Default: false.
+    /// and permissions are enforced. Default: false.
     /// </summary>
     public bool Open { get; set; }
 
     /// <summary>
-    /// True if everybody who may see the console may also read all keys and values. If rights are enforced, each visitor reads with his
-    /// own. Default: false, but true for a silo without a configuration.
+    /// True if everybody who may see the console may also read all keys and values. If permissions are enforced, each visitor's own
+    /// permissions apply. Default: false, but true for a silo without a configuration.
     /// </summary>
     public bool ShowData { get; set; }
 
     /// <summary>
-    /// The certificate for browsers in PEM format, then the CAs between it and the root, and the private key. Default: that of the silo
+    /// The certificate for browsers in PEM format, followed by any intermediate CAs and the private key. Default: that of the silo
     /// (<c>MultiDc:Tls</c>), whose name is not the address that browsers ask for.
     /// </summary>
     public string CertificateFile { get; set => field = value ?? ""; } = "";

@@ -10,12 +10,15 @@ internal sealed class GlobalGrainMetrics
     {
         var meter = meters.Create("MultiDc");
         Activations = meter.CreateUpDownCounter<long>("multidc.orleans.global.activations", "{grain}", "Global grains in this silo.");
-        LostLeases = meter.CreateCounter<long>("multidc.orleans.global.leases.lost", "{lease}", "Times that it had to drop all of them.");
-        OpenCalls = meter.CreateUpDownCounter<long>("multidc.orleans.global.calls.open", "{call}", "Calls in the relay that await an end.");
+        LostLeases = meter.CreateCounter<long>("multidc.orleans.global.leases.lost", "{lease}",
+            "Times the silo lost its lease and dropped all its global grains.");
+        OpenCalls = meter.CreateUpDownCounter<long>("multidc.orleans.global.calls.open", "{call}",
+            "Relayed calls that have not completed.");
         RelayedCalls = meter.CreateCounter<long>("multidc.orleans.global.calls.relayed", "{call}", "Calls sent over the relay's links.");
-        RefusedCalls = meter.CreateCounter<long>("multidc.orleans.global.calls.refused", "{call}", "Calls that reached no owner in time.");
+        RefusedCalls = meter.CreateCounter<long>("multidc.orleans.global.calls.refused", "{call}",
+            "Calls that did not reach the grain's owner in time.");
         UnknownCalls = meter.CreateCounter<long>(
-            "multidc.orleans.global.calls.unknown", "{call}", "Calls that lost their answer with a link or a lease.");
+            "multidc.orleans.global.calls.unknown", "{call}", "Calls whose outcome is unknown because a link or lease was lost.");
     }
 
     public static ActivitySource Spans { get; } = new("MultiDc");

@@ -252,7 +252,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
 
     private static InconsistentStateException Conflict(string key, string? etag) => new(
         $"The state '{key}' was not changed, because it is no longer as this activation read it. Another activation has written it, "
-        + "perhaps in another cluster. Repeat the call: the next activation reads what is stored.", null, etag);
+        + "perhaps in another cluster. Retry the call: the next activation reads what is stored.", null, etag);
 
     /// <summary>The bytes of a state. It throws if they cannot be stored, and makes no call to MultiDc.</summary>
     private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, T state)

@@ -79,8 +79,8 @@ internal sealed class TransactionFence(IGrainContext grain)
 
     private InconsistentStateException End(TransactionalLoad load)
     {
-        var message = $"Another activation has loaded the transactional state '{load.Key}', perhaps in another cluster. "
-            + "Repeat the call: the next activation reads what is stored.";
+        var message = $"Another activation has loaded the transactional state '{load.Key}', perhaps in another cluster. Retry the call: "
+            + "the next activation reads what is stored.";
         grain.Deactivate(new(DeactivationReasonCode.ApplicationError, message));
         return new(message);
     }

@@ -9,14 +9,15 @@ internal sealed class ProviderMetrics
     {
         var meter = meters.Create("MultiDc");
         Conflicts = meter.CreateCounter<long>(
-            "multidc.orleans.state.conflicts", "{write}", "Writes of grain state that were refused, because another writer came first.");
-        UnknownWrites = meter.CreateCounter<long>("multidc.orleans.state.unknown", "{write}", "Writes of grain state that got no answer.");
+            "multidc.orleans.state.conflicts", "{write}", "Grain state writes rejected because another writer changed the state first.");
+        UnknownWrites = meter.CreateCounter<long>("multidc.orleans.state.unknown", "{write}",
+            "Grain state writes whose outcome is unknown.");
         StateBytes = meter.CreateHistogram<int>("multidc.orleans.state.size", "By", "The size of grain state that is written.");
         Takeovers = meter.CreateCounter<long>(
             "multidc.orleans.reminder.takeovers", "{reminder}", "Reminders that this cluster took over from another one.");
-        WaitingCalls = meter.CreateUpDownCounter<long>("multidc.orleans.calls.waiting", "{call}", "Calls of providers that wait in line.");
+        WaitingCalls = meter.CreateUpDownCounter<long>("multidc.orleans.calls.waiting", "{call}", "Provider calls waiting in a queue.");
         RefusedCalls = meter.CreateCounter<long>(
-            "multidc.orleans.calls.refused", "{call}", "Calls of providers that waited too long, or found their queue full.");
+            "multidc.orleans.calls.refused", "{call}", "Provider calls rejected because they waited too long or their queue was full.");
     }
 
     public Counter<long> Conflicts { get; }

@@ -79,7 +79,7 @@ internal static class CertificateCheck
         return (faults & Unknown) != 0
                 ? new(
                     CertificateFault.UnknownAuthority,
-                    $"was issued by {ForeignText.Quoted(certificate.Issuer)}, which is none of the CAs that are trusted here: "
+                    $"was issued by {ForeignText.Quoted(certificate.Issuer)}, which is not one of the CAs that are trusted here: "
                         + authorities.Names)
             : faults.HasFlag(X509ChainStatusFlags.NotValidForUsage)
                 ? new(

@@ -15,7 +15,8 @@ public sealed class LinkMetrics : IDisposable
     {
         var options = new MeterOptions("MultiDc");
         meter = meters?.Create(options) ?? new Meter(options);
-        Renewals = meter.CreateCounter<long>("multidc.link.renewals", "{connection}", "Connections to other datacenters that were given up because nothing came back, and made anew.");
+        Renewals = meter.CreateCounter<long>("multidc.link.renewals", "{connection}",
+            "Connections to other datacenters that were replaced because they stopped responding.");
         meter.CreateObservableGauge(
             "multidc.link.up", () => gateways.Select(static pair => new Measurement<int>(pair.Key.IsUp ? 1 : 0, pair.Value)), "{gateway}", "1 if the gateway answered its last ping, 0 if not, by datacenter and gateway.");
         meter.CreateObservableGauge(

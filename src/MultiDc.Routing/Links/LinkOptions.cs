@@ -4,15 +4,15 @@ namespace MultiDc.Routing.Links;
 public sealed class LinkOptions
 {
     /// <summary>
-    /// How often each gateway of another datacenter is pinged, to learn whether it is up. The pings by which silos notice a late leader
-    /// are others: they follow <c>HeartbeatTicks</c>. Default: 500 ms.
+    /// How often each gateway of another datacenter is pinged, to check that it is up. Silos detect an unresponsive leader with separate
+    /// pings, which follow <c>HeartbeatTicks</c>. Default: 500 ms.
     /// </summary>
     public TimeSpan PingInterval { get; set; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A gateway counts as down if it does not answer a ping within this time. Default: 1 s.</summary>
     public TimeSpan PingTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>If nothing comes back on a connection for this time, it is replaced by a new one. Default: 3 s.</summary>
+    /// <summary>A connection that receives nothing for this long is replaced. Default: 3 s.</summary>
     public TimeSpan RenewAfter { get; set; } = TimeSpan.FromSeconds(3);
 
     /// <summary>

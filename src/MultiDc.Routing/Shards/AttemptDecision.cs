@@ -54,7 +54,7 @@ internal static class AttemptDecision
         Rejected { Reason: RejectionReason.UnknownKeyspace, Revision: not null } => last,
         Rejected rejected when mayHaveHappened => new Unknown($"an earlier attempt may have happened; the last one: {rejected.Detail}"),
         Rejected { Reason: RejectionReason.NotLeader } rejected =>
-            new Rejected(RejectionReason.Unavailable, $"no leader answered within the time limit: {rejected.Detail}"),
+            new Rejected(RejectionReason.Unavailable, $"no leader answered within the timeout: {rejected.Detail}"),
         _ => last,
     };
 }

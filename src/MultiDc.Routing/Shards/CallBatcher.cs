@@ -155,7 +155,7 @@ internal sealed class CallBatcher<TRequest, TReply> : IThreadPoolWorkItem
             waitingBytes -= next.Bytes;
             if (next.GivenUpAt <= now)
             {
-                next.SetException(new TimeoutException("the caller's time limit passed while the request waited for others"));
+                next.SetException(new TimeoutException("the caller's timeout expired while the request waited for others"));
                 continue;
             }
 

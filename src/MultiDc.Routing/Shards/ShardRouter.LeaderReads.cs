@@ -97,7 +97,7 @@ public sealed partial class ShardRouter
                         {
                             return span.Tell(refuse(new(
                                 request.UnservedReason,
-                                request.Missing ?? $"no leader answered within the time limit: {request.Explain(rejection.Detail)}")));
+                                request.Missing ?? $"no leader answered within the timeout: {request.Explain(rejection.Detail)}")));
                         }
 
                         break;

@@ -127,7 +127,7 @@ public sealed partial class ShardRouter
                     ? AttemptDecision.Conclude(rejected, mayHaveHappened: false)
                     : new Rejected(
                         RejectionReason.Unavailable,
-                        request.Explain($"cannot open a session with shard {request.Shard} within the time limit"));
+                        request.Explain($"cannot open a session with shard {request.Shard} within the timeout"));
             }
         }
     }

@@ -14,10 +14,10 @@ public sealed class ShardRouterMetrics : IDisposable
         meter = meters?.Create(options) ?? new Meter(options);
         Refused = meter.CreateCounter<long>(
             "multidc.client.requests.refused", "{request}",
-            "Requests that were refused in this process, because too many were under way on their shard.");
+            "Requests rejected in this process because too many were in progress on their shard.");
         Calls = meter.CreateCounter<long>(
             "multidc.client.calls", "{call}",
-            "Calls in which this process has sent writes and linearizable reads of single keys. One call can carry many, to many shards.");
+            "Calls that sent single-key writes and linearizable reads. One call can carry many requests, for many shards.");
     }
 
     internal Counter<long> Refused { get; }

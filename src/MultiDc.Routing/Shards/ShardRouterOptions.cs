@@ -12,10 +12,12 @@ public sealed class ShardRouterOptions
     /// </summary>
     public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromMilliseconds(800);
 
-    /// <summary>The first pause when no replica leads. It doubles up to <see cref="MaxBackoff"/>, with jitter. Default: 10 ms.</summary>
+    /// <summary>
+    /// The initial retry delay when a shard has no leader. It doubles up to <see cref="MaxBackoff"/>, with jitter. Default: 10 ms.
+    /// </summary>
     public TimeSpan MinBackoff { get; set; } = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>The longest such pause. Default: 100 ms.</summary>
+    /// <summary>The maximum retry delay when a shard has no leader. Default: 100 ms.</summary>
     public TimeSpan MaxBackoff { get; set; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
@@ -31,25 +33,25 @@ public sealed class ShardRouterOptions
     public bool UnsafeReadsWithoutSession { get; set; }
 
     /// <summary>
-    /// The greatest number of requests (writes and linearizable reads) that this process may have in progress on one shard. The actual
+    /// The maximum number of requests (writes and linearizable reads) that this process may have in progress on one shard. The actual
     /// limit adapts itself below this. It grows while answers arrive within a quarter of the attempt timeout. It shrinks when they do not,
     /// or when replicas report that they are overloaded. Default: 1024.
     /// </summary>
     public int MaxConcurrentRequestsPerShard { get; set; } = 1024;
 
-    /// <summary>The smallest value of that limit, however slow the answers are. Default: 16.</summary>
+    /// <summary>The lower bound of the adaptive limit on concurrent requests, however slow the responses are. Default: 16.</summary>
     public int MinConcurrentRequestsPerShard { get; set; } = 16;
 
     /// <summary>
-    /// The greatest number of requests on one shard that wait in this process until earlier ones are answered. Each waits for at most half
-    /// of its time limit. Further ones are rejected immediately as <see cref="RejectionReason.Overloaded"/>. If only the writes are at
-    /// their limit, more writes may wait: one for each read that could still begin. Default: 512.
+    /// The maximum number of requests on one shard that wait in this process until earlier ones are answered. Each waits for at most half
+    /// of its timeout. Further ones are rejected immediately as <see cref="RejectionReason.Overloaded"/>. If only the writes are at their
+    /// limit, more writes may wait: one for each read that could still begin. Default: 512.
     /// </summary>
     public int MaxWaitingRequestsPerShard { get; set; } = 512;
 
     /// <summary>
-    /// The greatest number of writes that this process may have in progress on one shard. Further ones wait, for at most half of their time
-    /// limit. Reads pass them. Default: 256.
+    /// The maximum number of writes that this process may have in progress on one shard. Further ones wait, for at most half of their
+    /// timeout. Reads do not wait behind them. Default: 256.
     /// </summary>
     public int MaxConcurrentWritesPerShard { get; set; } = 256;
 

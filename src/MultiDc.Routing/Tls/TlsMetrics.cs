@@ -18,19 +18,19 @@ internal sealed class TlsMetrics
         refusals = meter.CreateCounter<long>(
             "multidc.tls.refusals", "{connection}", "Connections that were refused because of TLS, by port and fault.");
         plain = meter.CreateUpDownCounter<long>(
-            "multidc.tls.plain_connections", "{connection}", "Open connections from others without TLS. Only counted while TLS is on.");
+            "multidc.tls.plain_connections", "{connection}", "Open inbound connections without TLS. Counted only while TLS is on.");
         if (files is not null)
         {
             meter.CreateObservableGauge(
                 "multidc.tls.handshakes",
                 () => limit.Taken,
                 "{connection}",
-                "Connections from others that are being encrypted. There can be 1000 at a time, and 250 from one address.");
+                "Inbound TLS handshakes in progress. The limit is 1000 in total, and 250 per address.");
             meter.CreateObservableGauge(
                 "multidc.tls.time_left",
                 () => TimeLeft(files.Current, time.GetUtcNow()),
                 "s",
-                "How long the certificate of this process, and the CAs that vouch for it, are still valid.");
+                "Time until the certificate of this process, or a CA in its chain, expires.");
         }
     }
 

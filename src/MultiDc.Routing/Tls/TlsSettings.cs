@@ -10,17 +10,17 @@ public sealed class TlsSettings
 {
     // A null in a JSON file sets a property to null, and means that there is no value.
 
-    /// <summary>How strict the process is. Only a system that changes over while it runs needs it. Default: Require.</summary>
+    /// <summary>How strictly the process requires TLS. Change it only while migrating a running system to TLS. Default: Require.</summary>
     public TlsMode? Mode { get; set; }
 
     /// <summary>
-    /// The CAs that this process trusts, in PEM format. The file can have several. Those of the machine do not count. No default.
+    /// The CAs that this process trusts, in PEM format. The file can contain several. The machine's trust store is not used. No default.
     /// </summary>
     public string CaFile { get; set => field = value ?? ""; } = "";
 
     /// <summary>
-    /// In PEM format and in any order: the certificate of this process, its private key, and the CAs between it and the root, if there are
-    /// any. The files are read again every 30 seconds, so they can be exchanged while the process runs. No default.
+    /// A PEM file with the certificate of this process, its private key and any intermediate CAs, in any order. The files are reloaded
+    /// every 30 seconds, so you can rotate them while the process runs. No default.
     /// </summary>
     public string CertificateFile { get; set => field = value ?? ""; } = "";
 
@@ -28,19 +28,19 @@ public sealed class TlsSettings
     public string KeyFile { get; set => field = value ?? ""; } = "";
 
     /// <summary>
-    /// The only CAs that may sign the certificates of silos and users, in PEM format. Default: none, every CA below those of
+    /// The only CAs that may sign the certificates of silos and users, in PEM format. Default: none, so any CA that chains to
     /// <see cref="CaFile"/> may.
     /// </summary>
     public string IssuersFile { get; set => field = value ?? ""; } = "";
 
     /// <summary>
-    /// A text file with the serial numbers of certificates that are refused: one in each line, in hexadecimal. <c>#</c> begins a comment.
-    /// The file is read again like the others, and open connections with these certificates end. Default: none.
+    /// A text file with the serial numbers of revoked certificates, one per line, in hexadecimal. <c>#</c> begins a comment.
+    /// The file is reloaded like the others, and open connections that use these certificates are closed. Default: none.
     /// </summary>
     public string RevokedFile { get; set => field = value ?? ""; } = "";
 
     /// <summary>
-    /// The DNS name in the certificates of silos. <c>{datacenter}</c> stands for the name of their datacenter. Nobody looks the name up.
+    /// The DNS name in the certificates of silos. <c>{datacenter}</c> stands for the name of their datacenter. The name is never resolved.
     /// It must be the same in all silos and clients. Default: <c>{datacenter}.dc.multidc</c>.
     /// </summary>
     public string ServerName { get; set => field = value ?? ServerNames.DefaultPattern; } = ServerNames.DefaultPattern;

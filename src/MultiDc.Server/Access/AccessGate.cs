@@ -67,7 +67,7 @@ internal sealed class AccessGate(AccessKeeper keeper, TicketIssuer tickets, Sess
         if (caller.Holder is not null && !keeper.IsReady)
         {
             // Another silo knows, and this one will soon. So clients try again.
-            return isServed ? null : new(RejectionReason.Unavailable, "this silo has not read the rights of users yet");
+            return isServed ? null : new(RejectionReason.Unavailable, "this silo has not read the permissions of users yet");
         }
 
         audit.Refused(caller, right, keyspace, isServed);
@@ -89,7 +89,7 @@ internal sealed class AccessGate(AccessKeeper keeper, TicketIssuer tickets, Sess
 
         if (Mode != AccessMode.Off && caller.Holder is not null && !keeper.IsReady)
         {
-            return new(RejectionReason.Unavailable, "this silo has not read the rights of users yet");
+            return new(RejectionReason.Unavailable, "this silo has not read the permissions of users yet");
         }
 
         audit.Refused(caller, AccessRight.Admin, AccessRole.AllKeyspaces, isServed: false);

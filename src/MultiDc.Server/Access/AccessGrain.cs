@@ -55,7 +55,7 @@ internal sealed class AccessGrain(
     public Task<OperatorReply> RevokeAsync(string user, string? keyspace, string? prefix) => ChangeAsync(
         $"revoke {user} {keyspace ?? "everything"}{(prefix is null ? "" : $" '{prefix}'")}",
         record => record.Without(user, keyspace, prefix),
-        keeper.Administrators.Contains(user) ? $"'{user}' may do everything by the silos' configuration. Remove him from "
+        keeper.Administrators.Contains(user) ? $"'{user}' may do everything by the silos' configuration. Remove the user from "
             + "MultiDc:Access:Administrators in all silos first" : null,
         record => KeptAccess.Describe(record, user, keyspace, prefix));
 
@@ -70,7 +70,7 @@ internal sealed class AccessGrain(
         string what, Func<AccessRecord, AccessRecord> change, string? problem, Func<AccessRecord, string?>? warn = null)
     {
         var caller = Identify();
-        if (gate.RequireAdministrator(caller, "change rights") is { } refusal)
+        if (gate.RequireAdministrator(caller, "change permissions") is { } refusal)
         {
             audit.Changed(caller, what, Refusals.Describe(refusal), isAllowed: false);
             return new(refusal, false);
@@ -82,8 +82,8 @@ internal sealed class AccessGrain(
         {
             var after = change(record);
             refused = record.HasAdministrator && !after.HasAdministrator && !keeper.Administrators.Any()
-                ? new(RejectionReason.PreconditionFailed, "then nobody could change rights any more. Give somebody else that right first, "
-                    + "or name him in MultiDc:Access:Administrators")
+                ? new(RejectionReason.PreconditionFailed, "then nobody could change permissions any more. Give somebody else that "
+                    + "permission first, or list a user in MultiDc:Access:Administrators")
                 : null;
             warning = warn?.Invoke(after);
             return refused is null ? after : record;

@@ -7,7 +7,7 @@ namespace MultiDc.Server.Access;
 /// <summary>Knows the rights of all users. Until it is ready, the silo serves only administrators.</summary>
 internal sealed class AccessKeeper(
     IOptions<MultiDcOptions> options, SystemShards shards, StoredAccess stored, TimeProvider time, ILogger<AccessKeeper> logger)
-    : RecordKeeper<AccessRecord>(Key, "the rights of users", AccessRecord.Empty, options.Value, shards, stored, time, logger)
+    : RecordKeeper<AccessRecord>(Key, "the permissions of users", AccessRecord.Empty, options.Value, shards, stored, time, logger)
 {
     /// <summary>The key of the record in the ring's shard.</summary>
     internal static readonly byte[] Key = "access"u8.ToArray();

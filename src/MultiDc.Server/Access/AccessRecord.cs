@@ -63,23 +63,23 @@ internal static partial class AccessRecordJson
         }
         catch (JsonException exception)
         {
-            throw new FormatException("the stored rights are not readable", exception);
+            throw new FormatException("the stored permissions are not readable", exception);
         }
 
         if (stored is not { Format: Format })
         {
-            throw new FormatException($"the stored rights have format {stored?.Format}; this version reads {Format}");
+            throw new FormatException($"the stored permissions have format {stored?.Format}; this version reads {Format}");
         }
 
         if (stored.Roles is null || Array.Exists(stored.Roles, static role => role is null))
         {
-            throw new FormatException("the stored rights lack a list or a role");
+            throw new FormatException("the stored permissions lack a list or a role");
         }
 
         var roles = Array.ConvertAll(
             stored.Roles, static role => new AccessRole(role.User, role.Keyspace, role.Prefix, RightOf(role.Right)));
         return roles.Select(static role => role.DescribeProblem()).FirstOrDefault(static problem => problem is not null) is { } problem
-            ? throw new FormatException($"the stored rights are damaged: {problem}") : new AccessRecord(stored.Version, [.. roles]);
+            ? throw new FormatException($"the stored permissions are damaged: {problem}") : new AccessRecord(stored.Version, [.. roles]);
     }
 
     /// <summary>True if a later version of the product has written the bytes.</summary>
@@ -104,7 +104,7 @@ internal static partial class AccessRecordJson
         AccessRight.Read => "read",
         AccessRight.Write => "write",
         AccessRight.Admin => "admin",
-        _ => throw new ArgumentOutOfRangeException(nameof(right), right, "the right has no name"),
+        _ => throw new ArgumentOutOfRangeException(nameof(right), right, "the permission has no name"),
     };
 
     private static AccessRight RightOf(string name) => name switch
@@ -112,7 +112,7 @@ internal static partial class AccessRecordJson
         "read" => AccessRight.Read,
         "write" => AccessRight.Write,
         "admin" => AccessRight.Admin,
-        _ => throw new FormatException($"the stored rights have an unknown right '{name}'"),
+        _ => throw new FormatException($"the stored permissions have an unknown permission '{name}'"),
     };
 
     // Every format has it.

@@ -42,8 +42,9 @@ internal sealed partial class AuditLog : IDisposable
         var options = new MeterOptions("MultiDc");
         meter = meters?.Create(options) ?? new Meter(options);
         refused = meter.CreateCounter<long>(
-            "multidc.access.refused", "{request}", "Requests that the caller had no right to, by right. The mode Report serves them.");
-        logins = meter.CreateCounter<long>("multidc.access.logins", "{login}", "Logins of users, by outcome.");
+            "multidc.access.refused", "{request}",
+            "Requests that the caller had no permission for, by permission. Report mode still serves them.");
+        logins = meter.CreateCounter<long>("multidc.access.logins", "{login}", "User logins, by outcome.");
         tally = new((id, who, count) => LogLeftOut(logger, id, who, links.Local, count));
         timer = time.CreateTimer(static counted => ((AuditTally)counted!).Flush(), tally, QuietTime, QuietTime);
     }

@@ -120,7 +120,7 @@ internal sealed class CertificateLogin(string clusterId, string siloKey, TimePro
             .Where(static part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
             .Select(static part => part.GetSingleElementValue() ?? "")];
         return names is not [var user] ? ("", "the certificate needs exactly one common name, which is the name of the user")
-            : user == AccessRole.Everybody ? ("", $"'{user}' is no name of a user")
+            : user == AccessRole.Everybody ? ("", $"'{user}' is not a valid user name")
             : AccessRole.DescribeUserProblem(user) is { } problem ? ("", $"the common name of the certificate: {problem}")
             : (user, null);
     }

@@ -46,7 +46,7 @@ internal sealed record KeptToken(string Id, string User, string Sha256, long Cre
         : User == AccessRole.Everybody ? $"a token belongs to one user, and '{User}' stands for all"
         : Sha256 is not { Length: 2 * SHA256.HashSizeInBytes } || !Sha256.All(char.IsAsciiHexDigitLower)
             ? $"the hash of a token has {SHA256.HashSizeInBytes} bytes"
-        : CreatedAtUnixSeconds < 0 || CreatedAtUnixSeconds > DateTimeOffset.MaxValue.ToUnixTimeSeconds() ? "a token's time is no date"
+        : CreatedAtUnixSeconds < 0 || CreatedAtUnixSeconds > DateTimeOffset.MaxValue.ToUnixTimeSeconds() ? "a token's time is not a date"
         : AccessRole.DescribeUserProblem(User);
 }
 

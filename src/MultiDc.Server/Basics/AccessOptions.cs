@@ -7,20 +7,20 @@ namespace MultiDc.Server.Hosting;
 public sealed class AccessOptions
 {
     /// <summary>
-    /// Whether the silo checks the rights of users. <see cref="AccessMode.Report"/> only logs and counts what it would refuse. Anything but
+    /// Whether the silo checks user permissions. <see cref="AccessMode.Report"/> only logs and counts what it would refuse. Anything but
     /// <see cref="AccessMode.Off"/> needs a <see cref="MultiDcOptions.SiloKey"/>. Default: <see cref="AccessMode.Off"/>.
     /// </summary>
     public AccessMode Mode { get; set; }
 
     /// <summary>
-    /// The users who may do everything, whatever their roles are: the common names of their certificates. Default: none.
+    /// The users who have all permissions regardless of their roles, identified by the common names of their certificates. Default: none.
     /// </summary>
     public IList<string> Administrators { get; init; } = [];
 
     /// <summary>
-    /// The interfaces of Orleans' own grains that clients may call, by their full names. A name that ends with <c>*</c> stands for all that
-    /// begin so. For example, an application whose clients use streams needs <c>Orleans.Streams.*</c>. Clients can always call the grains
-    /// of MultiDc and of the application. Default: none.
+    /// The interfaces of Orleans' own grains that clients may call, by their full names. A name that ends with <c>*</c> matches all names
+    /// with that prefix. For example, an application whose clients use streams needs <c>Orleans.Streams.*</c>. Clients can always call the
+    /// grains of MultiDc and of the application. Default: none.
     /// </summary>
     public IList<string> OrleansInterfaces { get; init; } = [];
 

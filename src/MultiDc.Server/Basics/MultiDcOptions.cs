@@ -36,8 +36,8 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public BackupSettings Backup { get; init; } = new();
 
     /// <summary>
-    /// Whether the application's grain call filters in this silo see MultiDc's calls, also those between silos. A filter that throws for
-    /// these stops MultiDc. Default: false.
+    /// Whether the application's grain call filters in this silo see MultiDc's calls, including those between silos. A filter that throws
+    /// for these stops MultiDc. Default: false.
     /// </summary>
     public bool ShowCallsToFilters { get; set; }
 
@@ -56,23 +56,23 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public int HeartbeatTicks { get; set; } = 2;
 
     /// <summary>
-    /// The election timeout in ticks. A follower starts an election after one to two of these without a leader. Without leader leases, it
-    /// starts one sooner if the leader's datacenter has closed its connections, or is later with its answers than usual by at least a third
+    /// The election timeout in ticks. A follower starts an election after one to two timeouts without a leader. Without leader leases, it
+    /// starts one sooner if the leader's datacenter has closed its connections, or responds later than usual by at least a third
     /// of this time. The timeout must be longer than a scheduling pause, and than several round trips between datacenters. Default: 12
     /// (600 ms).
     /// </summary>
     public int ElectionTimeoutTicks { get; set; } = 12;
 
     /// <summary>
-    /// After this many ticks without a request, a shard becomes silent: it sends no heartbeats until the next request. If its leader is
+    /// After this many ticks without a request, a shard becomes idle: it sends no heartbeats until the next request. If its leader is
     /// lost meanwhile, the next request notices that, and waits for an election. Zero: never. Default: 1200 (1 minute).
     /// </summary>
     public int QuiesceAfterTicks { get; set; } = 1200;
 
     /// <summary>
-    /// The datacenters where leaders should be, best first. Datacenters that are not listed come last. A leader elsewhere hands over its
-    /// leadership when a replica in a better datacenter is up to date, but not earlier than five election timeouts after its election. A
-    /// keyspace can have an order of its own. Default: none, so each keyspace's policy decides.
+    /// The datacenters where leaders should be, in order of preference. Datacenters that are not listed come last. A leader elsewhere hands
+    /// over its leadership when a replica in a better datacenter is up to date, but not earlier than five election timeouts after its
+    /// election. A keyspace can have an order of its own. Default: none, so each keyspace's policy decides.
     /// </summary>
     public IList<string> PreferredLeaderDatacenters { get; init; } = [];
 
@@ -86,7 +86,7 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public bool LeaderLeases { get; set; }
 
     /// <summary>
-    /// The greatest difference between the rates of two silos' monotonic clocks, in parts per million; 1 to 100,000. Default: 10,000 (1 %).
+    /// The maximum difference between the rates of two silos' monotonic clocks, in parts per million; 1 to 100,000. Default: 10,000 (1 %).
     /// </summary>
     public int LeaseMaxDriftPpm { get; set; } = 10_000;
 
@@ -95,31 +95,32 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
 
     /// <summary>
     /// The number of threads that run the silo's replicas. One does all the work as long as it keeps up. Otherwise each runs its part of
-    /// the replicas. If there is more than one, they also commit what the replicas write. A single one leaves that to a thread of the
-    /// store. Default: one per processor, at most 64.
+    /// the replicas. If there is more than one, they also commit what the replicas write. A single thread leaves commits to the store's own
+    /// thread. Default: one per processor, at most 64.
     /// </summary>
     public int PumpThreads { get; set; } = Math.Min(Environment.ProcessorCount, 64);
 
-    /// <summary>How often a datacenter reads the ring again. Default: 1 s.</summary>
+    /// <summary>How often a datacenter reloads the ring. Default: 1 s.</summary>
     public TimeSpan RingRefreshPeriod { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How long a silo without data waits before it founds a system, if it has a <see cref="SiloKey"/> and knows no other datacenter.
-    /// Datacenters that were added to its system tell it meanwhile that the system exists. Zero to 20 s. Default: 3 s.
+    /// How long a silo without data waits before it bootstraps a new system, if it has a <see cref="SiloKey"/> and knows no other
+    /// datacenter. The delay lets datacenters that were added later tell the silo that its system already exists. Zero to 20 s. Default: 3
+    /// s.
     /// </summary>
     public TimeSpan FoundingDelay { get; set; } = TimeSpan.FromSeconds(3);
 
     /// <summary>
     /// True if a new store may replace a lost one. If a silo starts with a new store, and no silo of its datacenter has the store that it
-    /// had before, the new store takes over the replicas of the lost one. They are refilled from the other datacenters. If false, they are
+    /// had before, the new store takes over the replicas of the lost one. They are rebuilt from the other datacenters. If false, they are
     /// refused until the old store is back. Silo names must be unique in their datacenter, and must not change. Default: true.
     /// </summary>
     public bool ReplaceLostStores { get; set; } = true;
 
     /// <summary>
-    /// The memory of the whole process, native memory included, in bytes; at least 640 MiB. The other budgets follow from it.
-    /// <c>multidc run</c> also limits its heap by it. An application must do that itself, and the log says how. Default: zero, which
-    /// follows the container's limit, or else the machine's memory.
+    /// The memory limit of the whole process, including native memory, in bytes; at least 640 MiB. The other memory budgets are derived
+    /// from it. <c>multidc run</c> also limits its heap by it. An application must do that itself, and the log says how. Default: zero,
+    /// which follows the container's limit, or else the machine's memory.
     /// </summary>
     public long MemoryLimitBytes { get => Sizes.LimitBytes; set => Sizes = Sizes with { LimitBytes = value }; }
 
@@ -130,8 +131,8 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public long WatchHistoryBytesPerReplica { get; set; } = 8 * 1024 * 1024;
 
     /// <summary>
-    /// The memory for recent changes of all replicas of the silo together, in bytes. Beyond that, the replica with the most changes forgets
-    /// its oldest ones. Default: a twelfth of the heap, at most 64 MiB.
+    /// The memory for recent changes of all replicas of the silo together, in bytes. Beyond that, the replica with the most changes
+    /// discards its oldest ones. Default: a twelfth of the heap, at most 64 MiB.
     /// </summary>
     public long WatchHistoryBytes { get => Memory.WatchBytes; set => Sizes = Sizes with { WatchBytes = value }; }
 
@@ -149,30 +150,30 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public long StoreCacheBytes { get => Memory.CacheBytes; set => Sizes = Sizes with { CacheBytes = value }; }
 
     /// <summary>
-    /// The memory for log entries that the replicas of this silo keep for followers that lag or are being refilled, in bytes. It is used
-    /// only without a backlog on disk (<see cref="BacklogBytes"/>), and comes on top of <see cref="LogMemoryBytes"/>.
-    /// If clients write more during a refill, the refill is given up, and starts again after a pause. Default: an eighth of the memory that
-    /// the process may use.
+    /// The memory for log entries that the replicas of this silo keep for followers that lag or are being rebuilt from a snapshot
+    /// (refilled), in bytes. It is used only without a backlog on disk (<see cref="BacklogBytes"/>), and is in addition to
+    /// <see cref="LogMemoryBytes"/>. If clients write more during a rebuild, the rebuild is abandoned and starts again after a pause.
+    /// Default: an eighth of the memory that the process may use.
     /// </summary>
     public long RefillLogBytes { get => Memory.RefillBytes; set => Sizes = Sizes with { RefillBytes = value }; }
 
     /// <summary>
-    /// The disk space for log entries that the replicas of this silo keep for replicas that are absent or catch up, in bytes. With RocksDB
-    /// they take at most half of the free space. A replica that has missed more gets a snapshot. 0 keeps none. Default: 16 GiB with
+    /// The disk space for log entries that the replicas of this silo keep for replicas that are unavailable or catching up, in bytes. With
+    /// RocksDB they take at most half of the free space. A replica that has missed more gets a snapshot. 0 keeps none. Default: 16 GiB with
     /// RocksDB, otherwise 1 GiB.
     /// </summary>
     public long? BacklogBytes { get; set; }
 
     /// <summary>
-    /// How many bytes per second the replicas of this silo may send in snapshots, all together, while they refill replicas elsewhere; at
-    /// least 64 KiB. The system's own keyspaces do not wait for that, nor does the log that follows a snapshot. Default: 64 MiB, about half
-    /// of what a line of 1 Gbit/s carries: a lost disk of 100 GB is refilled in less than half an hour, and the other half is left to
+    /// How many bytes per second the replicas of this silo may send in snapshots, in total, to rebuild replicas elsewhere; at
+    /// least 64 KiB. The limit does not apply to system keyspaces, or to the log that follows a snapshot. Default: 64 MiB, about half
+    /// of a 1 Gbit/s link: a lost disk of 100 GB is rebuilt in less than half an hour, and the other half is left to
     /// clients.
     /// </summary>
     public long RefillBytesPerSecond { get; set; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// The greatest number of watchers that wait for a change at one replica. Further ones are sent to another replica. Default: 10,000.
+    /// The maximum number of watchers that wait for a change at one replica. Further ones are sent to another replica. Default: 10,000.
     /// </summary>
     public int MaxWaitingWatchers { get; set; } = 10_000;
 

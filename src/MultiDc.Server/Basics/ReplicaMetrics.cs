@@ -15,28 +15,34 @@ internal sealed class ReplicaMetrics : IDisposable
         meter = meters?.Create(options) ?? new Meter(options);
         MessagesDropped = meter.CreateCounter<long>("multidc.replica.messages.dropped", "{message}", "Raft messages dropped, by reason.");
         Keepalives = meter.CreateCounter<long>(
-            "multidc.replica.keepalives", "{keepalive}", "Times that a replica was held up, and only told its group that it lives.");
+            "multidc.replica.keepalives", "{keepalive}", "Times a stalled replica sent only a keepalive to its group.");
         RefusedBusy = meter.CreateCounter<long>(
-            "multidc.store.refused_busy", "{write}", "Writes refused because RocksDB is behind with its files.");
-        ParcelsSent = meter.CreateCounter<long>("multidc.transport.parcels", "{parcel}", "Parcels of Raft messages sent, by datacenter.");
-        FramesSent = meter.CreateCounter<long>("multidc.transport.frames", "{frame}", "Frames sent in parcels, each of one replica to one other, by datacenter.");
+            "multidc.store.refused_busy", "{write}", "Writes rejected because RocksDB is behind with flushing or compaction.");
+        ParcelsSent = meter.CreateCounter<long>("multidc.transport.parcels", "{parcel}",
+            "Parcels (batches of Raft messages) sent, by datacenter.");
+        FramesSent = meter.CreateCounter<long>("multidc.transport.frames", "{frame}",
+            "Frames sent in parcels, by datacenter. A frame goes from one replica to another.");
         BytesSent = meter.CreateCounter<long>("multidc.transport.sent", "By", "Raft messages sent, with their entries, by datacenter.");
-        FramesDropped = meter.CreateCounter<long>("multidc.transport.frames.dropped", "{frame}", "Frames dropped because too much waits for the datacenter, or it was never reached, by datacenter.");
+        FramesDropped = meter.CreateCounter<long>("multidc.transport.frames.dropped", "{frame}",
+            "Frames dropped because the send queue was full or the datacenter was never reached, by datacenter.");
         FramesReceived = meter.CreateCounter<long>("multidc.transport.frames.received", "{frame}", "Frames received in parcels, by lane.");
         FramesForwarded = meter.CreateCounter<long>(
-            "multidc.transport.frames.forwarded", "{frame}", "Frames passed on one by one, because this silo does not run their replica.");
+            "multidc.transport.frames.forwarded", "{frame}",
+            "Frames forwarded individually because this silo does not host their replica.");
         ProbesSent = meter.CreateCounter<long>(
-            "multidc.transport.probes", "{probe}", "Probes sent to other silos, each for the reads of many shards, by datacenter.");
+            "multidc.transport.probes", "{probe}", "Probes sent to other silos to confirm reads for many shards at once, by datacenter.");
         ProbeFallbacks = meter.CreateCounter<long>(
-            "multidc.replica.probes.fallbacks", "{round}", "Times that a probe did not confirm a leader, so that it sent heartbeats.");
-        CallsRefused = meter.CreateCounter<long>("multidc.silo.calls.refused", "{call}", "Calls that only silos may make and that came without the right credential; any is an alert.");
+            "multidc.replica.probes.fallbacks", "{round}", "Times a leader fell back to heartbeats because a probe did not confirm it.");
+        CallsRefused = meter.CreateCounter<long>("multidc.silo.calls.refused", "{call}",
+            "Silo-only calls rejected because they lacked a valid credential. Alert on any increase.");
         ConnectionsRefused = meter.CreateCounter<long>(
             "multidc.silo.connections.refused", "{connection}",
-            "Connections closed at once, because the open files are needed for the store.");
-        RequestsRefused = meter.CreateCounter<long>("multidc.replica.requests.refused", "{request}", "Callers' requests refused because too many waited.");
+            "Connections closed immediately to keep file descriptors available for the store.");
+        RequestsRefused = meter.CreateCounter<long>("multidc.replica.requests.refused", "{request}",
+            "Client requests rejected because too many were waiting.");
         CallsWaitingForLeader = meter.CreateUpDownCounter<long>(
             "multidc.replica.calls.waiting", "{call}",
-            "Calls of clients that wait while their replica gives up or takes over the leadership.");
+            "Client calls waiting for a leadership transfer.");
         CallsWaitingForTransactions = meter.CreateUpDownCounter<long>(
             "multidc.transactions.waiting", "{request}",
             "Requests that wait for a transaction or a backup's pause, and batches over several shards that this silo coordinates.");
@@ -46,51 +52,59 @@ internal sealed class ReplicaMetrics : IDisposable
         TransactionAttempts = meter.CreateCounter<long>(
             "multidc.transactions.attempts", "{attempt}",
             "Attempts at batches over several shards, by outcome: committed, aborted, repeated or unknown.");
-        FoundingsWaiting = meter.CreateUpDownCounter<long>("multidc.replica.foundings.waiting", "{replica}", "Replicas of this silo that wait for their turn to be founded.");
+        FoundingsWaiting = meter.CreateUpDownCounter<long>("multidc.replica.foundings.waiting", "{replica}",
+            "Replicas on this silo that are waiting to be bootstrapped.");
         LeadershipsWon = meter.CreateCounter<long>("multidc.raft.leaderships.won", "{leadership}", "Elections won by replicas of this silo.");
         Suspicions = meter.CreateCounter<long>(
-            "multidc.link.suspicions", "{suspicion}", "Times that another datacenter began to be late with its answers, by datacenter.");
+            "multidc.link.suspicions", "{suspicion}", "Times another datacenter started responding late, by datacenter.");
         LeadersMisplaced = meter.CreateUpDownCounter<long>("multidc.raft.leaders.misplaced", "{shard}", "Shards led by replicas of this silo that should be led from another datacenter.");
         EntriesApplied = meter.CreateCounter<long>("multidc.raft.entries.applied", "{entry}", "Log entries applied to the state machine.");
         Rounds = meter.CreateCounter<long>(
-            "multidc.replica.rounds", "{round}", "Times that a replica was woken, and took its messages, requests and ticks.");
+            "multidc.replica.rounds", "{round}", "Times a replica woke up to process messages, requests and ticks.");
         HardStatesWritten = meter.CreateCounter<long>(
             "multidc.replica.hard_states", "{write}", "Writes of a replica's term, vote and commit index.");
-        LeasesExpired = meter.CreateCounter<long>("multidc.leases.expired", "{lease}", "Leases on keys whose end was proposed, because they were not renewed in time.");
-        SnapshotChunksResent = meter.CreateCounter<long>("multidc.replica.snapshot.chunks.resent", "{chunk}", "Snapshot chunks sent again, because no answer came.");
+        LeasesExpired = meter.CreateCounter<long>("multidc.leases.expired", "{lease}",
+            "Key leases proposed for expiry because they were not renewed in time.");
+        SnapshotChunksResent = meter.CreateCounter<long>("multidc.replica.snapshot.chunks.resent", "{chunk}",
+            "Snapshot chunks resent because they were not acknowledged.");
         SnapshotBytesSent = meter.CreateCounter<long>(
             "multidc.replica.snapshot.sent", "By", "Keys and values that replicas of this silo sent in snapshots.");
         CountsWaiting = meter.CreateUpDownCounter<long>(
-            "multidc.replica.counts.waiting", "{count}", "Counts of keys or of a shard's size that wait for their turn.");
+            "multidc.replica.counts.waiting", "{count}", "Queued requests to count keys or measure a shard's size.");
         ExpiryWaits = meter.CreateCounter<double>(
             "multidc.replica.expiry.waits", "s", "How long leaders waited before they deleted expired keys.");
         WritesSlowed = meter.CreateCounter<long>(
-            "multidc.replica.catch_up.slowed", "{attempt}", "Attempts at writes that were told to wait, so that a follower can catch up.");
+            "multidc.replica.catch_up.slowed", "{attempt}", "Write attempts throttled so that a follower can catch up.");
         meter.CreateObservableGauge(
             "multidc.replica.catch_up.left", () => CatchUps.All.Sum(static one => one.BytesLeft ?? 0), "By",
             "Snapshots and log that the followers of this silo's leaders still need.");
         meter.CreateObservableGauge(
             "multidc.replica.catch_up.time_left", () => CatchUps.All.Max(static one => one.SecondsLeft) ?? 0, "s",
-            "The longest time that a follower of this silo's leaders still needs, among those that gain.");
+            "The longest estimated catch-up time among followers of this silo's leaders that are gaining ground.");
         SnapshotWaits = meter.CreateCounter<double>(
-            "multidc.replica.snapshot.waits", "s", "How long snapshots waited, because of the limit of bytes per second.");
+            "multidc.replica.snapshot.waits", "s", "How long snapshots were delayed by the bandwidth limit.");
         BacklogBytesSent = meter.CreateCounter<long>(
             "multidc.replica.backlog.sent", "By", "Log entries that leaders read from disk, and sent to followers that catch up.");
         BacklogsDropped = meter.CreateCounter<long>(
-            "multidc.replica.backlog.dropped", "{backlog}", "Backlogs that a member still needed, but that were too large or damaged.");
+            "multidc.replica.backlog.dropped", "{backlog}", "Backlogs dropped as too large or damaged while a replica still needed them.");
         RefillsOvertaken = meter.CreateCounter<long>(
-            "multidc.replica.refills.overtaken", "{refill}", "Refills given up, because more was written than is kept for them.");
+            "multidc.replica.refills.overtaken", "{refill}",
+            "Rebuilds from a snapshot abandoned because writes outgrew the log kept for them.");
         RefillLogBytes = meter.CreateUpDownCounter<long>(
-            "multidc.replica.refills.log", "By", "Log kept for followers that are being refilled, beyond what each replica keeps anyway.");
-        RollbacksSeen = meter.CreateCounter<long>("multidc.replica.rollbacks", "{store}", "Stores of replicas, this silo's or another's, found to have been rolled back; any is an alert.");
-        MembershipLosses = meter.CreateCounter<long>("multidc.silo.membership.losses", "{loss}", "Times that the membership table of the silo's Orleans cluster was found to have lost its entries; any is an alert.");
-        Stops = meter.CreateCounter<long>("multidc.replica.stops", "{replica}", "Pumps that ended, by reason; any 'Broken' is an alert.");
+            "multidc.replica.refills.log", "By", "Additional log kept for followers that are being rebuilt from a snapshot.");
+        RollbacksSeen = meter.CreateCounter<long>("multidc.replica.rollbacks", "{store}",
+            "Rolled-back replica stores detected, on this silo or another. Alert on any increase.");
+        MembershipLosses = meter.CreateCounter<long>("multidc.silo.membership.losses", "{loss}",
+            "Times the membership table of the silo's Orleans cluster lost its entries. Alert on any increase.");
+        Stops = meter.CreateCounter<long>("multidc.replica.stops", "{replica}",
+            "Replica processing loops that stopped, by reason. Alert on any 'Broken'.");
         WatchHistoryBytes = meter.CreateUpDownCounter<long>("multidc.watch.history.size", "By", "Recent changes that replicas of this silo keep in memory for watches.");
         WatchersWaiting = meter.CreateUpDownCounter<long>("multidc.watch.waiting", "{watcher}", "Watchers that wait at replicas of this silo for a change.");
-        WatchesRefused = meter.CreateCounter<long>("multidc.watch.refused", "{request}", "Requests of watchers that were not served, by reason; 'compacted' are those that asked for changes no longer remembered.");
+        WatchesRefused = meter.CreateCounter<long>("multidc.watch.refused", "{request}",
+            "Watch requests rejected, by reason. 'compacted' means that the requested changes are no longer retained.");
         meter.CreateObservableGauge(
             "multidc.keyspace.size", Sizes, "By",
-            "Bytes of keys and values in the shards that replicas of this silo lead, by keyspace; without shards whose size is not known.");
+            "Bytes of keys and values in the shards that this silo leads, by keyspace. Excludes shards of unknown size.");
         PersistDuration = meter.CreateHistogram(
             "multidc.replica.persist.duration", "s", "How long a replica waited until its writes were durable.",
             advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = DurationBuckets.Seconds });

@@ -91,7 +91,7 @@ internal sealed record ReplicaPumpOptions
     /// <summary>True if the end of each write wakes the pump, even if nothing follows from it. Default: false.</summary>
     public bool WakeForEveryWrite { get; init; }
 
-    /// <summary>Where leaders should be, best first; datacenters that are not named come last. Default: anywhere.</summary>
+    /// <summary>Where leaders should be, in order of preference; datacenters that are not named come last. Default: anywhere.</summary>
     public IReadOnlyList<DatacenterTag> PreferredLeaders { get; init; } = [];
 
     /// <summary>Breaks linearizability on purpose: any replica answers reads immediately. Only to see that the checkers notice.</summary>

@@ -59,8 +59,8 @@ internal sealed class DatacenterOrders(IDatacenterLinks links, SiloAuthenticator
             RejectionReason.PreconditionFailed, $"datacenter '{datacenter}' cannot remove itself. Send the request to another one"))
         : links.FoundingDatacenters.Contains(datacenter) ? Task.FromResult(Refuse(
             RejectionReason.PreconditionFailed,
-            $"datacenter '{datacenter}' is in the configuration of the other silos. Stop its silos, take it out of MultiDc:Datacenters "
-            + "of the others, restart these one by one, and repeat this"))
+            $"datacenter '{datacenter}' is in the configuration of the other silos. Stop its silos, take it out of MultiDc:Datacenters of "
+            + "the others, restart these one by one, and try again"))
         : ChangeAsync(change, now => now.WithoutDatacenter(datacenter));
 
     /// <summary>
@@ -93,8 +93,8 @@ internal sealed class DatacenterOrders(IDatacenterLinks links, SiloAuthenticator
         var earlier = ring.Members.Where(static member => ReleaseGate.Growth.Admits(member.Protocol) == false)
             .Select(static member => $"{member.Datacenter}/{member.Silo}").ToArray();
         return earlier.Length == 0 ? null
-            : $"these silos are of release 0.1.0, which cannot read a ring with added datacenters: {string.Join(", ", earlier)}. "
-                + "Upgrade them first";
+            : $"these silos run release 0.1.0, which cannot read a ring with added datacenters: {string.Join(", ", earlier)}. Upgrade them "
+                + "first";
     }
 
     private static string? DescribeProblem(RingDatacenter datacenter)

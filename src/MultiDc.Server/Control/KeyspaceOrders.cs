@@ -133,7 +133,7 @@ internal sealed partial class KeyspaceOrders(
         !ring.TryGetKeyspace(keyspace, out var present) ? throw new KeyNotFoundException($"there is no keyspace '{keyspace}'")
         : present.FirstIndex > above.Value ? ring
         : FindEarlier(ReleaseGate.FirstIndex, ring) is { } earlier
-            ? throw new ArgumentException($"{earlier} is of an earlier release. Upgrade all silos first")
+            ? throw new ArgumentException($"{earlier} runs an earlier release. Upgrade all silos first")
         : KeyspaceAdmission.FindAbsence(present.Changed, IsUp) is { } absence ? throw new ArgumentException(absence.Detail)
         : WithNew(ring.WithDropped(keyspace, null, time.GetUtcNow()), present.Changed with { FirstIndex = above.Value }));
 
@@ -189,8 +189,8 @@ internal sealed partial class KeyspaceOrders(
     public Task<WriteResult> DropAsync(string keyspace, ulong? incarnation, RingChange change) => DropAsync(keyspace, "", change, ring =>
         FindEarlier(ReleaseGate.KeptDrops, ring) is { } earlier
             ? throw new ArgumentException(
-                $"{earlier} is of an earlier release. It would erase its data at once. "
-                + "Upgrade all silos first, or drop the keyspace for good, with --now")
+                $"{earlier} runs an earlier release. It would erase its data at once. Upgrade all silos first, or drop the keyspace "
+                + "permanently, with --now")
             : ring.WithDropped(keyspace, incarnation, time.GetUtcNow()));
 
     /// <summary>Brings a dropped keyspace back.</summary>

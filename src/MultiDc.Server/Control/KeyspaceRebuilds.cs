@@ -162,8 +162,8 @@ internal sealed partial class KeyspaceRebuilds(
         var isUndone = !rebuild.MayBePaused && IsNext(rebuild)
             && await ChangeAsync(ring => ring.WithRebuildCancelled(name, rebuild.Generation)) is Applied;
         var state = isUndone ? $"Keyspace '{name}' is as before"
-            : $"Keyspace '{name}' may be paused until a rebuild finishes. Unless another one runs, repeat 'multidc keyspace rebuild'. "
-                + "If a datacenter is down, name the others with --datacenters";
+            : $"Keyspace '{name}' may be paused until a rebuild finishes. Unless another one runs, rerun 'multidc keyspace rebuild'. If a "
+                + "datacenter is down, name the others with --datacenters";
         var detail = $"{(failure as Rejected)?.Detail ?? ((Unknown)failure).Detail}. {state}";
         LogFailed(logger, name, detail);
         return new(failure is Rejected rejected ? new Rejected(rejected.Reason, detail) : new Unknown(detail), false);

@@ -33,7 +33,8 @@ internal sealed class OperatorGrain(
     public Task<OperatorReply> MoveReplicaAsync(string replica, string silo) =>
         ReplicaAddress.TryParse(replica, out var seat) && seat.IsSeat()
         ? AnswerAsync(seat.Datacenter, () => mover.MoveAsync(seat, silo), there => there.MoveReplicaAsync(replica, silo), Failed)
-        : Task.FromResult(Failed(new Rejected(RejectionReason.InvalidArgument, $"'{replica}' is no replica, as in orders/3@east")));
+        : Task.FromResult(Failed(new Rejected(RejectionReason.InvalidArgument,
+            $"'{replica}' is not a valid replica name, as in orders/3@east")));
 
     public Task<OperatorReply> DrainSiloAsync(DatacenterId datacenter, string silo, bool isLeaving) => AnswerAsync(
         datacenter, () => balancer.DrainAsync(silo, isLeaving), there => there.DrainSiloAsync(datacenter, silo, isLeaving), Failed);

@@ -31,8 +31,8 @@ internal sealed class ReplicaMover(
             {
                 return Refuse(
                     RejectionReason.PreconditionFailed,
-                    $"silo {earlier.Silo} of datacenter {earlier.Datacenter} is of release 0.1.0, "
-                    + "which cannot move replicas. Upgrade it first");
+                    $"silo {earlier.Silo} of datacenter {earlier.Datacenter} runs release 0.1.0, which cannot move replicas. Upgrade it "
+                    + "first");
             }
 
             if (FindPlaces(seat, ring) is not { } places)

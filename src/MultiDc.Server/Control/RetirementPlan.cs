@@ -73,7 +73,7 @@ internal sealed record RetirementPlan(Guid StoreId, bool IsDone, int Replicas, R
             }
 
             return Refuse(RejectionReason.PreconditionFailed, drained is not null
-                ? $"silos {Shown(silo)} and {Shown(there.Silo)} share a store. Stop {Shown(silo)}, and repeat this"
+                ? $"silos {Shown(silo)} and {Shown(there.Silo)} share a store. Stop {Shown(silo)}, and try again"
                 : $"silo {Shown(there.Silo)} has the store of silo {Shown(silo)}, {lost}, so nothing of it is lost");
         }
 
@@ -89,8 +89,8 @@ internal sealed record RetirementPlan(Guid StoreId, bool IsDone, int Replicas, R
         {
             return Refuse(
                 RejectionReason.PreconditionFailed,
-                $"silo {Shown(silo)} still has {(replicas == 1 ? "one replica" : $"{replicas} replicas")}. 'multidc balance' tells how "
-                + "far they are. If the silo is lost, use 'multidc silo forget'");
+                $"silo {Shown(silo)} still has {(replicas == 1 ? "one replica" : $"{replicas} replicas")}. 'multidc balance' shows the "
+                + "progress. If the silo is lost, use 'multidc silo forget'");
         }
 
         // A store takes only one replica of a shard, and a retired one takes none.

@@ -64,7 +64,7 @@ internal sealed partial class SiloRetirement(
             isWriting = true;
             if (!await register.ForgetAsync(plan.StoreId))
             {
-                return new(new Unknown("the ring's shard did not confirm it. Repeat the command"), false, 0);
+                return new(new Unknown("the ring's shard did not confirm it. Rerun the command"), false, 0);
             }
 
             LogForgotten(logger, silo, links.Local, plan.StoreId, plan.Replicas);
@@ -102,7 +102,7 @@ internal sealed partial class SiloRetirement(
         return left.Length == settings.Leaving.Length
             || await records.TryReplaceAsync(key, stored, (settings with { Leaving = left }).Serialize(), null)
                 ? done
-                : new(new Unknown("the silo is removed, but a new one of its name would be drained. Repeat the command"), false, 0);
+                : new(new Unknown("the silo is removed, but a new one of its name would be drained. Rerun the command"), false, 0);
     }
 
     // If a shard has no leader without the lost store, that may hold the last copy of acknowledged writes. So it must keep its place. The

@@ -11,7 +11,7 @@ namespace MultiDc.Server.Control;
 internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
-    private static readonly Unknown NotConfirmed = new("the ring has not confirmed it. Repeat the request");
+    private static readonly Unknown NotConfirmed = new("the ring has not confirmed it. Retry the request");
 
     // Consul's API keeps nothing else in its keyspace.
     private static readonly string[] ConsulPrefixes = ["delay/", "kv/", "lock/", "node/", "removal/", "service/", "session/"];
@@ -86,7 +86,8 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
             Obstacle = looks[0].Contains(null) ? "some old shards do not answer. 'multidc status' shows them"
                 : looks[1].Contains(null) ? "some new shards do not answer yet. To begin, they need all their datacenters"
                 : looks[0].Min(static one => one!.State.Round) > SplitDriver.LateRound
-                    ? "what is left does not fit a short pause (see event 7312 of the silos). Write less for a moment, or cancel"
+                    ? "the remaining changes cannot be copied within a short write pause (see event 7312 of the silos). Write less for a "
+                        + "moment, or cancel"
                 : null,
         };
     });
@@ -123,7 +124,7 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
             : prefixes is not null
                 && (keyspace.Name == "consul" || (prefixes.IsSubsetOf(ConsulPrefixes) && prefixes.Overlaps(["kv/", "node/", "service/"])))
                 ? SplitAdmission.Refuse(
-                    keyspace.Name, RejectionReason.PreconditionFailed, "it is that of Consul's API, which needs one shard")
+                    keyspace.Name, RejectionReason.PreconditionFailed, "it is used by the Consul API, which needs one shard")
             : null;
     }
 

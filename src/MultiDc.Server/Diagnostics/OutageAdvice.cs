@@ -12,17 +12,17 @@ internal static class OutageAdvice
             foreach (var name in lost.Take(NamedSilos).Select(static silo => silo.Name))
             {
                 var full = name.StartsWith($"{datacenter.Name}/", StringComparison.Ordinal) ? name : $"{datacenter.Name}/{name}";
-                yield return $"Start silo {name} again. If its disk is lost for good, run `multidc silo forget {full} --lost`.";
+                yield return $"Start silo {name} again. If its disk is lost permanently, run `multidc silo forget {full} --lost`.";
             }
 
             yield break;
         }
 
-        yield return $"Start the silos of {datacenter.Name} again with their disks, or mend the network. They catch up by themselves.";
+        yield return $"Start the silos of {datacenter.Name} again with their disks, or repair the network. They catch up automatically.";
         if (state == ServiceState.Down)
         {
             yield return "Shards without a majority wait. No acknowledged write is lost while their disks exist.";
-            yield return "If a majority is lost for good, salvage the stores that are left: see `multidc store salvage --help`.";
+            yield return "If a majority is lost permanently, salvage the stores that are left: see `multidc store salvage --help`.";
             yield break;
         }
 
@@ -31,6 +31,6 @@ internal static class OutageAdvice
             yield return "Until then, stop no silo in the other datacenters.";
         }
 
-        yield return "If it is lost for good, add another datacenter in its place: see `multidc datacenter add --help`.";
+        yield return "If it is lost permanently, add another datacenter in its place: see `multidc datacenter add --help`.";
     }
 }

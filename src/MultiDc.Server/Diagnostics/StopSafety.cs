@@ -52,8 +52,8 @@ internal sealed class StopSafety(SiloReadiness readiness, SystemWatch watch, IDa
                 .Select(static shard => shard.Name),
         ];
         return endangered.Length == 0 ? null
-            : $"replicas of {string.Join(", ", endangered.Take(NamedShards))}{(endangered.Length > NamedShards ? " and others" : "")} "
-                + $"are down, cut off or behind, so all silos of {datacenter} are needed";
+            : $"replicas of {string.Join(", ", endangered.Take(NamedShards))}{(endangered.Length > NamedShards ? " and others" : "")} are "
+                + $"down, unreachable or behind, so all silos of {datacenter} are needed";
     }
 
     private static bool IsIn(ShardPicture shard, DatacenterId datacenter) => shard.Keyspace is not { } keyspace

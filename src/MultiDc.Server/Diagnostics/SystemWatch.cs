@@ -62,13 +62,13 @@ internal sealed partial class SystemWatch(
                 meter = meters?.Create(own) ?? new Meter(own);
                 meter.CreateObservableGauge(
                     "multidc.datacenter.dispensable", () => ObserveAll(static one => one.IsDispensable ? 1 : 0), null,
-                    "1 if every shard goes on without this datacenter, 0 if not. Only silos with a console tell it.");
+                    "1 if every shard stays available without this datacenter, otherwise 0. Reported only by silos with a console.");
                 meter.CreateObservableGauge(
                     "multidc.datacenter.behind", () => ObserveAll(static one => one.Answers ? (long)one.Behind : null), "{entry}",
-                    "By how many log entries the replicas of a datacenter are behind, at most. Only silos with a console tell it.");
+                    "The largest replication lag in a datacenter, in log entries. Reported only by silos with a console.");
                 meter.CreateObservableGauge(
                     "multidc.shard.unavailable", ObserveUnavailable, "{shard}",
-                    "Shards that cannot serve now, because no leader reaches a majority. Only silos with a console tell it.");
+                    "Shards that are unavailable because no leader reaches a majority. Reported only by silos with a console.");
                 (isStarted, running) = (true, Task.WhenAll(
                     Task.Run(RunAsync), Task.Run(() => history.RunAsync(() => attention.TrySetResult(), stopping.Token))));
             }
@@ -252,7 +252,7 @@ internal sealed partial class SystemWatch(
                 TimeoutException => "it does not answer in time",
 
                 // Orleans does not know the grain there.
-                ArgumentException => "its silos are of an earlier release, which does not tell how it is",
+                ArgumentException => "its silos run an earlier release, which does not report its state",
                 _ => exception.Message,
             });
         }

@@ -95,10 +95,10 @@ internal sealed partial class ServiceIdCheck(IServiceProvider services, IService
     }
 
     private static OptionsValidationException Refusal(string providers, string id) => new("MultiDc", typeof(MultiDcOptions), [
-        $"UseMultiDc would change Orleans' ServiceId, under which other providers keep their data: {providers}. "
-        + $"Set Orleans:ServiceId, or ClusterOptions.ServiceId: to '{ClusterOptions.DefaultServiceId}' if the data is from before "
-        + $"UseMultiDc, or to '{id}' if the application has run with that id. To keep the cluster's name for its Orleans clients, "
-        + "set Orleans:ClusterId too. See \"Moving from another provider\" in docs/orleans.md"]);
+        $"UseMultiDc would change Orleans' ServiceId, under which other providers keep their data: {providers}. Set Orleans:ServiceId, or "
+        + $"ClusterOptions.ServiceId: to '{ClusterOptions.DefaultServiceId}' if the data is from before UseMultiDc, or to '{id}' if the "
+        + "application has run with that id. To keep the cluster's name for its Orleans clients, set Orleans:ClusterId too. See "
+        + "docs/develop/migration.md"]);
 
     [LoggerMessage(
         1133, LogLevel.Warning,

@@ -99,7 +99,7 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
 
             refusedAt = countedAt;
             metrics.WritesSlowed.Add(1);
-            return new(RejectionReason.Overloaded, $"writes are slowed to {(long)rate} bytes a second, so that a replica can catch up")
+            return new(RejectionReason.Overloaded, $"writes are throttled to {(long)rate} bytes a second, so that a replica can catch up")
             {
                 RetryAfter = TimeSpan.FromMilliseconds(Math.Ceiling(1000 * Math.Min(seconds, LongestRetrySeconds))),
                 MustWait = true,

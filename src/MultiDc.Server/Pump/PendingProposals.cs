@@ -53,7 +53,7 @@ internal sealed class PendingProposals
         foreach (var (at, request) in InOrder().Where(one => one.Key <= index.Value))
         {
             byIndex.Remove(at);
-            request.Complete(new(new Unknown("the replica was refilled by a snapshot and cannot see whether the write was committed")));
+            request.Complete(new(new Unknown("the replica was rebuilt from a snapshot and cannot see whether the write was committed")));
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class AcceptorUnavailableException(string message) : Exception(m
 internal sealed class AcceptorStore(ShardRouter router, ReplicaAddress seat)
 {
     /// <summary>Why a sealed acceptor does not answer.</summary>
-    public const string Sealed = "a rebuild has sealed it. If that has failed, repeat 'multidc keyspace rebuild'";
+    public const string Sealed = "a rebuild has sealed it. If that has failed, rerun 'multidc keyspace rebuild'";
 
     private const int RowsOfPage = 256;
 

@@ -43,7 +43,7 @@ internal sealed class Proposer : IDisposable
         loop = new(links, claims, time);
         var options = new MeterOptions("MultiDc");
         meter = meters?.Create(options) ?? new Meter(options);
-        attempts = meter.CreateCounter<long>("multidc.registers.attempts", "{attempt}", "Attempts of Paxos for registers, by outcome.");
+        attempts = meter.CreateCounter<long>("multidc.registers.attempts", "{attempt}", "Paxos attempts for registers, by outcome.");
         meter.CreateObservableGauge(
             "multidc.registers.pending", () => Volatile.Read(ref pendingBytes), "By", "Requests to registers that are in progress.");
     }

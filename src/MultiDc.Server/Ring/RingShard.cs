@@ -53,7 +53,8 @@ internal sealed partial class RingShard(
                 // A ring that has once listed its own shard does so for ever. This one has a later version, and none of our keyspaces.
                 return new Rejected(
                     RejectionReason.Unavailable,
-                    "a datacenter that has founded a second system answers for the ring: see \"A second system\" in docs/grow.md");
+                    "a datacenter that has bootstrapped a second system answers for the ring: see \"A second system\" in "
+                    + "docs/operate/grow.md");
             }
 
             if (before is null)

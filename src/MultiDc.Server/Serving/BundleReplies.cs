@@ -28,9 +28,9 @@ internal sealed class BundleReplies : IDisposable
         meter = meters?.Create(options) ?? new Meter(options);
         meter.CreateObservableUpDownCounter(
             "multidc.replica.bundles.kept", () => Volatile.Read(ref count), "{bundle}",
-            "Calls to several shards whose late answers this silo keeps until their client asks for them.");
+            "Multi-shard calls whose late responses this silo keeps until the client fetches them.");
         Forwarded = meter.CreateCounter<long>(
-            "multidc.replica.bundles.forwarded", "{call}", "Calls with which this silo has passed parts of clients' calls on.");
+            "multidc.replica.bundles.forwarded", "{call}", "Calls in which this silo forwarded parts of client calls.");
     }
 
     public Counter<long> Forwarded { get; }

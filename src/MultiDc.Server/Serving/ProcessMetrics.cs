@@ -25,7 +25,7 @@ internal static class ProcessMetrics
         meter.CreateObservableGauge(
             "multidc.build.info", DescribeBuild, null, "Always 1. Its labels are the version of MultiDc and the runtime.");
         meter.CreateObservableGauge(
-            "multidc.process.start_time", static () => StartSeconds.Value, "s", "When the silo's process started, since 1970.");
+            "multidc.process.start_time", static () => StartSeconds.Value, "s", "The start time of the silo's process, as Unix time.");
         meter.CreateObservableCounter(
             "multidc.process.cpu.time", static () => Environment.CpuUsage.TotalTime.TotalSeconds, "s",
             "Processor time that the silo's process has used.");
@@ -36,13 +36,13 @@ internal static class ProcessMetrics
             "Memory of the silo's process, including that of RocksDB.");
         meter.CreateObservableGauge(
             "multidc.process.memory.limit", () => memoryLimitBytes, "By",
-            "What the silo's process may use: MemoryLimitBytes, or the container's limit, or the machine's memory.");
+            "The memory limit of the silo's process: MemoryLimitBytes, the container's limit, or the machine's memory.");
         meter.CreateObservableGauge(
             "multidc.process.heap.size", static () => GC.GetTotalMemory(forceFullCollection: false), "By",
-            "Objects in the heap of .NET, including those that are not collected yet.");
+            "The size of the .NET heap, including uncollected garbage.");
         meter.CreateObservableGauge(
             "multidc.process.heap.limit", static () => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, "By",
-            "The most that the heap can have: its part of a memory limit, otherwise the machine's memory.");
+            "The maximum heap size: its share of the memory limit, or else the machine's memory.");
         meter.CreateObservableCounter(
             "multidc.process.gc.pause", static () => GC.GetTotalPauseDuration().TotalSeconds, "s",
             "How long garbage collections have stopped the silo's process.");
@@ -51,7 +51,7 @@ internal static class ProcessMetrics
             meter.CreateObservableGauge(
                 "multidc.process.files.open", CountOpenFiles, "{file}", "Open files and connections of the silo's process. Only on Linux.");
             meter.CreateObservableGauge(
-                "multidc.process.files.limit", ReadLimitOfFiles, "{file}", "The most open files and connections. Only on Linux.");
+                "multidc.process.files.limit", ReadLimitOfFiles, "{file}", "The limit on open files and connections. Only on Linux.");
         }
     }
 

@@ -50,7 +50,7 @@ internal sealed class ReplicaGrain(
 
     private ReplicaActivation? Answering => (occupant is { } member ? door.Find(member)?.lifecycle : lifecycle)?.Activation;
 
-    private AcceptorRequests Acceptor => acceptor ?? throw new InvalidOperationException($"replica {address} is no acceptor");
+    private AcceptorRequests Acceptor => acceptor ?? throw new InvalidOperationException($"replica {address} is not an acceptor");
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {

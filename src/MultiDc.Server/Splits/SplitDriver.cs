@@ -110,7 +110,7 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
             : !isCurrent || !copies.All(static copy =>
                 copy.Position.Row.IsEmpty && copy.Pages <= (copy.Position.Pass > LateRound ? LatePages : 1)) ? null
             : !copies.All(static copy => copy.IsCounted) ? "shards still count their rows"
-            : rest.Left > TimeSpan.Zero ? "it rests after a pause that was in vain"
+            : rest.Left > TimeSpan.Zero ? "it is waiting to retry, because the last write pause did not complete the switch"
             : await SwitchAsync(keyspace, copies);
     }
 

@@ -6,7 +6,8 @@ namespace MultiDc.Server.StateMachine;
 internal static class LimitTexts
 {
     public const string Sum = "the sum does not fit into 64 bits";
-    public const string LeasesOfUser = "a user with rights on prefixes gets half of the leases that others leave, and has them all";
+    public const string LeasesOfUser = "a user with prefix permissions may hold only half of the leases that others leave free, and has "
+        + "reached that limit";
 
     public static readonly string Value = $"the value would have more than {KeyLimits.MaxValueBytes} bytes";
     public static readonly string Results = $"the batch's results would have more than {BatchOperation.MaxResultBytes} bytes";

@@ -32,7 +32,7 @@ internal sealed class BatchProgress(SessionSequence sequence, long number)
                     NoteHeldKeys();
                     break;
                 case Unknown or Rejected:
-                    failure = $"shard {shard} did not prepare within the {patience.TotalMilliseconds:0} ms that the time limit left: "
+                    failure = $"shard {shard} did not prepare within the {patience.TotalMilliseconds:0} ms that the timeout left: "
                         + ((vote as Unknown)?.Detail ?? ((Rejected)vote).Detail);
                     break;
             }
@@ -42,7 +42,7 @@ internal sealed class BatchProgress(SessionSequence sequence, long number)
     /// <summary>The answer when the time is up.</summary>
     public Rejected Refuse()
     {
-        var cause = wait is not null && failure is not null ? $"{wait}, and {failure}" : wait ?? failure ?? "its time limit is too short";
+        var cause = wait is not null && failure is not null ? $"{wait}, and {failure}" : wait ?? failure ?? "its timeout is too short";
         return new(RejectionReason.Overloaded, $"the batch was not committed in time: {cause}")
         {
             MustWait = true,

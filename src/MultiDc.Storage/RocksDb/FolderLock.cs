@@ -49,7 +49,8 @@ internal sealed partial class FolderLock : IDisposable
         if (descriptor < 0)
         {
             throw new StoreOpenException(
-                $"data folder {path} cannot be written or read: check its rights and the disk ({Marshal.GetLastPInvokeErrorMessage()})");
+                $"data folder {path} cannot be written or read: check its permissions and the disk "
+                + $"({Marshal.GetLastPInvokeErrorMessage()})");
         }
 
         if (Lock(descriptor, operation) == 0)

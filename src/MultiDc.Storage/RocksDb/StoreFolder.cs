@@ -68,8 +68,8 @@ internal static class StoreFolder
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             throw new StoreOpenException(
-                $"data folder {folder} cannot be created: "
-                + $"give this user the right to write there, or name another folder ({exception.Message})",
+                $"data folder {folder} cannot be created: give this user permission to write there, or name another folder "
+                + $"({exception.Message})",
                 exception);
         }
     }
@@ -94,7 +94,7 @@ internal static class StoreFolder
             {
                 // A first start was killed before it had created them.
                 return !files.HadIdentity && !files.HasLoggedWrites && !files.LacksLog ? null
-                    : throw new StoreOpenException(Damaged(folder, "its manifest is cut short, or is of another program's database"));
+                    : throw new StoreOpenException(Damaged(folder, "its manifest is truncated, or belongs to another program's database"));
             }
 
             using var native = StoreDatabaseOptions.OpenReadOnly(folder);
@@ -114,7 +114,7 @@ internal static class StoreFolder
         catch (Exception exception) when (exception is UnauthorizedAccessException or IOException and not StoreOpenException)
         {
             throw new StoreOpenException(
-                $"data folder {folder} cannot be written or read: check its rights and the disk ({exception.Message})", exception);
+                $"data folder {folder} cannot be written or read: check its permissions and the disk ({exception.Message})", exception);
         }
     }
 
@@ -163,7 +163,7 @@ internal static class StoreFolder
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             throw new StoreOpenException(
-                $"data folder {folder} cannot be written or read: check its rights and the disk ({exception.Message})", exception);
+                $"data folder {folder} cannot be written or read: check its permissions and the disk ({exception.Message})", exception);
         }
     }
 
@@ -191,13 +191,13 @@ internal static class StoreFolder
         _ when problem.Contains("No space left on device", StringComparison.Ordinal) =>
             $"data folder {folder} cannot be opened on a full disk: make room and start again, nothing in it is lost ({problem})",
         _ when problem.StartsWith("IO error", StringComparison.Ordinal) =>
-            $"data folder {folder} cannot be written or read: check its rights and the disk ({problem})",
+            $"data folder {folder} cannot be written or read: check its permissions and the disk ({problem})",
         _ => $"data folder {folder} cannot be opened: {problem}",
     };
 
     private static string Damaged(string folder, string problem) =>
         $"data folder {folder} is damaged, and stays as it is ({problem}). If other datacenters have its replicas, move it away, start "
-        + "with an empty folder and let them be refilled. Otherwise keep it, and see docs/disaster.md";
+        + "with an empty folder and let them be rebuilt from snapshots. Otherwise keep it, and see docs/operate/disaster.md";
 
     private static StoreIdentity? Identify(StoreDatabase database, RocksDbReplicaStoreOptions options)
     {

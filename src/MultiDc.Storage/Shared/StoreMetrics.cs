@@ -45,30 +45,30 @@ internal sealed class StoreMetrics : IDisposable
         batchWrites = meter.CreateHistogram(
             "multidc.store.batch.writes", "{write}", "Writes that were made durable by one commit.", advice: Writes);
         fenced = meter.CreateCounter<long>(
-            "multidc.store.fenced", "{write}", "Writes refused because a later opening of the replica exists.");
+            "multidc.store.fenced", "{write}", "Writes rejected because the replica has since been opened again (fencing).");
         refusedFull = meter.CreateCounter<long>(
             "multidc.store.refused_full", "{write}", "Writes refused because the disk has too little free space.");
         meter.CreateObservableGauge(
             "multidc.store.pressure", () => Observe(pressure), null,
-            "How near RocksDB is to a stall, up to 1. Above 0 writers are slowed.");
+            "How close RocksDB is to a write stall, from 0 to 1. Above 0, writes are throttled.");
         meter.CreateObservableCounter(
             "multidc.store.stalls", () => Observe(stalls), "{stall}", "Times that RocksDB itself has delayed or stopped all writes.");
         scannedRows = meter.CreateCounter<long>("multidc.store.rows.scanned", "{row}", "Rows that scans have read from RocksDB.");
         diskReads = meter.CreateCounter<long>(
             "multidc.store.disk.reads", "{read}",
-            "Reads that RocksDB's cache could not serve, by way: 'ahead', 'awaited', or with a full queue 'not_ahead', 'by_caller'.");
+            "RocksDB cache misses, by how they were read: 'ahead', 'awaited' or, if the queue was full, 'not_ahead', 'by_caller'.");
         meter.CreateObservableUpDownCounter(
             "multidc.store.disk.reads.waiting", () => Observe(waitingReads), "{job}",
-            "Jobs that wait for a thread that reads from the disk. Each has up to 8 rows, or a page of a scan.");
+            "Jobs waiting for a disk read thread. Each job reads up to 8 rows, or one page of a scan.");
         meter.CreateObservableUpDownCounter(
             "multidc.store.queue.depth", () => Observe(queueDepth), "{write}", "Writes that wait for a commit.");
         meter.CreateObservableUpDownCounter(
-            "multidc.store.applied.size", () => Observe(appliedBytes), "By", "Applied rows in memory that RocksDB was not given yet.");
+            "multidc.store.applied.size", () => Observe(appliedBytes), "By", "Applied rows in memory that are not yet written to RocksDB.");
         meter.CreateObservableUpDownCounter(
             "multidc.store.handed_over.size",
             () => Observe(handedOverBytes),
             "By",
-            "Applied rows in memory that RocksDB has, kept for writes that look at what they replace.");
+            "Applied rows already in RocksDB, kept in memory for writes that read the previous value.");
         meter.CreateObservableGauge(
             "multidc.store.health",
             () => Observe<int>(health is { } read ? () => (int)read() : null),
@@ -76,7 +76,7 @@ internal sealed class StoreMetrics : IDisposable
             "0 ok, 1 read-only, 2 failed, 3 unavailable.");
         meter.CreateObservableGauge(
             "multidc.store.view.age", () => Observe(viewAgeSeconds), "s",
-            "Age of the silo's oldest open snapshot in PostgreSQL. Vacuum frees no row that was deleted since.");
+            "Age of the silo's oldest open PostgreSQL snapshot. Vacuum cannot reclaim rows deleted after it.");
         meter.CreateObservableGauge(
             "multidc.store.disk.reserve", () => Observe(reserveBytes), "By", "Free space below which the store refuses writes.");
         meter.CreateObservableGauge(

@@ -10,7 +10,7 @@ internal sealed class BenchArguments
     private readonly Argument<string> workload = new("WORKLOAD")
     {
         Description = """
-            The operations:
+            The workload to run:
             put: puts
             get: linearizable gets
             ycsb-a: 50 % gets, 50 % puts
@@ -33,13 +33,14 @@ internal sealed class BenchArguments
 
     private readonly Option<double?> rate = new("--rate")
     {
-        Description = "Start so many operations per second, even if earlier ones have not ended (an open loop). Latencies count from the "
-            + "planned start. Default: each client starts an operation when its last one has ended (a closed loop).",
+        Description = "Start this many operations per second, even if earlier ones have not finished (open loop). Latency is measured from "
+            + "the scheduled start. Default: each client starts an operation when its previous one finishes (closed loop).",
         HelpName = "count",
     };
 
     private readonly Option<int> keys = Number("--keys", "The number of keys. They are written before the measurement.", 10_000, 1, 10_000_000, "count");
-    private readonly Option<int> valueBytes = Number("--value-bytes", "The size of a value.", 256, 0, KeyLimits.MaxValueBytes, "count");
+    private readonly Option<int> valueBytes = Number("--value-bytes",
+        "The size of each value, in bytes.", 256, 0, KeyLimits.MaxValueBytes, "count");
 
     private readonly Option<string?> distribution = new("--distribution")
     {
@@ -51,12 +52,12 @@ internal sealed class BenchArguments
     private readonly Option<double> warmUp = DurationOption.Create(
         "--warm-up", "How long the workload runs before the measurement.", TimeUnit.Seconds, 5.0, 0, 3600);
     private readonly Option<double> seconds = DurationOption.Create(
-        "--seconds", "The length of the measurement.", TimeUnit.Seconds, 20, 0.1, 86_400);
-    private readonly Option<ulong> seed = Number("--seed", "The seed of all random choices.", 1UL, "number");
+        "--seconds", "The duration of the measurement.", TimeUnit.Seconds, 20, 0.1, 86_400);
+    private readonly Option<ulong> seed = Number("--seed", "The seed for the random number generator.", 1UL, "number");
 
     private readonly Option<bool> noLoad = new("--no-load")
     {
-        Description = "Do not write the keys, because they exist from an earlier run. A get of an absent key counts as a failure.",
+        Description = "Skip writing the keys, and use those from an earlier run. Reading a missing key counts as a failure.",
     };
 
     public BenchArguments()

@@ -13,19 +13,19 @@ internal static class BenchCommand
         var keyspace = ClientCommand.KeyspaceOption();
         var inBatches = new Option<bool>("--load-in-batches")
         {
-            Description = "Write the keys in batches, which is quicker for many keys. Not for registers, or for transfers.",
+            Description = "Write the initial keys in batches, which is faster for many keys. Not supported for registers or transfers.",
         };
         var leaders = new Option<string?>("--place-leaders")
         {
-            Description = "First deal the leaders of the shards to these datacenters in turn. They stay there until the next election, "
-                + "unless the keyspace prefers others. Not for registers, or with users and rights.",
+            Description = "Before measuring, assign the shard leaders to these datacenters round-robin. They stay there until the next "
+                + "election, unless the keyspace prefers other datacenters. Not supported for registers or with access control.",
             HelpName = "dc,dc...",
         };
         var command = new Command(
             "bench",
             "Measure throughput, latency, and the resources that servers and client use. It writes keys that begin with "
-            + $"'{BenchData.Prefix}', and does not delete them. Ends with 5 if no operation succeeds, "
-            + "and with 6 if transfers change the sum.");
+            + $"'{BenchData.Prefix}', and does not delete them. Exits with code 5 if no operation succeeds, and with code 6 if transfers "
+            + "change the total balance.");
         arguments.AddTo(command);
         command.Add(inBatches);
         command.Add(leaders);

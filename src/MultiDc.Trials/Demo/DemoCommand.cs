@@ -17,8 +17,7 @@ internal static class DemoCommand
     {
         var load = new Option<string?>("--load")
         {
-            Description = "Load this file: CSV with a header row, or JSON. '-' is standard input. "
-                + "Default: 30,000 made-up orders.",
+            Description = "Load this file: CSV with a header row, or JSON. '-' is standard input. Default: 30,000 generated orders.",
             HelpName = "file",
         };
         var key = new Option<string?>("--key") { Description = "The column of that file that contains the key." };
@@ -29,20 +28,21 @@ internal static class DemoCommand
                 + "folder in ./data.",
         };
         var history = new Option<FileInfo?>("--history") { Description = "Write the history to this file, as NDJSON with one operation per line." };
-        var kills = Number("--kills", "How often to kill and restart a datacenter, always the one that leads most shards.", 1, 0, 1_000);
+        var kills = Number("--kills", "How many times to kill and restart the datacenter that leads the most shards.", 1, 0, 1_000);
         var seconds = DurationOption.Create(
             "--seconds", "The minimum time that readers and writers run.", TimeUnit.Seconds, 45, 1, 86_400);
         var shards = Number("--shards", "The number of shards.", 8, 1, 1_024);
-        var workers = Number("--workers", "The number of readers in each datacenter, and also of writers.", 6, 1, 1_000);
-        var increments = Number("--increments", "How often all datacenters together increment one counter.", 1000, 1, 10_000_000);
-        var seed = Number("--seed", "The seed of all random choices.", 1UL);
+        var workers = Number("--workers", "The number of readers, and the number of writers, in each datacenter.", 6, 1, 1_000);
+        var increments = Number("--increments",
+            "The total number of times that the datacenters increment a shared counter.", 1000, 1, 10_000_000);
+        var seed = Number("--seed", "The seed for the random number generator.", 1UL);
         var secure = new Option<bool>("--secure")
         {
-            Description = "Encrypt all connections, with certificates that the demo creates, and give the clients only the right to write.",
+            Description = "Encrypt all connections with certificates that the demo creates, and grant the clients only write permission.",
         };
         var breakRule = new Option<string?>("--break")
         {
-            Description = $"Break a rule on purpose, to see that the verdict notices it: {BreakReads}.",
+            Description = $"Deliberately break a rule, to show that the final check detects it: {BreakReads}.",
             Hidden = true,
         };
         breakRule.Validators.Add(static result =>

@@ -15,8 +15,8 @@ internal abstract class Drill<TOptions>(string name, string description, string 
     /// <summary>For drills that can wait for successes instead of for a time. They list it in their <see cref="Options"/>.</summary>
     protected Option<bool> Brief { get; } = new("--brief")
     {
-        Description = "Shorten the load before and after a fault: go on as soon as enough operations have succeeded. "
-            + "For tests: the report's times then say little.",
+        Description = "Shorten the load before and after a fault by continuing as soon as enough operations have succeeded. Intended for "
+            + "tests: the reported times are not representative.",
     };
 
     /// <summary>The drill's own options, in the order of the help.</summary>

@@ -21,7 +21,7 @@ internal static class DrillCommand
     {
         var script = new Option<FileInfo>("--script")
         {
-            Description = "The script that has started the datacenters.", DefaultValueFactory = static _ => new(UsualScript),
+            Description = "The script that started the datacenters.", DefaultValueFactory = static _ => new(UsualScript),
         };
         var command = new FaultDrill().Create(surroundings, script);
         command.Add(new ShopDrill().Create(surroundings, script));

@@ -11,7 +11,7 @@ namespace MultiDc.Trials.Drills;
 /// Causes faults while clients in every datacenter read and write. Then it reads every key again, and checks the history.
 /// </summary>
 internal sealed class FaultDrill() : Drill<FaultOptions>(
-    "drill", "Break running datacenters on purpose, under load, and check what clients saw.")
+    "drill", "Inject faults into running datacenters under load, and check what clients observed.")
 {
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(20);
 
@@ -20,11 +20,12 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
 
     private readonly Argument<string> kind = new("drill")
     {
-        Description = $"The drill to run: {string.Join(", ", Kinds.Keys)}. docs/drills.md describes each.", HelpName = "DRILL",
+        Description = $"The drill to run: {string.Join(", ", Kinds.Keys)}. docs/reference/drills.md describes each.", HelpName = "DRILL",
     };
 
     private readonly Option<int> rounds = Number(
-        "--rounds", "How often the fault happens. Not for flapping, rolling-restart, grow, new-ca, chaos and quiet.", 1, 1, 1_000);
+        "--rounds",
+        "How many times to inject the fault. Does not apply to flapping, rolling-restart, grow, new-ca, chaos or quiet.", 1, 1, 1_000);
 
     private readonly Option<double?> seconds = DurationOption.Optional(
         "--seconds",
@@ -42,8 +43,8 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
     };
 
     private readonly Option<int> workers = Number(
-        "--workers", "The number of readers in each datacenter, and also of writers.", 2, 1, 1_000);
-    private readonly Option<ulong> seed = Number("--seed", "The seed of all random choices.", 1UL);
+        "--workers", "The number of readers, and the number of writers, in each datacenter.", 2, 1, 1_000);
+    private readonly Option<ulong> seed = Number("--seed", "The seed for the random number generator.", 1UL);
 
     private readonly Option<FileInfo?> history = new("--history")
     {
@@ -61,13 +62,13 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
         {
             if (result.GetValue(forget) && result.GetValue(kind) is { } chosen && Kinds.GetValueOrDefault(chosen) != DrillKind.RedisLoss)
             {
-                result.AddError("--forget goes with redis-loss only.");
+                result.AddError("--forget can only be used with redis-loss.");
             }
 
             if (result.GetValue(registers) && result.GetValue(kind) is { } name && Kinds.GetValueOrDefault(name)
                 is not (DrillKind.DcLoss or DrillKind.Partition or DrillKind.Pause or DrillKind.SlowLink))
             {
-                result.AddError("--registers goes with dc-loss, partition, pause and slow-link only.");
+                result.AddError("--registers can only be used with dc-loss, partition, pause and slow-link.");
             }
         });
         return command;

@@ -66,7 +66,7 @@ internal sealed class WebDoor(AccessGate? gate, TrustedAuthorities? authorities,
 
         // Even a visitor who looks local may come through a proxy, or lack the certificate that the gateway would demand.
         return context.GetEndpoint()?.Metadata.GetMetadata<ShownData>() is null
-            ? "this console shows no keys and values. Enforce rights (MultiDc:Access:Mode), or show them to all its visitors: with "
+            ? "this console shows no keys and values. Enforce permissions (MultiDc:Access:Mode), or show them to all its visitors: with "
                 + "Web:ShowData, or in an application with ShowMultiDcData()"
             : FindRefusal(context, what, isForAdministrators: false);
     }

@@ -69,7 +69,7 @@ public sealed class CertificateFilesTests : IDisposable
         Expect(CertificateFault.WrongUsage, "is not for servers");
 
         Use(CertificateIssuer.Create("other", Start, Year).IssueForSilos(Name, Start, Year));
-        Expect(CertificateFault.UnknownAuthority, "was issued by 'CN=other', which is none of the CAs that are trusted here: 'CN=test'");
+        Expect(CertificateFault.UnknownAuthority, "was issued by 'CN=other', which is not one of the CAs that are trusted here: 'CN=test'");
 
         // The same name is not the same CA.
         Use(CertificateIssuer.Create("test", Start, Year).IssueForSilos(Name, Start, Year));

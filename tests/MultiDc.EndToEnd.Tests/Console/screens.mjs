@@ -79,5 +79,5 @@ await withPage('screens', '#/', async page => {
   await open('Overview');
   await page.reload();
   await shows(page, '250 MiB left, about 40 s');
-  await shows(page, 'From a snapshot. Writes to its shard are slowed to 2 MiB/s.');
+  await shows(page, 'From a snapshot. Writes to its shard are throttled to 2 MiB/s.');
 });

@@ -69,7 +69,7 @@ public sealed class BackupCreationTests : IDisposable
         system.BeforeKey = readAgain.Add;
         var told = await run.DoAsync("create");
 
-        Assert.Contains("Going on with the backup that began at ", told, StringComparison.Ordinal);
+        Assert.Contains("Resuming the backup that began at ", told, StringComparison.Ordinal);
         Assert.Equal(isForgotten, told.Contains("shop: silos no longer know what has changed", StringComparison.Ordinal));
         Assert.Equal(isForgotten, readAgain.Contains("key/000"));
         AssertIsAtItsRevisions(run.Newest);
@@ -138,7 +138,7 @@ public sealed class BackupCreationTests : IDisposable
 
         var (exitCode, _, error) = await run.RunAsync("create");
         Assert.Equal(5, exitCode);
-        Assert.Equal("multidc: keyspace 'shop': unavailable: no leader (unavailable). The same command goes on from here\n", error);
+        Assert.Equal("multidc: keyspace 'shop': unavailable: no leader (unavailable). The same command resumes from here\n", error);
 
         system.Failures.Clear();
         await run.DoAsync("create");
@@ -160,7 +160,7 @@ public sealed class BackupCreationTests : IDisposable
         };
         var (exitCode, _, error) = await run.RunAsync("create");
         Assert.Equal(0, exitCode);
-        Assert.Contains("late: it was created meanwhile, so the backup is without it", error, StringComparison.Ordinal);
+        Assert.Contains("late: it was created meanwhile, so the backup does not include it", error, StringComparison.Ordinal);
         var (_, _, ofOne) = await run.RunAsync("create", "--keyspace", "shop");
         Assert.DoesNotContain("late", ofOne, StringComparison.Ordinal);
     }
@@ -254,7 +254,7 @@ public sealed class BackupCreationTests : IDisposable
         await InterruptAsync();
         system.RingVersion = 2;
         var told = await run.DoAsync("create");
-        Assert.Contains(" is of another system, so a new one begins\n", told, StringComparison.Ordinal);
+        Assert.Contains(" belongs to another system, so a new one begins\n", told, StringComparison.Ordinal);
         Assert.DoesNotContain("were read before", told, StringComparison.Ordinal);
     }
 

@@ -53,7 +53,7 @@ public sealed class BackupRepositoryTests : IAsyncLifetime
         Assert.Equal(stop.Token, cancelled.CancellationToken);
         Assert.Empty(backups.ListIds());
         var created = await backups.CreateAsync(system);
-        Assert.StartsWith("Going on with the backup", created.Notices[0], StringComparison.Ordinal);
+        Assert.StartsWith("Resuming the backup", created.Notices[0], StringComparison.Ordinal);
         Assert.Equal(2, created.Backup.Keys);
     }
 

@@ -207,7 +207,7 @@ public sealed class BackupRestoreTests : IDisposable
         Assert.Equal(5, exitCode);
         Assert.EndsWith(
             "keyspace 'orders' is not restored: keyspace 'orders': unavailable: no leader (unavailable). What was written stays. "
-                + "To go on, repeat the command with --overwrite --backup 2026-12-22T14-00-00Z\n",
+                + "To continue, rerun the command with --overwrite --backup 2026-12-22T14-00-00Z\n",
             error, StringComparison.Ordinal);
     }
 
@@ -232,7 +232,7 @@ public sealed class BackupRestoreTests : IDisposable
         var (exitCode, _, error) = await run.RunAsync("restore", "--overwrite");
         Assert.Equal(5, exitCode);
         Assert.EndsWith(
-            "repeat the command with --overwrite --backup 2026-12-22T14-00-00Z, and only these keyspaces: "
+            "rerun the command with --overwrite --backup 2026-12-22T14-00-00Z, and only these keyspaces: "
                 + "--keyspace orders --keyspace shop\n",
             error, StringComparison.Ordinal);
     }
@@ -264,7 +264,7 @@ public sealed class BackupRestoreTests : IDisposable
             (2, "", "multidc: backup 2026-12-22T14-00-00Z has no keyspace 'none', but 'orders', 'shop'\n"),
             await run.RunAsync("restore", "--keyspace", "none"));
         Assert.Equal(
-            (2, "", "multidc: --as goes with one keyspace, not 2: choose it with --keyspace\n"),
+            (2, "", "multidc: --as requires exactly one keyspace, not 2: choose it with --keyspace\n"),
             await run.RunAsync("restore", "--as", "copy"));
         Assert.Equal(
             (2, "", $"multidc: {run.Path} has no backup 'none'. 'multidc backup list' prints those that it has\n"),

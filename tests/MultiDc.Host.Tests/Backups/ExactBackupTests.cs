@@ -56,7 +56,7 @@ public sealed class ExactBackupTests : IDisposable
         system.BeforeCut = () => system.Failures.Enqueue(RejectionReason.Unavailable);
         var (exitCode, _, error) = await run.RunAsync("create");
         Assert.Equal(5, exitCode);
-        Assert.Contains("the backup of bank must be exact", error, StringComparison.Ordinal);
+        Assert.Contains("the backup of bank must be a consistent snapshot", error, StringComparison.Ordinal);
         Assert.Empty(run.Folder.List());
 
         system.BeforeCut = () => system.Put("bank", "later", "2");

@@ -55,7 +55,7 @@ public sealed class NewSystemTests : IDisposable
             await DoAsync("admin", "keyspace", "alter", "default", "--max-value", "1000");
             await WatchFromZeroAsync(client, await PutAsync(client, "{job}/state", "saved"));
             await using var held = await locks.AcquireAsync("default", "job", TimeSpan.FromHours(1));
-            Assert.Contains("without users and rights", await DoAsync("shop", "backup", "create", PathOf("of-shop")));
+            Assert.Contains("does not include users and permissions", await DoAsync("shop", "backup", "create", PathOf("of-shop")));
             await DoAsync("admin", "backup", "create", PathOf("backups"));
             await held.DisposeAsync();
 

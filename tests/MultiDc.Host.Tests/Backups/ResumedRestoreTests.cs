@@ -183,7 +183,7 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
     private async Task InterruptAsync()
     {
         client.OnBatch = static (batch, send) => batch.Then[0].Key.Span.SequenceEqual("k48"u8) ? throw new IOException("cut") : send();
-        Assert.Contains("To go on, repeat the command. ", (await run.RunAsync("restore")).Error);
+        Assert.Contains("To continue, rerun the command. ", (await run.RunAsync("restore")).Error);
         client.OnBatch = static (_, send) => send();
     }
 }

@@ -42,7 +42,7 @@ public sealed class TransferBackupTests
             var refusal = await cluster.WaitAsync(
                 "the reader's refusal", () => reader.RunAsync("create", "--timeout", "60"), static ended => ended.ExitCode != 0,
                 static ended => ended.Out);
-            Assert.Contains("needs the right 'write' on all of keyspace 'default'", refusal.Error, StringComparison.Ordinal);
+            Assert.Contains("needs the 'write' permission on all of keyspace 'default'", refusal.Error, StringComparison.Ordinal);
         }
         finally
         {

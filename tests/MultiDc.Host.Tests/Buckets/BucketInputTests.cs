@@ -34,7 +34,7 @@ public sealed class BucketInputTests
     [Theory]
     [InlineData("14:05", "needs a zone")]
     [InlineData("14:05 CST", "unknown or ambiguous")]
-    [InlineData("2026-10-25 02:30 local", "change of the clocks")]
+    [InlineData("2026-10-25 02:30 local", "daylight saving time")]
     [InlineData("03/04/2026 14:05Z", "wrong or ambiguous")]
     [InlineData("2026-12-30", "no time of day")]
     [InlineData("1 0 minutes ago", "no time of day")]

@@ -207,7 +207,7 @@ public sealed class ChainTests : IAsyncLifetime
         var searches = system.Cuts.Count;
         await UntilAsync("two more searches", () =>
         {
-            Assert.Contains("must be exact", writer.Status.Problem, StringComparison.Ordinal);
+            Assert.Contains("must be a consistent snapshot", writer.Status.Problem, StringComparison.Ordinal);
             return system.Cuts.Count >= searches + 2;
         });
         system.BeforeCut = static () => { };

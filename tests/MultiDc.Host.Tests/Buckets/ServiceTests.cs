@@ -60,7 +60,8 @@ public sealed class ServiceTests(ServiceTests.Servers servers) : IClassFixture<S
 
         // After a rotation, the new key stands before the old one.
         Assert.Contains(
-            "taking its point of ", await run.DoAsync("restore", [.. restore, "--key-file", server.KeyFile]), StringComparison.Ordinal);
+            "taking its restore point of ",
+            await run.DoAsync("restore", [.. restore, "--key-file", server.KeyFile]), StringComparison.Ordinal);
         Assert.Equal("second", system.StateOf("copy")["key"]);
         using var local = new BackupRun(system);
         await run.DoAsync("fetch", [local.Path, "--at", BackupManifest.Precisely(chains[0].Points[0].At), .. server.Options]);

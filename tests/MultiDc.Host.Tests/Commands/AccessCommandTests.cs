@@ -47,7 +47,9 @@ public sealed class AccessCommandTests
         Assert.Equal(0, exitCode);
         Assert.StartsWith("the rights of 'shop' are changed", output);
         Assert.Equal(
-            $"there is no keyspace 'oders' yet (did you mean 'orders'?). The right holds when it is created{Environment.NewLine}", error);
+            $"there is no keyspace 'oders' yet (did you mean 'orders'?). The permission takes effect when the keyspace is created"
+            + Environment.NewLine,
+            error);
         Assert.Equal("", (await command.RunAsync("access", "grant", "shop", "write", "orders")).Error);
         Assert.Equal("", (await command.RunAsync("access", "grant", "shop", "write", "*")).Error);
     }

@@ -163,22 +163,22 @@ public sealed class BalanceCommandTests
         Assert.Equal(
             """
             datacenter east: rejected: no (preconditionFailed)
-            datacenter west: unknown whether it happened: no confirmation. If you repeat the command, nothing happens twice
+            datacenter west: unknown whether it happened: no confirmation. It is safe to rerun the command: nothing is applied twice
 
             """.ReplaceLineEndings(),
             error);
     }
 
     [Theory]
-    [InlineData("'EAST' is no datacenter", "balance", "EAST")]
-    [InlineData("'EAST' is no datacenter", "balance", "off", "EAST")]
+    [InlineData("'EAST' is not a valid datacenter name", "balance", "EAST")]
+    [InlineData("'EAST' is not a valid datacenter name", "balance", "off", "EAST")]
     [InlineData("--at-once must be 1 to 64", "balance", "on", "--at-once", "0")]
     [InlineData("--at-once must be 1 to 64", "balance", "on", "--at-once", "65")]
-    [InlineData("'fast' is no number of bytes", "balance", "on", "--rate", "fast")]
-    [InlineData("'9999999TB' is no number of bytes", "balance", "on", "--rate", "9999999TB")]
-    [InlineData("'east' must stand behind 'off'", "balance", "east", "off")]
-    [InlineData("'--json' must stand behind 'off'", "balance", "--json", "off")]
-    [InlineData("'--gateway' must stand behind 'off'", "balance", "--gateway", "east=10.1.0.5:30000", "off")]
+    [InlineData("'fast' is not a number of bytes", "balance", "on", "--rate", "fast")]
+    [InlineData("'9999999TB' is not a number of bytes", "balance", "on", "--rate", "9999999TB")]
+    [InlineData("'east' must come after 'off'", "balance", "east", "off")]
+    [InlineData("'--json' must come after 'off'", "balance", "--json", "off")]
+    [InlineData("'--gateway' must come after 'off'", "balance", "--gateway", "east=10.1.0.5:30000", "off")]
     public async Task Wrong_input_changes_nothing(string reason, params string[] arguments)
     {
         var (exitCode, _, error) = await command.RunAsync(arguments);

@@ -90,7 +90,7 @@ public sealed class CertsCommandTests : IDisposable
         await RunAsync("silo", "east");
         var (exitCode, _, error) = await RunAsync("forget-ca");
         Assert.Equal(73, exitCode);
-        Assert.Contains(": admin.pem, west.pem: not of the present CA", error, StringComparison.Ordinal);
+        Assert.Contains(": admin.pem, west.pem: not issued by the current CA", error, StringComparison.Ordinal);
 
         await RunAsync("silo", "west");
         await RunAsync("client", "admin");
@@ -120,14 +120,14 @@ public sealed class CertsCommandTests : IDisposable
         time.Advance(TimeSpan.FromDays(4000));
         var (exitCode, _, error) = await RunAsync("silo", "east");
         Assert.Equal(73, exitCode);
-        Assert.Contains("has ended on 2039-12-30: create a new one with 'multidc certs renew-ca'", error, StringComparison.Ordinal);
+        Assert.Contains("expired on 2039-12-30: create a new one with 'multidc certs renew-ca'", error, StringComparison.Ordinal);
         Assert.Equal(0, (await RunAsync("renew-ca")).ExitCode);
         Assert.Equal(0, (await RunAsync("silo", "east")).ExitCode);
     }
 
     [Theory]
-    [InlineData(2, "'East' is no datacenter", "init", "East")]
-    [InlineData(2, "is no user", "client", "../east")]
+    [InlineData(2, "'East' is not a valid datacenter name", "init", "East")]
+    [InlineData(2, "is not a valid user name", "client", "../east")]
     [InlineData(2, "ca.pem is the name of another file", "init", "us", "ca")]
     [InlineData(2, "ca-key.pem is the name of another file", "client", "ca-key")]
     [InlineData(73, "create a CA with 'multidc certs init'", "silo", "east")]

@@ -92,13 +92,13 @@ public sealed class CommandLineTests : IDisposable
     }
 
     [Theory]
-    [InlineData("if exists", "no condition")]
+    [InlineData("if exists", "not a condition")]
     [InlineData("if value k < v", "compared with =")]
     [InlineData("if version k >= 3", "not with '>='")]
-    [InlineData("if version k > -3", "no revision or version")]
-    [InlineData("then put k", "no operation")]
-    [InlineData("then put k v w", "no operation")]
-    [InlineData("then add k 1.5", "no whole number")]
+    [InlineData("if version k > -3", "not a revision or version")]
+    [InlineData("then put k", "not an operation")]
+    [InlineData("then put k v w", "not an operation")]
+    [InlineData("then add k 1.5", "not a whole number")]
     [InlineData("then put k \"v", "not closed")]
     [InlineData("then put \"k\"v w", "a space must follow")]
     [InlineData("then put k \"\\x\"", "means nothing")]
@@ -161,7 +161,7 @@ public sealed class CommandLineTests : IDisposable
         Assert.Equal(["scan default 'ab' after abc", "scan default 'x' after abc"], command.Client.Asked);
         var (exitCode, _, error) = await command.RunAsync("scan", "--token", "c1.garbage");
         Assert.Equal(2, exitCode);
-        Assert.Contains("no scan token", error);
+        Assert.Contains("the scan token was modified", error);
     }
 
     [Fact]
@@ -186,7 +186,7 @@ public sealed class CommandLineTests : IDisposable
     public async Task A_datacenter_without_a_gateway_is_told_how_to_name_one()
     {
         var (exitCode, _, error) = await command.RunAsync("get", "k", "--datacenter", "dc9");
-        Assert.Equal((2, $"multidc: --datacenter 'dc9' is none of 'dc1': name its gateway too, as in --gateway dc9=host:port{Environment.NewLine}"), (exitCode, error));
+        Assert.Equal((2, $"multidc: --datacenter 'dc9' is not one of 'dc1': name its gateway too, as in --gateway dc9=host:port{Environment.NewLine}"), (exitCode, error));
     }
 
     [Fact]

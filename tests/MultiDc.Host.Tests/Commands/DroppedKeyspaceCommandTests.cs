@@ -36,7 +36,7 @@ public sealed class DroppedKeyspaceCommandTests
         command.Input = "order\n";
         var asked = await command.RunAsync("keyspace", "drop", "orders");
         Assert.Equal(130, asked.ExitCode);
-        Assert.DoesNotContain("for good", asked.Error);
+        Assert.DoesNotContain("permanently", asked.Error);
         Assert.Equal(2, operators.Asked.Count);
     }
 
@@ -46,7 +46,7 @@ public sealed class DroppedKeyspaceCommandTests
         operators.Answers[East] = null;
         var (exitCode, _, error) = await command.RunAsync("keyspace", "drop", "orders", "--yes");
         Assert.Equal(3, exitCode);
-        Assert.Contains("of release 0.1.0, which cannot keep a dropped keyspace", error);
+        Assert.Contains("run release 0.1.0, which cannot keep a dropped keyspace", error);
         Assert.Empty(command.Client.Dropped);
     }
 

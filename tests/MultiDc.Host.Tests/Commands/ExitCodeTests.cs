@@ -78,7 +78,7 @@ public sealed class ExitCodeTests
     public async Task A_bug_is_70_and_one_line()
     {
         command.ConnectFailure = new NotSupportedException("first\nsecond");
-        Assert.Equal((70, "", $"multidc: unexpected error: NotSupportedException: first (--verbose tells more){Environment.NewLine}"), await command.RunAsync("get", "k"));
+        Assert.Equal((70, "", $"multidc: unexpected error: NotSupportedException: first (use --verbose for details){Environment.NewLine}"), await command.RunAsync("get", "k"));
         Assert.Contains("   at ", (await command.RunAsync("get", "k", "--verbose")).Error, StringComparison.Ordinal);
     }
 
@@ -157,20 +157,20 @@ public sealed class ExitCodeTests
 
     [Theory]
     [InlineData("--timeout: 'soon' is neither a number of seconds nor a time such as 30s, 20m or 1h30m", "get", "k", "--timeout", "soon")]
-    [InlineData("--kills: 'many' is no whole number that is allowed here", "demo", "--kills", "many")]
-    [InlineData("add: '1.5' is no whole number that is allowed here", "add", "k", "1.5")]
-    [InlineData("--survives: 'x' is none of datacenter, silo", "keyspace", "create", "a", "--survives", "x")]
+    [InlineData("--kills: 'many' is not a whole number in the allowed range", "demo", "--kills", "many")]
+    [InlineData("add: '1.5' is not a whole number in the allowed range", "add", "k", "1.5")]
+    [InlineData("--survives: 'x' is not one of datacenter, silo", "keyspace", "create", "a", "--survives", "x")]
     [InlineData("there is no option '--jsn': did you mean '--json'?", "get", "k", "--jsn")]
     [InlineData("there is no option '--frobnicate'", "get", "k", "--frobnicate", "3")]
     [InlineData("there is no option '--verbos': did you mean '--verbose'?", "get", "k", "--verbos")]
     [InlineData("there is no command 'gte': did you mean 'get'?", "gte", "k")]
-    [InlineData("'b' is one argument too many: text with spaces stands in quotes", "get", "a", "b")]
+    [InlineData("unexpected argument 'b': put text that contains spaces in quotes", "get", "a", "b")]
     [InlineData("--limit must be at least 1", "scan", "--limit", "0")]
-    [InlineData("there is no option '--tl': did you mean '--ttl'? Text that begins with a hyphen stands after '--', as in: -- --tl", "put", "k", "--tl")]
-    [InlineData("there is no option '--limt': did you mean '--limit'? Text that begins with a hyphen stands after '--', as in: -- --limt", "scan", "--limt", "2")]
-    [InlineData("there is no option '--jsonl': did you mean '--json'? Text that begins with a hyphen stands after '--', as in: -- --jsonl", "export", "--jsonl")]
-    [InlineData("there is no option '--expires'. Text that begins with a hyphen stands after '--', as in: -- --expires", "put", "k", "--expires", "60")]
-    [InlineData("there is no option '--everything'. Text that begins with a hyphen stands after '--', as in: -- --everything", "scan", "--everything")]
+    [InlineData("there is no option '--tl': did you mean '--ttl'? Text that begins with a hyphen must come after '--', as in: -- --tl", "put", "k", "--tl")]
+    [InlineData("there is no option '--limt': did you mean '--limit'? Text that begins with a hyphen must come after '--', as in: -- --limt", "scan", "--limt", "2")]
+    [InlineData("there is no option '--jsonl': did you mean '--json'? Text that begins with a hyphen must come after '--', as in: -- --jsonl", "export", "--jsonl")]
+    [InlineData("there is no option '--expires'. Text that begins with a hyphen must come after '--', as in: -- --expires", "put", "k", "--expires", "60")]
+    [InlineData("there is no option '--everything'. Text that begins with a hyphen must come after '--', as in: -- --everything", "scan", "--everything")]
     public async Task Wrong_usage_is_told_in_one_line_with_what_would_be_right(string problem, params string[] arguments)
     {
         var (exitCode, _, error) = await command.RunAsync(arguments);

@@ -26,7 +26,7 @@ public sealed class GrainsCommandTests
     [InlineData("locate mart ann", 2, "TYPE/KEY")]
     [InlineData("locate marts cart/ann", 1, "no silo of this application")]
     [InlineData("list marts", 1, "no silo of this application")]
-    [InlineData("list sh/op", 2, "is no application")]
+    [InlineData("list sh/op", 2, "is not a valid application name")]
     [InlineData("list mart -k other", 3, "other")]
     [InlineData("drain mart eu\e", 3, "last open cluster")]
     [InlineData("on mart asia", 3, "no silo of cluster .*asia")]

@@ -128,7 +128,7 @@ public sealed class KeyspaceCommandTests
         command.Input = "b\n";
         var asked = await command.RunAsync("keyspace", "drop", "b", "--now");
         Assert.Equal(0, asked.ExitCode);
-        Assert.Contains("for good. Type its name", asked.Error);
+        Assert.Contains("permanently. Type its name", asked.Error);
         Assert.Equal(["a", "b"], command.Client.Dropped);
         foreach (var typed in new[] { "y\n", "", "bb\n" })
         {

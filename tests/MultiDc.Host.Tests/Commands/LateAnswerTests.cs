@@ -29,8 +29,8 @@ public sealed class LateAnswerTests
     }
 
     [Theory]
-    [InlineData("If you repeat the command, nothing happens twice", "silo", "forget", "east/a", "--lost")]
-    [InlineData("If you repeat the command, nothing happens twice", "access", "revoke", "shop")]
+    [InlineData("It is safe to rerun the command: nothing is applied twice", "silo", "forget", "east/a", "--lost")]
+    [InlineData("It is safe to rerun the command: nothing is applied twice", "access", "revoke", "shop")]
     [InlineData("'multidc keyspace list' shows whether the keyspace still exists", "keyspace", "drop", "orders", "--yes")]
     [InlineData("'multidc keyspace dropped' shows whether it is still there", "keyspace", "erase", "orders", "--yes")]
     public async Task A_change_without_an_answer_says_how_to_find_out(string advice, params string[] arguments)

@@ -18,7 +18,7 @@ public sealed class LoadCommandTests : IDisposable
 
         Assert.Equal(65, exitCode);
         Assert.Empty(output);
-        Assert.Equal($"{file}:3: has 1 column; the header has 2\nmultidc: nothing was loaded: {file} has 1 bad line, told above; --on-bad-line skip loads the others\n", error.ReplaceLineEndings("\n"));
+        Assert.Equal($"{file}:3: has 1 column; the header has 2\nmultidc: nothing was loaded: {file} has 1 bad line, shown above; --on-bad-line skip loads the others\n", error.ReplaceLineEndings("\n"));
         Assert.Empty(command.Client.Asked);
         Assert.Null(command.Topology);
     }
@@ -63,7 +63,7 @@ public sealed class LoadCommandTests : IDisposable
         var (_, _, error) = await command.RunAsync("load", folder.File("a.jsonl", string.Join('\n', Enumerable.Repeat("[]", 50))), "--key", "id");
 
         Assert.Equal(21, error.ReplaceLineEndings("\n").Count(static c => c == '\n'));
-        Assert.Contains("has 50 bad lines, of which the first 20 are told above", error, StringComparison.Ordinal);
+        Assert.Contains("has 50 bad lines, of which the first 20 are shown above", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -60,7 +60,8 @@ public sealed class PlainOutputTests
             (
                 2,
                 "",
-                "multidc: this deletes all keys that begin with 'p' from keyspace 'default', for good: give --yes if that is what you want\n"
+                "multidc: this deletes all keys that begin with 'p' from keyspace 'default' permanently: "
+                + "give --yes if that is what you want\n"
             ),
             refused);
         Assert.Null(command.Topology);
@@ -70,7 +71,7 @@ public sealed class PlainOutputTests
         var (exitCode, _, error) = await command.RunAsync("delete", "--prefix", "p");
         Assert.Equal(130, exitCode);
         Assert.StartsWith(
-            "This deletes 1500 keys that begin with 'p' from keyspace 'default', for good. Type yes to go on: ",
+            "This permanently deletes 1500 keys that begin with 'p' from keyspace 'default'. Type yes to continue: ",
             error,
             StringComparison.Ordinal);
         Assert.DoesNotContain(command.Client.Asked, static asked => asked.StartsWith("delete", StringComparison.Ordinal));

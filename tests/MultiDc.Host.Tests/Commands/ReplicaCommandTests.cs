@@ -34,10 +34,10 @@ public sealed class ReplicaCommandTests
     }
 
     [Theory]
-    [InlineData("orders", "west/silo-2", "'orders' is no replica, as in orders/3@east")]
-    [InlineData("orders/3", "west/silo-2", "'orders/3' is no replica")]
-    [InlineData("orders/03@west", "west/silo-2", "'orders/03@west' is no replica")]
-    [InlineData("orders/3@west", "silo-2", "'silo-2' is no silo with its datacenter")]
+    [InlineData("orders", "west/silo-2", "'orders' is not a valid replica name, as in orders/3@east")]
+    [InlineData("orders/3", "west/silo-2", "'orders/3' is not a valid replica name")]
+    [InlineData("orders/03@west", "west/silo-2", "'orders/03@west' is not a valid replica name")]
+    [InlineData("orders/3@west", "silo-2", "'silo-2' is not of the form DATACENTER/SILO")]
     [InlineData("orders/3@west", "east/silo-2", "belongs to datacenter west, and silo east/silo-2 to east")]
     public async Task What_cannot_be_is_refused_before_anybody_is_asked(string replica, string silo, string reason)
     {

@@ -90,7 +90,7 @@ public sealed class SiloCommandTests
         operators.Answers[Dc2] = null;
         var (exitCode, _, error) = await command.RunAsync("silo", "forget", "dc2/a", "--lost");
         Assert.Equal(3, exitCode);
-        Assert.Contains("the silos of datacenter dc2 are of release 0.1.0", error);
+        Assert.Contains("the silos of datacenter dc2 run release 0.1.0", error);
         Assert.Empty(operators.Asked);
 
         // It does not matter that another datacenter is not upgraded yet.

@@ -88,7 +88,7 @@ public sealed class TokenCommandTests
         operators.Answers[East] = null;
         var (exitCode, output, error) = await RunAsync(arguments);
         Assert.Equal((3, ""), (exitCode, output));
-        Assert.Contains("datacenter east are of release 0.2.0 or earlier, which knows no tokens", error, StringComparison.Ordinal);
+        Assert.Contains("datacenter east run release 0.2.0 or earlier, which does not support tokens", error, StringComparison.Ordinal);
     }
 
     private Task<(int ExitCode, string Out, string Error)> RunAsync(params string[] words) =>

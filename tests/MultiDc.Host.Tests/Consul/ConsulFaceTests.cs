@@ -100,10 +100,10 @@ public sealed class ConsulFaceTests : IDisposable
 
     [Theory]
     [InlineData("Address=0.0.0.0:0", "other machines can reach ConsulApi:Address 0.0.0.0:0")]
-    [InlineData("Address=here", "ConsulApi:Address 'here' is no address with a port")]
+    [InlineData("Address=here", "ConsulApi:Address 'here' is not an address with a port")]
     [InlineData("Keyspace=Consul", "ConsulApi:Keyspace 'Consul' cannot be")]
     [InlineData("Keyspace=default", "ConsulApi:Keyspace 'default' must have one shard")]
-    [InlineData("CheckNetworks:0=10.0.0.1", "ConsulApi:CheckNetworks: '10.0.0.1' is no network")]
+    [InlineData("CheckNetworks:0=10.0.0.1", "ConsulApi:CheckNetworks: '10.0.0.1' is not a network")]
     [InlineData("CheckNetworks=10.0.0.0/8", "ConsulApi:CheckNetworks must be a list")]
     [InlineData("CertificateFile=missing.pem", "multidc: ConsulApi:CertificateFile: ")]
     [InlineData("KeyFile=key.pem", "ConsulApi:KeyFile has no effect without ConsulApi:CertificateFile")]
@@ -118,8 +118,8 @@ public sealed class ConsulFaceTests : IDisposable
     }
 
     [Theory]
-    [InlineData("Address=here", "Dns:Address 'here' is no address")]
-    [InlineData("Domain=a..b", "Dns:Domain 'a..b' is no name")]
+    [InlineData("Address=here", "Dns:Address 'here' is not an address")]
+    [InlineData("Domain=a..b", "Dns:Domain 'a..b' is not a name")]
     [InlineData("MaxQueriesPerSecond=0", "Dns:MaxQueriesPerSecond must be")]
     public async Task A_wrong_setting_of_DNS_is_78(string setting, string message)
     {

@@ -31,7 +31,7 @@ public sealed class ServicesCommandTests
     {
         await ExpectAsync(0, "keyspace 'consul' has no services. Services register through", "--json");
         await ExpectAsync(1, "keyspace 'other' has no service 'orders'", "orders", "-k", "other");
-        await ExpectAsync(2, "'Other' is no keyspace", "-k", "Other");
+        await ExpectAsync(2, "'Other' is not a valid keyspace name", "-k", "Other");
         command.Client.ScanEndsWith = new(RejectionReason.UnknownKeyspace, "no such");
         await ExpectAsync(3, "there is no keyspace 'consul', so there are no services. Services register through");
         command.Client.ScanEndsWith = new(RejectionReason.Unavailable, "no leader");

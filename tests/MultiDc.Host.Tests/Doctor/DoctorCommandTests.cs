@@ -42,7 +42,7 @@ public sealed class DoctorCommandTests : IDisposable
             nothing to mend
 
             not checked:
-                backups: name their folder with --backups
+                backups: specify the backup folder with --backups
                 redis: run this with the --config of a silo, once in each datacenter
 
             """.ReplaceLineEndings(), ""),
@@ -56,7 +56,7 @@ public sealed class DoctorCommandTests : IDisposable
         var (exitCode, output, _) = await command.RunAsync("doctor");
         Assert.Equal(8, exitCode);
         Assert.StartsWith(
-            "critical: east and west share a machine: its loss takes silos of both (east/silo-1, west/silo-1)\n    Move ",
+            "critical: east and west share a machine: if it fails, both lose silos (east/silo-1, west/silo-1)\n    Move ",
             output.ReplaceLineEndings("\n"));
         (exitCode, output, _) = await command.RunAsync("doctor", "--json");
         Assert.Equal(8, exitCode);
@@ -90,7 +90,7 @@ public sealed class DoctorCommandTests : IDisposable
         var (exitCode, output, _) = await command.RunAsync("doctor");
         Assert.Equal(0, exitCode);
         Assert.Contains("machines, clocks, releases and certificates of east: ", output);
-        Assert.Contains("balance of north: the silos of datacenter north are of release 0.1.0", output);
+        Assert.Contains("balance of north: the silos of datacenter north run release 0.1.0", output);
         Assert.DoesNotContain("balance of west", output);
     }
 
@@ -172,7 +172,7 @@ public sealed class DoctorCommandTests : IDisposable
         var (exitCode, output, error) = await command.RunAsync(
             "doctor", "--ca", Path.Combine(folder.Path, "ca.pem"), "--identity", Path.Combine(folder.Path, "admin.pem"));
         Assert.Equal((8, ""), (exitCode, error));
-        Assert.StartsWith("warning: The CA ends on ", output);
+        Assert.StartsWith("warning: The CA expires on ", output);
         Assert.Contains("    multidc certs renew-ca    # ", output);
     }
 
@@ -189,7 +189,7 @@ public sealed class DoctorCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData(2, "--set goes with the --config of a silo", "--set", "Silo:Name=a")]
+    [InlineData(2, "--set requires the --config of a silo", "--set", "Silo:Name=a")]
     [InlineData(2, "--backup-age must be 1 to 100000", "--backup-age", "0")]
     [InlineData(2, "--gateway 'east' is not of the form datacenter=host:port", "--gateway", "east")]
     [InlineData(78, "configuration file /none.json does not exist", "--config", "/none.json")]

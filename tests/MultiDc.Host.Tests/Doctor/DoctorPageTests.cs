@@ -40,8 +40,8 @@ public sealed class DoctorPageTests : IDisposable
         ]);
         Assert.Equal(
             """
-            note: The only silo has the only copy of all data. That is for development
-                For production, see docs/topologies.md
+            note: The only silo has the only copy of all data. This is suitable only for development
+                For production, see docs/concepts/topologies.md
             nothing to mend
 
             """.ReplaceLineEndings("\n"),
@@ -54,7 +54,11 @@ public sealed class DoctorPageTests : IDisposable
     {
         var facts = SampleFacts.Healthy.Without(SampleFacts.West)
             .WithBalance(SampleFacts.North, static one => one with { Silos = one.Silos.Add(SampleFacts.Share("north/silo-3", 0)) })
-            with { Unchecked = [new(Check.Backups, "name their folder with --backups")], Connection = " --config appsettings.json" };
+            with
+            {
+                Unchecked = [new(Check.Backups, "specify the backup folder with --backups")],
+                Connection = " --config appsettings.json",
+            };
         using var output = new StringWriter();
         DiagnosisWriter.WriteText(output, WidthOfPage, Examination.Of(facts));
         Assert.Equal(Markdown.Blocks(page, "text")[0], output.ToString().ReplaceLineEndings("\n"));

@@ -19,31 +19,32 @@ public sealed partial class ExaminationTests
     private static readonly Dictionary<string, (SystemFacts Facts, string Finding, string Text, string Remedy)> Cases = new()
     {
         ["backups are overdue"] = (BackedUp(new("s3://b", true, null, [new("orders", true, TimeSpan.FromHours(1), default)])),
-            "Critical backups", "the last point of orders is 60 min old", "tries again"),
+            "Critical backups", "the last restore point of orders is 60 min old", "retries automatically"),
         ["shards are large"] = (Healthy.WithReplicas(static one => one with { Bytes = 3_000_000_000 }),
             "Note shards", "Shards of keyspace orders have", "keyspace split orders --shards 18"),
-        ["the bucket refuses"] = (BackedUp(new("s3://b", true, "access is denied", [])), "Warning backups", "denied", "tries again"),
+        ["the bucket refuses"] = (BackedUp(new("s3://b", true, "access is denied", [])), "Warning backups", "denied", "retries automatically"),
         ["nobody backs up"] = (BackedUp(new("s3://b", false, "no lock", [])), "Critical backups", "no lock", "LockKeyspace"),
         ["redis writes nothing"] = (Healthy with { Redis = Redis with { AppendsOnly = false } },
-            "Critical redis", "forgets the list of silos when it restarts", "redis-cli -h 10.1.0.9 -p 6379 config set appendonly yes"),
+            "Critical redis", "loses the membership table when it restarts", "redis-cli -h 10.1.0.9 -p 6379 config set appendonly yes"),
         ["redis writes snapshots"] = (Healthy with { Redis = Redis with { AppendsOnly = false, Snapshots = "900 1" } },
-            "Warning redis", "forgets the last minutes", "config set appendonly yes"),
+            "Warning redis", "loses the last few minutes", "config set appendonly yes"),
         ["redis does not tell"] = (Healthy with { Redis = Redis with { AppendsOnly = false, Snapshots = null } },
-            "Warning redis", "does not tell whether it writes snapshots", "where the service is configured"),
+            "Warning redis", "does not report whether it writes snapshots", "where the service is configured"),
         ["redis evicts"] = (Healthy with { Redis = Redis with { Eviction = "allkeys-lru" } },
             "Critical redis", "maxmemory-policy is allkeys-lru", "config set maxmemory-policy noeviction"),
         ["redis has a full disk"] = (Healthy with { Redis = Redis with { WriteProblem = "aof_last_write_status is err" } },
             "Critical redis", "cannot write to its disk: aof_last_write_status is err", "Free some space"),
         ["redis is down"] = (Healthy with { Redis = Redis with { IsSilent = true, AppendsOnly = false } },
-            "Critical redis", "does not answer. Silos go on without it, but none can start", "Start it"),
+            "Critical redis", "does not answer. Running silos continue without it, but no silo can start", "Start Redis"),
         ["name without address"] = (Healthy with { SilentGateways = [new(West, "gone.example:30000", "Name or service not known")] },
-            "Warning gateways", "The gateway gone.example:30000 of west has no address: Name or service not known", "MultiDc:Datacenters"),
+            "Warning gateways", "The gateway gone.example:30000 of west cannot be resolved: Name or service not known",
+            "MultiDc:Datacenters"),
         ["silent gateway"] = (Healthy with { SilentGateways = [new(West, "10.3.0.6:30000", null)] },
-            "Warning gateways", "Nobody answers at 10.3.0.6:30000 (west). The configuration names it as a gateway", "Start the silo there"),
+            "Warning gateways", "No response from 10.3.0.6:30000 (west). The configuration lists it as a gateway", "Start the silo there"),
         ["silent system"] = (new() { At = Now, Silence = "No datacenter answered" },
             "Critical connection", "No datacenter answered", "Start the silos"),
         ["wrong settings"] = (Healthy with { WrongSettings = ["Silo:Redis is empty"] },
-            "Critical settings", "does not start: Silo:Redis is empty", "Correct the file"),
+            "Critical settings", "does not start: Silo:Redis is empty", "Correct the --config file"),
         ["lost datacenter"] = (Healthy.Without(West),
             "Critical survival", "datacenter west does not answer: 10.2.0.5:30000: connection refused; without east, 7 shards of 7",
             "Start the silos of west"),
@@ -85,7 +86,7 @@ public sealed partial class ExaminationTests
             "Warning leaders", "4 of 6 shards of keyspace orders are led from east and north, and should be led from west",
             "multidc status"),
         ["silo down"] = (WithSecond(Share("east/silo-2", 3) with { IsRunning = false }),
-            "Warning silos", "Silo east/silo-2 is down. 3 replicas of it are missing", "multidc silo forget east/silo-2 --lost"),
+            "Warning silos", "Silo east/silo-2 is down. 3 replicas on it are unavailable", "multidc silo forget east/silo-2 --lost"),
         ["idle silo down"] = (WithSecond(Share("east/silo-2", 0) with { IsRunning = false }),
             "Warning silos", "Silo east/silo-2 is down. It had no replicas", "multidc silo forget east/silo-2 --lost"),
         ["silo drained"] = (WithSecond(Share("east/silo-2", 0) with { IsLeaving = true }),
@@ -97,12 +98,12 @@ public sealed partial class ExaminationTests
         ["stuck move"] = (Healthy.WithBalance(West, static one => one with { Stuck = ["west/silo-2 is down"] }),
             "Warning balance", "Replicas of west cannot move: west/silo-2 is down", "multidc balance"),
         ["two datacenters on a machine"] = (Healthy.WithSilo("east/silo-1", static one => one with { Machine = "west-1" }),
-            "Critical machines", "east and west share a machine: its loss takes silos of both (east/silo-1, west/silo-1)",
+            "Critical machines", "east and west share a machine: if it fails, both lose silos (east/silo-1, west/silo-1)",
             "another machine"),
         ["two replicas on a machine"] = (
             Of(new("orders", 6, [East, North, West]) { Replicas = [2, 2, 2] })
                 .WithSilo("east/silo-1", static one => one with { Machine = "east-2" }),
-            "Warning machines", "east/silo-1, east/silo-2 share a machine: its loss takes several replicas of keyspace orders",
+            "Warning machines", "east/silo-1, east/silo-2 share a machine: if it fails, keyspace orders loses several replicas",
             "another machine"),
         ["short disk"] = (Healthy.WithSilo("north/silo-1", static one => one with { DiskSpareBytes = 100 << 20 }),
             "Warning disks", "The disk of north/silo-1 is within 256 MiB of the store's reserve", "Free some space"),
@@ -115,18 +116,18 @@ public sealed partial class ExaminationTests
         ["old release"] = (Healthy.WithSilo("north/silo-1", static one => new(one.Silo, one.Process, default, 0, null, 0)),
             "Warning releases", "; an earlier release on north/silo-1", "upgrade"),
         ["certificate"] = (Healthy.WithSilo("north/silo-1", static one => one with { CertificateEnd = Now.AddDays(20) }),
-            "Warning certificates", "The certificate of north/silo-1, or its CA, ends on 2030-05-21", "multidc certs silo north"),
+            "Warning certificates", "The certificate of north/silo-1, or its CA, expires on 2030-05-21", "multidc certs silo north"),
         ["certificate today"] = (Healthy.WithSilo("north/silo-1", static one => one with { CertificateEnd = Now.AddHours(2) }),
             "Critical certificates", "ends on 2030-05-01", "multidc certs silo north"),
         ["authority"] = (Healthy.WithSilo("north/silo-1", static one => one with { CertificateEnd = Now.AddDays(20) })
             with { AuthorityEnd = Now.AddDays(20) },
-            "Warning certificates", "The CA ends on 2030-05-21", "multidc certs renew-ca"),
+            "Warning certificates", "The CA expires on 2030-05-21", "multidc certs renew-ca"),
         ["certificate of an earlier authority"] = (
             Healthy.WithSilo("north/silo-1", static one => one with { CertificateEnd = Now.AddDays(20) })
                 with { AuthorityEnd = Now.AddDays(3000) },
-            "Warning certificates", "The certificate of north/silo-1, or its CA, ends on", "multidc certs silo north"),
+            "Warning certificates", "The certificate of north/silo-1, or its CA, expires on", "multidc certs silo north"),
         ["open addresses"] = (Healthy.WithDatacenter(West, static one => one with { System = one.System! with { Open = "TLS is off" } }),
-            "Warning access", "Strangers can use west: TLS is off", "docs/security.md"),
+            "Warning access", "Unauthenticated clients can use west: TLS is off", "docs/operate/security.md"),
         ["unequal rights"] = (
             Healthy.WithDatacenter(West, static one => one with
             {
@@ -140,7 +141,7 @@ public sealed partial class ExaminationTests
         ["backup without a keyspace"] = (Healthy with { Backups = Backups with { Keyspaces = ["carts"] } },
             "Warning backups", "lacks keyspace orders", "multidc backup create /backup"),
         ["backup of another system"] = (Healthy with { Backups = Backups with { ClusterId = "staging" } },
-            "Critical backups", "is of another system, 'staging', and this one is 'shop'", "multidc backup create"),
+            "Critical backups", "belongs to another system, 'staging', and this one is 'shop'", "multidc backup create"),
         ["damaged backup"] = (Healthy with { Backups = Backups with { Newest = null, Damage = "line 3 is damaged" } },
             "Critical backups", "line 3 is damaged", "multidc backup create /backup"),
     };
@@ -209,7 +210,7 @@ public sealed partial class ExaminationTests
         var (findings, notChecked) = Examination.Of(silent);
         Assert.Empty(findings);
         Assert.StartsWith(
-            "east/silo-1, east/silo-2, north/silo-1, north/silo-2 and 2 others are of an earlier release",
+            "east/silo-1, east/silo-2, north/silo-1, north/silo-2 and 2 others run an earlier release",
             Assert.Single(notChecked).Reason);
     }
 
@@ -233,7 +234,7 @@ public sealed partial class ExaminationTests
         local = local.WithDatacenter(East, static one => one with { System = one.System! with { Open = "TLS is off" } });
         var diagnosis = Examination.Of(local);
         Assert.Equal(
-            "All silos run on one machine, and take connections without TLS. That is for development",
+            "All silos run on one machine, and accept connections without TLS. This is suitable only for development",
             Assert.Single(diagnosis.Findings).Text);
         Assert.False(diagnosis.IsBad);
 

@@ -11,7 +11,7 @@ public sealed class DrillArgumentsTests
     {
         var (exitCode, _, error) = await new CommandRun(new FakeClient()).RunAsync("drill", "quiet", "--forget");
         Assert.Equal((int)ExitCode.WrongUsage, exitCode);
-        Assert.Contains("--forget goes with redis-loss only", error, StringComparison.Ordinal);
+        Assert.Contains("--forget can only be used with redis-loss", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -19,6 +19,6 @@ public sealed class DrillArgumentsTests
     {
         var (exitCode, _, error) = await new CommandRun(new FakeClient()).RunAsync("drill", "wiped-store", "--registers");
         Assert.Equal((int)ExitCode.WrongUsage, exitCode);
-        Assert.Contains("--registers goes with dc-loss, partition, pause and slow-link only", error, StringComparison.Ordinal);
+        Assert.Contains("--registers can only be used with dc-loss, partition, pause and slow-link", error, StringComparison.Ordinal);
     }
 }

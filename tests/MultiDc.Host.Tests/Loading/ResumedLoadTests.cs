@@ -206,7 +206,7 @@ public sealed class ResumedLoadTests : IDisposable
         var (exitCode, _, error) = await LoadAsync(options);
         Assert.Equal(3, exitCode);
         Assert.Contains("standard input:902: key 'k900' was not loaded: rejected: not this prefix", error, StringComparison.Ordinal);
-        Assert.Contains("repeat the command with --resume", error, StringComparison.Ordinal);
+        Assert.Contains("rerun the command with --resume", error, StringComparison.Ordinal);
         At900(static send => send());
     }
 

@@ -47,8 +47,8 @@ public sealed class RunProblemTests : IDisposable
 
     // The wrong weight ends a silo that has taken another address.
     [Theory]
-    [InlineData("--web --set Web:Address=set", "Web:Address 'set' is no address")]
-    [InlineData("--consul --set consulapi:address=set", "ConsulApi:Address 'set' is no address")]
+    [InlineData("--web --set Web:Address=set", "Web:Address 'set' is not an address")]
+    [InlineData("--consul --set consulapi:address=set", "ConsulApi:Address 'set' is not an address")]
     [InlineData("--web --set Web:Address=", "multidc: --web overrides Web:Address '' with 127.0.0.1:8090")]
     [InlineData("--consul flag --set ConsulApi:Address=set", "multidc: --consul overrides ConsulApi:Address 'set' with flag")]
     public async Task A_flag_overrides_no_address_silently(string line, string told)

@@ -74,7 +74,7 @@ public sealed class DurationTests
     [Theory]
     [InlineData("--ttl must be 1 to 31622400 seconds", "put k v --ttl 367d")]
     [InlineData("--timeout must be 0.001 to 3600 seconds", "get k --timeout NaN")]
-    [InlineData("--days: '36h' is no whole number of days", "certs client a --days 36h")]
+    [InlineData("--days: '36h' is not a whole number of days", "certs client a --days 36h")]
     [InlineData("--days must be 1 to 3650 days", "certs client a --days 999999999999d")]
     public async Task A_wrong_time_is_explained(string problem, string line)
     {

@@ -40,10 +40,10 @@ public sealed partial class HelpTests
     }
 
     [Theory]
-    [InlineData("-c a.json get k", "'-c' must stand behind 'get'")]
-    [InlineData("keyspace --json list", "'--json' must stand behind 'list'")]
+    [InlineData("-c a.json get k", "'-c' must come after 'get'")]
+    [InlineData("keyspace --json list", "'--json' must come after 'list'")]
     [InlineData("status -x", "there is no option '-x'")]
-    [InlineData("get k -- --json", "'--json' is one argument too many: text with spaces stands in quotes")]
+    [InlineData("get k -- --json", "unexpected argument '--json': put text that contains spaces in quotes")]
     [InlineData("del k", "there is no command 'del': did you mean 'delete'?")]
     [InlineData("set k v", "there is no command 'set': did you mean 'put'?")]
     [InlineData("ls", "there is no command 'ls': did you mean 'scan'?")]
@@ -53,8 +53,8 @@ public sealed partial class HelpTests
     [InlineData("keyspace ls", "there is no command 'ls': did you mean 'list'?")]
     [InlineData("keyspace delete a", "there is no command 'delete': did you mean 'drop'?")]
     [InlineData("help keyspace rm", "there is no command 'rm': did you mean 'drop'?")]
-    [InlineData("lock a ls", "the command stands after '--', as in: multidc lock NAME -- ls -l")]
-    [InlineData("lock a ls -- -l", "the command stands after '--', as in: multidc lock NAME -- ls -l")]
+    [InlineData("lock a ls", "the command must come after '--', as in: multidc lock NAME -- ls -l")]
+    [InlineData("lock a ls -- -l", "the command must come after '--', as in: multidc lock NAME -- ls -l")]
     public async Task A_wrong_word_is_answered_with_what_was_meant(string line, string problem)
     {
         var (exitCode, _, error) = await command.RunAsync(line.Split(' '));

@@ -139,7 +139,7 @@ public sealed class SplitTests(SplitCluster shared) : IClassFixture<SplitCluster
         [
             ("default --shards 3", ExitCode.Rejected, "multiple"), ("default --shards 0", ExitCode.Rejected, "multiple"),
             ("default --shards 4000000", ExitCode.Rejected, "shards"), ("default --split m", ExitCode.Rejected, "hashed"),
-            ("default", ExitCode.WrongUsage, "give one of"), ("default --shards 4", ExitCode.WrongUsage, "--yes"),
+            ("default", ExitCode.WrongUsage, "specify one of"), ("default --shards 4", ExitCode.WrongUsage, "--yes"),
             ("flags --shards 2", ExitCode.Rejected, "registers"), ("single --shards 2 --yes", ExitCode.Rejected, "--from-one"),
             ("consul --shards 2 --from-one --yes", ExitCode.Rejected, "Consul"), ("none --shards 2", ExitCode.Rejected, "no keyspace"),
         ];

@@ -149,7 +149,7 @@ public sealed class WebFaceTests : IDisposable
             await RunningSilo.FailAsync(folder.Path, [.. RunningSilo.Settings(FreePorts.Find(), Data), "--web", "0.0.0.0:0"]);
         Assert.Equal(78, exitCode);
         Assert.Contains(
-            "other machines can reach Web:Address 0.0.0.0:0, and nobody would have to say who he is", error, StringComparison.Ordinal);
+            "other machines can reach Web:Address 0.0.0.0:0, and visitors would not have to authenticate", error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Data));
     }
 
@@ -161,7 +161,7 @@ public sealed class WebFaceTests : IDisposable
         var (exitCode, _, error) = await RunningSilo.FailAsync(
             folder.Path, [.. RunningSilo.Settings(FreePorts.Find(), Data), "--web", $"{other.LocalEndpoint}"]);
         Assert.Equal(69, exitCode);
-        Assert.Contains($"the web face cannot listen on {other.LocalEndpoint} (Web:Address, --web)", error, StringComparison.Ordinal);
+        Assert.Contains($"the web server cannot listen on {other.LocalEndpoint} (Web:Address, --web)", error, StringComparison.Ordinal);
     }
 
     private static async Task<Uri> AddressOfAsync(RunningSilo silo)

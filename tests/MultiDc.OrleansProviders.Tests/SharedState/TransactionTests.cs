@@ -104,7 +104,7 @@ public sealed class TransactionTests(Clusters clusters)
         await Purse("us", a).AddAsync(500);
         await EndHoldsAsync();
         clusters.SiloTime.Advance(TimeSpan.FromSeconds(15));
-        Assert.Contains("Repeat the call", (await Record.ExceptionAsync(() => Purse("eu", a).AddAsync(-1200)))?.ToString());
+        Assert.Contains("Retry the call", (await Record.ExceptionAsync(() => Purse("eu", a).AddAsync(-1200)))?.ToString());
         await Purse("eu", a).AddAsync(-1200);
         Assert.Equal((300, 1000), (await Purse("eu", a).GetAsync(), await Purse("eu", b).GetAsync()));
     }

@@ -30,7 +30,7 @@ public sealed class CertificateLoginTests : IDisposable
         using var intermediate = new TestAuthority("between", authority);
         using var certificate = intermediate.Issue("CN=shop");
         Assert.Equal(("shop", null), LogIn(certificate, and: intermediate.Certificate));
-        AssertRefused("none of the CAs", LogIn(certificate));
+        AssertRefused("not one of the CAs", LogIn(certificate));
     }
 
     [Fact]
@@ -38,8 +38,8 @@ public sealed class CertificateLoginTests : IDisposable
     {
         using var other = new TestAuthority("ours");
         using var certificate = other.Issue("CN=shop");
-        AssertRefused("none of the CAs", LogIn(certificate));
-        AssertRefused("none of the CAs", LogIn(certificate, and: other.Certificate));
+        AssertRefused("not one of the CAs", LogIn(certificate));
+        AssertRefused("not one of the CAs", LogIn(certificate, and: other.Certificate));
     }
 
     [Fact]

@@ -53,7 +53,8 @@ public sealed class TokenClusterTests(AccessCluster shared)
         using var foreign = other.Issue("CN=root");
         await AllSayAsync(static report => report is { User: "root", IsAdministrator: true }, new(default, own.RawData));
         await AllSayAsync(static report => report is { User: "", IsAdministrator: false, Problem: not null }, new(hash, own.RawData));
-        Assert.Contains("none of the CAs", (await AsRoot.IdentifyAsync(new(default, foreign.RawData))).Problem, StringComparison.Ordinal);
+        Assert.Contains(
+            "not one of the CAs", (await AsRoot.IdentifyAsync(new(default, foreign.RawData))).Problem, StringComparison.Ordinal);
         Assert.Contains("not readable", (await AsRoot.IdentifyAsync(new(default, hash))).Problem, StringComparison.Ordinal);
         var nobody = await AsRoot.IdentifyAsync(new(default, default));
         Assert.Equal((AccessMode.Enforce, "", null), (nobody.Mode, nobody.User, nobody.Problem));
@@ -68,7 +69,7 @@ public sealed class TokenClusterTests(AccessCluster shared)
         using var certificate = shared.Authority.Issue("CN=shop");
         var grain = ActivatorUtilities.CreateInstance<TokenGrain>(silo, tokens, rights);
         Assert.Equal("this silo has not read the tokens of users yet", await FailureOfAsync(new(hash, default)));
-        Assert.Equal("this silo has not read the rights of users yet", await FailureOfAsync(new(default, certificate.RawData)));
+        Assert.Equal("this silo has not read the permissions of users yet", await FailureOfAsync(new(default, certificate.RawData)));
 
         async Task<string> FailureOfAsync(VisitorProof proof) =>
             (await Assert.ThrowsAsync<InvalidOperationException>(() => grain.IdentifyAsync(proof))).Message;

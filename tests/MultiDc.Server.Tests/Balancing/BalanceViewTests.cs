@@ -55,7 +55,7 @@ public sealed class BalanceViewTests
         Assert.Contains("b does not say", View([], [], ("a", Stores[0]), ("b", null)).Obstacle);
         var view = View([], [], ("a", Stores[0]));
         var earlier = RingSnapshot.Empty.WithMembersOf(new("west"), [new("w", new("west"), 1)]);
-        Assert.Contains("silo w of datacenter west is of release 0.1.0", (view with { Ring = earlier }).Obstacle);
+        Assert.Contains("silo w of datacenter west runs release 0.1.0", (view with { Ring = earlier }).Obstacle);
     }
 
     private static SiloPlace PlaceOf(string silo, int number) =>

@@ -38,7 +38,7 @@ public sealed class OneDatacenterTests
         // Alone, it does not know whether there is a system.
         await member.CrashAsync();
         await UntilItWaitsAsync(
-            cluster, empty, $"silos {cluster.Silos[0].Name}, {cluster.Silos[1].Name} do not answer, and may have founded the system");
+            cluster, empty, $"silos {cluster.Silos[0].Name}, {cluster.Silos[1].Name} do not answer, and may have bootstrapped the system");
         await cluster.WaitAsync(
             "the replica of the ring is not founded there, whether the silo has seen the ring meanwhile or not",
             () => cluster.ReplicaAsSilo(Ring).GetStatusAsync(),
@@ -92,7 +92,8 @@ public sealed class OneDatacenterTests
         await cluster.WaitUntilAllRunAsync();
         await cluster.Silo("dc1/silo-1").StopAsync();
         await cluster.Silo("dc1/silo-2").StartAsync();
-        await UntilItWaitsAsync(cluster, cluster.Silo("dc1/silo-2"), "silo dc1/silo-1 does not answer, and may have founded the system");
+        await UntilItWaitsAsync(
+            cluster, cluster.Silo("dc1/silo-2"), "silo dc1/silo-1 does not answer, and may have bootstrapped the system");
         await cluster.WaitAsync(
             "the founder is forgotten", () => cluster.Grains.GetGrain<IOperatorGrain>("dc1").ForgetSiloAsync(Dc1, "silo-1"),
             static reply => reply.Failure is null, static reply => $"{reply}");

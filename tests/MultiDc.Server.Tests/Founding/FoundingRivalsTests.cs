@@ -73,7 +73,7 @@ public sealed class FoundingRivalsTests
         (isDead ? dead : silent).Add("a");
         for (var look = 0; look < 1000; look++)
         {
-            Assert.StartsWith("silo a does not answer, and may have founded the system", await silos["b"].FindAsync());
+            Assert.StartsWith("silo a does not answer, and may have bootstrapped the system", await silos["b"].FindAsync());
         }
 
         dead.Clear();
@@ -120,7 +120,7 @@ public sealed class FoundingRivalsTests
 
         silent.UnionWith(["a", "b"]);
         var reason = await silos["c"].FindAsync();
-        Assert.StartsWith("silos a, b do not answer, and may have founded the system", reason);
+        Assert.StartsWith("silos a, b do not answer, and may have bootstrapped the system", reason);
         Assert.EndsWith("'multidc silo forget a --lost'", reason);
         Assert.True(silos["c"].GiveUp("a"));
         Assert.StartsWith("silo b does not answer", await silos["c"].FindAsync());

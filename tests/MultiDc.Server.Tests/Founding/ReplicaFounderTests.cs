@@ -162,7 +162,7 @@ public sealed class ReplicaFounderTests
         var records = new ReplicaRecords(world.Current[new("a")]);
         await records.SetFoundingAsync(FoundingWorld.Replica("a"));
         await records.SetRingSeenAsync();
-        Assert.Contains("already knows a ring that others founded", Assert.IsType<Refused>(await world.TryOpenAsync("a")).Detail);
+        Assert.Contains("already knows a ring that others bootstrapped", Assert.IsType<Refused>(await world.TryOpenAsync("a")).Detail);
         Assert.Null(await records.GetDescriptorAsync(FoundingWorld.Replica("a")));
 
         // The ring may have other replicas by now, and give it the place of the founder.

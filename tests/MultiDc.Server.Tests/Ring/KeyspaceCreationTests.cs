@@ -84,7 +84,7 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
             await orders.CreateAsync(turnOn.ApplyTo(Old with { Name = "new" }), ChangeAsync),
         ];
         Assert.All(refusals, static result => Assert.Contains(
-            "silo s of datacenter north is of an earlier release, which has no transactions", Assert.IsType<Rejected>(result).Detail));
+            "silo s of datacenter north runs an earlier release, which has no transactions", Assert.IsType<Rejected>(result).Detail));
         Assert.Same(before, ring);
 
         ring = ring.WithMembersOf(north, [new("s", north, 1) { Protocol = SiloTopology.Protocol }]);

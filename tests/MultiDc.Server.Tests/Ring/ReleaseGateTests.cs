@@ -67,7 +67,7 @@ public sealed class ReleaseGateTests
             ring = change(ring);
             return Task.FromResult<WriteResult>(new Unknown("late"));
         });
-        Assert.StartsWith("a silo of datacenter east is of an earlier release", Assert.IsType<Rejected>(result).Detail);
+        Assert.StartsWith("a silo of datacenter east runs an earlier release", Assert.IsType<Rejected>(result).Detail);
         Assert.Single(ring.Keyspaces);
     }
 

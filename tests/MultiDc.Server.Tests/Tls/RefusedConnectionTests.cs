@@ -45,14 +45,14 @@ public sealed class RefusedConnectionTests(RefusedConnectionTests.OneSilo shared
         other.Trust(other, own);
         await RefusedAsync(
             tls => other.Configure(tls, other.OfClient("eve")),
-            "it refuses this connection: your certificate was issued by 'CN=other', which is none of the CAs that are trusted",
+            "it refuses this connection: your certificate was issued by 'CN=other', which is not one of the CAs that are trusted",
             "on the port Gateway: its certificate 'CN=eve' was issued by 'CN=other'");
     }
 
     [Fact]
     public async Task A_client_that_trusts_another_CA_refuses_the_silo() => await RefusedAsync(
         tls => other.Configure(tls, other.OfClient("fay")),
-        "its certificate was issued by 'CN=own', which is none of the CAs that are trusted here: 'CN=other'",
+        "its certificate was issued by 'CN=own', which is not one of the CAs that are trusted here: 'CN=other'",
         "on the port Gateway: its certificate 'CN=fay' was issued by 'CN=other'");
 
     [Fact]

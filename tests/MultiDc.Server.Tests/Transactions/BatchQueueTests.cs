@@ -35,9 +35,9 @@ public sealed class BatchQueueTests
     public void A_batch_without_a_rival_blames_none()
     {
         var progress = new BatchProgress(new(1), 1);
-        Assert.EndsWith("in time: its time limit is too short", progress.Refuse().Detail);
+        Assert.EndsWith("in time: its timeout is too short", progress.Refuse().Detail);
         progress.NoteVotes([(3, new Unknown("slow"))], TimeSpan.FromMilliseconds(600));
-        Assert.EndsWith("in time: shard 3 did not prepare within the 600 ms that the time limit left: slow", progress.Refuse().Detail);
+        Assert.EndsWith("in time: shard 3 did not prepare within the 600 ms that the timeout left: slow", progress.Refuse().Detail);
     }
 
     private BatchQueue.Turn Join(int number, string keys)

@@ -18,7 +18,7 @@ public sealed class StopSafetyTests
     public void None_may_while_a_replica_elsewhere_is_down_cut_off_or_behind()
     {
         Assert.Equal(
-            "replicas of orders/1 are down, cut off or behind, so all silos of dc1 are needed",
+            "replicas of orders/1 are down, unreachable or behind, so all silos of dc1 are needed",
             Obstacle(new() { Stopped = ["orders/1@dc2"] }));
         Assert.NotNull(Obstacle(new() { Lost = ["dc3"] }));
         Assert.NotNull(Obstacle(new() { Broken = ["dc3"] }));

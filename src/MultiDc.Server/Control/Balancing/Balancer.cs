@@ -233,7 +233,7 @@ internal sealed partial class Balancer(
             isWriting = true;
             return await records.TryReplaceAsync(BalanceSettings.KeyOf(links.Local), stored, bytes, null)
                 ? new(null, true)
-                : new(new Unknown("somebody else changed the settings, or the ring did not confirm it. Repeat the command"), false);
+                : new(new Unknown("somebody else changed the settings, or the ring did not confirm it. Rerun the command"), false);
         }
         catch (Exception exception) when (exception is RingUnavailableException or FormatException)
         {

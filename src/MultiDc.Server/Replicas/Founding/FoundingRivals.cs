@@ -132,17 +132,17 @@ internal sealed class FoundingRivals(Func<Task<IReadOnlyList<Rival>>> find, Func
         if (waitedFor.Length <= 1)
         {
             return waitedFor is [var one]
-                ? $"silo {one} does not answer, and may have founded the system. Start it. If it never comes back, "
-                    + $"run 'multidc silo forget {one} --lost'"
+                ? $"silo {one} does not answer, and may have bootstrapped the system. Start it. If it never comes back, run 'multidc silo "
+                    + $"forget {one} --lost'"
                 : null;
         }
 
         // One command is enough for all whose names Orleans drew, so one of these names is enough too.
         string[] named = [.. waitedFor.Where(static name => !IsDrawn(name)), .. waitedFor.Where(IsDrawn).Take(1)];
         var more = waitedFor.Length - named.Length;
-        return $"silos {string.Join(", ", named)}{(more > 0 ? $" and {more} more whose names Orleans drew" : "")} do not answer, "
-            + "and may have founded the system. Start them. For each name here that never comes back, "
-            + $"run 'multidc silo forget {named[0]} --lost'";
+        return $"silos {string.Join(", ", named)}{(more > 0 ? $" and {more} more whose names Orleans drew" : "")} do not answer, and may "
+            + $"have bootstrapped the system. Start them. For each name here that never comes back, run 'multidc silo forget {named[0]} "
+            + "--lost'";
     }
 
     // Like Silo_1a2b3. Orleans names a silo so if its application does not.

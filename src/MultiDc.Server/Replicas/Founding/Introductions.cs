@@ -37,7 +37,7 @@ internal sealed partial class Introductions(
             return refusal.HomeOfCaller == default
                 ? new Refused(
                     (refusal.IsOutside
-                        ? $"the system was founded without datacenter {replica.Datacenter}. So the group of {replica.Shard} exists, "
+                        ? $"the system was bootstrapped without datacenter {replica.Datacenter}. So the group of {replica.Shard} exists, "
                         : $"store {refusal.StoreId} has replaced a founding member of {replica.Shard}. So the group exists, ")
                     + $"and this store, {records.StoreId}, is not a member") { IsOutside = refusal.IsOutside }
                 : Refused.For(replica, refusal.HomeOfCaller, records.StoreId);

@@ -250,7 +250,7 @@ internal sealed partial class ReplicaFounder(
     }
 
     private Refused FoundedByOthers(ReplicaAddress replica) =>
-        new($"this store, {records.StoreId}, is not the home of replica {replica}: it already knows a ring that others founded");
+        new($"this store, {records.StoreId}, is not the home of replica {replica}: it already knows a ring that others bootstrapped");
 
     private async Task<OpenResult?> FoundAsync(ReplicaAddress replica, ShardDescriptor found)
     {

@@ -41,8 +41,8 @@ internal sealed partial class ReplicaSetChanger(
         if (ReleaseGate.Growth.Ask(ring).Earlier is { } earlier)
         {
             return Refuse(
-                $"silo {earlier.Silo} of datacenter {earlier.Datacenter} is of release 0.1.0, "
-                + "which cannot change replicas. Upgrade it first");
+                $"silo {earlier.Silo} of datacenter {earlier.Datacenter} runs release 0.1.0, which cannot change replicas. Upgrade it "
+                + "first");
         }
 
         var next = ring.WithReplicas(name, replicas);
@@ -241,8 +241,8 @@ internal sealed partial class ReplicaSetChanger(
         var silent = places.Where((_, i) => states[i] is null).ToArray();
         return silent.Length == 0 || silent.Length == places.Length || states.Any(static state => state is not (null or "founding"))
             ? $"shard {shard} has no leader now"
-            : $"shard {shard} has no leader, because it is still being founded and waits for {string.Join(", ", silent)}. If that is lost, "
-                + $"and the keyspace has never been usable, run 'multidc keyspace drop {keyspace.Name} --now', and repeat this";
+            : $"shard {shard} has no leader, because it is still being bootstrapped and waits for {string.Join(", ", silent)}. If that is "
+                + $"lost, and the keyspace has never been usable, run 'multidc keyspace drop {keyspace.Name} --now', and try again";
     }
 
     private async Task<ReplicaAddress?> FindSilentAsync(KeyspaceDescriptor keyspace, ImmutableArray<ReplicaPlace> places)

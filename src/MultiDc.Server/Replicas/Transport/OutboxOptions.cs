@@ -8,7 +8,7 @@ internal sealed record OutboxOptions
     /// <summary>About the memory of a frame without its messages.</summary>
     public const int FrameOverheadBytes = 160;
 
-    /// <summary>The greatest number of waiting frames in one outbox. Further ones are dropped. Default: 16,384.</summary>
+    /// <summary>The maximum number of waiting frames in one outbox. Further ones are dropped. Default: 16,384.</summary>
     public int MaxWaitingFrames { get; init; } = 16_384;
 
     /// <summary>
@@ -21,7 +21,7 @@ internal sealed record OutboxOptions
     public int MaxParcelBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// The greatest number of unconfirmed parcels, rounded down to a multiple of <see cref="ConfirmEvery"/>. Default: 256.
+    /// The maximum number of unconfirmed parcels, rounded down to a multiple of <see cref="ConfirmEvery"/>. Default: 256.
     /// </summary>
     public int MaxParcelsInFlight { get; init; } = 256;
 

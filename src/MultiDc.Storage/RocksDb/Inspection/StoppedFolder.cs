@@ -50,7 +50,7 @@ internal sealed class StoppedFolder : IDisposable
         catch (Exception exception) when (exception is UnauthorizedAccessException or IOException and not StoreOpenException)
         {
             throw new StoreOpenException(
-                $"data folder {folder} cannot be read: check its rights and the disk ({exception.Message})", exception);
+                $"data folder {folder} cannot be read: check its permissions and the disk ({exception.Message})", exception);
         }
     }
 

@@ -8,11 +8,14 @@ internal sealed record GrainsOptions(int Rounds, bool IsGlobal, string? Program)
 
 /// <summary>An application with a cluster in each datacenter. Its counters answer from memory, and its bank uses transactions.</summary>
 internal sealed class GrainsDrill() : Drill<GrainsOptions>(
-    "grains", "Kill, pause, cut off and drain the clusters of an application with global grains, and check every answer.")
+    "grains", "Kill, pause, partition and drain the clusters of an application with global grains, and check every response.")
 {
-    private readonly Option<int> rounds = Number("--rounds", "How often to cause each of the four faults.", 1, 0, 1_000);
+    private readonly Option<int> rounds = Number("--rounds", "How many times to inject each of the four faults.", 1, 0, 1_000);
     private readonly Option<bool> off =
-        new("--without-global-grains") { Description = "Show that the drill fails then. It needs no fault." };
+        new("--without-global-grains")
+        {
+            Description = "Run without global grains, to show that the drill then fails even without a fault.",
+        };
     private readonly Option<FileInfo?> program = new("--program")
     {
         Description = "The application. Default: multidc-bank, as built from src/samples/MultiDc.Bank.", HelpName = "file",

@@ -20,8 +20,9 @@ internal static class JourneyDrill
     {
         var seconds = DurationOption.Create<double>(
             "--seconds", "How long clients work after each stage.", TimeUnit.Seconds, 10, 0, 3_600);
-        var workers = Number("--workers", "The number of readers in each datacenter with clients, and also of writers.", 2, 1, 1_000);
-        var seed = Number("--seed", "The seed of all random choices.", 1UL);
+        var workers = Number("--workers",
+            "The number of readers, and the number of writers, in each datacenter that has clients.", 2, 1, 1_000);
+        var seed = Number("--seed", "The seed for the random number generator.", 1UL);
         var earlier = new Option<FileInfo?>("--earlier-client")
         {
             Description = "Also run this client of an earlier release. tests/MultiDc.Upgrade.Tests builds one.", HelpName = "dll",

@@ -18,17 +18,17 @@ internal sealed record StormOptions(int Increments, double Lost, ulong Seed);
 /// </summary>
 internal sealed class StormDrill() : Drill<StormOptions>(
     "retry-storm",
-    "Increment a counter while answers get lost, and check that each increment counts once. Clients in every datacenter take part, the "
-    + "leader changes all the time, and the drill also checks how many sessions the shards remember.")
+    "Increment a counter while responses are dropped, and check that each increment is applied once. Clients in every datacenter take part "
+    + "while the leader keeps changing. The drill also checks how many sessions the shards retain.")
 {
     private static readonly TimeSpan ChangePeriod = TimeSpan.FromSeconds(3);
 
     private readonly Option<int> increments = Number("--increments", "The number of increments.", 100_000, 1, 100_000_000);
 
     private readonly Option<double> lost = Number(
-        "--lost", "The share of answers that get lost. Clients then repeat the request.", 0.3, 0, 0.9);
+        "--lost", "The fraction of responses to drop, which makes clients retry their requests.", 0.3, 0, 0.9);
 
-    private readonly Option<ulong> seed = Number("--seed", "The seed of all random choices.", 1UL);
+    private readonly Option<ulong> seed = Number("--seed", "The seed for the random number generator.", 1UL);
 
     protected override IEnumerable<Option> Options => [increments, lost, seed];
 

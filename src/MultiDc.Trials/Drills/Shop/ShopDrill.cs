@@ -25,11 +25,12 @@ internal sealed class ShopDrill() : Drill<ShopDrillOptions>(
     private static readonly TimeSpan ReturnPatience = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(200);
 
-    private readonly Option<int> rounds = Number("--rounds", "How often to kill a datacenter. Those with a shop take turns.", 1, 1, 1_000);
+    private readonly Option<int> rounds = Number("--rounds",
+        "How many times to kill a datacenter. The drill alternates between the datacenters that run a shop.", 1, 1, 1_000);
     private readonly Option<double> seconds = DurationOption.Create<double>(
         "--seconds", "How long the datacenter stays down each time.", TimeUnit.Seconds, 10, 0, 3_600);
     private readonly Option<int> customers = Number("--customers", "The number of customers of each shop.", 4, 1, 1_000);
-    private readonly Option<ulong> seed = Number("--seed", "The seed of all random choices.", 1UL);
+    private readonly Option<ulong> seed = Number("--seed", "The seed for the random number generator.", 1UL);
 
     protected override IEnumerable<Option> Options => [rounds, seconds, customers, seed, Brief];
 

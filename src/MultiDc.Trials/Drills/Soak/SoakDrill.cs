@@ -15,24 +15,25 @@ internal sealed record SoakOptions(TimeSpan Length, TimeSpan FaultLength, int Ra
 /// <summary><c>multidc drill soak</c></summary>
 internal sealed class SoakDrill() : Drill<SoakOptions>(
     "soak",
-    "Run a steady mixed load on a constant amount of data, through cuts, kills and rolling restarts. Check its history as it goes, and "
-    + "that memory, disk, handles and threads do not keep growing.",
+    "Run a steady mixed load through network partitions, crashes and rolling restarts. The amount of data stays constant. Checks the "
+    + "history continuously, and that the use of memory, disk, handles and threads does not keep growing.",
     $"up --set {SmallCache}")
 {
     /// <summary>The default cache can take days to fill under this load, which looks like a leak.</summary>
     public const string SmallCache = "MultiDc:StoreCacheBytes=33554432";
 
     private readonly Option<double> minutes = DurationOption.Create(
-        "--minutes", $"How long the load runs. A verdict on growth needs {GrowthRule.LeastMinutes} minutes.", TimeUnit.Minutes,
+        "--minutes",
+        $"How long the load runs. Checking for resource growth requires at least {GrowthRule.LeastMinutes} minutes.", TimeUnit.Minutes,
         90.0, 0, 7 * 24 * 60);
 
     private readonly Option<double> seconds = DurationOption.Create(
-        "--seconds", "How long each cut and kill lasts.", TimeUnit.Seconds, 30.0, 0, 120);
+        "--seconds", "How long each network partition or outage lasts.", TimeUnit.Seconds, 30.0, 0, 120);
 
     private readonly Option<int> rate = Number(
-        "--rate", "Gets, puts, deletes and compare-and-sets per second, of all clients together.", 150, 10, 1000);
+        "--rate", "The total number of gets, puts, deletes and compare-and-sets per second, across all clients.", 150, 10, 1000);
 
-    private readonly Option<ulong> seed = Number("--seed", "The seed of all random choices.", 1UL);
+    private readonly Option<ulong> seed = Number("--seed", "The seed for the random number generator.", 1UL);
 
     private readonly Option<DirectoryInfo> output = new("--output")
     {

@@ -18,9 +18,12 @@ internal sealed class SplitDrill() : Drill<SplitOptions>(
     "split",
     "Split 8 shards into 32 under puts and transactions. Check their history, the sum of all accounts, the keys, held locks and a watch.")
 {
-    private readonly Option<int> keys = Number("--keys", "How many keys of 256 bytes the keyspace gets first.", 100_000, 0, 10_000_000);
-    private readonly Option<int> writers = Number("--writers", "How many clients put without a pause.", 16, 1, 1024);
-    private readonly Option<bool> kill = new("--kill") { Description = "During the copy, kill the datacenter that drives the split." };
+    private readonly Option<int> keys = Number("--keys", "The number of 256-byte keys to load before the split.", 100_000, 0, 10_000_000);
+    private readonly Option<int> writers = Number("--writers", "The number of clients that write continuously.", 16, 1, 1024);
+    private readonly Option<bool> kill = new("--kill")
+    {
+        Description = "Kill the datacenter that coordinates the split while it copies the keys.",
+    };
 
     private readonly Option<double> seconds = DurationOption.Create(
         "--seconds", "How long the load runs before the split, and how long the datacenter stays down.", TimeUnit.Seconds, 10.0, 1, 600);

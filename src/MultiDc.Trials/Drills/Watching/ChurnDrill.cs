@@ -29,16 +29,16 @@ internal sealed class ChurnDrill() : Drill<ChurnOptions>(
     private static readonly TimeSpan Away = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(300);
 
-    private readonly Option<int> kills = Number("--kills", "How often to kill a silo, a different one each time.", 5, 0, 1_000);
-    private readonly Option<int> changes = Number("--changes", "How often to change a leader before each kill.", 4, 0, 1_000);
+    private readonly Option<int> kills = Number("--kills", "How many times to kill a silo, a different one each time.", 5, 0, 1_000);
+    private readonly Option<int> changes = Number("--changes", "How many times to change a leader before each kill.", 4, 0, 1_000);
 
     private readonly Option<int> rate = Number(
-        "--rate", "Writes per second that clients start, over all datacenters.", 2_500, 1, 1_000_000);
+        "--rate", "The total number of writes to start per second, across all datacenters.", 2_500, 1, 1_000_000);
 
     private readonly Option<int> least = Number(
-        "--least-rate", "Writes per second that must be acknowledged on average.", 2_000, 0, 1_000_000);
+        "--least-rate", "The minimum average number of acknowledged writes per second.", 2_000, 0, 1_000_000);
 
-    private readonly Option<ulong> seed = Number("--seed", "The seed of all random choices.", 1UL);
+    private readonly Option<ulong> seed = Number("--seed", "The seed for the random number generator.", 1UL);
 
     protected override IEnumerable<Option> Options => [kills, changes, rate, least, seed];
 

@@ -25,14 +25,15 @@ internal sealed class StuckDrill() : Drill<StuckOptions>(
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(3);
 
     private readonly Option<int> watchers = Number(
-        "--watchers", "The number of healthy watchers, over all datacenters.", 1_000, 1, 100_000);
+        "--watchers", "The number of healthy watchers, across all datacenters.", 1_000, 1, 100_000);
 
     private readonly Option<int> turns = Number(
-        "--turns", "How often to measure with the stuck watcher, and how often without it.", 5, 1, 100);
+        "--turns", "The number of measurements with the stuck watcher, and the number without it.", 5, 1, 100);
 
     private readonly Option<double> seconds = DurationOption.Create<double>(
-        "--seconds", "The length of each measurement.", TimeUnit.Seconds, 10, 1, 3_600);
-    private readonly Option<int> rate = Number("--rate", "Writes per second, over all datacenters.", 40, 1, 100_000);
+        "--seconds", "The duration of each measurement.", TimeUnit.Seconds, 10, 1, 3_600);
+    private readonly Option<int> rate = Number("--rate",
+        "The total number of writes to start per second, across all datacenters.", 40, 1, 100_000);
 
     private readonly Option<double> ratio = Number(
         "--max-ratio", "The maximum p99 delay with the stuck watcher, as a multiple of the p99 delay without it.", 1.5);

@@ -90,7 +90,7 @@ internal sealed class ChangeStream(HttpContext context, WebDoor door, DataReader
 
             // Replicas check the right too. But only this silo sees the visitor's certificate, which can end or be revoked.
             var refusal = door.FindDataRefusal(context)
-                ?? (reader.MayRead(keyspace.Name, prefix) ? null : "the right to read these keys was revoked");
+                ?? (reader.MayRead(keyspace.Name, prefix) ? null : "the permission to read these keys was revoked");
             message = refusal is not null ? new([], 0, DataProblemException.Denied(refusal).Problem)
                 : hasEnded ? message with { End = (await watching)?.Problem }
                 : message;

@@ -22,7 +22,8 @@ internal sealed class DataLimits
     {
         var meter = meters?.Create("MultiDc") ?? new Meter("MultiDc");
         refused = meter.CreateCounter<long>(
-            "multidc.console.reads.refused", "{request}", "Reads and streams of the console's data browser that were refused as too many.");
+            "multidc.console.reads.refused", "{request}",
+            "Reads and streams of the console's data browser that were rejected because of its limits.");
     }
 
     /// <summary>Waits for the turn of a read. Dispose of the result to end it.</summary>

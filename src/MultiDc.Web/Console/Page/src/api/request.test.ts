@@ -22,7 +22,7 @@ test('events arrive whole, wherever the stream is cut', async () => {
 test.each([
   [503, 'application/json', '{"kind":"noMajority","message":"m","mayAskLocal":true}', { kind: 'noMajority', mayAskLocal: true }],
   [403, 'text/plain; charset=utf-8', 'not for you\n', { kind: 'denied', message: 'not for you' }],
-  [502, 'text/html', '<h1>Bad Gateway</h1>', { kind: 'unreachable', message: 'the answer has the status 502' }],
+  [502, 'text/html', '<h1>Bad Gateway</h1>', { kind: 'unreachable', message: 'the request failed with status 502' }],
 ])('a refusal with the status %i tells why', async (status, type, body, failure) => {
   answerWith(new Response(body, { status, headers: { 'Content-Type': type } }));
   await expect(ask('api/me')).rejects.toMatchObject(failure);

@@ -27,7 +27,7 @@ export async function send(path: string, body: object | undefined, signal: Abort
 
   // A proxy's own page of errors says nothing that helps.
   const text = type.startsWith('text/plain') ? (await response.text()).trim() : '';
-  throw new Failure(text || `the answer has the status ${response.status}`, kinds[response.status] ?? 'unreachable');
+  throw new Failure(text || `the request failed with status ${response.status}`, kinds[response.status] ?? 'unreachable');
 }
 
 export async function ask<T>(path: string, body?: object, signal?: AbortSignal): Promise<T> {

@@ -44,7 +44,7 @@ export function Charts({ history, from, to }: { history: History; from: number; 
         <Chart id="errors" title="Errors per second" scene={scenes.errors} format={rate} label={brief} />
       </div>
       <p class="key">
-        <span><i class="key-downtime" />No service</span><span><i class="key-outage" />A datacenter or silo is silent</span>
+        <span><i class="key-downtime" />No service</span><span><i class="key-outage" />Datacenter or silo unreachable</span>
         <span><i class="key-loss" />Loss</span><span><i />Other event</span>
       </p>
     </>

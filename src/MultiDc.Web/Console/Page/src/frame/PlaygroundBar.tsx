@@ -6,7 +6,7 @@ import { control, controlFailure, playground, playgroundFailure } from '../state
 const counts = [
   ['acknowledged', 'Acknowledged', 'Writes that the system has confirmed'],
   ['verified', 'Read back', 'Acknowledged writes that a later read has found'],
-  ['unconfirmed', 'Unconfirmed', 'Writes without an answer in time. Nobody was promised them'],
+  ['unconfirmed', 'Unconfirmed', 'Writes that timed out, and may or may not have been applied'],
   ['lost', 'Lost', 'Acknowledged writes that a later read did not find'],
 ] as const;
 
@@ -26,7 +26,7 @@ function ProcessButton({ name, state }: PlaygroundDatacenter) {
 export function PlaygroundBar() {
   if (!playground.value) return null;
   const { datacenters, load } = playground.value;
-  const problem = playgroundFailure.value ? 'The playground does not answer. Has it ended?' : controlFailure.value?.message;
+  const problem = playgroundFailure.value ? 'The playground does not answer. Is it still running?' : controlFailure.value?.message;
   return (
     <section id="playground" aria-labelledby="playground-title">
       <h2 id="playground-title"><FlaskConical />Playground</h2>

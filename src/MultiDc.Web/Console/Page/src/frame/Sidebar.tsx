@@ -26,7 +26,7 @@ export function Sidebar() {
         {seen && (
           <p>
             <span class={isStale.value ? 'pulse off' : 'pulse'} />
-            <span class="cut">{isStale.value ? 'Connecting again' : `Live from ${seen.seenFrom}`}</span>
+            <span class="cut">{isStale.value ? 'Reconnecting' : `Live from ${seen.seenFrom}`}</span>
           </p>
         )}
         <a href="licenses.txt">Licences</a>

@@ -21,7 +21,7 @@ export function StaleBanner() {
       <div>
         <p role="alert"><strong>{sentence(capital(failure?.message ?? 'the silo does not answer'))}</strong></p>
         <p class="quiet">
-          {seen && `What you see is from ${time(siloTime.value)}, ${age(silenceMs.value)} ago. `}This page connects again by itself.
+          {seen && `What you see is from ${time(siloTime.value)}, ${age(silenceMs.value)} ago. `}This page reconnects automatically.
         </p>
         {others.length > 0 && (
           <p class="row">

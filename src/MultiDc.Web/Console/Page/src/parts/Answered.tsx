@@ -10,7 +10,7 @@ const refusals: Record<Failure['kind'], [string, LucideIcon]> = {
   invalid: ['Not a valid request', Ban],
   unknownKeyspace: ['No such keyspace', Ban],
   absent: ['Not found', Ban],
-  noScan: ['Not for this keyspace', Ban],
+  noScan: ['Not supported by this keyspace', Ban],
   noMajority: ['No majority', CloudOff],
   busy: ['Not available now', CloudOff],
   unreachable: ['No answer', CloudOff],

@@ -7,7 +7,7 @@ export function CatchUps() {
   if (all.length === 0) return null;
   return (
     <Card title="Catching up">
-      <Scrolls name="Replicas that catch up">
+      <Scrolls name="Replicas that are catching up">
         <ul class="list">
           {all.map(({ replica, needsSnapshot, bytesLeft, secondsLeft, writeBytesPerSecond }) => (
             <li key={replica}>
@@ -20,7 +20,7 @@ export function CatchUps() {
               </p>
               <p class="quiet">
                 {needsSnapshot ? 'From a snapshot.' : 'From the log.'}
-                {writeBytesPerSecond !== null && ` Writes to its shard are slowed to ${size(writeBytesPerSecond)}/s.`}
+                {writeBytesPerSecond !== null && ` Writes to its shard are throttled to ${size(writeBytesPerSecond)}/s.`}
               </p>
             </li>
           ))}

@@ -8,7 +8,7 @@ export function useLocalCopy() {
   const [local, setLocal] = useState(false);
   const note = local && (
     <OldNote>
-      This is one datacenter's copy, which may be old. <button type="button" onClick={() => setLocal(false)}>Ask the majority again</button>
+      This is one datacenter's copy and may be stale. <button type="button" onClick={() => setLocal(false)}>Ask the majority again</button>
     </OldNote>
   );
   return { local, note, choose: () => setLocal(true) };

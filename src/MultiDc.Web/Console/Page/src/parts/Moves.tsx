@@ -11,7 +11,7 @@ export function Moves() {
     <Card title="Moves">
       <Scrolls name="Moves">
         <ul class="list">
-          {changing.map(({ name }) => <li key={name}>Keyspace <strong>{name}</strong> gets other replicas</li>)}
+          {changing.map(({ name }) => <li key={name}>Keyspace <strong>{name}</strong> is changing its replicas</li>)}
           {moves.map(({ replica, from, to, detail, part }) => (
             <li key={replica}>
               <p class="spread"><strong>{replica}</strong><span>{from ?? 'a lost silo'} to {to ?? 'a lost silo'}</span></p>

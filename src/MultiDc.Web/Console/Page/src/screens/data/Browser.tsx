@@ -13,7 +13,7 @@ function Crumbs({ root, prefix, onOpen }: { root: string; prefix: string; onOpen
   const parts = prefix.startsWith(root) ? prefix.slice(root.length).match(/[^/]*\/|[^/]+/g) ?? [] : [];
   const openFirst = (count: number) => onOpen({ text: root + parts.slice(0, count).join('') });
   return (
-    <div class="crumbs" role="group" aria-label="Folders above">
+    <div class="crumbs" role="group" aria-label="Parent folders">
       <button type="button" class="link" onClick={() => openFirst(0)}>{root || 'All keys'}</button>
       {parts.map((part, i) => (i === parts.length - 1
         ? <span key={i}>{part}</span>
@@ -58,7 +58,7 @@ export function Browser({ keyspace: { name, canList }, root, copy }: { keyspace:
         </div>
         {canList
           ? <Keys key={place} keyspace={name} chosen={key} onOpen={open} onChoose={setKey} {...{ prefix, bytes, turn, copy }} />
-          : <Empty title="Registers have no list">Type a key, and get it.</Empty>}
+          : <Empty title="Registers cannot be listed">Enter a key to read its value.</Empty>}
       </Card>
       <div class="stack">
         {key

@@ -59,7 +59,7 @@ function Watch(props: Props) {
 
   return (
     <>
-      {failure && <OldNote>Changes are missed: {sentence(failure.message)}</OldNote>}
+      {failure && <OldNote>Changes are being missed: {sentence(failure.message)}</OldNote>}
       <Scrolls name="Changes">
         <ol class="changes">
           {changes.map(({ key, entry, revision, at }) => (
@@ -84,7 +84,7 @@ export function Changes(props: Props) {
     <Card id="changes" title="Live changes" tools={tools}>
       {isOn
         ? <Watch key={JSON.stringify(props.prefix)} {...props} />
-        : <p class="card-body quiet">Watch this prefix to see each change as it happens. The list of keys then follows.</p>}
+        : <p class="card-body quiet">Watch this prefix to see each change as it happens. The key list updates too.</p>}
     </Card>
   );
 }

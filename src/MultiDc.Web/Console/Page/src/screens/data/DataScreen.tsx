@@ -38,7 +38,7 @@ function Keyspace({ keyspace, all }: { keyspace: DataKeyspace; all: DataKeyspace
           </>
         )}
         <Choice name="Show" options={views} value={view} onChange={next => go(name, next)} />
-        <span class="quiet end">This screen only reads.</span>
+        <span class="quiet end">This screen is read-only.</span>
       </div>
       {copy.note}
       {view === 'locks' && <Locks key={place} keyspace={keyspace} prefix={root} copy={copy} />}
@@ -60,7 +60,7 @@ export function DataScreen() {
           <div class="card">
             <Empty title="Nothing to read">
               {named === undefined
-                ? 'There is no keyspace in which you may read.'
+                ? 'You do not have read permission for any keyspace.'
                 : <>There is no such keyspace, or you may not read it. <a href={addressOf('data')}>Show the others</a></>}
             </Empty>
           </div>

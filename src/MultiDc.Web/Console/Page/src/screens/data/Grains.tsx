@@ -35,7 +35,7 @@ export function Grains({ keyspace, prefix, copy }: { keyspace: DataKeyspace; pre
             <Card title="Global grains">
               {canShow
                 ? <Empty title="No application" Icon={Globe}>Silos with <code>UseMultiDcGlobalGrains()</code> appear here.</Empty>
-                : <Empty title="Not in an application's own console" Icon={Globe}>Use <code>multidc grains list</code>.</Empty>}
+                : <Empty title="Not available in an application's own console" Icon={Globe}>Use <code>multidc grains list</code>.</Empty>}
             </Card>
           )}
           {pager(next)}

@@ -26,7 +26,7 @@ export function Locks({ keyspace: { name, shardCount }, prefix, copy }: { keyspa
   const answer = useAnswer<LockPage>('api/data/locks', { body: { keyspace: name, prefix, after, local: copy.local }, everyMs, turn });
   const tools = !everyMs && <button type="button" onClick={() => setTurn(turn + 1)}><RotateCw />Refresh</button>;
   return (
-    <Card title="Locks" note="With elections and semaphores" tools={tools}>
+    <Card title="Locks" note="Including elections and semaphores" tools={tools}>
       <Answered answer={answer} onLocal={copy.choose}>
         {({ locks, next }) => (
           <>

@@ -28,7 +28,7 @@ function Found({ answer: { ttlMs, shard }, entry }: { answer: ValueAnswer; entry
         ['Revision', entry.revision],
         ['Created at revision', entry.createRevision],
         ['Version', entry.version],
-        ['Time to live', ttlMs !== null ? age(ttlMs) : entry.expires ? 'not known' : 'no end'],
+        ['Time to live', ttlMs !== null ? age(ttlMs) : entry.expires ? 'not known' : 'no expiry'],
         ['Shard', shard],
       ]} />
     </>
@@ -52,7 +52,7 @@ export function Value({ keyspace, bytes, copy }: { keyspace: string; bytes: Byte
           {value => (
             <>
               <p class="card-body mono whole-key">{value.key.text}</p>
-              {value.entry ? <Found answer={value} entry={value.entry} /> : <Empty title="This key is absent" />}
+              {value.entry ? <Found answer={value} entry={value.entry} /> : <Empty title="This key does not exist" />}
             </>
           )}
         </Answered>

@@ -19,7 +19,7 @@ export function ValueText({ value, isCut }: { value: Bytes; isCut: boolean }) {
     <div class="card-body">
       <div class="spread">
         <Choice name="Show as" options={forms.map(one => [one, one] as const)} value={form} onChange={setChosen} />
-        <small>{isCut ? 'Only the beginning' : !value.base64 && 'The value is empty'}</small>
+        <small>{isCut ? 'Truncated' : !value.base64 && 'The value is empty'}</small>
       </div>
       <pre class={form === 'Bytes' ? 'bytes' : undefined} role="group" aria-label="Content" tabIndex={0}>{content}</pre>
     </div>

@@ -19,12 +19,12 @@ const leastMarginMs = 30_000;
 function Around({ start, until }: { start: number; until: number | null }) {
   const answer = useAnswer<History>('api/history', { everyMs: 2_500 });
   return (
-    <Card title="Traffic around it">
+    <Card title="Traffic around the incident">
       <Answered answer={answer}>
         {history => {
           const [first, last] = [history.at[0] ?? Infinity, history.at.at(-1) ?? 0];
           const end = until ?? last;
-          if (end < first) return <Empty title="No figures of that time">Silos keep those of the last hour.</Empty>;
+          if (end < first) return <Empty title="No metrics for that time">Silos keep metrics for one hour.</Empty>;
           const margin = Math.max(leastMarginMs, (end - start) / 2);
           const from = Math.max(start - margin, first - leastMarginMs);
           return <Charts history={history} from={from} to={Math.max(end, start, Math.min(last, end + margin))} />;
@@ -93,7 +93,7 @@ export function IncidentScreen() {
           return (
             <div class="card">
               <Empty title="No incident" Icon={ShieldCheck}>
-                When a datacenter or a silo stops answering, the silos record it, also while nobody looks.
+                When a datacenter or a silo stops answering, the silos record it, even while the console is closed.
                 {playground.value && ' Kill a datacenter to see one.'}
               </Empty>
             </div>

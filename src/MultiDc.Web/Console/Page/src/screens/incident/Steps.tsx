@@ -48,7 +48,7 @@ export function Steps({ incident, all }: { incident: Incident; all: Incident[] }
         </ol>
         {(shardsElected > 0 || cause !== null || meanwhile.length > 0) && (
           <p class="card-foot">
-            {shardsElected > 0 && `${plural(shardsElected, 'shard')} got another leader. `}{cause && `Cause: ${sentence(cause)}`}
+            {shardsElected > 0 && `${plural(shardsElected, 'shard')} elected a new leader. `}{cause && `Cause: ${sentence(cause)}`}
             {meanwhile.length > 0 && ` At the same time: ${sentence(meanwhile.map(one => one.title).join('; '))}`}
           </p>
         )}

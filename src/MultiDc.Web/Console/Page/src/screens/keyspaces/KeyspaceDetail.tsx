@@ -34,7 +34,7 @@ export function KeyspaceDetail({ name, keyspace }: { name: string; keyspace: Key
       <div class="columns wide-first">
         <Card title={`The ring of ${name}`} note={keyspace?.kind !== 'registers' && "Coloured by the leader's datacenter"}>
           {keyspace?.kind === 'registers'
-            ? <Empty title="Registers have no ring">Each key is agreed on by itself, without a leader.</Empty>
+            ? <Empty title="Registers have no ring">Each key is replicated independently, without a leader.</Empty>
             : (
               <Answered answer={ring}>
                 {value => <RingPicture ring={value} keyspace={keyspace} marked={found ? Number(found.split('/').at(-1)) : undefined} />}

@@ -50,5 +50,5 @@ function Page({ keyspace, marked }: { keyspace: string; marked: string | undefin
 export function Shards({ keyspace, marked }: { keyspace: string; marked: string | undefined }) {
   const [scope, setScope] = useState(keyspace);
   const tools = <Choice name="Shards of" options={[[keyspace, 'This keyspace'], ['', 'All']]} value={scope} onChange={setScope} />;
-  return <Card title="Shards" note="The worst come first" tools={tools}><Page key={scope} keyspace={scope} marked={marked} /></Card>;
+  return <Card title="Shards" note="Least healthy first" tools={tools}><Page key={scope} keyspace={scope} marked={marked} /></Card>;
 }

@@ -18,7 +18,7 @@ function Troubles({ datacenter: { name, answers, trouble, silos, lostSilos, advi
       {details.length > 0 && (
         <details>
           <summary>What to do</summary>
-          {isKilled && <p>You have killed it. Press “Restart {name}” above.</p>}
+          {isKilled && <p>You killed this datacenter. Press “Restart {name}” above.</p>}
           {details.map(text => <p key={text}><Prose text={sentence(capital(text))} /></p>)}
         </details>
       )}
@@ -46,7 +46,7 @@ export function DatacenterRow({ datacenter }: { datacenter: Datacenter }) {
         ]
         : [
           ['Last heard', lastHeard === null ? 'not known' : time(lastHeard)],
-          ['Silent for', lastHeard === null ? 'not known' : age(siloTime.value - lastHeard)],
+          ['Unreachable for', lastHeard === null ? 'not known' : age(siloTime.value - lastHeard)],
           ['Its silos', lostSilos.map(silo => silo.name).join(', ') || 'not known'],
         ]} />
       <Troubles datacenter={datacenter} />

@@ -24,7 +24,7 @@ function Traffic({ history }: { history: Answer<History> }) {
       <Answered answer={history}>
         {value => {
           const [first, last] = [value.at[0], value.at.at(-1)];
-          if (first === undefined || last === undefined) return <Empty title="No figures yet">The first ones take a few seconds.</Empty>;
+          if (first === undefined || last === undefined) return <Empty title="No metrics yet">The first ones take a few seconds.</Empty>;
 
           // A young system fills the width with what it has.
           const to = Math.max(last + value.stepMs / 2, value.events[0]?.at ?? 0);
@@ -55,7 +55,7 @@ export function OverviewScreen() {
           <Answered answer={history}>
             {({ events }) => (events.length
               ? <Scrolls name="Events"><Events events={events} /></Scrolls>
-              : <Empty title="Nothing has happened">Lost silos and new leaders appear here.</Empty>)}
+              : <Empty title="No events yet">Lost silos and new leaders appear here.</Empty>)}
           </Answered>
         </Card>
         <Moves />

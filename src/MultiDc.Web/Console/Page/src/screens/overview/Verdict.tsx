@@ -8,7 +8,7 @@ const answers = { safe: 'Yes, safe', noReserve: 'Serving without reserve', down:
 const lines = 3;
 
 function reasonsOf(seen: Overview | undefined): string[] {
-  if (!seen) return [isStale.value ? 'no silo has reported' : 'this page waits for the first report'];
+  if (!seen) return [isStale.value ? 'no silo has reported' : 'waiting for the first report'];
   if (seen.state === 'safe') return ['Any one datacenter can fail now without losing an acknowledged write'];
   if (seen.isAsBuilt) return ['Nothing has failed', ...seen.reasons];
   return seen.reasons;

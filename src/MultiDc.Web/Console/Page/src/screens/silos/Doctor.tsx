@@ -29,7 +29,7 @@ function Findings({ doctor: { at, findings, unchecked, command } }: { doctor: Do
       </ul>
       {unchecked.length > 0 && (
         <details class="card-body">
-          <summary>{plural(unchecked.length, 'check')} could not be made</summary>
+          <summary>{plural(unchecked.length, 'check')} could not be run</summary>
           {unchecked.map(({ check, reason }, i) => <p key={i}><strong>{check}</strong>: {reason}</p>)}
         </details>
       )}

@@ -82,7 +82,7 @@ export function SilosScreen() {
   const answer = useAnswer<SiloPage>(`api/silos?skip=${skip}`, { everyMs: 2_000 });
   return (
     <>
-      <Card title="All silos" note={answer.value?.silos.some(silo => silo.console) && "A name leads to that silo's console"}>
+      <Card title="All silos" note={answer.value?.silos.some(silo => silo.console) && "Each name links to that silo's console"}>
         <Answered answer={answer}>
           {({ silos, total }) => (
             <>
