@@ -3,7 +3,7 @@ namespace MultiDc.ConsulClients.Tests.Page;
 /// <summary>Runs docs/develop/consul.md against a real silo. The section about Patroni is in <see cref="Patroni.PatroniTests"/>.</summary>
 public sealed class PageTests(ITestOutputHelper output)
 {
-    private const string Rights = "Rights and tokens";
+    private const string Rights = "Permissions and tokens";
     private static readonly string[] First = ["Keys", "Locks", "Services"];
 
     [ToolsFact]

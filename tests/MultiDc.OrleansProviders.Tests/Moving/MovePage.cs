@@ -1,12 +1,53 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
 using MultiDc.Migration;
 using Orleans.Configuration;
 using Orleans.Persistence;
 
 namespace MultiDc.OrleansProviders.Tests.Moving;
 
-/// <summary>The code of the move in docs/develop/orleans.md, word for word.</summary>
+/// <summary>The code of docs/develop/migration.md, word for word.</summary>
 internal static class MovePage
 {
+    public static void UseRedis(ISiloBuilder silo, string redisConnectionString)
+    {
+        #region Before the move
+        var redis = StackExchange.Redis.ConfigurationOptions.Parse(redisConnectionString);
+        Action<RedisStorageOptions> storageOptions = options => options.ConfigurationOptions = redis;
+        Action<RedisReminderTableOptions> reminderOptions = options => options.ConfigurationOptions = redis;
+
+        silo.AddRedisGrainStorageAsDefault(storageOptions)
+            .AddRedisGrainStorage("PubSubStore", storageOptions)
+            .UseRedisReminderService(reminderOptions);
+        #endregion
+    }
+
+    public static void UseOnlyMultiDc(ISiloBuilder silo)
+    {
+        #region After the move
+        silo.AddMultiDcGrainStorageAsDefault()
+            .AddMultiDcGrainStorage("PubSubStore")
+            .UseMultiDcReminderService()
+            .WaitForMultiDc();
+        #endregion
+    }
+
+    public static async Task RunAsync(IHost app)
+    {
+        #region The switch
+        await app.StartAsync();
+        var mode = app.Services.GetRequiredService<IConfiguration>()["migrate"];
+        if (mode is "check" or "copy")
+        {
+            var report = await app.Services.MigrateToMultiDcAsync(new() { DryRun = mode == "check", Progress = Console.WriteLine });
+            Console.WriteLine(report);
+            Console.WriteLine($"Complete: {report.IsComplete}");
+        }
+
+        await app.WaitForShutdownAsync();
+        #endregion
+    }
+
     public static async Task<MigrationReport> CheckAsync(IServiceProvider services)
     {
         #region The dry run

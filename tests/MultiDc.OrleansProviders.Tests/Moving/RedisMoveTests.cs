@@ -37,9 +37,11 @@ public sealed class RedisMoveTests
             await MoveAsync();
         }
 
-        await using var moved = await StartAsync(static silo => MovePage.KeepNames(silo
-            .UseMultiDc().AddMultiDcGrainStorageAsDefault().AddMultiDcGrainStorage("PubSubStore").UseMultiDcReminderService()
-            .WaitForMultiDc()));
+        await using var moved = await StartAsync(static silo =>
+        {
+            MovePage.UseOnlyMultiDc(silo.UseMultiDc());
+            MovePage.KeepNames(silo);
+        });
         await UseAsync(moved, Customers[0], times: 3);
         await UseAsync(moved, Customers[1], times: 2);
         await moved.Services.GetRequiredKeyedService<IStreamProvider>("events").GetStream<string>("news").OnNextAsync("hello");
@@ -52,8 +54,7 @@ public sealed class RedisMoveTests
 
     private async Task RunOnRedisAsync()
     {
-        await using var app = await StartAsync(silo => silo
-            .AddRedisGrainStorageAsDefault(Storage).AddRedisGrainStorage("PubSubStore", Storage).UseRedisReminderService(Table));
+        await using var app = await StartAsync(silo => MovePage.UseRedis(silo, Redis.ToString()));
         foreach (var customer in Customers)
         {
             await UseAsync(app, customer, times: 1);

@@ -37,6 +37,8 @@ public sealed class DevelopmentSiloTests
     {
         await using var multiDc = await StartAsync(static _ => { });
         await multiDc.Grain("ready").SetAsync("yes");
+        var store = multiDc.Services.GetRequiredService<IMultiDcClient>();
+        Assert.IsAssignableFrom<Applied>(await store.CreateKeyspaceAsync("shop-cluster", 1));
         var address = $"ConnectionStrings:multidc=127.0.0.1:{multiDc.GatewayPort}";
         await using var byCode = await AppHost.StartAsync(Page.Connect, Page.Settings(blocks: 1, address));
         await using var bySettings = await AppHost.StartAsync(
@@ -54,9 +56,8 @@ public sealed class DevelopmentSiloTests
         Assert.Equal(1, await client.Services.GetRequiredService<IGrainFactory>().GetGrain<ICartGrain>("ada").AddAsync("tea"));
         await client.StopAsync();
 
-        var keyspace = multiDc.Services.GetRequiredService<IMultiDcClient>().Keyspace("default");
-        Assert.Contains("tea", await keyspace.GetStringAsync("shop/state/{cart/ada}/cart"));
-        Assert.NotNull(await keyspace.GetEntryAsync("shop/directory/shop-eu/cart/ada"));
+        Assert.Contains("tea", await store.Keyspace("default").GetStringAsync("shop/state/{cart/ada}/cart"));
+        Assert.NotNull(await store.Keyspace("shop-cluster").GetEntryAsync("shop/directory/shop-eu/cart/ada"));
 
         // A silo that stops still reaches MultiDc, for its grains and for its own row.
         await byCode.StopAsync();

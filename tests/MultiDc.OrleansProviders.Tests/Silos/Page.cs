@@ -5,7 +5,7 @@ using MultiDc.Server.Hosting;
 
 namespace MultiDc.OrleansProviders.Tests.Silos;
 
-/// <summary>The code of docs/develop/orleans.md, word for word.</summary>
+/// <summary>The code of docs/develop/orleans.md and the last block of migration.md, word for word.</summary>
 internal static class Page
 {
     public static string Text { get; } = Repository.Read("docs/develop/orleans.md");
@@ -33,17 +33,17 @@ internal static class Page
     {
         #region A silo that connects
         builder.UseOrleans(silo => silo
-            .UseMultiDcClustering()
+            .UseMultiDcClustering(options => options.Keyspace = "shop-cluster")
             .AddMultiDcGrainStorageAsDefault()
             .UseMultiDcReminderService()
-            .UseMultiDcGrainDirectoryAsDefault());
+            .UseMultiDcGrainDirectoryAsDefault(options => options.Keyspace = "shop-cluster"));
         #endregion
     }
 
     public static void ConnectClient(HostApplicationBuilder builder)
     {
         #region Its client
-        builder.UseOrleansClient(client => client.UseMultiDcClustering());
+        builder.UseOrleansClient(client => client.UseMultiDcClustering(options => options.Keyspace = "shop-cluster"));
         #endregion
     }
 

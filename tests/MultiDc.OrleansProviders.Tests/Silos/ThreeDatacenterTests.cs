@@ -185,6 +185,10 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
             {
                 builder.Services.AddSingleton<IMultiDcClient>(connection);
                 Page.Connect(builder);
+
+                // The shared cluster's user has permissions in this keyspace only.
+                builder.Services.PostConfigureAll<MultiDcClusteringOptions>(static options => options.Keyspace = "default");
+                builder.Services.PostConfigureAll<MultiDcGrainDirectoryOptions>(static options => options.Keyspace = "default");
                 builder.Services.Configure<MultiDcStorageOptions>("Default", options => options.Time = storageTime);
                 builder.UseOrleans(silo => silo
                     .Configure<ClusterOptions>(options => options.ClusterId = clusterId ?? options.ClusterId)
