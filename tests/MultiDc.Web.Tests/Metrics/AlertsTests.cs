@@ -22,7 +22,7 @@ public sealed partial class AlertsTests
     [Fact]
     public void They_name_only_metrics_that_exist()
     {
-        var known = All(Metric(), Repository.Read("docs", "operate", "monitoring.md"))
+        var known = All(Metric(), Repository.Read("docs", "reference", "metrics.md"))
             .Concat(All(Metric(), File.ReadAllText(Path.Combine(Folder, "backup-age.sh")))).ToHashSet();
         foreach (var file in Directory.EnumerateFiles(Path.Combine(Folder, "dashboards"))
             .Append(Path.Combine(Folder, "alerts.yml")).Append(Path.Combine(Folder, "alerts.test.yml")))

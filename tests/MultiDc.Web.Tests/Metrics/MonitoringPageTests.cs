@@ -3,7 +3,7 @@ using MultiDc.Web.Metrics;
 
 namespace MultiDc.Web.Tests.Metrics;
 
-/// <summary>docs/operate/monitoring.md lists every metric of the code. MULTIDC_REWRITE=1 writes the list again.</summary>
+/// <summary>docs/reference/metrics.md lists every metric of the code. MULTIDC_REWRITE=1 writes the list again.</summary>
 public sealed partial class MonitoringPageTests
 {
     private const string Begin = "<!-- metrics: begin -->\n";
@@ -13,7 +13,7 @@ public sealed partial class MonitoringPageTests
     public void The_page_lists_the_metrics_of_the_code()
     {
         var root = Repository.Root;
-        var page = Path.Combine(root, "docs", "operate", "monitoring.md");
+        var page = Path.Combine(root, "docs", "reference", "metrics.md");
         var text = File.ReadAllText(page);
         var (from, to) = (text.IndexOf(Begin, StringComparison.Ordinal) + Begin.Length, text.IndexOf(End, StringComparison.Ordinal));
         var instruments = Directory.EnumerateFiles(Path.Combine(root, "src"), "*.cs", SearchOption.AllDirectories)
