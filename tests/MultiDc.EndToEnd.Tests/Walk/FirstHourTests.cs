@@ -5,13 +5,27 @@ namespace MultiDc.EndToEnd.Tests.Walk;
 /// <summary>The pages for newcomers, walked from an empty folder: packages, a first program, and the loss of a datacenter.</summary>
 public sealed class FirstHourTests(ITestOutputHelper output)
 {
+    private static readonly string FirstApplication = Repository.PathOf("docs", "tutorials", "first-application.md");
+    private static readonly string ThreeDatacenters = Repository.PathOf("docs", "tutorials", "three-datacenters.md");
+
+    [Fact]
+    public void The_example_of_the_readme_is_the_program_that_the_first_tutorial_runs()
+    {
+        var example = Assert.Single(PageWalk.StepsOf(Repository.PathOf("README.md"), "## Example"));
+        Assert.Contains(example, PageWalk.StepsOf(FirstApplication, "## Create the application"));
+    }
+
     [Fact]
     public async Task What_the_pages_tell_a_newcomer_to_do_leads_to_what_they_promise()
     {
         await using var newcomer = new Newcomer(output);
-        await newcomer.FollowAsync(PageWalk.StepsOf(Repository.PathOf("README.md"), "## Start"));
-        var application = Repository.PathOf("docs", "develop", "application.md");
-        await newcomer.FollowAsync(PageWalk.StepsOf(application, "## Three datacenters on one machine"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(FirstApplication, "## Install MultiDc"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(FirstApplication, "## Create the application"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(FirstApplication, "## Run it"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(ThreeDatacenters, "## 1. Start three silos"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(ThreeDatacenters, "## 2. Connect a web application"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(ThreeDatacenters, "## 3. Kill a datacenter"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(ThreeDatacenters, "## 4. Recover from a lost disk"));
 
         // What comes with the packages.
         var settings = await File.ReadAllTextAsync(newcomer.PathOf("silo/bin/Debug/net10.0/silo.runtimeconfig.json"));
@@ -22,11 +36,11 @@ public sealed class FirstHourTests(ITestOutputHelper output)
             static package => Assert.Single(Directory.GetFiles(package, "README.md", SearchOption.AllDirectories)));
 
         await newcomer.InterruptAsync();
-        await newcomer.FollowAsync(PageWalk.StepsOf(application, "### Remove the example"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(ThreeDatacenters, "## Clean up"));
         Assert.Empty(Directory.GetDirectories(newcomer.Unpacked, "multidc*"));
         Assert.False(Directory.Exists(newcomer.PathOf("silo")) || Directory.Exists(newcomer.PathOf("web")));
 
-        await newcomer.FollowAsync(PageWalk.StepsOf(Repository.PathOf("README.md"), "### Remove the example"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(FirstApplication, "## Clean up"));
         Assert.False(Directory.Exists(newcomer.PathOf("hello")) || Directory.Exists(newcomer.PathOf("multidc-packages")));
         Assert.Empty(Directory.GetFileSystemEntries(newcomer.PathOf(".dotnet/tools"), "multidc*"));
     }

@@ -10,7 +10,7 @@ internal static class GlobalGrainsPage
     {
         #region A silo with global grains
         builder.UseOrleans(silo => silo
-            .UseMultiDcClustering()   // or any other
+            .UseMultiDcClustering(options => options.Keyspace = "shop-cluster")   // or any other clustering provider
             .AddMultiDcGrainStorageAsDefault()
             .UseMultiDcGlobalGrains(options => options.AllApplicationGrains = true));
         #endregion
@@ -19,7 +19,9 @@ internal static class GlobalGrainsPage
     public static void AddGlobalClient(HostApplicationBuilder builder)
     {
         #region Its client
-        builder.UseOrleansClient(client => client.UseMultiDcClustering().UseMultiDcGlobalGrains());
+        builder.UseOrleansClient(client => client
+            .UseMultiDcClustering(options => options.Keyspace = "shop-cluster")
+            .UseMultiDcGlobalGrains());
         #endregion
     }
 
