@@ -11,7 +11,7 @@ usage() {
 usage: patroni.sh [--rounds 20] [--first-port 26500] [--no-build]
 
 Starts the three datacenters of a playground, on 20 ports of 127.0.0.1. Patroni runs PostgreSQL in dc1 and in dc2, and reaches the silos
-through Traefik. Their settings are those of docs/consul.md.
+through Traefik. Their settings are those of docs/develop/consul.md.
 
 Each round kills the silo that leads the keyspace consul, with SIGKILL, and starts it again. PostgreSQL's primary must stay. At the end, the
 script kills dc1: its silo, its Patroni and its PostgreSQL. The other server must take over, with all rows. 20 rounds take some 10 minutes.
@@ -82,7 +82,8 @@ port() {
 
 # block_of NAME: prints the page's file NAME.yml.
 block_of() {
-    awk -v name="\`$1.yml\`" 'index($0, name) { named = 1 } named && /^```/ { if (inside++) exit; next } inside' "$root/docs/consul.md"
+    awk -v name="\`$1.yml\`" 'index($0, name) { named = 1 } named && /^```/ { if (inside++) exit; next } inside' \
+        "$root/docs/develop/consul.md"
 }
 
 write_settings() {

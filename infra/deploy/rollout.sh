@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Replaces the outdated silos of one datacenter in Kubernetes: see usage below, and docs/deploy.md.
+# Replaces the outdated silos of one datacenter in Kubernetes: see usage below, and docs/operate/deploy.md.
 set -euo pipefail
 
 readonly wrong_usage=64 not_finished=75

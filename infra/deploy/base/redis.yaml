@@ -26,7 +26,7 @@ spec:
       containers:
         - name: redis
           image: redis
-          # It must never lose the list of silos: see "The Redis of a cluster" in docs/topologies.md.
+          # It must never lose the list of silos: see "The Redis of a cluster" in docs/concepts/topologies.md.
           args:
             - redis-server
             - --dir

@@ -1,4 +1,4 @@
-# The silos of one datacenter. docs/deploy.md says how to use this.
+# The silos of one datacenter. docs/operate/deploy.md says how to use this.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -94,7 +94,7 @@ spec:
             requests:
               cpu: "1"
               memory: 4Gi
-            # The silo divides this among its heap and its store: docs/memory.md.
+            # The silo divides this among its heap and its store: docs/operate/memory.md.
             limits:
               memory: 4Gi
           securityContext:
