@@ -95,7 +95,8 @@ internal sealed partial class BulkWriter
 
     private async Task<WriteResult> SettleAsync(Batch batch, BulkRow[] rows, Shard shard, IMultiDcClient through)
     {
-        var (conflicts, failures, pause, startedAt, hasTurn) = (0, 0, FirstPause, Time.GetTimestamp(), false);
+        var (conflicts, failures, startedAt, hasTurn) = (0, 0, Time.GetTimestamp(), false);
+        var backoff = new Backoff(FirstPause, LongestPause);
         var seen = hasBatches ? RevisionOf(shard) : rows[0].Present;
         var request = RequestFor(rows, seen, conflicts);
         var mayHaveHappened = false;
@@ -141,8 +142,7 @@ internal sealed partial class BulkWriter
                 }
 
                 var asked = (result as Rejected)?.RetryAfter ?? TimeSpan.Zero;
-                await Task.Delay(pause + asked, Time, cancellationToken).ConfigureAwait(false);
-                pause = 2 * pause < LongestPause ? 2 * pause : LongestPause;
+                await Task.Delay(backoff.Next() + asked, Time, cancellationToken).ConfigureAwait(false);
                 await (hasTurn ? Task.CompletedTask : repeating.WaitAsync(cancellationToken)).ConfigureAwait(false);
                 hasTurn = true;
                 if (isStopped)

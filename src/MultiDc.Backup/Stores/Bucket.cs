@@ -9,6 +9,8 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
 
     private const int Attempts = 6;
 
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+
     private readonly Lock gate = new();
     private IBackupStore? store;
     private IBackupStore? replaced;
@@ -136,6 +138,7 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
     private async Task<T> SendAsync<T>(
         string verb, Func<IBackupStore, CancellationToken, Task<T>> send, CancellationToken cancellationToken)
     {
+        var backoff = new Backoff(FirstPause, LongestPause);
         for (var attempt = 1; ; attempt++)
         {
             using var limit = new CancellationTokenSource(AttemptTimeout, time);
@@ -161,8 +164,7 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
                 }
             }
 
-            await Task.Delay(FirstPause * (1 << (attempt - 1)) * (0.5 + Random.Shared.NextDouble()), time, cancellationToken)
-                .ConfigureAwait(false);
+            await Task.Delay(backoff.Next() * (0.5 + Random.Shared.NextDouble()), time, cancellationToken).ConfigureAwait(false);
         }
     }
 
