@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -16,7 +17,7 @@ public sealed class WatchTests : IDisposable
     private readonly FakeTimeProvider time = new();
     private readonly ShardRouter router;
     private readonly IMultiDcClient client;
-    private readonly List<(DatacenterId At, WatchRequest Request)> asked = [];
+    private readonly ConcurrentQueue<(DatacenterId At, WatchRequest Request)> asked = [];
 
     public WatchTests()
     {
@@ -64,7 +65,7 @@ public sealed class WatchTests : IDisposable
             await Next(batches);
             var next = batches.MoveNextAsync().AsTask();
             await Until(() => asked.Count == 2);
-            Assert.Equal(TimeSpan.FromSeconds(patience), asked[1].Request.Patience);
+            Assert.Equal(TimeSpan.FromSeconds(patience), asked.ElementAt(1).Request.Patience);
             await cancel.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next);
         }
@@ -97,11 +98,7 @@ public sealed class WatchTests : IDisposable
     {
         world.Watch = (_, at, request) =>
         {
-            lock (asked)
-            {
-                asked.Add((at, request));
-            }
-
+            asked.Enqueue((at, request));
             return at == A ? Never<WatchReply>() : Task.FromResult(Told(6, 6));
         };
         Assert.Equal([A], await AskedByNewWatchAsync(TimeSpan.FromMilliseconds(200)));
@@ -331,7 +328,7 @@ public sealed class WatchTests : IDisposable
     {
         foreach (var (start, sentence) in new[]
         {
-            (WatchStart.After(WatchToken.OfShard("orders", 4, 0, new(1))), "of keyspace 'orders'"),
+            (WatchStart.After(WatchToken.OfShard("orders", 4, 0, new(1))), "to keyspace 'orders'"),
             (WatchStart.After(WatchToken.OfAllShards("one", [new(1), new(2)])), "with 2 shards"),
         })
         {
@@ -433,7 +430,7 @@ public sealed class WatchTests : IDisposable
     // Null: no answer.
     private void Answer(Func<DatacenterId, WatchRequest, WatchReply?> answer) => world.Watch = (_, at, request) =>
     {
-        asked.Add((at, request));
+        asked.Enqueue((at, request));
 
         // A watch that asks without end would never come back to the test.
         return asked.Count < 1000 && answer(at, request) is { } reply ? Task.FromResult(reply) : Never<WatchReply>();

@@ -52,10 +52,24 @@ public sealed class BackupCreationTests : IDisposable
         system.BeforeKey = _ =>
         {
             WriteSome(random, 2, "shop");
-            killed = ++read == 150 ? run.CopyFolder() : killed;
+            if (++read < 150 || killed is not null)
+            {
+                return;
+            }
+
+            if (HasListedPart())
+            {
+                killed = run.CopyFolder();
+            }
+            else
+            {
+                // Parts are synced in the background, and only the scan lists them. Slow it down until the disk has caught up.
+                Thread.Sleep(TimeSpan.FromMilliseconds(50 * (read - 150)));
+            }
         };
         await run.DoAsync("create");
-        run.Replace(killed!);
+        Assert.NotNull(killed);
+        run.Replace(killed);
         Assert.Empty(run.Folder.List());
         Assert.Equal(73, (await run.RunAsync("verify")).ExitCode);
 
@@ -348,6 +362,9 @@ public sealed class BackupCreationTests : IDisposable
         system.BeforeRevision = static () => { };
         system.Failures.Clear();
     }
+
+    private bool HasListedPart() =>
+        new DirectoryInfo(run.Folder.Unfinished).EnumerateFiles($"*{BackupFolder.PartListEnding}").Any(static list => list.Length > 0);
 
     private string[] PartFiles() => Directory.GetFiles(Path.Combine(run.Path, "parts"), "*", SearchOption.AllDirectories);
 

@@ -122,10 +122,12 @@ public sealed class ChainTests : IAsyncLifetime
     [Fact]
     public async Task A_gap_is_refused_while_the_next_chain_still_scans_but_the_time_of_a_scheduled_scan_is_not()
     {
+        // Only the first chain completes its scan, even if that takes so long that the second is already due.
+        Bench.BeforeWrite = (name, stop) =>
+            Task.Delay(name.Contains("/parts/", StringComparison.Ordinal) && Bench.Count("-point") > 0 ? Timeout.Infinite : 0, stop);
         await using (var writer = Bench.Start(system, new() { Every = "2s" }))
         {
             await writer.CatchUpAsync();
-            HoldScansBack();
             await UntilAsync("a second chain", () => Bench.Count("/0000000000-") == 2);
             await writer.CatchUpAsync();
             await writer.CatchUpAsync();
@@ -139,9 +141,6 @@ public sealed class ChainTests : IAsyncLifetime
         await UntilAsync("a third chain", () => Bench.Count("/0000000000-") == 3);
         var refusal = await Assert.ThrowsAsync<BackupException>(() => ChooseAsync(new(DateTimeOffset.UtcNow.AddMinutes(1))));
         Assert.EndsWith("and none follows", refusal.Message, StringComparison.Ordinal);
-
-        void HoldScansBack() => Bench.BeforeWrite =
-            static (name, stop) => Task.Delay(name.Contains("/parts/", StringComparison.Ordinal) ? Timeout.Infinite : 0, stop);
     }
 
     [Fact]

@@ -110,6 +110,7 @@ public sealed class OperationClusterTests(SharedCluster shared, ITestOutputHelpe
     public async Task Increments_whose_answers_are_lost_count_once()
     {
         var random = new Random(5);
+        var successors = new Random(6);
         var lost = 0;
         using var router = NewRouter(new ForgetfulLinks(Links, () =>
         {
@@ -131,7 +132,7 @@ public sealed class OperationClusterTests(SharedCluster shared, ITestOutputHelpe
                 {
                     foreach (var replica in Datacenters.Select(d => Cluster.Replica(new(shard, d))))
                     {
-                        await replica.TransferLeadershipAsync(Datacenters[random.Next(0, 3)]);
+                        await replica.TransferLeadershipAsync(Datacenters[successors.Next(0, 3)]);
                     }
                 }
             }

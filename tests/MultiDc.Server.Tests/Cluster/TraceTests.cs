@@ -1,5 +1,9 @@
 using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 using MultiDc.Client;
+using MultiDc.Routing.Links;
+using MultiDc.Routing.Shards;
 using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Server.Tests.Cluster;
@@ -7,23 +11,36 @@ namespace MultiDc.Server.Tests.Cluster;
 /// <summary>The spans of requests, as OpenTelemetry gets them.</summary>
 [Collection(ClusterTests.Name)]
 [Trait("Tier", "quick")]
-public sealed class TraceTests(SharedCluster shared)
+public sealed class TraceTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    private MultiDcTestCluster Cluster => shared.Cluster;
+    private readonly ShardRouter router;
+    private readonly IMultiDcClient client;
+
+    // Every attempt has a span on its replica. So this client remembers no former leaders, and does not repeat a write that is only slow.
+    public TraceTests(SharedCluster shared)
+    {
+        var links = shared.Cluster.ClientServices.GetRequiredService<IDatacenterLinks>();
+        var time = TimeProvider.System;
+        router = new(links, new() { AttemptTimeout = TimeSpan.FromSeconds(20) }, time, static () => 0.5, NullLogger<ShardRouter>.Instance);
+        client = new MultiDcClient(
+            links, new(links, time, NullLogger<RingCache>.Instance), router, new() { DefaultTimeout = Patience }, time, static () => 0.5);
+    }
+
+    public void Dispose() => router.Dispose();
 
     [Fact]
     public async Task A_write_shows_what_it_waited_for()
     {
         using var trace = new TraceRecording();
-        Assert.IsType<Applied>(await Cluster.Client.PutAsync("default", "secret/traced", "1"));
+        Assert.IsType<Applied>(await client.PutAsync("default", "secret/traced", "1"));
 
         // The slower follower answers after the write.
         using var limit = new CancellationTokenSource(Patience);
         while (trace.Named("follower").Length < 2)
         {
-            Assert.IsType<ReadServed>(await Cluster.Client.GetAsync("default", "secret/traced", cancellationToken: limit.Token));
+            Assert.IsType<ReadServed>(await client.GetAsync("default", "secret/traced", cancellationToken: limit.Token));
         }
 
         var write = Assert.Single(trace.Named("write"));
@@ -43,7 +60,7 @@ public sealed class TraceTests(SharedCluster shared)
     {
         using var trace = new TraceRecording();
         var keys = Enumerable.Range(0, 20).Select(static i => $"traced/{{one}}/{i}");
-        var writes = await Task.WhenAll(keys.Select(key => Cluster.Client.PutAsync("default", key, "1")));
+        var writes = await Task.WhenAll(keys.Select(key => client.PutAsync("default", key, "1")));
         Assert.All(writes, static write => Assert.IsType<Applied>(write));
         Assert.Equal(
             trace.Named("write").Select(static span => span.SpanId.ToString()).Order(),
@@ -55,7 +72,7 @@ public sealed class TraceTests(SharedCluster shared)
     public async Task A_refused_write_says_why()
     {
         using var trace = new TraceRecording();
-        Assert.IsType<Rejected>(await Cluster.Client.CompareAndSetAsync("default", "traced/absent", "1", "2"));
+        Assert.IsType<Rejected>(await client.CompareAndSetAsync("default", "traced/absent", "1", "2"));
         Assert.Equal("PreconditionFailed", Assert.Single(trace.Named("write")).GetTagItem("multidc.outcome"));
         Assert.Equal(ActivityStatusCode.Error, Assert.Single(trace.Named("replica write")).Status);
     }

@@ -15,7 +15,9 @@ public sealed class UsageTests(SharedCluster shared)
     {
         var grain = shared.Cluster.Grains.GetGrain<IUsageGrain>("dc2");
         var before = await grain.GetUsageAsync();
-        Assert.IsType<Applied>(await shared.Cluster.Client.PutAsync("default", "usage", new string('x', 10_000)));
+
+        // The runtime's count is approximate: a garbage collection can take back up to 8 KB for each thread.
+        Assert.IsType<Applied>(await shared.Cluster.Client.PutAsync("default", "usage", new string('x', 1_000_000)));
         var after = await grain.GetUsageAsync();
 
         Assert.Equal(2, after.Length);

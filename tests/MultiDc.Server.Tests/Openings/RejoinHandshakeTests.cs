@@ -319,7 +319,9 @@ public sealed class RejoinHandshakeTests
             await presenter.Accepted;
             Assert.Equal(0, world.Asked[OpeningsWorld.B]);
             world.Learn(OpeningsWorld.A.Datacenter, OpeningsWorld.B, OpeningsWorld.C);
-            PassUntil(world, presenter.Refused);
+
+            // A change of the ring arrives through the thread pool, so moving the clock does not bring it any closer.
+            await presenter.Refused.WaitAsync(TimeSpan.FromMinutes(2));
             Assert.Contains("it had taken part in term 3", (await presenter.Refused).Detail);
         }
 

@@ -318,9 +318,10 @@ public sealed class PumpSchedulerTests
     // Each turn queues the next before it ends, as a pump does whose inbox is never empty.
     private static async Task GoOnUntilAsync(Func<bool> done)
     {
-        for (var turns = 0; !done(); turns++)
+        var waited = System.Diagnostics.Stopwatch.StartNew();
+        while (!done())
         {
-            Assert.True(turns < 1_000_000, "nothing was committed");
+            Assert.True(waited.Elapsed < Guard, "nothing was committed");
             await Task.Yield();
             Assert.StartsWith("multidc-pump-", Thread.CurrentThread.Name, StringComparison.Ordinal);
         }

@@ -9,10 +9,10 @@ public sealed class ThreadTickSourceTests
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(2.5);
 
     [Fact]
-    public void Two_ticks_are_never_closer_than_the_interval_also_after_one_that_was_held_up()
+    public async Task Two_ticks_are_never_closer_than_the_interval_also_after_one_that_was_held_up()
     {
         using var source = new ThreadTickSource(Interval);
-        using var enough = new ManualResetEventSlim();
+        var enough = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var at = new List<long>();
         using var slow = source.Register(() =>
         {
@@ -24,13 +24,17 @@ public sealed class ThreadTickSourceTests
         });
         using var registration = source.Register(() =>
         {
-            at.Add(Stopwatch.GetTimestamp());
-            if (at.Count == 60)
+            // A tick can still run after its registration has ended, while the test reads the list.
+            if (at.Count < 60)
             {
-                enough.Set();
+                at.Add(Stopwatch.GetTimestamp());
+            }
+            else
+            {
+                enough.TrySetResult();
             }
         });
-        enough.Wait();
+        await enough.Task;
         registration.Dispose();
         Assert.All(at.Zip(at.Skip(1)).Take(59), pair => Assert.True(Stopwatch.GetElapsedTime(pair.First, pair.Second) >= Interval));
     }
@@ -42,12 +46,16 @@ public sealed class ThreadTickSourceTests
         using var enough = new ManualResetEventSlim();
         var at = new List<long>();
         IDisposable? registration = null;
+        using var registered = new ManualResetEventSlim();
         registration = source.Register(TickAndRegisterAnew);
+        registered.Set();
         enough.Wait();
         Assert.All(at.Zip(at.Skip(1)).Take(59), pair => Assert.True(Stopwatch.GetElapsedTime(pair.First, pair.Second) >= Interval));
 
         void TickAndRegisterAnew()
         {
+            // The first tick can come before Register has returned.
+            registered.Wait();
             at.Add(Stopwatch.GetTimestamp());
             Interlocked.Exchange(ref registration, null)?.Dispose();
             if (at.Count < 60)

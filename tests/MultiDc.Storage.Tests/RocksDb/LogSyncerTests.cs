@@ -134,13 +134,12 @@ public sealed class LogSyncerTests : IDisposable
     /// <summary>Batches of one write each. Returns when all are written, and the first one's sync stands at the gate.</summary>
     private async Task<Task[]> WriteAllButSyncAsync(RocksDbReplicaStore store, IReplicaStorage storage)
     {
-        var written = commits.Commits + Writes;
         var held = commits.Hold();
         var writes = Enumerable.Range(1, Writes).Select(i => storage.WriteAsync(RocksDbTestStore.Append((ulong)i, (ulong)i)).AsTask()).ToArray();
         await commits.Waiting;
         held.Dispose();
         await syncs.Waiting;
-        SpinWait.SpinUntil(() => commits.Commits == written && store.QueuedWrites == 0);
+        SpinWait.SpinUntil(() => store.UnsyncedWrites == Writes);
         return writes;
     }
 
