@@ -121,12 +121,18 @@ public sealed class BackupFileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_list_is_never_taken_for_a_backup()
+    public Task A_damaged_list_is_never_taken_for_a_backup() => DamageListAsync(stepBytes: 13);
+
+    [Fact]
+    [Trait("Tier", "cluster")]
+    public Task Damage_at_every_byte_of_a_list_is_found() => DamageListAsync(stepBytes: 1);
+
+    private async Task DamageListAsync(int stepBytes)
     {
         Store();
         var file = run.Folder.ManifestOf("2026-12-22T14-02-03Z");
         var whole = await File.ReadAllBytesAsync(file);
-        for (var at = 0; at < whole.Length; at++)
+        for (var at = 0; at < whole.Length; at += stepBytes)
         {
             var damaged = whole.ToArray();
             damaged[at] ^= (byte)(1 << (at % 7));

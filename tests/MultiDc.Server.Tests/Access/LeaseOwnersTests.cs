@@ -4,6 +4,7 @@ using MultiDc.Ring;
 using MultiDc.Server.Access;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Ring;
+using MultiDc.Testing.Time;
 
 namespace MultiDc.Server.Tests.Access;
 
@@ -18,6 +19,8 @@ public sealed class LeaseOwnersTests
     [Fact]
     public async Task The_puts_of_one_lease_share_one_read()
     {
+        // A thousand continuations are slow in the test runner's context.
+        DrivenTime.Begin();
         var answer = new TaskCompletionSource<LeaseReply>();
         var puts = Enumerable.Range(0, LeaseLimits.MaxKeysOfLease).Select(_ => FindAsync(Shard, answer.Task)).ToArray();
         answer.SetResult(ReplyOf("shop"));

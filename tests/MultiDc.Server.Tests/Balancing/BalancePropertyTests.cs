@@ -45,7 +45,13 @@ public sealed class BalancePropertyTests
         iter: 200);
 
     [Fact]
-    public void One_more_silo_moves_its_share_and_hardly_more() =>
+    public void One_more_silo_moves_its_share_and_hardly_more() => CheckAddedSilo(cases: 15);
+
+    [Fact]
+    [Trait("Tier", "cluster")]
+    public void One_more_silo_moves_its_share_in_many_more_cases() => CheckAddedSilo(cases: 150);
+
+    private static void CheckAddedSilo(int cases) =>
         Gen.Select(Gen.Int[1, 16], Gen.Int[1, 3], Gen.Int[1, 256], Gen.Int).Sample(
             static (silos, replicas, shards, seed) =>
             {
@@ -61,11 +67,17 @@ public sealed class BalancePropertyTests
                     $"violation: {world.Ordered.Count} moves, and the share is {share}");
                 AssertBalanced(world);
             },
-            iter: 150);
+            iter: cases);
 
     /// <summary>Silos come, go, stop and start, and voters are down, while replicas move.</summary>
     [Fact]
-    public void Whatever_happens_meanwhile_each_move_keeps_the_rules_and_balancing_ends() =>
+    public void Whatever_happens_meanwhile_each_move_keeps_the_rules_and_balancing_ends() => CheckDisturbances(cases: 60);
+
+    [Fact]
+    [Trait("Tier", "cluster")]
+    public void Whatever_happens_meanwhile_balancing_ends_in_many_more_cases() => CheckDisturbances(cases: 600);
+
+    private static void CheckDisturbances(int cases) =>
         Gen.Select(AnyWorld, Gen.Select(Gen.Int[0, 9], Gen.Int[0, 1000]).Array[1, 40]).Sample(
             static (world, events) =>
             {
@@ -119,7 +131,7 @@ public sealed class BalancePropertyTests
                     Assert.NotEmpty(last.Stuck);
                 }
             },
-            iter: 600);
+            iter: cases);
 
     // Where no silo has more than it can hold, its share is plain.
     private static void AssertBalanced(BalancedWorld world)

@@ -11,19 +11,24 @@ namespace MultiDc.Server.Tests.Replication;
 /// </summary>
 public sealed class FencingTests(ITestOutputHelper output)
 {
-    private const int Pauses = 1000;
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(2);
     private static readonly byte[] LockKey = Writes.Bytes("lock/{l}");
     private static readonly byte[] Data = Writes.Bytes("{l}/data");
 
     [Fact]
-    public void Over_a_thousand_pauses_no_guarded_writes_of_two_holders_interleave()
+    public void Over_a_hundred_pauses_no_guarded_writes_of_two_holders_interleave() => RunHolders(pauses: 100);
+
+    [Fact]
+    [Trait("Tier", "cluster")]
+    public void Over_a_thousand_pauses_no_guarded_writes_of_two_holders_interleave() => RunHolders(pauses: 1000);
+
+    private void RunHolders(int pauses)
     {
         var random = new SeededRandomSource(3);
         using var group = new PumpGroup(size: 1, seed: 3);
         group.ElectLeader();
         var holders = Enumerable.Range(0, 3).Select(_ => new Holder(group, random)).ToArray();
-        while (holders.Sum(static h => h.Pauses) < Pauses)
+        while (holders.Sum(static h => h.Pauses) < pauses)
         {
             group.Replicas[0].Time.Advance(TimeSpan.FromMilliseconds(random.Next(0, 200)));
             group.Tick(1);
@@ -33,8 +38,8 @@ public sealed class FencingTests(ITestOutputHelper output)
         ulong[] written = [.. group.ReadNow(group.Leader, "{l}/data")!.Split(';', StringSplitOptions.RemoveEmptyEntries).Select(ulong.Parse)];
         output.WriteLine($"{written.Length} writes by {written.Distinct().Count()} holders, {holders.Sum(static h => h.Refused)} refused, of which {holders.Sum(static h => h.RefusedAtOnce)} were the first after a pause");
         Assert.Equal(written.Order(), written);
-        Assert.True(holders.Sum(static h => h.RefusedAtOnce) > Pauses / 10, "paused holders were refused");
-        Assert.True(written.Distinct().Count() > Pauses / 10, "the lock went from hand to hand");
+        Assert.True(holders.Sum(static h => h.RefusedAtOnce) > pauses / 10, "paused holders were refused");
+        Assert.True(written.Distinct().Count() > pauses / 10, "the lock went from hand to hand");
     }
 
     private sealed class Holder(PumpGroup group, SeededRandomSource random)

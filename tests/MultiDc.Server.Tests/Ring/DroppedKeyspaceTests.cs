@@ -58,12 +58,12 @@ public sealed class DroppedKeyspaceTests
                 }
             }
 
+            Assert.All(rings, static ring => Assert.Equal(ring, RingSnapshotJson.Deserialize(RingSnapshotJson.Serialize(ring))));
             foreach (var (group, at) in created)
             {
                 for (var i = 0; i < rings.Count; i++)
                 {
                     Assert.Equal(i >= at && !rings[i].TryGetGroup(group, out _), rings[i].HasDropped(group));
-                    Assert.Equal(rings[i], RingSnapshotJson.Deserialize(RingSnapshotJson.Serialize(rings[i])));
                 }
             }
         }

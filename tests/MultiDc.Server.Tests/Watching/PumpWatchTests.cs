@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using MultiDc.Grains;
 using MultiDc.Raft;
 using MultiDc.Server.Basics;
@@ -260,40 +259,25 @@ public sealed class PumpWatchTests(ITestOutputHelper output)
     [Fact]
     public void One_stuck_watcher_holds_up_none_of_a_thousand_others()
     {
-        Run(withStuck: true);
-        var alone = Run(withStuck: false);
-        var beside = Run(withStuck: true);
-        output.WriteLine($"1,000 watchers beside a stuck one: {beside.TotalMilliseconds:0} ms for 40 writes, without it {alone.TotalMilliseconds:0} ms, ratio {beside / alone:0.00}");
-
-        TimeSpan Run(bool withStuck)
+        using var group = new PumpGroup(history: new() { MaxBytes = 20_000 });
+        var leader = group.ElectLeader();
+        var session = group.OpenSession(leader);
+        var begun = leader.Pump!.History.UpTo;
+        var after = begun;
+        for (var i = 1UL; i <= 40; i++)
         {
-            using var group = new PumpGroup(history: new() { MaxBytes = 20_000 });
-            var leader = group.ElectLeader();
-            var session = group.OpenSession(leader);
-            var begun = leader.Pump!.History.UpTo;
-            var spent = TimeSpan.Zero;
-            var after = begun;
-            for (var i = 1UL; i <= 40; i++)
-            {
-                Task<WatchReply>[] healthy = [.. Enumerable.Range(0, 1000).Select(w => Watch(group, leader, w % 2 == 0 ? All : WatchFilter.Key(Writes.Bytes("k")), after.Value, Patience))];
-                var startedAt = Stopwatch.GetTimestamp();
-                var revision = Assert.IsType<Applied>(group.Put(leader, session, i, "k", new string('x', 1000))).Revision;
-                Assert.All(healthy, reply => Assert.Equal(revision, Assert.Single(group.Settled(reply).Revisions).Revision));
-                spent += Stopwatch.GetElapsedTime(startedAt);
-                after = revision;
-                Assert.InRange(leader.Pump.History.Bytes, 0, 20_000);
-            }
-
-            if (withStuck)
-            {
-                // It had its page before the first write and never came for the next: nothing was kept for it.
-                var late = group.Settled(Watch(group, leader, All, begun.Value));
-                Assert.Equal(leader.Pump.History.CompactedTo, late.CompactedTo);
-                Assert.True(late.CompactedTo!.Value.Value > begun.Value);
-            }
-
-            return spent;
+            var healthy = Enumerable.Range(0, 1000)
+                .Select(w => Watch(group, leader, w % 2 == 0 ? All : WatchFilter.Key(Writes.Bytes("k")), after.Value, Patience)).ToArray();
+            var revision = Assert.IsType<Applied>(group.Put(leader, session, i, "k", new string('x', 1000))).Revision;
+            Assert.All(healthy, reply => Assert.Equal(revision, Assert.Single(group.Settled(reply).Revisions).Revision));
+            after = revision;
+            Assert.InRange(leader.Pump.History.Bytes, 0, 20_000);
         }
+
+        // The stuck watcher had its page before the first write and never came for the next: nothing was kept for it.
+        var late = group.Settled(Watch(group, leader, All, begun.Value));
+        Assert.Equal(leader.Pump.History.CompactedTo, late.CompactedTo);
+        Assert.True(late.CompactedTo!.Value.Value > begun.Value);
     }
 
     private readonly Dictionary<ReplicaPump, StateFreshness> freshnesses = [];
