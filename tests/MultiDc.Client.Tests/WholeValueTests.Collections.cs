@@ -43,10 +43,22 @@ public sealed partial class WholeValueTests
     }
 
     [Fact]
-    public void A_collection_that_cannot_be_read_as_its_type_is_refused()
+    public void A_collection_that_JSON_cannot_create_is_stored_if_a_list_or_dictionary_reads_it_whole()
     {
-        Refused(new List<IPet> { new Fish() }, "could not be read back");
-        Refused(new Window([1, 2], 2), "could not be read back");
+        var rex = new Dog("Rex", 3);
+        Assert.Equal([rex, null], Json.Deserialize<List<Dog?>>(Json.Serialize(new List<ITrained?> { rex, null })));
+        var byName = Json.Serialize(new Dictionary<string, ITrained> { ["a"] = rex });
+        Assert.Equal(rex, Json.Deserialize<Dictionary<string, Dog>>(byName)!["a"]);
+        Assert.Equal([1, 2], Json.Deserialize<List<int>>(Json.Serialize(new Window([1, 2], 2))));
+    }
+
+    [Fact]
+    public void A_collection_that_JSON_cannot_create_is_refused_if_members_or_types_would_be_lost()
+    {
+        Refused(new List<IPet> { new Dog("Rex", 3) }, "would come back with another value");
+        Refused(new Dictionary<string, IPet> { ["a"] = new Dog("Rex", 3) }, "would come back with another value");
+        Refused(new List<IPet> { new Fish(), new Snail() }, "could not be read back");
+        Refused(new Dictionary<object, int> { [1] = 1, ["1"] = 2 }, "could not be read back");
     }
 
     [Fact]
@@ -136,6 +148,8 @@ public sealed partial class WholeValueTests
     }
 
     private sealed record Fish : IPet;
+
+    private sealed record Snail : IPet;
 
     private sealed record Shelf(List<int> Items)
     {

@@ -133,11 +133,18 @@ public sealed partial class WholeValueTests
 
     private interface IPet;
 
+    private interface ITrained
+    {
+        string Name { get; }
+
+        int Tricks { get; }
+    }
+
     private sealed record Box<T>(T Content);
 
     private record Animal(string Name);
 
-    private sealed record Dog(string Name, int Tricks) : Animal(Name), IPet;
+    private sealed record Dog(string Name, int Tricks) : Animal(Name), IPet, ITrained;
 
     [JsonDerivedType(typeof(Circle), "circle")]
     private abstract record Shape;

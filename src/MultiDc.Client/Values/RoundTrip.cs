@@ -52,6 +52,16 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         {
             return loss;
         }
+        catch (NotSupportedException) when (value is IEnumerable elements && json.Kind == JsonTypeInfoKind.Enumerable)
+        {
+            return FindLossAsList(elements, JsonSerializer.SerializeToElement(value, json).EnumerateArray(), json);
+        }
+        catch (NotSupportedException) when (
+            value is IDictionary entries && json.Kind == JsonTypeInfoKind.Dictionary && TypesOf(entries.Keys).Length <= 1)
+        {
+            var stored = JsonSerializer.SerializeToElement(value, json).EnumerateObject().Select(static entry => entry.Value);
+            return FindLossAsList(entries.Values, stored, json);
+        }
 
         if (new RoundTrip(json.Options).FindLoss(value, copy) is null)
         {
@@ -62,6 +72,17 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         JsonSerializer.Serialize(Stream.Null, copy!, json);
         return new RoundTrip(json.Options).FindLoss(value, copy);
     }
+
+    // JSON cannot create the declared type, but nothing is lost if a reader can name another one, such as List<Dog> for List<IPet>.
+    private static string? FindLossAsList(IEnumerable elements, IEnumerable<JsonElement> stored, JsonTypeInfo json)
+    {
+        var type = TypesOf(elements) is [var only] ? only : json.ElementType!;
+        var reader = WholeValues.ReadingWith(json.Options).GetTypeInfo(type);
+        var copies = stored.Select(one => one.ValueKind == JsonValueKind.Null ? null : one.Deserialize(reader));
+        return new RoundTrip(json.Options).FindLossOfElements(elements.Cast<object?>(), copies);
+    }
+
+    private static Type[] TypesOf(IEnumerable elements) => [.. elements.OfType<object>().Select(static one => one.GetType()).Distinct()];
 
     // Returns the path to the first member that differs, and how it differs. Null if none does.
     private string? FindLoss(object? put, object? back)
