@@ -7,6 +7,7 @@ namespace MultiDc.Client;
 /// A strongly consistent key-value store over several datacenters. Operations on a key are linearizable: each takes effect at one moment
 /// between its call and its result. A caller or the keyspace can ask for less. Keys and values are bytes, see <see cref="KeyLimits"/>.
 /// Extension methods accept text. Safe for concurrent use. One client per process is enough.
+/// To wrap a client, derive from <see cref="DelegatingMultiDcClient"/>.
 /// </summary>
 public interface IMultiDcClient
 {
@@ -54,7 +55,8 @@ public interface IMultiDcClient
 
     /// <summary>
     /// Returns a client that writes only to this keyspace, and never to a later one with the same name. Other writes are rejected with
-    /// <see cref="RejectionReason.UnknownKeyspace"/>. Reads still follow the name. A class that wraps a client must pass this call on.
+    /// <see cref="RejectionReason.UnknownKeyspace"/>. Reads still follow the name. A class that wraps a client must pass this call on,
+    /// as <see cref="DelegatingMultiDcClient"/> does: the default implementation gives no protection.
     /// </summary>
     /// <param name="keyspace">A keyspace from <see cref="ListKeyspacesAsync"/>.</param>
     IMultiDcClient WritingOnlyTo(KeyspaceDescriptor keyspace) => this;

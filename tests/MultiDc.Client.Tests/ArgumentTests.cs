@@ -171,6 +171,7 @@ public sealed class ArgumentTests : IDisposable
         object? target = method.IsStatic ? null : method.DeclaringType switch
         {
             var type when type == typeof(IMultiDcClient) => client,
+            var type when type == typeof(DelegatingMultiDcClient) => new DelegatingClientTests.Wrapper(client),
             var type when type == typeof(MultiDcLocks) => locks,
             var type when type == typeof(ShardRouter) => router,
             var type when type == typeof(MultiDcKeyspace) => client.Keyspace("orders"),

@@ -106,14 +106,14 @@ public sealed class ClientFaultsTests : IDisposable
         Assert.Equal("k=theirs", await next);
     }
 
-    // A default member of the interface would do its work in another way than the real client does.
+    // A call that is only forwarded would bypass the faults.
     [Fact]
-    public void The_client_with_faults_implements_every_member_of_the_interface()
+    public void The_client_with_faults_overrides_every_call_of_the_interface()
     {
         var map = Client.GetType().GetInterfaceMap(typeof(IMultiDcClient));
 
-        var defaults = map.TargetMethods.Where(static method => method.DeclaringType!.IsInterface).Select(static method => method.Name);
+        var calls = map.TargetMethods.Where(static method => method.Name.EndsWith("Async", StringComparison.Ordinal));
 
-        Assert.Equal([nameof(IMultiDcClient.DeleteRangeAsync)], defaults);
+        Assert.Equal([Client.GetType()], calls.Select(static method => method.DeclaringType).Distinct());
     }
 }

@@ -2,12 +2,11 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using MultiDc.Client;
 using MultiDc.Grains;
-using MultiDc.Ring;
 
 namespace MultiDc.OrleansProviders.Queueing;
 
 /// <summary>Passes writes, linearizable reads and scans through a queue. Providers make no other calls in numbers.</summary>
-internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKind readKind) : IMultiDcClient
+internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKind readKind) : DelegatingMultiDcClient(inner)
 {
     // So 8 MiB of values are in progress at most, or 16 scans. A scan asks every shard, in calls that it shares with nobody.
     private const int BytesOfPlace = 4096;
@@ -24,23 +23,21 @@ internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKi
         queue, PlacesOfScan, static page => page.Rejection is { Reason: RejectionReason.Overloaded },
         static detail => new([], null, new(RejectionReason.Overloaded, detail)));
 
-    public IValueSerializer ValueSerializer => inner.ValueSerializer;
-
-    public Task<ReadResult> GetAsync(
+    public override Task<ReadResult> GetAsync(
         string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        level.Kind != ReadLevelKind.Linearizable ? inner.GetAsync(keyspace, key, level, timeout, cancellationToken) : gets.ReadAsync(
+        level.Kind != ReadLevelKind.Linearizable ? Inner.GetAsync(keyspace, key, level, timeout, cancellationToken) : gets.ReadAsync(
             $"{keyspace} {NameOf(key)}", readKind,
-            () => inner.GetAsync(keyspace, key, level, timeout ?? queue.CallTimeout, CancellationToken.None), cancellationToken);
+            () => Inner.GetAsync(keyspace, key, level, timeout ?? queue.CallTimeout, CancellationToken.None), cancellationToken);
 
-    public Task<WriteResult> WriteAsync(
+    public override Task<WriteResult> WriteAsync(
         string keyspace, WriteOperation operation, TimeSpan? timeout, CancellationToken cancellationToken) => queue.RunAsync(
         CallKind.Write, 1 + (BytesOf(operation) / BytesOfPlace),
-        () => inner.WriteAsync(keyspace, operation, timeout ?? queue.CallTimeout, cancellationToken),
+        () => Inner.WriteAsync(keyspace, operation, timeout ?? queue.CallTimeout, cancellationToken),
         static result => result is Rejected { Reason: RejectionReason.Overloaded },
         static detail => new Rejected(RejectionReason.Overloaded, detail), cancellationToken);
 
     // It reads all entries first. A caller who kept its places while it handles them could wait for itself.
-    public async IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+    public override async IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
         string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var name = $"{keyspace} {backwards} {NameOf(keys.From)} {NameOf(keys.Before)}";
@@ -59,7 +56,7 @@ internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKi
         {
             try
             {
-                var entries = inner.ScanRangeAsync(keyspace, keys, backwards, timeout ?? queue.CallTimeout, CancellationToken.None);
+                var entries = Inner.ScanRangeAsync(keyspace, keys, backwards, timeout ?? queue.CallTimeout, CancellationToken.None);
                 return new(await entries.ToListAsync(CancellationToken.None).ConfigureAwait(false), null);
             }
             catch (MultiDcUnavailableException exception)
@@ -69,63 +66,39 @@ internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKi
         }
     }
 
-    public Task<ReadResult> GetAsync(string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) =>
+    public override Task<ReadResult> GetAsync(
+        string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) =>
         GetAsync(keyspace, key, ReadLevel.Linearizable, timeout, cancellationToken);
 
-    public Task<WriteResult> PutAsync(
+    public override Task<WriteResult> PutAsync(
         string keyspace, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeSpan? timeout, CancellationToken cancellationToken) =>
         WriteAsync(keyspace, new PutOperation(key, value), timeout, cancellationToken);
 
-    public Task<WriteResult> DeleteAsync(
+    public override Task<WriteResult> DeleteAsync(
         string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) =>
         WriteAsync(keyspace, new DeleteOperation(key), timeout, cancellationToken);
 
-    public Task<WriteResult> CompareAndSetAsync(
+    public override Task<WriteResult> CompareAndSetAsync(
         string keyspace, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, TimeSpan? timeout,
         CancellationToken cancellationToken) =>
         WriteAsync(keyspace, new CompareAndSetOperation(key, expected, value), timeout, cancellationToken);
 
-    public IAsyncEnumerable<KeyValueEntry> ScanAsync(
+    public override IAsyncEnumerable<KeyValueEntry> ScanAsync(
         string keyspace, ReadOnlyMemory<byte> prefix, TimeSpan? timeout, CancellationToken cancellationToken) =>
         ScanRangeAsync(keyspace, KeyInterval.OfPrefix(prefix), false, timeout, cancellationToken);
 
-    public IMultiDcClient InSession(ReadSession session) => new QueuedClient(inner.InSession(session), queue, readKind);
+    public override IAsyncEnumerable<KeyValueEntry> ScanAtLeastAsync(
+        string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
 
-    public Task<LeaseReply> GetLeaseAsync(
-        string keyspace, ReadOnlyMemory<byte> key, LeaseId lease, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        inner.GetLeaseAsync(keyspace, key, lease, timeout, cancellationToken);
+    public override Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken).LongCountAsync(cancellationToken).AsTask();
 
-    public Task<ScanPage> ScanPageAsync(
-        string keyspace, ReadOnlyMemory<byte> prefix, int limit, ScanToken? token, TimeSpan? timeout,
-        CancellationToken cancellationToken) => inner.ScanPageAsync(keyspace, prefix, limit, token, timeout, cancellationToken);
+    public override Task<DeletedKeys> DeleteRangeAsync(
+        string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        DeleteKeyByKeyAsync(keyspace, keys, timeout, cancellationToken);
 
-    public Task<ScanPage> ScanPageAfterAsync(
-        string keyspace, ReadOnlyMemory<byte> prefix, int limit, ReadOnlyMemory<byte> after, TimeSpan? timeout,
-        CancellationToken cancellationToken) => inner.ScanPageAfterAsync(keyspace, prefix, limit, after, timeout, cancellationToken);
-
-    public IAsyncEnumerable<WatchBatch> WatchAsync(
-        string keyspace, WatchFilter filter, WatchStart start, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        inner.WatchAsync(keyspace, filter, start, timeout, cancellationToken);
-
-    public Task<WriteResult> CreateKeyspaceAsync(string keyspace, int shardCount, CancellationToken cancellationToken) =>
-        inner.CreateKeyspaceAsync(keyspace, shardCount, cancellationToken);
-
-    public Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken) =>
-        inner.CreateKeyspaceAsync(keyspace, cancellationToken);
-
-    public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken) =>
-        inner.AlterKeyspaceAsync(keyspace, change, cancellationToken);
-
-    public Task<WriteResult> DropKeyspaceAsync(string keyspace, CancellationToken cancellationToken) =>
-        inner.DropKeyspaceAsync(keyspace, cancellationToken);
-
-    public Task<IReadOnlyList<KeyspaceDescriptor>?> ListKeyspacesAsync(CancellationToken cancellationToken) =>
-        inner.ListKeyspacesAsync(cancellationToken);
-
-    public Task<RingSnapshot?> GetRingAsync(CancellationToken cancellationToken) => inner.GetRingAsync(cancellationToken);
-
-    public Task<IReadOnlyList<ReplicaStatus>> GetStatusAsync(CancellationToken cancellationToken) =>
-        inner.GetStatusAsync(cancellationToken);
+    protected override IMultiDcClient Wrap(IMultiDcClient inner) => new QueuedClient(inner, queue, readKind);
 
     private static string NameOf(ReadOnlyMemory<byte>? key) =>
         key is { } bytes ? $"{bytes.Length}:{Encoding.Latin1.GetString(bytes.Span)}" : "";

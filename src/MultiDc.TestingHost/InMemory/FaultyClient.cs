@@ -8,9 +8,9 @@ namespace MultiDc.TestingHost.InMemory;
 
 /// <summary>
 /// Passes calls on to the real client, unless a fault decides otherwise. Faults are above that client, because it would retry until its
-/// time limit. The deletion of a range is the interface's own, so each of its writes can have a fault.
+/// time limit. A range is deleted key by key, so each of its writes can have a fault.
 /// </summary>
-internal class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcClient, IBindableClient, IHasShardAccess
+internal class FaultyClient(MultiDcClient real, ClientFaults faults) : DelegatingMultiDcClient(real), IHasShardAccess
 {
     /// <summary>For our own tests, which derive from this class to answer single calls in their own way.</summary>
     protected FaultyClient(InMemoryMultiDc multiDc, ClientFaults faults)
@@ -18,105 +18,95 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcC
     {
     }
 
-    private IMultiDcClient Inner => real;
-
-    public IValueSerializer ValueSerializer => real.ValueSerializer;
-
     // Not those of the real client: they have no grains for operators, and calls through them would pass the faults by.
-    public Routing.Links.IDatacenterLinks? Links => null;
+    public override Routing.Links.IDatacenterLinks? Links => null;
 
-    public KeyspaceDescriptor? BoundKeyspace => real.BoundKeyspace;
+    IShardAccess IHasShardAccess.Shards => new FaultyShardAccess(((MultiDcClient)Inner).Shards, faults);
 
-    IShardAccess IHasShardAccess.Shards => new FaultyShardAccess(real.Shards, faults);
-
-    public IMultiDcClient BindToFirstKeyspace() => new FaultyClient(real.BindToFirstKeyspace(), faults);
-
-    public IMultiDcClient InSession(ReadSession session) => new FaultyClient((MultiDcClient)real.InSession(session), faults);
-
-    public IMultiDcClient WithPriority() => new FaultyClient((MultiDcClient)real.WithPriority(), faults);
-
-    public IMultiDcClient WritingOnlyTo(KeyspaceDescriptor keyspace) =>
-        new FaultyClient((MultiDcClient)real.WritingOnlyTo(keyspace), faults);
-
-    public Task<ReadResult> GetAsync(string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) =>
+    public override Task<ReadResult> GetAsync(
+        string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) =>
         faults.RejectRead(keyspace, key) is { } rejected
             ? Task.FromResult<ReadResult>(rejected)
             : Inner.GetAsync(keyspace, key, timeout, cancellationToken);
 
-    public Task<ReadResult> GetAsync(
+    public override Task<ReadResult> GetAsync(
         string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken) =>
         faults.RejectRead(keyspace, key) is { } rejected
             ? Task.FromResult<ReadResult>(rejected)
             : Inner.GetAsync(keyspace, key, level, timeout, cancellationToken);
 
-    public Task<LeaseReply> GetLeaseAsync(
+    public override Task<LeaseReply> GetLeaseAsync(
         string keyspace, ReadOnlyMemory<byte> key, LeaseId lease, TimeSpan? timeout, CancellationToken cancellationToken) =>
         faults.RejectRead(keyspace, key) is { } rejected
             ? Task.FromResult(new LeaseReply(null, rejected))
             : Inner.GetLeaseAsync(keyspace, key, lease, timeout, cancellationToken);
 
-    public Task<WriteResult> PutAsync(
+    public override Task<WriteResult> PutAsync(
         string keyspace, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeSpan? timeout, CancellationToken cancellationToken) =>
         WriteAsync(keyspace, new PutOperation(key, value), timeout, cancellationToken);
 
-    public Task<WriteResult> DeleteAsync(
+    public override Task<WriteResult> DeleteAsync(
         string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) =>
         WriteAsync(keyspace, new DeleteOperation(key), timeout, cancellationToken);
 
-    public Task<WriteResult> CompareAndSetAsync(
+    public override Task<WriteResult> CompareAndSetAsync(
         string keyspace, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, TimeSpan? timeout,
         CancellationToken cancellationToken) =>
         WriteAsync(keyspace, new CompareAndSetOperation(key, expected, value), timeout, cancellationToken);
 
-    public Task<WriteResult> WriteAsync(
+    public override Task<WriteResult> WriteAsync(
         string keyspace, WriteOperation operation, TimeSpan? timeout, CancellationToken cancellationToken) =>
         faults.WriteAsync(keyspace, operation, stop => Inner.WriteAsync(keyspace, operation, timeout, stop), cancellationToken);
 
-    public IAsyncEnumerable<KeyValueEntry> ScanAsync(
+    public override IAsyncEnumerable<KeyValueEntry> ScanAsync(
         string keyspace, ReadOnlyMemory<byte> prefix, TimeSpan? timeout, CancellationToken cancellationToken) =>
         ScanAsync(keyspace, prefix, Inner.ScanAsync(keyspace, prefix, timeout, cancellationToken), cancellationToken);
 
-    public IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+    public override IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
         string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         var entries = Inner.ScanRangeAsync(keyspace, keys, backwards, timeout, cancellationToken);
         return ScanAsync(keyspace, keys.Prefix, entries, cancellationToken);
     }
 
-    public IAsyncEnumerable<KeyValueEntry> ScanAtLeastAsync(
+    public override IAsyncEnumerable<KeyValueEntry> ScanAtLeastAsync(
         string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         var entries = Inner.ScanAtLeastAsync(keyspace, keys, atLeast, timeout, cancellationToken);
         return ScanAsync(keyspace, keys.Prefix, entries, cancellationToken);
     }
 
-    public async Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
+    public override async Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(keys);
         ThrowIfRejected(keyspace, keys.Prefix);
         return await Inner.CountAsync(keyspace, keys, timeout, cancellationToken).ConfigureAwait(false);
     }
 
-    public Task<ScanPage> ScanPageAsync(
+    public override Task<DeletedKeys> DeleteRangeAsync(
+        string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        DeleteKeyByKeyAsync(keyspace, keys, timeout, cancellationToken);
+
+    public override Task<ScanPage> ScanPageAsync(
         string keyspace, ReadOnlyMemory<byte> prefix, int limit, ScanToken? token, TimeSpan? timeout,
         CancellationToken cancellationToken) =>
         faults.RejectRead(keyspace, prefix) is { } rejected
             ? Task.FromResult(new ScanPage([], null, rejected))
             : Inner.ScanPageAsync(keyspace, prefix, limit, token, timeout, cancellationToken);
 
-    public Task<ScanPage> ScanPageAfterAsync(
+    public override Task<ScanPage> ScanPageAfterAsync(
         string keyspace, ReadOnlyMemory<byte> prefix, int limit, ReadOnlyMemory<byte> after, TimeSpan? timeout,
         CancellationToken cancellationToken) =>
         faults.RejectRead(keyspace, prefix) is { } rejected
             ? Task.FromResult(new ScanPage([], null, rejected))
             : Inner.ScanPageAfterAsync(keyspace, prefix, limit, after, timeout, cancellationToken);
 
-    public IAsyncEnumerable<WatchBatch> WatchAsync(
+    public override IAsyncEnumerable<WatchBatch> WatchAsync(
         string keyspace, WatchFilter filter, WatchStart start, TimeSpan? timeout, CancellationToken cancellationToken) => WatchAsync(
             keyspace, filter, Inner.WatchAsync(keyspace, filter, start, timeout, cancellationToken),
             isPatient: timeout is null || timeout == Timeout.InfiniteTimeSpan, cancellationToken);
 
-    public Task<KeyspaceCut> FindCutAsync(IEnumerable<string> keyspaces, TimeSpan? timeout, CancellationToken cancellationToken)
+    public override Task<KeyspaceCut> FindCutAsync(IEnumerable<string> keyspaces, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         string[] names = [.. keyspaces];
         return names.Select(name => faults.RejectRead(name, default)).FirstOrDefault(static found => found is not null) is { } rejected
@@ -124,25 +114,25 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcC
             : Inner.FindCutAsync(names, timeout, cancellationToken);
     }
 
-    public Task<WriteResult> CreateKeyspaceAsync(string keyspace, int shardCount, CancellationToken cancellationToken) =>
+    public override Task<WriteResult> CreateKeyspaceAsync(string keyspace, int shardCount, CancellationToken cancellationToken) =>
         ChangeRingAsync(() => Inner.CreateKeyspaceAsync(keyspace, shardCount, cancellationToken));
 
-    public Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken) =>
+    public override Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken) =>
         ChangeRingAsync(() => Inner.CreateKeyspaceAsync(keyspace, cancellationToken));
 
-    public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken) =>
+    public override Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken) =>
         ChangeRingAsync(() => Inner.AlterKeyspaceAsync(keyspace, change, cancellationToken));
 
-    public Task<WriteResult> DropKeyspaceAsync(string keyspace, CancellationToken cancellationToken) =>
+    public override Task<WriteResult> DropKeyspaceAsync(string keyspace, CancellationToken cancellationToken) =>
         ChangeRingAsync(() => Inner.DropKeyspaceAsync(keyspace, cancellationToken));
 
-    public Task<IReadOnlyList<KeyspaceDescriptor>?> ListKeyspacesAsync(CancellationToken cancellationToken) =>
+    public override Task<IReadOnlyList<KeyspaceDescriptor>?> ListKeyspacesAsync(CancellationToken cancellationToken) =>
         faults.IsUnavailable ? Task.FromResult<IReadOnlyList<KeyspaceDescriptor>?>(null) : Inner.ListKeyspacesAsync(cancellationToken);
 
-    public Task<RingSnapshot?> GetRingAsync(CancellationToken cancellationToken) =>
+    public override Task<RingSnapshot?> GetRingAsync(CancellationToken cancellationToken) =>
         faults.IsUnavailable ? Task.FromResult<RingSnapshot?>(null) : Inner.GetRingAsync(cancellationToken);
 
-    public async Task<IReadOnlyList<ReplicaStatus>> GetStatusAsync(CancellationToken cancellationToken)
+    public override async Task<IReadOnlyList<ReplicaStatus>> GetStatusAsync(CancellationToken cancellationToken)
     {
         var replicas = await Inner.GetStatusAsync(cancellationToken).ConfigureAwait(false);
         return faults.IsUnavailable
@@ -150,6 +140,8 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : IMultiDcC
                 static one => one with { State = "unreachable", Detail = ClientFaults.Detail, Role = "", Leader = null })]
             : replicas;
     }
+
+    protected override IMultiDcClient Wrap(IMultiDcClient inner) => new FaultyClient((MultiDcClient)inner, faults);
 
     private Task<WriteResult> ChangeRingAsync(Func<Task<WriteResult>> change) =>
         faults.IsUnavailable ? Task.FromResult<WriteResult>(new Rejected(RejectionReason.Unavailable, ClientFaults.Detail)) : change();
