@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 using MultiDc.Client.Hosting;
 using MultiDc.Routing;
+using MultiDc.Routing.Settings;
 using MultiDc.Routing.Shards;
 
 namespace MultiDc.Client;
@@ -31,6 +32,9 @@ public sealed class MultiDcClientOptions : MultiDcTopologyOptions
 
     /// <summary>One sentence for each setting of the configuration that is ignored.</summary>
     internal IReadOnlyList<string> Ignored { get; set; } = [];
+
+    /// <summary>The settings that had no value in the configuration.</summary>
+    internal IReadOnlyList<EmptySetting> EmptySettings { get; set; } = [];
 
     /// <summary>One sentence for each setting of TLS that has no effect. The client does not start with such a setting.</summary>
     internal IReadOnlyList<string> IdleSecurity { get; set; } = [];

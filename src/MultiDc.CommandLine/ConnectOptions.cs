@@ -19,6 +19,8 @@ internal sealed class ConnectOptions
     private const string ConfigVariable = "MULTIDC_CONFIG";
     private const string ConnectionVariable = "MULTIDC_CONNECTION";
 
+    private readonly HashSet<string> reportedSettings = [];
+
     private readonly Option<string[]> gateway = new("--gateway", "-g")
     {
         Description = "A datacenter and the address of one of its gateways. Repeat the option for more. One datacenter is enough, because "
@@ -241,17 +243,17 @@ internal sealed class ConnectOptions
         return topology;
     }
 
-    private static MultiDcTopologyOptions FromFile(string path, string? own)
+    private MultiDcTopologyOptions FromFile(string path, string? own)
     {
         var configuration = ConfigurationFile.Read(path);
         var topology = new MultiDcTopologyOptions();
         var silo = new SiloGateway();
         try
         {
-            ClientSection.BindValues(configuration.GetSection("MultiDc"), topology);
-            configuration.GetSection("Silo").Bind(silo);
+            Bind(configuration.GetSection("MultiDc"), topology);
+            Bind(configuration.GetSection("Silo"), silo);
         }
-        catch (Exception exception) when (exception is InvalidOperationException or OptionsValidationException)
+        catch (InvalidOperationException exception)
         {
             throw new CommandException(ExitCode.WrongConfiguration, $"{path}: {exception.Message}", exception);
         }
@@ -268,6 +270,19 @@ internal sealed class ConnectOptions
         }
 
         return topology;
+    }
+
+    private void Bind(IConfigurationSection section, object options)
+    {
+        EmptySetting.RemoveAll(section, options).Bind(options);
+        foreach (var empty in EmptySetting.FindAll(section, options))
+        {
+            // Some commands read the file twice.
+            if (reportedSettings.Add(empty.Path))
+            {
+                surroundings.Error.WriteLine($"multidc: {empty.Warning}");
+            }
+        }
     }
 
     /// <summary>What the configuration of a silo says of its gateway, and what holds when it says nothing.</summary>

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Configuration;
-using MultiDc.Routing;
 using MultiDc.Routing.Settings;
 using MultiDc.Routing.Tls;
 
@@ -35,15 +34,11 @@ internal static class ClientSection
         return SettingsSection.Ignored(section, typeof(MultiDcClientOptions), SettingsOfSilos);
     }
 
-    /// <summary>Sets the options from any section. Throws if a setting that needs a value is empty.</summary>
-    public static void BindValues(IConfigurationSection section, MultiDcTopologyOptions options)
+    /// <summary>Sets the options from any section, and remembers its empty settings for the log.</summary>
+    public static void BindValues(IConfigurationSection section, MultiDcClientOptions options)
     {
-        if (SettingsSection.FindEmpty(section, options).ToArray() is [_, ..] empty)
-        {
-            throw MultiDcClientServices.Invalid(empty);
-        }
-
-        section.Bind(options);
+        options.EmptySettings = EmptySetting.FindAll(section, options);
+        EmptySetting.RemoveAll(section, options).Bind(options);
     }
 
     /// <summary>The settings of TLS that have no effect, with the place where they belong.</summary>

@@ -15,15 +15,28 @@ internal sealed partial class ClientSettings(MultiDcClientOptions options, IRead
     /// <summary>Logs the ignored settings, or that there are no settings, unless that was done before.</summary>
     public void LogIgnoredOnce(ILogger<MultiDcClient> logger)
     {
-        if (ignored.Count > 0 && Interlocked.Exchange(ref isLogged, 1) == 0)
+        if (Interlocked.Exchange(ref isLogged, 1) != 0)
+        {
+            return;
+        }
+
+        foreach (var empty in options.EmptySettings)
+        {
+            LogEmpty(logger, empty.Warning);
+        }
+
+        if (ignored.Count > 0)
         {
             LogIgnored(logger, string.Join("; ", ignored));
         }
-        else if (options.IsLocalByDefault && Interlocked.Exchange(ref isLogged, 1) == 0)
+        else if (options.IsLocalByDefault)
         {
             LogLocal(logger, options.Datacenters.Count > 1 ? LocalPlayground.Gateways : ConnectionString.LocalSilo);
         }
     }
+
+    [LoggerMessage(4002, LogLevel.Warning, "The setting {Problem}")]
+    public static partial void LogEmpty(ILogger logger, string problem);
 
     [LoggerMessage(4001, LogLevel.Warning, "The client ignores a part of the configuration section MultiDc: {Settings}")]
     private static partial void LogIgnored(ILogger logger, string settings);

@@ -121,6 +121,11 @@ internal static class RunCommand
         var web = WebFace.ReadOptions(configuration.Values, multiDc, configuration.IsForDevelopment);
         var consul = ConsulSettings.Read(configuration.Values, multiDc);
         var dns = DnsOptions.Read(configuration.Values, multiDc);
+        foreach (var empty in IdleSettings.FindEmpty(configuration.Values, silo, web, consul?.Options, dns))
+        {
+            await surroundings.Error.WriteLineAsync($"multidc: {empty.Warning}").ConfigureAwait(false);
+        }
+
         var wait = new StartWait(output, surroundings.Time);
         await wait.UntilClockAsync(multiDc, surroundings.Time, cancellationToken).ConfigureAwait(false);
         var host = await SiloHost.BuildAsync(configuration.Values, wait, cancellationToken).ConfigureAwait(false);

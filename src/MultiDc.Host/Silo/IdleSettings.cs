@@ -1,5 +1,9 @@
 using Microsoft.Extensions.Configuration;
+using MultiDc.Host.Consul;
+using MultiDc.Host.NameServer;
 using MultiDc.Host.Running;
+using MultiDc.Host.Web;
+using MultiDc.Routing.Settings;
 using MultiDc.Server.Hosting;
 
 namespace MultiDc.Host.Silo;
@@ -15,6 +19,16 @@ internal static class IdleSettings
         .Where(static name => name.StartsWith(UsualPrefix, StringComparison.OrdinalIgnoreCase))
         .Order(StringComparer.Ordinal)
         .Select(HasNoEffect);
+
+    /// <summary>Finds the empty settings in the executable's own sections. The silo logs those in the section <c>MultiDc</c>.</summary>
+    public static IEnumerable<EmptySetting> FindEmpty(
+        IConfiguration configuration, SiloOptions silo, WebOptions? web, ConsulApiOptions? consul, DnsOptions? dns) =>
+    [
+        .. EmptySetting.FindAll(configuration.GetSection("Silo"), silo),
+        .. EmptySetting.FindAll(configuration.GetSection("Web"), web ?? new WebOptions()),
+        .. EmptySetting.FindAll(configuration.GetSection(ConsulApiOptions.Section), consul ?? new ConsulApiOptions()),
+        .. EmptySetting.FindAll(configuration.GetSection(DnsOptions.Section), dns ?? new DnsOptions()),
+    ];
 
     /// <summary>Finds those of security. A silo does not start with them.</summary>
     /// <param name="configuration">The whole configuration.</param>

@@ -1,5 +1,5 @@
-using System.Reflection;
 using Microsoft.Extensions.Configuration;
+using static MultiDc.Routing.Settings.SettingTypes;
 
 namespace MultiDc.Routing.Settings;
 
@@ -22,13 +22,11 @@ internal static class SettingsSection
     {
         Type[] types = [.. WithProviders(options.GetType()), .. others];
         var problems = section.GetChildren().SelectMany(setting => Mistakes(setting, types, DescribeWithAllKnown)).ToList();
-        var own = SettingsOf(section, options.GetType());
-        problems.AddRange(FindEmpty(own, options));
         if (problems.Count == 0)
         {
             try
             {
-                own.Bind(options, Strict);
+                EmptySetting.RemoveAll(SettingsOf(section, options.GetType()), options).Bind(options, Strict);
             }
             catch (InvalidOperationException exception)
             {
@@ -58,32 +56,6 @@ internal static class SettingsSection
         }
     }
 
-    /// <summary>Finds empty numbers, times and switches. The binder would turn them into zero, or drop their list element.</summary>
-    /// <param name="section">The section.</param>
-    /// <param name="defaults">The options, before they are read.</param>
-    /// <returns>A sentence for each.</returns>
-    public static IEnumerable<string> FindEmpty(IConfiguration section, object defaults) => section.GetChildren().SelectMany(setting =>
-    {
-        if (Find(defaults.GetType(), setting.Key) is not { PropertyType: var type } found || found.GetValue(defaults) is not { } usual)
-        {
-            return [];
-        }
-
-        if (ElementOf(type) is { } element && HasSettings(element))
-        {
-            return setting.GetChildren().SelectMany(each => FindEmpty(each, Activator.CreateInstance(element)!));
-        }
-
-        return HasSettings(type) ? FindEmpty(setting, usual)
-            : type.IsValueType && LosesDefault(setting, usual) ? [$"{setting.Path} is empty: give it a value, or remove it to get {usual}"]
-            : Enumerable.Empty<string>();
-    });
-
-    // A null does no harm where zero is the default.
-    private static bool LosesDefault(IConfigurationSection setting, object usual) =>
-        setting is ConfigurationSection given && given.TryGetValue(null, out var text)
-        && (text is null ? !usual.Equals(Activator.CreateInstance(usual.GetType())) : string.IsNullOrWhiteSpace(text));
-
     private static Type[] WithProviders(Type type) =>
         type.IsAssignableTo(typeof(MultiDcTopologyOptions)) ? [type, typeof(ProviderSettings)] : [type];
 
@@ -99,7 +71,7 @@ internal static class SettingsSection
     public static string DescribeValue(IConfigurationSection section, Type type) =>
         $"{section.Path} must be a section with settings such as {section.Path}:{type.GetProperties()[0].Name}, and not a value";
 
-    private static IConfiguration SettingsOf(IConfigurationSection section, Type type)
+    private static IConfigurationSection SettingsOf(IConfigurationSection section, Type type)
     {
         var own = section.GetChildren().Where(setting => Find(type, setting.Key) is not null);
         var values = own.SelectMany(static setting => setting.AsEnumerable());
@@ -141,19 +113,6 @@ internal static class SettingsSection
     // A list may also have names instead of numbers, and such a name may be that of a property. Then it has an object below it.
     private static bool IsPropertyOf(Type element, IConfigurationSection each) =>
         Find(element, each.Key) is { } property && (each.Value is not null || ElementOf(property.PropertyType) is not null);
-
-    // The element type of a list. Null for everything else.
-    private static Type? ElementOf(Type type) =>
-        type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IList<>) && type.GenericTypeArguments is [var element]
-            ? element
-            : null;
-
-    // Whether it is a class of options. The binder checks all other values.
-    private static bool HasSettings(Type type) =>
-        type.IsClass && type.Namespace?.StartsWith(nameof(MultiDc), StringComparison.Ordinal) == true;
-
-    private static PropertyInfo? Find(Type type, string name) =>
-        Array.Find(type.GetProperties(), p => p.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>What the providers for Orleans and ASP.NET Core read from the section <c>MultiDc</c> themselves.</summary>
     private abstract class ProviderSettings

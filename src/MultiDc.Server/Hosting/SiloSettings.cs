@@ -15,6 +15,9 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
     // The same name as that of 'multidc run' without configuration, so that clients find either.
     private const string DevelopmentDatacenter = "dc1";
 
+    /// <summary>The settings that had no value in the configuration.</summary>
+    internal IReadOnlyList<EmptySetting> EmptySettings { get; private init; } = [];
+
     /// <summary>Reads the section. <paramref name="configure"/> can override it.</summary>
     /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
     public static SiloSettings Read(IConfiguration configuration, Action<MultiDcOptions> configure)
@@ -51,7 +54,8 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
 
         var problems = new MultiDcOptionsValidator().Validate(null, options) is { Failed: true } invalid ? invalid.Failures : [];
         Require([.. problems, .. MultiDcClientServices.Problems(client)], prefix: "");
-        return new(options, client, isForDevelopment);
+        var emptySettings = EmptySetting.FindAll(section, options).UnionBy(EmptySetting.FindAll(section, client), static one => one.Path);
+        return new(options, client, isForDevelopment) { EmptySettings = [.. emptySettings] };
     }
 
     /// <summary>Sets the options from the section, and returns the problems.</summary>
@@ -74,7 +78,7 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
             IfGiven(nameof(options.WatchHistoryBytes), sizes.WatchBytes));
         return problems;
 
-        long? IfGiven(string name, long? bytes) => section[name] is null ? null : bytes;
+        long? IfGiven(string name, long? bytes) => string.IsNullOrWhiteSpace(section[name]) ? null : bytes;
     }
 
     // Each of these settings counts, and a folder in the configuration. Otherwise a silo that has lost a part of its configuration would

@@ -19,6 +19,11 @@ internal sealed partial class SiloValidator(
 {
     public void ValidateConfiguration()
     {
+        foreach (var empty in settings.EmptySettings)
+        {
+            Client.Hosting.ClientSettings.LogEmpty(logger, empty.Warning);
+        }
+
         var own = endpoints.Value;
         if (settings.IsForDevelopment)
         {
