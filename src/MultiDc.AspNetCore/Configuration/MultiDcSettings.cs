@@ -54,44 +54,31 @@ internal partial class MultiDcSettings(MultiDcConfigurationOptions options) : Co
             LogStartedWithout(logger, startProblem);
         }
 
-        while (!stopping.IsCancellationRequested)
+        var isLoaded = false;
+        var loop = new WatchLoop(retry)
         {
-            try
+            Open = async () =>
             {
                 // A watch waits without a word while MultiDc is away. This read says so.
                 await ReloadAsync(keyspace, retry, logger, stopping).ConfigureAwait(false);
-
+                return keyspace.WatchPrefixAsync(prefix, stopping);
+            },
+            OnBatch = async (batch, isFirst) =>
+            {
                 // The first batch has no events. The watch reports all changes after it, and a read covers those before.
-                var (isFirst, isLoaded) = (true, false);
-                await foreach (var batch in keyspace.WatchPrefixAsync(prefix, stopping).ConfigureAwait(false))
+                // After a burst of changes, the first read has seen them all.
+                if (isFirst || batch.Events.Any(change => !isLoaded || !HasSeen(change)))
                 {
-                    // After a burst of changes, the first read has seen them all.
-                    if (isFirst || batch.Events.Any(change => !isLoaded || !HasSeen(change)))
-                    {
-                        (isFirst, isLoaded) = (false, await ReloadAsync(keyspace, retry, logger, stopping).ConfigureAwait(false));
-                        if (isLoaded && retry.Succeed())
-                        {
-                            LogFollowing(logger, prefix);
-                        }
-                    }
+                    isLoaded = await ReloadAsync(keyspace, retry, logger, stopping).ConfigureAwait(false);
                 }
-            }
-            catch (Exception exception) when (exception is ObjectDisposedException || stopping.IsCancellationRequested)
-            {
-                // The client or the configuration has ended, so nobody waits for settings.
-                return;
-            }
-            catch (WatchCompactedException)
-            {
-                LogBehind(logger, prefix);
-            }
-            catch (Exception exception)
-            {
-                Report(exception, retry, logger);
-            }
 
-            await retry.PauseAsync(stopping).ConfigureAwait(false);
-        }
+                return isLoaded;
+            },
+            OnBehind = _ => LogBehind(logger, prefix),
+            OnFailure = exception => Report(exception, retry, logger),
+            OnRecovered = () => LogFollowing(logger, prefix),
+        };
+        await loop.RunAsync(stopping).ConfigureAwait(false);
     }
 
     private void LoadNow(Func<Task> read)

@@ -43,10 +43,12 @@ internal sealed partial class FollowedService(Store store, string name, ILogger 
             tried.TrySetResult();
         }
 
-        for (var pause = ShortestPause; ; pause = 2 * pause < LongestPauseIfEmpty ? 2 * pause : LongestPauseIfEmpty)
+        var backoff = new Backoff(ShortestPause, LongestPauseIfEmpty);
+        while (true)
         {
             await SearchAsync();
             tried.TrySetResult();
+            var pause = backoff.Next();
             await Task.Delay(HasInstances ? LongestPause : pause, stopping);
         }
     }

@@ -25,44 +25,34 @@ internal static partial class Follower
     /// <summary>Runs until it is cancelled, or the client is disposed of.</summary>
     public static async Task RunAsync(Store store, string prefix, ICopy copy, ILogger logger, CancellationToken cancellationToken)
     {
-        var (pause, told) = (ShortestPause, default(RejectionReason?));
-        while (!cancellationToken.IsCancellationRequested)
+        var retry = new Retry(TimeProvider.System, ShortestPause, LongestPause);
+        var loop = new WatchLoop(retry)
         {
-            try
+            Open = async () =>
             {
                 var from = await copy.LoadAsync(cancellationToken);
                 var filter = WatchFilter.Prefix(StoredKeys.Bytes(prefix));
-                await foreach (var batch in store.Client.WatchAsync(
-                    store.Keyspace, filter, WatchStart.After(from), Patience, cancellationToken))
-                {
-                    copy.Apply(batch);
-                    (pause, told) = (ShortestPause, null);
-                }
-            }
-            catch (WatchCompactedException exception)
+                return store.Client.WatchAsync(store.Keyspace, filter, WatchStart.After(from), Patience, cancellationToken);
+            },
+            OnBatch = (batch, _) =>
             {
-                LogBehind(logger, store.Keyspace, exception.Message);
-            }
-            catch (Exception exception) when (cancellationToken.IsCancellationRequested || exception is ObjectDisposedException)
-            {
-                copy.Fail(RefusedException.Failed("this process stops"));
-                return;
-            }
-            catch (Exception exception)
+                copy.Apply(batch);
+                return ValueTask.FromResult(true);
+            },
+            OnBehind = exception => LogBehind(logger, store.Keyspace, exception.Message),
+            OnFailure = exception =>
             {
                 var reason = (exception as RefusedException)?.Reason ?? (exception as MultiDcUnavailableException)?.Reason
                     ?? RejectionReason.Unavailable;
                 copy.Fail(exception as RefusedException ?? RefusedException.Of(reason, exception.Message));
-                if (told != reason)
+                if (retry.IsNews(reason))
                 {
-                    told = reason;
                     LogNotFollowed(logger, prefix, store.Keyspace, exception.Message);
                 }
-            }
-
-            await Task.Delay(pause, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            pause = 2 * pause < LongestPause ? 2 * pause : LongestPause;
-        }
+            },
+        };
+        await loop.RunAsync(cancellationToken);
+        copy.Fail(RefusedException.Failed("this process stops"));
     }
 
     [LoggerMessage(7100, LogLevel.Warning, "Cannot follow the keys '{Prefix}…' of keyspace {Keyspace}, and goes on trying: {Reason}")]

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.Hosting;
 using Orleans.Providers;
@@ -14,21 +15,12 @@ using Orleans.Storage;
 namespace MultiDc.OrleansProviders.Hosting;
 
 /// <summary>Adds a provider whose section of the configuration says <c>"ProviderType": "MultiDc"</c>.</summary>
-internal abstract class ProviderBuilder
+internal abstract partial class ProviderBuilder
 {
     protected static Action<OptionsBuilder<TOptions>> From<TOptions>(IConfigurationSection section)
         where TOptions : MultiDcProviderOptions => builder => builder.Configure<IServiceProvider>((options, services) =>
     {
-        // The binder would turn a null into zero or false. It skips an empty value that its source hides, as AddConfiguration does.
-        var needValues = typeof(TOptions).GetProperties().Where(property => property.GetValue(options) is ValueType and not false);
-        if (section.GetChildren().OfType<ConfigurationSection>().FirstOrDefault(child =>
-            child.TryGetValue(null, out var text) && string.IsNullOrWhiteSpace(text)
-            && needValues.Any(property => property.Name.Equals(child.Key, StringComparison.OrdinalIgnoreCase))) is { } empty)
-        {
-            throw new OrleansConfigurationException($"{empty.Path} is empty: give it a value, or remove it.");
-        }
-
-        section.Bind(options);
+        EmptySetting.RemoveAll(section, options).Bind(options);
         List<string> known = ["ProviderType", .. typeof(TOptions).GetProperties().Select(static property => property.Name)];
         if (options is MultiDcStorageOptions storage)
         {
@@ -46,7 +38,16 @@ internal abstract class ProviderBuilder
         {
             throw new OrleansConfigurationException($"{unknown.Path} is not a setting. This provider knows: {string.Join(", ", known)}");
         }
+    }).PostConfigure<ILogger<ProviderBuilder>>((options, logger) =>
+    {
+        foreach (var empty in EmptySetting.FindAll(section, options))
+        {
+            LogEmpty(logger, empty.Warning);
+        }
     });
+
+    [LoggerMessage(6304, LogLevel.Warning, "The provider setting {Problem}")]
+    private static partial void LogEmpty(ILogger logger, string problem);
 }
 
 internal sealed class StorageBuilder : ProviderBuilder, IProviderBuilder<ISiloBuilder>

@@ -32,7 +32,6 @@ public sealed class OptionsTests : ProviderTests
     [InlineData("leads back", $"{Section}CopyFrom=Default")]
     [InlineData(
         "leads back", $"{Section}CopyFrom=b", "Orleans:GrainStorage:b:ProviderType=MultiDc", "Orleans:GrainStorage:b:CopyFrom=Default")]
-    [InlineData("ClaimTicks is empty", "Orleans:Reminders:ProviderType=MultiDc", "Orleans:Reminders:ClaimTicks=")]
     [InlineData("TakeoverDelay is 5.00:00:00", "Orleans:Reminders:ProviderType=MultiDc", "Orleans:Reminders:TakeoverDelay=5")]
     [InlineData("InitializationTimeout is", "Orleans:Clustering:ProviderType=MultiDc", "Orleans:Clustering:InitializationTimeout=0")]
     [InlineData("directory 'a'", "Orleans:GrainDirectory:a:ProviderType=MultiDc", "Orleans:GrainDirectory:a:Keyspace=?")]
@@ -131,6 +130,39 @@ public sealed class OptionsTests : ProviderTests
         Assert.Equal(120, Seconds(static silo => silo
             .Configure<ReminderOptions>(static options => options.RefreshReminderListPeriod = TimeSpan.FromMinutes(2))
             .UseMultiDcReminderService()));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("")]
+    public void Every_empty_time_or_switch_keeps_its_default_with_a_warning(string? empty)
+    {
+        string[] settings =
+        [
+            .. Check<MultiDcStorageOptions>("GrainStorage:a", "a"), .. Check<MultiDcGrainDirectoryOptions>("GrainDirectory:a", "a"),
+            .. Check<MultiDcReminderTableOptions>("Reminders", ""), .. Check<MultiDcClusteringOptions>("Clustering", ""),
+        ];
+        Assert.Contains("ClaimTicks", settings);
+
+        IEnumerable<string> Check<T>(string section, string name)
+            where T : MultiDcProviderOptions, new()
+        {
+            foreach (var property in typeof(T).GetProperties().Where(static one => one.PropertyType.IsValueType))
+            {
+                var path = $"Orleans:{section}:{property.Name}";
+                var log = new TestLog();
+                var services = Silo(
+                    silo => OnLoopback(silo.ConfigureLogging(logging => log.AddTo(logging, "silo"))),
+                    $"Orleans:{section}:ProviderType=MultiDc");
+                services.GetRequiredService<IConfiguration>()[path] = empty;
+                Validate(services);
+
+                var usual = property.GetValue(new T());
+                Assert.Equal(usual, property.GetValue(services.OptionsOf<T>(name)));
+                Assert.Contains($"Warning: The provider setting {path} is empty, so {usual} is used", string.Join('\n', log.Lines));
+                yield return property.Name;
+            }
+        }
     }
 
     private static void OnLoopback(ISiloBuilder silo) => silo.ConfigureEndpoints(IPAddress.Loopback, 25998, 25999);

@@ -68,50 +68,57 @@ internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogg
     }
 
     public Task RunAsync(CancellationToken stop) => Task.WhenAll(
-        RepeatAsync(() => ListenAsync(records.Keys.AllGlobal, stop), stop),
-        RepeatAsync(() => ListenAsync(ApplicationRecords.AllSilos(records.Keys), stop), stop),
-        RepeatAsync(
-            async () =>
-            {
-                var next = changed = NewSignal();
-                await RefreshAsync(stop);
-                await next.Task.WaitAsync(RefreshPeriod, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            },
-            stop));
+        ListenAsync(records.Keys.AllGlobal, stop), ListenAsync(ApplicationRecords.AllSilos(records.Keys), stop), KeepFreshAsync(stop));
 
     public void Dispose() => turn.Dispose();
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private async Task ListenAsync(string prefix, CancellationToken stop)
+    private Task ListenAsync(string prefix, CancellationToken stop)
     {
-        var (statuses, isFirst) = (records.Keys.SiloStatus(""), true);
-        await foreach (var batch in records.Keyspace.WatchPrefixAsync(prefix, stop))
-        {
-            if (isFirst || batch.Events.Any(Matters))
-            {
-                changed.TrySetResult();
-            }
+        var statuses = records.Keys.SiloStatus("");
 
-            isFirst = false;
-        }
+        // The pause does not grow, because a takeover waits for this watch.
+        var retry = new Retry(TimeProvider.System, RetryPause, RetryPause);
+        var loop = new WatchLoop(retry)
+        {
+            Open = () => Task.FromResult(records.Keyspace.WatchPrefixAsync(prefix, stop)),
+            OnBatch = (batch, isFirst) =>
+            {
+                if (isFirst || batch.Events.Any(Matters))
+                {
+                    changed.TrySetResult();
+                }
+
+                return ValueTask.FromResult(true);
+            },
+            OnBehind = exception => LogNotRead(logger, LogLevel.Debug, exception.Message),
+            OnFailure = exception =>
+            {
+                var level = exception is not MultiDcException && retry.IsNews(exception) ? LogLevel.Warning : LogLevel.Debug;
+                LogNotRead(logger, level, exception.Message);
+            },
+        };
+        return loop.RunAsync(stop);
 
         bool Matters(WatchEvent change) => view.Settings.Next is not null || change.Entry is null
             || !StoredValue.KeyOf(change.Entry).StartsWith(statuses, StringComparison.Ordinal);
     }
 
-    private async Task RepeatAsync(Func<Task> step, CancellationToken stop)
+    private async Task KeepFreshAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
             try
             {
-                await step();
+                var next = changed = NewSignal();
+                await RefreshAsync(stop);
+                await next.Task.WaitAsync(RefreshPeriod, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception exception) when (!stop.IsCancellationRequested)
             {
                 // If MultiDc is away for long, the loss of the lease says so.
-                var isUsual = exception is MultiDcException or WatchCompactedException;
+                var isUsual = exception is MultiDcException;
                 LogNotRead(logger, isUsual ? LogLevel.Debug : LogLevel.Warning, exception.Message);
                 await Task.Delay(isUsual ? RetryPause : RefreshPeriod, stop);
             }
