@@ -57,7 +57,8 @@ public static class MultiDcClientServiceCollectionExtensions
         return services.AddKeyedMultiDcClient(serviceKey, options);
     }
 
-    /// <inheritdoc cref="AddKeyedMultiDcClient(IServiceCollection, object, string, Action{MultiDcClientOptions})"/>
+    /// <inheritdoc cref="AddKeyedMultiDcClient(IServiceCollection, object, string, Action{MultiDcClientOptions})"
+    ///     path="/*[not(self::param)]"/>
     /// <param name="services">The application's services.</param>
     /// <param name="serviceKey">The key.</param>
     /// <param name="options">The options, for example from <see cref="MultiDcClientOptions.Read"/>. Do not change them afterwards.</param>

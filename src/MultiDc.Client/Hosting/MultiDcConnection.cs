@@ -28,13 +28,13 @@ public static class MultiDcConnection
     public static Task<IMultiDcConnection> ConnectAsync(string connectionString, CancellationToken cancellationToken = default) =>
         ConnectAsync(MultiDcClientOptions.Parse(connectionString), cancellationToken);
 
-    /// <inheritdoc cref="ConnectAsync(string, CancellationToken)"/>
+    /// <inheritdoc cref="ConnectAsync(string, CancellationToken)" path="/*[not(self::param)]"/>
     /// <param name="configuration">A whole configuration or one section, see <see cref="MultiDcClientOptions.Read"/>.</param>
     /// <param name="cancellationToken">Stops waiting.</param>
     public static Task<IMultiDcConnection> ConnectAsync(IConfiguration configuration, CancellationToken cancellationToken = default) =>
         ConnectAsync(MultiDcClientOptions.Read(configuration), cancellationToken);
 
-    /// <inheritdoc cref="ConnectAsync(string, CancellationToken)"/>
+    /// <inheritdoc cref="ConnectAsync(string, CancellationToken)" path="/*[not(self::param)]"/>
     /// <param name="options">The options. Do not change them afterwards.</param>
     /// <param name="cancellationToken">Stops waiting.</param>
     public static async Task<IMultiDcConnection> ConnectAsync(MultiDcClientOptions options, CancellationToken cancellationToken = default)
