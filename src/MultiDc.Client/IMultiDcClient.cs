@@ -281,7 +281,8 @@ public interface IMultiDcClient
         IEnumerable<string> keyspaces, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         Task.FromResult(KeyspaceCut.Refused(
             RejectionReason.InvalidArgument,
-            $"{GetType().Name} cannot find an exact cut. Let it pass {nameof(FindCutAsync)} on, or use the client that it wraps"));
+            $"{GetType().Name} cannot take a consistent snapshot. Make it forward {nameof(FindCutAsync)}, or use the client that it "
+            + "wraps"));
 
     /// <summary>Creates a keyspace.</summary>
     /// <param name="keyspace">The name, see <see cref="Names"/>.</param>

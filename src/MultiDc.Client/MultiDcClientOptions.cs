@@ -12,11 +12,11 @@ namespace MultiDc.Client;
 /// </summary>
 public sealed class MultiDcClientOptions : MultiDcTopologyOptions
 {
-    /// <summary>The time limit of calls that have none of their own. Default: 10 s.</summary>
+    /// <summary>The timeout for calls that do not specify one. Default: 10 s.</summary>
     public TimeSpan DefaultTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// After this time, a client that is in use reads the ring again, in the background, to find out whether keyspaces were altered.
+    /// How often an active client reloads the ring in the background, to detect changes to keyspaces.
     /// Default: 10 s.
     /// </summary>
     public TimeSpan RingRefreshPeriod { get; set; } = TimeSpan.FromSeconds(10);

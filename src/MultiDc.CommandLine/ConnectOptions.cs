@@ -23,41 +23,43 @@ internal sealed class ConnectOptions
 
     private readonly Option<string[]> gateway = new("--gateway", "-g")
     {
-        Description = "A datacenter and the address of one of its gateways. Repeat the option for more. One datacenter is enough, because "
-            + "it forwards requests to the others. The first one is asked first. Without a name, the gateway tells its own. "
-            + $"Default: the connection string in {ConnectionVariable}, or a playground on its usual ports, or dc1={DefaultGateway}",
+        Description = "A datacenter and the address of one of its gateways. Can be specified more than once; the first is tried first. One "
+            + "datacenter is enough, because it forwards requests to the others. If you omit the name, the gateway supplies it. Default: "
+            + $"the connection string in {ConnectionVariable}, or a playground on its default ports, or dc1={DefaultGateway}",
         HelpName = "datacenter=host:port",
         Arity = ArgumentArity.OneOrMore,
     };
 
     private readonly Option<FileInfo?> config = new("--config", "-c")
     {
-        Description = "Instead of --gateway: a JSON file whose section MultiDc lists the datacenters. The file of 'multidc run' works. "
-            + $"Default: the file that {ConfigVariable} names",
+        Description = "A JSON file whose MultiDc section lists the datacenters, as an alternative to --gateway. You can use a silo's "
+            + $"configuration file. Default: the path in {ConfigVariable}.",
         HelpName = "file",
     };
 
     private readonly Option<string?> clusterId = new("--cluster-id")
     {
-        Description = "The name of the system (MultiDc:ClusterId). The command refuses to talk to any other system. Default: any system",
+        Description = "The name of the system (MultiDc:ClusterId). The command refuses to connect to any other system. Default: any "
+            + "system.",
         HelpName = "name",
     };
 
     private readonly Option<FileInfo?> ca = new("--ca")
     {
-        Description = "The CAs to trust, for a system with TLS. 'multidc certs' creates the file. Default: the file that MULTIDC_CA names",
+        Description = "The CA certificates to trust when the system uses TLS. 'multidc certs' creates this file. Default: the path in "
+            + "MULTIDC_CA.",
         HelpName = "file",
     };
 
     private readonly Option<FileInfo?> identity = new("--identity")
     {
-        Description = "Your own certificate and its private key, for a system with TLS. Default: the file that MULTIDC_IDENTITY names",
+        Description = "Your client certificate and private key, when the system uses TLS. Default: the path in MULTIDC_IDENTITY.",
         HelpName = "file",
     };
 
     private readonly Option<FileInfo?> identityKey = new("--identity-key")
     {
-        Description = "The private key, if it is not in the file of --identity.",
+        Description = "The private key, if it is not in the --identity file.",
         HelpName = "file",
     };
 
@@ -69,15 +71,15 @@ internal sealed class ConnectOptions
     };
 
     private readonly Option<string?> datacenter =
-        new("--datacenter", "-d") { Description = "The datacenter to ask first. Default: the first", HelpName = "name" };
+        new("--datacenter", "-d") { Description = "The datacenter to contact first. Default: the first one listed.", HelpName = "name" };
 
     private readonly Option<double> timeoutSeconds = DurationOption.Create(
         "--timeout",
-        "When to give up. For 'load', 'scan', 'bench', 'backup', 'export' and 'delete --prefix', the time is for one row, page, "
-            + "operation or key.",
+        "The timeout. For 'load', 'scan', 'bench', 'backup', 'export' and 'delete --prefix', it applies to each row, page, operation or "
+            + "key.",
         TimeUnit.Seconds, 10, 0.001, 3600);
 
-    private readonly Option<bool> json = new("--json") { Description = "Answer with one JSON object per line." };
+    private readonly Option<bool> json = new("--json") { Description = "Print the output as JSON, one object per line." };
 
     private readonly Surroundings surroundings;
     private readonly bool hasOthers;
@@ -164,7 +166,7 @@ internal sealed class ConnectOptions
         string[] gateways = [.. (parsed.GetValue(gateway) ?? []).Where(text => !IsOther(text))];
         return (gateways, parsed.GetValue(config), VariableOf(ConfigVariable), VariableOf(ConnectionVariable)) switch
         {
-            ([_, ..], not null, _, _) => throw new CommandException(ExitCode.WrongUsage, "give either --config or --gateway, not both"),
+            ([_, ..], not null, _, _) => throw new CommandException(ExitCode.WrongUsage, "specify either --config or --gateway, not both"),
             ([_, ..], _, _, _) => (gateways, null, null),
             (_, { } file, _, _) => ([], file, null),
             (_, _, not null, not null) => throw new CommandException(
@@ -200,7 +202,8 @@ internal sealed class ConnectOptions
     private static CommandException NoSuchDatacenter(MultiDcTopologyOptions topology, string name)
     {
         var known = string.Join(", ", topology.Datacenters.Select(static datacenter => $"'{datacenter.Name}'"));
-        return new(ExitCode.WrongUsage, $"--datacenter '{name}' is none of {known}: name its gateway too, as in --gateway {name}=host:port");
+        return new(ExitCode.WrongUsage,
+            $"--datacenter '{name}' is not one of {known}: name its gateway too, as in --gateway {name}=host:port");
     }
 
     private static MultiDcClientOptions FromConnectionString(string text)

@@ -34,7 +34,7 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         if (loss is not null)
         {
             var remedy = loss.EndsWith(OnlyElements, StringComparison.Ordinal)
-                ? "Put it beside the elements into a class that is no collection"
+                ? "Put it beside the elements into a class that is not a collection"
                 : "Give JSON a way to restore it, such as [JsonInclude] or [JsonDerivedType]";
             throw new ArgumentException(
                 $"{NameOf(typeof(T))}{loss}. {remedy}, or mark it [JsonIgnore] if it need not be stored", nameof(value));

@@ -18,41 +18,42 @@ internal static class RunCommand
     private const string Description = """
         Run one silo until Ctrl-C, SIGTERM or SIGHUP.
 
-        Without a configuration, this is a silo for development: one datacenter, which only this machine can reach, with its
+        Without a configuration, the command starts a development silo: one datacenter, which only this machine can reach, with its
         data in ./data/dc1.
 
         The configuration is read from these sources. Later ones override earlier ones:
           1. appsettings.json in the working folder
-          2. the file of --config
+          2. the --config file
           3. environment variables that begin with MULTIDC_, such as MULTIDC_MultiDc__Datacenter=dc1
           4. --set
           5. the address after --web, --consul or --dns
 
-        The silo waits for its address, its PostgreSQL and its Redis, and until its certificate is valid.
+        At startup, the silo waits until its network address, PostgreSQL and Redis are available and its certificate is valid.
         """;
 
     public static Command Create(Surroundings surroundings)
     {
         var config = new Option<FileInfo?>("--config", "-c") { Description = "A JSON file with the sections MultiDc, Silo and Logging.", HelpName = "file" };
-        var set = SetOption("A setting, such as Silo:GatewayPort=30001. An empty Address of Web, ConsulApi or Dns closes that port.");
+        var set = SetOption(
+            "Override a setting, such as Silo:GatewayPort=30001. An empty Web:Address, ConsulApi:Address or Dns:Address closes that port.");
         var web = new Option<string?>("--web")
         {
-            Description = "Serve the console, metrics and health over HTTP. "
-                + $"Without an address: on Web:Address, or else on {WebOptions.DefaultAddress}.",
+            Description = "Serve the console, metrics and health checks over HTTP. The address defaults to Web:Address, or else to "
+                + $"{WebOptions.DefaultAddress}.",
             HelpName = "address:port",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var consul = new Option<string?>("--consul")
         {
-            Description = "Serve Consul's HTTP API: keys, sessions and services. "
-                + $"Without an address: on {ConsulSettings.AddressName}, or else on {ConsulApiOptions.DefaultAddress}.",
+            Description = "Serve the Consul HTTP API for keys, sessions and services. The address defaults to "
+                + $"{ConsulSettings.AddressName}, or else to {ConsulApiOptions.DefaultAddress}.",
             HelpName = "address:port",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var dns = new Option<string?>("--dns")
         {
-            Description = "Tell by DNS where services are, under names such as web.service.consul. "
-                + $"Without an address: on {DnsOptions.AddressName}, or else on {DnsOptions.DefaultAddress}.",
+            Description = "Serve DNS for service discovery, with names such as web.service.consul. The address defaults to "
+                + $"{DnsOptions.AddressName}, or else to {DnsOptions.DefaultAddress}.",
             HelpName = "address:port",
             Arity = ArgumentArity.ZeroOrOne,
         };
@@ -110,7 +111,7 @@ internal static class RunCommand
 
     public static Option<string[]> SetOption(string description) => new("--set", "-s")
     {
-        Description = $"{description} Repeat the option for more.",
+        Description = $"{description} Can be specified more than once.",
         HelpName = "Section:Key=Value",
         Arity = ArgumentArity.OneOrMore,
     };
