@@ -34,7 +34,7 @@ done
 work=../../artifacts/site-work
 rm -rf ../../artifacts/site $work
 mkdir -p $work
-cp docfx.json api-filter.yml index.md toc.yml $work
+cp -R docfx.json api-filter.yml index.md toc.yml template $work
 
 dotnet tool restore # docfx has the MIT licence
 dotnet docfx metadata $work/docfx.json --warningsAsErrors --logLevel warning

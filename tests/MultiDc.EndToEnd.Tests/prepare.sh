@@ -11,3 +11,6 @@ options=(--no-build)
 
 # Without npm, the tests of the console say why they are skipped.
 if [[ ${TEST_PART:-gate} =~ ^(gate|integrations)$ ]] && command -v npm >/dev/null; then "$here/Console/install.sh"; fi
+
+# SiteTests needs docfx.
+if [ "${TEST_PART:-integrations}" = integrations ]; then dotnet tool restore --tool-manifest "$here/../../infra/site/dotnet-tools.json"; fi
