@@ -6,7 +6,7 @@ namespace MultiDc.Testing.Storage;
 // Random histories on several replicas, with closings and crashes between any two steps, against a model that forgets nothing it should keep.
 public abstract partial class ReplicaStoreConformance
 {
-    /// <summary>Some seeds that stay, and a new one at every run.</summary>
+    /// <summary>Some fixed seeds, and the seed of this run.</summary>
     public static TheoryData<int> Seeds => [1, 2, 3, 4, (int)(Seeding.TestSeed.First % int.MaxValue)];
 
     [Theory]
