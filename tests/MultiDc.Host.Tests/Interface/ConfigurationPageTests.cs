@@ -46,7 +46,7 @@ public sealed partial class ConfigurationPageTests
             File.WriteAllText(file, page = wanted.ToString());
         }
 
-        Assert.True(page == wanted.ToString(), "docs/configuration.md is out of date. Run MULTIDC_REWRITE=1 tests/run.sh Host");
+        Assert.True(page == wanted.ToString(), "docs/reference/configuration.md is out of date. Run MULTIDC_REWRITE=1 tests/run.sh Host");
     }
 
     // Settings whose names begin with "Unsafe" break rules on purpose, for tests.
