@@ -51,6 +51,9 @@ internal sealed class Load(IMultiDcClient client, int firstClient)
 #if !RELEASE_0_1_0 && !RELEASE_0_2_0
         ["values", var round] => StoredValues.AdvanceAsync(client, int.Parse(round)),
 #endif
+#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0
+        ["large", var keyspace, var round] => LargeState.AdvanceAsync(client, keyspace, int.Parse(round)),
+#endif
         _ => throw new ArgumentException($"'{order}' is no order", nameof(order)),
     };
 

@@ -8,7 +8,8 @@ using MultiDc.Upgrade.Client;
 
 // tour FILE: uses every member once and ends with 0, or tells what was not as promised.
 // load FILE HISTORY FIRST-CLIENT: reads and writes until standard input ends, then writes down what every operation came to.
-//   It takes orders meanwhile: "work COUNT" waits for so many operations, "tour" is as above, "values ROUND" runs StoredValues.
+//   It takes orders meanwhile: "work COUNT" waits for so many operations, "tour" is as above, "values ROUND" runs StoredValues,
+//   and "large KEYSPACE ROUND" runs LargeState.
 // twice FILE keeps|forgets: writes, and again when standard input ends. Meanwhile the system restarts, and keeps or forgets its keys.
 // json: prints results in the form of release 0.2.0.
 #if RELEASE_0_2_0 || TODAY

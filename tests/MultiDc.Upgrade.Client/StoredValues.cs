@@ -50,7 +50,7 @@ internal sealed class StoredValues(IMultiDcClient client, IServiceProvider servi
     }
 
     // A datacenter may learn late of a new keyspace.
-    private static async Task UntilKnownAsync(IMultiDcClient client, string keyspace)
+    public static async Task UntilKnownAsync(IMultiDcClient client, string keyspace)
     {
         while (await client.GetAsync(keyspace, "round") is ReadRejected { Reason: RejectionReason.UnknownKeyspace } unknown)
         {

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace MultiDc.Upgrade.Tests;
 
 /// <summary>A system grows from one silo to five datacenters, and shrinks again. A client of release 0.1.0 uses it all the time.</summary>
+[Trait("Group", "compatibility")]
 public sealed class JourneyTests(ITestOutputHelper output)
 {
     [EarlierReleaseFact]

@@ -4,16 +4,27 @@ namespace MultiDc.Upgrade.Tests;
 /// <param name="Name">What to call it.</param>
 /// <param name="Silo">The path of <c>multidc.dll</c>.</param>
 /// <param name="Client">The path of the program.</param>
-internal sealed record Release(string Name, string Silo, string Client)
+/// <param name="Bank">The path of its sample bank, which exists since 0.4.0.</param>
+internal sealed record Release(string Name, string Silo, string Client, string Bank)
 {
     public static Release Today { get; } = new(
         "today's",
         Repository.PathOf("src", "MultiDc.Host", "bin", "Release", "net10.0", "multidc.dll"),
-        Repository.PathOf("tests", "MultiDc.Upgrade.Client", "bin", "Release", "net10.0", "MultiDc.Upgrade.Client.dll"));
+        Repository.PathOf("tests", "MultiDc.Upgrade.Client", "bin", "Release", "net10.0", "MultiDc.Upgrade.Client.dll"),
+        Repository.PathOf("src", "samples", "MultiDc.Bank", "bin", "Release", "net10.0", "multidc-bank.dll"));
+
+    /// <summary>The releases in <c>releases.txt</c>, oldest first.</summary>
+    public static IReadOnlyList<(string Version, string Commit)> All { get; } =
+    [
+        .. File.ReadLines(Repository.PathOf("tests", "MultiDc.Upgrade.Tests", "releases.txt"))
+            .Where(static line => line.Length > 0 && char.IsAsciiDigit(line[0]))
+            .Select(static line => line.Split(' '))
+            .Select(static words => (words[0], words[1])),
+    ];
 
     /// <summary>Why release 0.1.0 cannot be built here; null when it can.</summary>
     public static string? NoHistory { get; } =
-        new TestProcess("git", "-C", Repository.Root, "cat-file", "-e", "76d3855^{commit}").Run().ExitCode == 0
+        new TestProcess("git", "-C", Repository.Root, "cat-file", "-e", All[0].Commit + "^{commit}").Run().ExitCode == 0
             ? null
             : "the history of this checkout does not reach back to release 0.1.0: fetch it whole (git fetch --unshallow)";
 
@@ -25,7 +36,8 @@ internal sealed record Release(string Name, string Silo, string Client)
         return new(
             $"release {version}",
             Path.Combine(folder, "silo", "multidc.dll"),
-            Path.Combine(folder, "client", "MultiDc.Upgrade.Client.dll"));
+            Path.Combine(folder, "client", "MultiDc.Upgrade.Client.dll"),
+            Path.Combine(folder, "bank", "multidc-bank.dll"));
     }
 
     public TestProcess Command(params string[] arguments) => new("dotnet", [Silo, .. arguments]);
@@ -40,4 +52,11 @@ internal sealed record Release(string Name, string Silo, string Client)
 internal sealed class EarlierReleaseFactAttribute : FactAttribute
 {
     public EarlierReleaseFactAttribute() => Skip = Release.NoHistory;
+}
+
+/// <summary>Like <see cref="EarlierReleaseFactAttribute"/>, for a test with several cases.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class EarlierReleaseTheoryAttribute : TheoryAttribute
+{
+    public EarlierReleaseTheoryAttribute() => Skip = Release.NoHistory;
 }

@@ -1,5 +1,6 @@
 namespace MultiDc.Upgrade.Tests;
 
+[Trait("Group", "compatibility")]
 public sealed class ResultJsonTests
 {
     [EarlierReleaseFact]

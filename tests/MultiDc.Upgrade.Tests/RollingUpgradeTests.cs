@@ -8,58 +8,27 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
 {
     private const int Attempts = 3;
 
+    public static TheoryData<string> OlderVersions => [.. Release.All.SkipLast(1).Select(static release => release.Version)];
+
     private static Release Today => Release.Today;
 
     [EarlierReleaseFact]
-    public async Task Silos_of_0_3_0_are_replaced_under_load_and_its_values_and_its_backup_are_read()
+    public Task Silos_of_the_latest_release_are_replaced_under_load_and_keep_splits_backups_and_grains() =>
+        RecentReleaseUpgrade.RunAsync(Release.All[^1].Version);
+
+    [EarlierReleaseTheory]
+    [Trait("Group", "compatibility")]
+    [MemberData(nameof(OlderVersions))]
+    public Task Silos_of_an_older_release_are_replaced_under_load_and_one_goes_back(string version) => version switch
     {
-        var earlier = await Release.EarlierAsync("0.3.0");
-        await using var system = new ThreeDatacenters { ServesConsul = true };
-        await system.FoundAsync(earlier);
-        await using var programs = new TwoPrograms(system, earlier);
-        var client = await system.ClientAsync("dc2");
-        var shop = new KeyspaceDescriptor("shop", 4, [new("dc1"), new("dc2"), new("dc3")]) { HasTransactions = true };
-        await Until.AppliedAsync(() => client.CreateKeyspaceAsync(shop));
-        await Until.AppliedAsync(() => client.CreateKeyspaceAsync(RegisterSteps.Flags));
-        await AdvanceAsync(earlier, 1);
-        var backup = system.File("backup");
-        (await system.RunAsync(earlier, "dc2", "backup", "create", backup, "-k", "shop", "-k", "flags", "-k", "consul")).EnsureSuccess();
-
-        // dc3 goes back, because it serves Consul's API, and because no register works if its acceptor has lost a write.
-        await programs.ReplaceAsync("dc3", Today);
-        await AdvanceAsync(Today, 2);
-        await programs.ReplaceAsync("dc2", Today);
-        await ConsulSteps.ReplaceTreeAsync(system);
-        await programs.ReplaceAsync("dc3", earlier);
-        await AdvanceAsync(earlier, 3);
-        var fetched = await BackupSteps.FetchPointAsync(system, "shop");
-        await programs.ReplaceAsync("dc1", Today);
-        await AdvanceAsync(Today, 4);
-        await programs.ReplaceAsync("dc3", Today);
-        await AdvanceAsync(earlier, 5);
-        await programs.OrderAsync(earlier, "tour");
-
-        // The backup must bring back the kinds of these keyspaces too.
-        await DropAsync("shop");
-        await DropAsync("flags");
-        (await system.RunAsync(Today, "dc2", "backup", "restore", backup, "--overwrite")).EnsureSuccess();
-        await Until.SeenAsync(
-            () => client.ListKeyspacesAsync(), static all => all?.Count(static one => one.HasRegisters || one.HasTransactions) == 2);
-        await AdvanceAsync(Today, 2);
-        (await system.RunAsync(earlier, "dc2", "backup", "restore", fetched, "--as", "fetched")).EnsureSuccess();
-        await programs.RequireFlawlessHistoryAsync();
-        Assert.False(await CatchUpSteps.MissAsync(system, "dc1", earlier), "the silo of 0.3.0 has needed a snapshot");
-        await system.DeleteAsync();
-
-        Task AdvanceAsync(Release program, int round) =>
-            Task.WhenAll(programs.OrderAsync(program, $"values {round}"), ConsulSteps.AdvanceAsync(system, round));
-
-        Task DropAsync(string keyspace) => Until.SeenAsync(
-            () => client.DropKeyspaceAsync(keyspace),
-            static result => result is Applied or Rejected { Reason: RejectionReason.UnknownKeyspace });
-    }
+        "0.1.0" => RetriedAsync(() => ReplaceAllAsync(version)),
+        "0.2.0" => ReplaceAllAsync(version),
+        "0.3.0" => ReplaceAllAndReadValuesAsync(version),
+        _ => RecentReleaseUpgrade.RunAsync(version),
+    };
 
     [EarlierReleaseFact]
+    [Trait("Group", "compatibility")]
     [Trait("Tier", "long")]
     public async Task Silos_of_0_3_0_and_of_today_catch_up_from_each_other_and_stores_with_a_backlog_go_back()
     {
@@ -105,13 +74,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     }
 
     [EarlierReleaseFact]
-    public Task Silos_of_0_2_0_are_replaced_one_by_one_under_load_and_one_goes_back() => ReplaceAllAsync("0.2.0");
-
-    [EarlierReleaseFact]
-    [Trait("Tier", "long")]
-    public Task Silos_of_0_1_0_are_replaced_one_by_one_under_load_and_one_goes_back() => RetriedAsync(() => ReplaceAllAsync("0.1.0"));
-
-    [EarlierReleaseFact]
+    [Trait("Group", "compatibility")]
     [Trait("Tier", "long")]
     public async Task A_killed_silo_that_goes_back_to_0_1_0_closes_the_release_gates_again()
     {
@@ -135,6 +98,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     }
 
     [EarlierReleaseFact]
+    [Trait("Group", "compatibility")]
     public Task Stores_of_0_1_0_open_and_earlier_clients_go_on_in_a_system_that_is_founded_anew() => RetriedAsync(async () =>
     {
         Release[] releases = [await Release.EarlierAsync("0.1.0"), await Release.EarlierAsync("0.2.0")];
@@ -199,6 +163,54 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await RegisterSteps.CreateAndUseAsync(system);
         await (restore?.Invoke() ?? Task.CompletedTask);
         await system.DeleteAsync();
+    }
+
+    private static async Task ReplaceAllAndReadValuesAsync(string from)
+    {
+        var earlier = await Release.EarlierAsync(from);
+        await using var system = new ThreeDatacenters { ServesConsul = true };
+        await system.FoundAsync(earlier);
+        await using var programs = new TwoPrograms(system, earlier);
+        var client = await system.ClientAsync("dc2");
+        var shop = new KeyspaceDescriptor("shop", 4, [new("dc1"), new("dc2"), new("dc3")]) { HasTransactions = true };
+        await Until.AppliedAsync(() => client.CreateKeyspaceAsync(shop));
+        await Until.AppliedAsync(() => client.CreateKeyspaceAsync(RegisterSteps.Flags));
+        await AdvanceAsync(earlier, 1);
+        var backup = system.File("backup");
+        (await system.RunAsync(earlier, "dc2", "backup", "create", backup, "-k", "shop", "-k", "flags", "-k", "consul")).EnsureSuccess();
+
+        // dc3 goes back, because it serves Consul's API, and because no register works if its acceptor has lost a write.
+        await programs.ReplaceAsync("dc3", Today);
+        await AdvanceAsync(Today, 2);
+        await programs.ReplaceAsync("dc2", Today);
+        await ConsulSteps.ReplaceTreeAsync(system);
+        await programs.ReplaceAsync("dc3", earlier);
+        await AdvanceAsync(earlier, 3);
+        var fetched = await BackupSteps.FetchPointAsync(system, "shop");
+        await programs.ReplaceAsync("dc1", Today);
+        await AdvanceAsync(Today, 4);
+        await programs.ReplaceAsync("dc3", Today);
+        await AdvanceAsync(earlier, 5);
+        await programs.OrderAsync(earlier, "tour");
+
+        // The backup must bring back the kinds of these keyspaces too.
+        await DropAsync("shop");
+        await DropAsync("flags");
+        (await system.RunAsync(Today, "dc2", "backup", "restore", backup, "--overwrite")).EnsureSuccess();
+        await Until.SeenAsync(
+            () => client.ListKeyspacesAsync(), static all => all?.Count(static one => one.HasRegisters || one.HasTransactions) == 2);
+        await AdvanceAsync(Today, 2);
+        (await system.RunAsync(earlier, "dc2", "backup", "restore", fetched, "--as", "fetched")).EnsureSuccess();
+        await programs.RequireFlawlessHistoryAsync();
+        Assert.False(await CatchUpSteps.MissAsync(system, "dc1", earlier), "the silo of 0.3.0 has needed a snapshot");
+        await system.DeleteAsync();
+
+        Task AdvanceAsync(Release program, int round) =>
+            Task.WhenAll(programs.OrderAsync(program, $"values {round}"), ConsulSteps.AdvanceAsync(system, round));
+
+        Task DropAsync(string keyspace) => Until.SeenAsync(
+            () => client.DropKeyspaceAsync(keyspace),
+            static result => result is Applied or Rejected { Reason: RejectionReason.UnknownKeyspace });
     }
 
     private static async Task TourAsync(ThreeDatacenters system, Release release) =>

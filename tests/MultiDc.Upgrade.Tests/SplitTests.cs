@@ -3,6 +3,7 @@ using MultiDc.Client;
 namespace MultiDc.Upgrade.Tests;
 
 /// <summary>Silos and programs of earlier releases at a split.</summary>
+[Trait("Group", "compatibility")]
 public sealed class SplitTests
 {
     [EarlierReleaseFact]

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Microsoft.Extensions.Configuration;
 using MultiDc.Client;
 using MultiDc.Testing.Postgres;
@@ -17,10 +18,22 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
     /// <summary>Whether dc3 serves Consul's API, which releases before 0.3.0 lack.</summary>
     public bool ServesConsul { get; init; }
 
+    /// <summary>Whether the silos back up continuously to <see cref="BackupFolder"/>, which releases before 0.4.0 cannot do.</summary>
+    public bool WritesBackups { get; init; }
+
+    public string BackupFolder => File("continuous");
+
+    public string BackupKeyFile => File("backup.key");
+
     /// <summary>Kills all silos, and starts others with empty stores at the same addresses.</summary>
     public async Task FoundAsync(Release release)
     {
         silos.Dispose();
+        if (WritesBackups)
+        {
+            (await release.Command("backup", "key", BackupKeyFile).RunAsync()).EnsureSuccess();
+        }
+
         var server = await PostgresServer.SharedAsync();
         var postgres = server.ConnectionString(await server.CreateDatabaseAsync());
         silos.Configure(
@@ -33,6 +46,16 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
                 {
                     json["Silo"]!["Store"] = "Postgres";
                     json["Silo"]!["Postgres"] = postgres;
+                }
+
+                if (WritesBackups)
+                {
+                    json["MultiDc"]!["Backup"] = new JsonObject
+                    {
+                        ["To"] = BackupFolder,
+                        ["KeyFiles"] = new JsonArray(JsonValue.Create(BackupKeyFile)),
+                        ["PointEvery"] = "2s",
+                    };
                 }
             },
             static client => client["MultiDc"]!["DefaultTimeout"] = "00:01:00");

@@ -1,30 +1,42 @@
 #!/usr/bin/env bash
 # Builds earlier releases from the repository's history, and today's MultiDc.Upgrade.Client against their libraries.
 # They are kept in ~/.cache/multidc, which may be deleted at any time. A change of the client does not build a release again.
-#   prepare.sh          builds all
-#   prepare.sh 0.2.0    builds that one, and prints the folder with silo/ and client/
+#   prepare.sh          builds the releases that TEST_PART needs: the latest for "gate", the older ones for "compatibility",
+#                       none for another group, and all of releases.txt if it is empty or "long"
+#   prepare.sh 0.2.0    builds that one, and prints the folder with silo/, client/ and, since 0.4.0, bank/
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 readonly here=tests/MultiDc.Upgrade.Tests client=tests/MultiDc.Upgrade.Client cache=${XDG_CACHE_HOME:-$HOME/.cache}/multidc
 readonly version=${1:-}
 
-case $version in
-    0.1.0) commit=76d3855 ;;
-    0.2.0) commit=23f2010 ;;
-    0.3.0) commit=9d6daada ;;
-    "")
-        # Without the history, the tests are skipped and say so.
-        git cat-file -e '76d3855^{commit}' || exit 0
-        for one in 0.1.0 0.2.0 0.3.0; do bash $here/prepare.sh $one; done
-        exit
-        ;;
-    *) echo "prepare.sh: there is no release '$version'; there are 0.1.0, 0.2.0 and 0.3.0" >&2 && exit 64 ;;
-esac
+versions() { awk '/^[0-9]/ { print $1 }' $here/releases.txt; }
 
+commit_of() { awk -v version="$1" '/^[0-9]/ && $1 == version { print $2 }' $here/releases.txt; }
+
+needed_versions() {
+    case ${TEST_PART:-} in
+        "" | long) versions ;;
+        gate) versions | tail -n 1 ;;
+        compatibility) versions | sed '$d' ;;
+    esac
+}
+
+if [ -z "$version" ]; then
+    # Without the history, the tests are skipped and say so.
+    git cat-file -e "$(commit_of 0.1.0)^{commit}" || exit 0
+    for one in $(needed_versions); do bash $here/prepare.sh "$one"; done
+    exit
+fi
+
+commit=$(commit_of "$version")
+[ -n "$commit" ] || { echo "prepare.sh: there is no release '$version'; the releases are $(versions | xargs)" >&2 && exit 64; }
+
+# A release is built once and only run, so it needs no checks, symbols or reference assemblies.
 build() {
     cp global.json "$work"
-    dotnet build "$@" --configuration Release --verbosity quiet --nologo -clp:NoSummary -nodeReuse:false \
-        -p:RunAnalyzers=false -p:GenerateDocumentationFile=false -p:RestoreLockedMode=false -p:TreatWarningsAsErrors=false >&2
+    DOTNET_GCgen0size=0x10000000 dotnet build "$@" --configuration Release --verbosity quiet --nologo -clp:NoSummary -nodeReuse:false \
+        -p:RunAnalyzers=false -p:GenerateDocumentationFile=false -p:RestoreLockedMode=false -p:TreatWarningsAsErrors=false \
+        -p:NuGetAudit=false -p:DebugType=none -p:ProduceReferenceAssembly=false -p:UseSharedCompilation=true >&2
 }
 
 build_release() {
@@ -34,7 +46,12 @@ build_release() {
     build "$work/tests/Libraries"
     mv "$work/src/MultiDc.Host/bin/Release/net10.0" "$work/built/silo"
     mv "$work/tests/Libraries/bin/Release/net10.0" "$work/built/libraries"
-    tests/scripts/precompile.sh "$work/built/silo" >&2
+    local programs=("$work/built/silo")
+    if [ -d "$work/src/samples/MultiDc.Bank" ]; then
+        mv "$work/src/samples/MultiDc.Bank/bin/Release/net10.0" "$work/built/bank"
+        programs+=("$work/built/bank")
+    fi
+    tests/scripts/precompile.sh "${programs[@]}" >&2
 }
 
 build_client() {
@@ -44,6 +61,7 @@ build_client() {
     mv "$work/bin/Release/net10.0" "$work/built/client"
     tests/scripts/precompile.sh "$work/built/client" >&2
     ln -s ../silo "$work/built/silo"
+    [ ! -d "$release/bank" ] || ln -s ../bank "$work/built/bank"
 }
 
 begin() {
@@ -59,7 +77,7 @@ keep_as() {
     rm -rf "$work"
 }
 
-release=$cache/release-$version-$commit
+release=$cache/release-$version-${commit:0:8}
 folder=$release/with-client-$(cat $client/*.cs $here/Projects/Client.xml | git hash-object --stdin | cut -c 1-7)
 [ -d "$release" ] || { begin; build_release; keep_as "$release"; }
 [ -d "$folder" ] || { begin; build_client; keep_as "$folder"; }
