@@ -43,12 +43,18 @@ public sealed class PointInTimeTests(ITestOutputHelper output) : IAsyncLifetime
         await local.DisposeAsync();
     }
 
+    [Fact]
+    [Trait("Tier", "system")]
+    [Trait("Group", "recovery")]
+    public Task Each_point_is_the_banks_history_and_a_new_system_comes_back_from_folder_and_key() => BreakAndRestoreAsync("folder");
+
     [BucketTheory]
     [Trait("Tier", "long")]
-    [InlineData("folder")]
     [InlineData("s3")]
     [InlineData("azure")]
-    public async Task Each_point_is_the_banks_history_and_a_new_system_comes_back_from_bucket_and_key(string kind)
+    public Task Each_point_is_the_banks_history_and_a_new_system_comes_back_from_bucket_and_key(string kind) => BreakAndRestoreAsync(kind);
+
+    private async Task BreakAndRestoreAsync(string kind)
     {
         await using var server = new BucketServer(kind);
         await server.StartAsync();
@@ -133,7 +139,7 @@ public sealed class PointInTimeTests(ITestOutputHelper output) : IAsyncLifetime
         await UntilAsync("all history", () => Task.FromResult(ExactCut.Reaches(history.Last().Token, end)));
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => recording);
-        Assert.Single(Silos.SelectMany(silo => LogOf(silo, $"{bank}: an exact cut")));
+        Assert.Single(Silos.SelectMany(silo => LogOf(silo, $"{bank}: writes may have been paused")));
         await drill.SignalAsync("CONT");
         output.WriteLine((await drill.WaitForExitAsync()).EnsureSuccess().Output);
         foreach (var point in chain.Points)
