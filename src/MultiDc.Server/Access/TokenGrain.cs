@@ -32,7 +32,7 @@ internal sealed class TokenGrain(
             return Task.FromResult(nobody with { Problem = problem });
         }
 
-        var policy = rights.IsReady ? rights.Policy : throw NotRead("rights");
+        var policy = rights.IsReady ? rights.Policy : throw NotRead("permissions");
         return Task.FromResult(policy.Describe(rights.Mode, user));
     }
 
