@@ -17,6 +17,8 @@ clean_up_on_exit() {
     # shellcheck disable=SC2034 # the trap uses it
     exec {mark_descriptor}<"$process_mark"
     trap 'exec {mark_descriptor}<&-; stop_marked "$process_mark"' EXIT
+    # Bash would otherwise continue after Ctrl-C whenever the current command exits normally, as dotnet does.
+    trap 'exit 130' INT
 }
 
 # Processes can exit during the search, which find reports as errors.
