@@ -22,6 +22,7 @@ namespace MultiDc.Host.Tests.Running;
 /// setting is refused by name, or counts as absent.
 /// </summary>
 [Collection(Alone.Name)]
+[Trait("Tier", "quick")]
 public sealed class EmptySettingsTests : IDisposable
 {
     private static readonly Dictionary<string, string?> Valid = new()

@@ -14,6 +14,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
     [
         "tests/MultiDc.Server.Tests/Examples/ReadmeExamples.cs",
         "tests/MultiDc.Server.Tests/Examples/ConnectingExamples.cs",
+        "tests/MultiDc.Server.Tests/Examples/LoggingClient.cs",
         "tests/MultiDc.AspNetCore.Tests/PageExamples.cs",
         "tests/MultiDc.Consul.Tests/DotNet/PageExamples.cs",
         "tests/MultiDc.Host.Tests/Backups/BackupPageTests.cs",
