@@ -261,6 +261,12 @@ internal sealed class ConnectOptions
             throw new CommandException(ExitCode.WrongConfiguration, $"{path}: {exception.Message}", exception);
         }
 
+        // A file that the silos of all datacenters share does not name a local one.
+        if (string.IsNullOrEmpty(topology.Datacenter) && topology.Datacenters.FirstOrDefault(static d => d.Gateways.Count > 0) is { } first)
+        {
+            topology.Datacenter = first.Name;
+        }
+
         // A silo need not list its own gateways, so its configuration tells them elsewhere.
         if (topology.Datacenters.FirstOrDefault(d => d.Name == topology.Datacenter) is { Gateways.Count: 0 } host)
         {

@@ -21,8 +21,8 @@ internal static class ConfigurationChecks
             yield return new(
                 Severity.Critical, Check.Settings,
                 $"A silo with this configuration does not start: {string.Join("; ", facts.WrongSettings)}",
-                "Correct the --config file before restarting the silo. If the silo is started with --set options, pass the same ones to "
-                + "doctor");
+                "Correct the --config file before restarting the silo. If the silo is started with --set options or MULTIDC_ environment "
+                + "variables, pass the same ones to doctor");
         }
 
         foreach (var silent in facts.SilentGateways.Where(static one => one.NameProblem is not null))

@@ -19,6 +19,20 @@ public sealed class AddressTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_that_all_datacenters_share_leads_to_the_first_one_with_a_gateway()
+    {
+        var file = folder.File("shared.json", """
+            { "MultiDc": { "Datacenters": [{ "Name": "east", "Gateways": ["e:1"] }, { "Name": "west", "Gateways": ["w:1"] }] } }
+            """);
+
+        Assert.Equal("multidc east=e:1 west=w:1", await FindAsync("--config", file));
+        Assert.Equal("east", command.Topology!.Datacenter);
+
+        await FindAsync("--config", file, "--datacenter", "west");
+        Assert.Equal("west", command.Topology.Datacenter);
+    }
+
+    [Fact]
     public async Task Options_come_before_variables()
     {
         command.Variables["MULTIDC_CONFIG"] = Config("named");
