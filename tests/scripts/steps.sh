@@ -159,8 +159,9 @@ run_tuned_jobs() {
 
 # run_when_idle JOB: with the least priority, so one test may take as long as all other jobs.
 run_when_idle() {
+    export DOTNET_TC_CallCountingDelayMs=0
     # All tiers together run the same code for so long that profiling it pays.
-    [[ $1 != *.all ]] || export DOTNET_TieredPGO=1 DOTNET_TC_CallCountingDelayMs=0
+    [[ $1 != *.all ]] || export DOTNET_TieredPGO=1
     # shellcheck disable=SC2016 # the inner shell expands it
     nice -n 19 bash -c 'source tests/scripts/steps.sh; run_job "$0" 60min' "$1"
 }
