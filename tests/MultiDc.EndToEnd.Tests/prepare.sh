@@ -4,9 +4,9 @@ set -euo pipefail
 here=$(dirname "$0")
 packages=${TEST_RESULTS:?tests/run.sh sets it}/packages
 
-# CI has built as "dotnet pack" does, so there the README's own command compiles nothing again.
+# The gate in CI has built as "dotnet pack" does, so there the tutorial's own command compiles nothing again.
 options=(--no-build)
-[ "${CI:-}" != true ] || options=()
+if [ "${CI:-}" = true ] && [ "${TEST_PART:-}" = gate ]; then options=(); fi
 [ -d "$packages" ] || "$here/../../infra/pack.sh" "$packages" "${options[@]}"
 
 # Without npm, the tests of the console say why they are skipped.
