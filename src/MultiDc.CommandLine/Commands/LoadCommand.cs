@@ -218,6 +218,14 @@ internal static class LoadCommand
             return summary.Unknown > 0 ? ExitCode.UnknownOutcome : Outcomes.ExitCodeOf(result);
         }
 
+        if (summary.HasFileChanged)
+        {
+            error.WriteLine(
+                $"multidc: {file.Name}: the file has changed during the load. Only rows that were checked before the change are stored. "
+                + "Load it again when nothing is writing to it");
+            return ExitCode.BadInputFile;
+        }
+
         return summary.EndedBy is not null || (stopOnBadLine && summary.Skipped > 0) ? ExitCode.BadInputFile : ExitCode.Done;
     }
 }

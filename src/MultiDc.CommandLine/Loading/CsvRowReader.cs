@@ -18,7 +18,7 @@ internal static class CsvRowReader
         using var csv = CsvReader.Create(stream, OptionsFor(header.Separator, options, malformed.Enqueue), leaveOpen: true);
         var buffer = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(buffer, RowRules.Writing);
-        var valueIndex = header.Columns.ToList().FindLastIndex(column => column == options.ValueColumn);
+        var valueIndex = options.ValueColumn is { } wanted ? ValueColumn.Find(header.Columns, wanted) : -1;
         while (true)
         {
             var (more, tooLong) = ReadNext(csv);
@@ -44,7 +44,7 @@ internal static class CsvRowReader
             if (csv.LineNumber > header.LineNumber && HasContent(csv))
             {
                 yield return FindProblem(csv, header) ?? (options.ValueColumn is not { } column ? WholeRow(csv, header, json, buffer)
-                    : valueIndex < 0 ? ValueColumn.Missing(csv.LineNumber, column)
+                    : valueIndex < 0 ? ValueColumn.Missing(csv.LineNumber, header.Columns, column)
                     : OneColumn(csv, header, valueIndex));
             }
         }

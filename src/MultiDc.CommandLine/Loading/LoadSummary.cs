@@ -35,4 +35,7 @@ internal sealed record LoadSummary
 
     /// <summary>Something after which no line could be read any more; null when the file was read to its end.</summary>
     public required RowProblem? EndedBy { get; init; }
+
+    /// <summary>True if the load has stopped because the file no longer has the rows that were checked.</summary>
+    public bool HasFileChanged { get; init; }
 }

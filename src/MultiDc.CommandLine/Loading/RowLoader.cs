@@ -64,6 +64,7 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
         var reporting = ReportAsync();
         var (rows, skipped, skippedLines) = (0L, 0L, new LineNumbers());
         RowProblem? endedBy = null;
+        var checkedRows = Digest is null ? null : new CheckedRows(Digest);
         try
         {
             await AddAllAsync().ConfigureAwait(false);
@@ -94,17 +95,18 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
             SkippedLines = skipped > 0 ? skippedLines : null,
             Rejected = rejected,
             Unknown = unknown,
-            NotTried = Math.Max(0, rows - before - loaded - rejected - unknown),
+            NotTried = Math.Max(0, (Digest?.Rows ?? rows) - before - loaded - rejected - unknown),
             Elapsed = surroundings.Time.GetElapsedTime(startedAt),
             FirstFailure = writer.Failure,
             EndedBy = endedBy,
+            HasFileChanged = checkedRows is { HasChanged: true },
         };
 
         async Task AddAllAsync()
         {
             try
             {
-                foreach (var line in lines)
+                foreach (var line in checkedRows?.Read(lines) ?? lines)
                 {
                     if (line is not Row row)
                     {
