@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.GrainStorage.Json;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Reminders;
 using MultiDc.OrleansProviders.Shared;
@@ -28,8 +29,9 @@ internal sealed class Comparison(IServiceProvider services, Action<string, strin
         try
         {
             var options = services.OptionsOf<MultiDcStorageOptions>(state.Storage);
-            var source = new FormerStorage(
-                services, services.GetRequiredKeyedService<IGrainStorage>(options.CopyFrom), options.GrainStorageSerializer);
+            var storage = services.GetRequiredKeyedService<IGrainStorage>(options.CopyFrom);
+            var serializer = CheckedJsonSerializer.ReplaceDefault(services, options.GrainStorageSerializer);
+            var source = new FormerStorage(services, storage, serializer);
             if (await source.ReadAsync(state, grain, cancellationToken) is not { } content)
             {
                 return;
@@ -43,8 +45,15 @@ internal sealed class Comparison(IServiceProvider services, Action<string, strin
             }
 
             var bytes = content.ToArray();
-            if (LargeState.In(copy)?.Matches(bytes) ?? StoredValue.ContentOf(copy).Span.SequenceEqual(bytes))
+            if (Matches(copy, bytes))
             {
+                Interlocked.Increment(ref equal);
+            }
+            else if (serializer is CheckedJsonSerializer json
+                && await new FormerStorage(services, storage, json.Original).ReadAsync(state, grain, cancellationToken) is { } older
+                && Matches(copy, older.ToArray()))
+            {
+                // Release 0.4.0 made this copy.
                 Interlocked.Increment(ref equal);
             }
             else if ((await source.ReadAsync(state, grain, cancellationToken))?.ToArray().SequenceEqual(bytes) == false)
@@ -82,6 +91,9 @@ internal sealed class Comparison(IServiceProvider services, Action<string, strin
             fail(what, DescribeDifference(key, mark));
         }
     }
+
+    private static bool Matches(KeyValueEntry copy, byte[] content) =>
+        LargeState.In(copy)?.Matches(content) ?? StoredValue.ContentOf(copy).Span.SequenceEqual(content);
 
     private static string DescribeDifference(string key, string mark) =>
         $"The former provider has changed it since its copy. Stop its silos, delete '{key}' and '{mark}', and try again.";

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.GrainStorage.Json;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
@@ -120,7 +121,9 @@ internal sealed partial class CopyRun(IServiceProvider services, bool isDryRun)
                 new StateCopier(services, former, target, options) { IsDryRun = isDryRun },
             { } source and not MultiDcGrainStorage when isDryRun => new StateChecker(new(
                 services, source,
-                services.GetKeyedService<IGrainStorageSerializer>(name) ?? services.GetRequiredService<IGrainStorageSerializer>())),
+                CheckedJsonSerializer.ReplaceDefault(
+                    services,
+                    services.GetKeyedService<IGrainStorageSerializer>(name) ?? services.GetRequiredService<IGrainStorageSerializer>()))),
             _ => throw new InvalidOperationException(
                 $"The state's storage '{name}' is not a MultiDc storage with CopyFrom. Make it one, or keep its former provider."),
         };

@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.GrainStorage.Json;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 
@@ -71,7 +72,8 @@ internal sealed class FormerStorage(IServiceProvider services, IGrainStorage sou
     {
         try
         {
-            return serializer.Serialize(state).ToArray();
+            // A state that would not read back must be found, so that ReadAsync reports it.
+            return ((serializer as CheckedJsonSerializer)?.Original ?? serializer).Serialize(state).ToArray();
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {

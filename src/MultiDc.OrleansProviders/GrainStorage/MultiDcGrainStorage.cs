@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GrainStorage.Json;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
@@ -40,6 +41,8 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     }
 
     private bool IsCopying => !string.IsNullOrEmpty(options.CopyFrom);
+
+    private IGrainStorageSerializer Serializer => field ??= CheckedJsonSerializer.ReplaceDefault(services, options.GrainStorageSerializer);
 
     private StateCopier Copier => field ??= new(services, options.CopyFrom!, this, options);
 
@@ -108,7 +111,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         {
             if (await store.ReadAsync(key, cancellationToken) is { } stored && stored.ETag == etag)
             {
-                var before = options.GrainStorageSerializer.Deserialize<T>(stored.Content);
+                var before = Serializer.Deserialize<T>(stored.Content);
                 RefusedPrepares.Send(ActivationOf(grainId)!.GrainReference, stateName, grainState.State, before, refusal.Message);
             }
 
@@ -257,7 +260,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     /// <summary>The bytes of a state. It throws if they cannot be stored, and makes no call to MultiDc.</summary>
     private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, T state)
     {
-        var content = options.GrainStorageSerializer.Serialize(state).ToMemory();
+        var content = Serializer.Serialize(state).ToMemory();
         metrics.StateBytes.Record(content.Length);
         if (content.Length > LargeState.MaxBytes)
         {
@@ -273,7 +276,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     private void Fill<T>(IGrainState<T> grainState, StateETag etag, ReadOnlyMemory<byte> content)
     {
         var exists = etag != default;
-        grainState.State = (exists ? options.GrainStorageSerializer.Deserialize<T>(content) : New<T>()) ?? New<T>();
+        grainState.State = (exists ? Serializer.Deserialize<T>(content) : New<T>()) ?? New<T>();
         grainState.ETag = etag.Text;
         grainState.RecordExists = exists;
     }
@@ -294,7 +297,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     private bool IsBlank<T>(StoredState? stored) =>
         stored is null
         || (OrleansTypes.IsTransactionalState(typeof(T))
-            && OrleansTypes.IsNeverChanged(options.GrainStorageSerializer.Deserialize<T>(stored.Content)));
+            && OrleansTypes.IsNeverChanged(Serializer.Deserialize<T>(stored.Content)));
 
     private T New<T>() => activators.GetActivator<T>().Create();
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using MultiDc.OrleansProviders.GrainStorage.Json;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Storage;
 
@@ -15,8 +16,9 @@ internal sealed class StateCopier(IServiceProvider services, string from, MultiD
     : IStateCopier
 {
     private readonly ProviderConnection connection = new(services, options);
-    private readonly FormerStorage source =
-        new(services, services.GetRequiredKeyedService<IGrainStorage>(from), options.GrainStorageSerializer);
+    private readonly FormerStorage source = new(
+        services, services.GetRequiredKeyedService<IGrainStorage>(from),
+        CheckedJsonSerializer.ReplaceDefault(services, options.GrainStorageSerializer));
 
     public bool IsDryRun { get; init; }
 

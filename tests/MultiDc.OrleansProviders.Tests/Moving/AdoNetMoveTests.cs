@@ -57,6 +57,13 @@ public sealed class AdoNetMoveTests
         Assert.Contains(
             $"{voucher.State!.Code}", await store.Client.Keyspace("default").GetStringAsync($"default/state/{{{Vouching}}}/state"));
 
+        // A copy in the format of release 0.4.0 is equal, too.
+        var (keyspace, mark) = (store.Client.Keyspace("default"), $"default/copied/{{{Vouching}}}/state");
+        byte[] older = [.. "1:"u8, .. app.Services.GetRequiredService<Orleans.Storage.IGrainStorageSerializer>()
+            .Serialize(voucher.State).ToArray()];
+        await keyspace.BatchAsync([], [Do.Delete(mark)]);
+        await keyspace.BatchAsync([], [Do.PutBytes($"default/state/{{{Vouching}}}/state", older), Do.PutBytes(mark, "1:"u8.ToArray())]);
+
         // A silo that should have been stopped writes to the former storage.
         Assert.Equal(2, await app.Grains.GetGrain<ICartGrain>("007").AddAsync("milk"));
         await app.Services.Storage("former").SetAsync(Numbered, "late", "numbered");

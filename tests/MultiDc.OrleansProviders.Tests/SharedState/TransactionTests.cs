@@ -131,6 +131,14 @@ public sealed class TransactionTests(Clusters clusters)
     }
 
     [Fact]
+    public async Task A_balance_of_zero_does_not_return_to_its_initial_value()
+    {
+        await Purse("us", a).AddAsync(-1000);
+        await Purse("us", a).SleepAsync();
+        Assert.Equal(0, await BalanceAsync("eu", a));
+    }
+
+    [Fact]
     public async Task The_caller_learns_that_the_state_of_a_participant_is_too_large()
     {
         var exception = await Assert.ThrowsAnyAsync<OrleansTransactionException>(() => TransferAsync("us", 16_800_000));

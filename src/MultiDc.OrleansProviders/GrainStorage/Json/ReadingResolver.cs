@@ -1,0 +1,66 @@
+using System.Collections;
+using System.Reflection;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Serialization;
+
+namespace MultiDc.OrleansProviders.GrainStorage.Json;
+
+/// <summary>Makes stored values override the initial values of members.</summary>
+internal sealed class ReadingResolver(JsonSerializerSettings settings) : DefaultContractResolver
+{
+    private readonly InitialValues initialValues = new();
+
+    protected override JsonObjectContract CreateObjectContract(Type objectType)
+    {
+        var contract = base.CreateObjectContract(objectType);
+        var needsArguments = Contracts.NeedsArguments(contract);
+        foreach (var property in contract.Properties.Where(static one => !one.Ignored))
+        {
+            // After a constructor with arguments, a writable collection is replaced, which would lose its comparer.
+            var isCollection = property.PropertyType != typeof(string) && property.PropertyType!.IsAssignableTo(typeof(IEnumerable));
+            if (!(needsArguments && isCollection) && HasIdAndSetter(property))
+            {
+                property.Writable = true;
+            }
+
+            if ((property.Converter ?? Contracts.ConverterOf(property.PropertyType!, settings)) is not { CanRead: true } converter)
+            {
+                property.ValueProvider = new Member(initialValues, contract, property, property.ValueProvider!);
+            }
+            else if (!needsArguments && property.NullValueHandling is null)
+            {
+                property.Converter = new NullOr(converter);
+            }
+        }
+
+        return contract;
+    }
+
+    private static bool HasIdAndSetter(JsonProperty property) =>
+        property.DeclaringType!.GetMember(property.UnderlyingName!, ObjectFields.Declared) is [PropertyInfo { CanWrite: true } member]
+        && member.IsDefined(typeof(IdAttribute));
+
+    /// <summary>While it reads, Newtonsoft.Json gets the value of a member only to fill it. For null, it creates a new value.</summary>
+    private sealed class Member(InitialValues initialValues, JsonObjectContract owner, JsonProperty property, IValueProvider inner)
+        : IValueProvider
+    {
+        public void SetValue(object target, object? value) => inner.SetValue(target, value);
+
+        public object? GetValue(object target) =>
+            inner.GetValue(target) is { } initial && initialValues.PrepareToFill(owner, property, target, initial) ? initial : null;
+    }
+
+    /// <summary>Converters that were written for Orleans' settings do not expect null.</summary>
+    private sealed class NullOr(JsonConverter inner) : JsonConverter
+    {
+        public override bool CanWrite => inner.CanWrite;
+
+        public override bool CanConvert(Type objectType) => inner.CanConvert(objectType);
+
+        public override object? ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer) =>
+            reader.TokenType == JsonToken.Null ? null : inner.ReadJson(reader, objectType, existingValue, serializer);
+
+        public override void WriteJson(JsonWriter writer, object? value, JsonSerializer serializer) =>
+            inner.WriteJson(writer, value, serializer);
+    }
+}

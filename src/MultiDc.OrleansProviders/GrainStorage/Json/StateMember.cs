@@ -1,0 +1,54 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Serialization;
+
+namespace MultiDc.OrleansProviders.GrainStorage.Json;
+
+/// <summary>A field or property that must read back. Computed properties, caches and ignored members need not.</summary>
+internal sealed record StateMember(string Name, Func<object, object?> Get)
+{
+    private static readonly ConcurrentDictionary<Type, StateMember[]> Known = new();
+
+    public static StateMember[] Of(Type type) => Known.GetOrAdd(type, static one => [.. Find(one)]);
+
+    private static IEnumerable<StateMember> Find(Type type)
+    {
+        var contract = Contracts.Of(type) as JsonObjectContract;
+        foreach (var member in ObjectFields.MembersOf(type).Where(static one => one is FieldInfo or PropertyInfo { CanRead: true }))
+        {
+            var property = contract?.Properties.FirstOrDefault(one => one.UnderlyingName == member.Name);
+            if (property is null ? HasId(member) && !IsIgnored(member) : MustReadBack(contract!, property, member))
+            {
+                yield return new(member.Name, (property?.ValueProvider ?? new ReflectionValueProvider(member)).GetValue);
+            }
+        }
+    }
+
+    private static bool MustReadBack(JsonObjectContract contract, JsonProperty property, MemberInfo member)
+    {
+        // Otherwise the application decides what is stored.
+        if (property is not { Ignored: false, Readable: true, Converter: null, ItemConverter: null, ShouldSerialize: null })
+        {
+            return false;
+        }
+
+        if (property.Writable || HasId(member) || contract.CreatorParameters.GetClosestMatchProperty(property.PropertyName!) is not null)
+        {
+            return true;
+        }
+
+        // In a class without [Id] attributes, every public member that has storage of its own is state.
+        var owner = member.DeclaringType!;
+        return !owner.GetMembers(ObjectFields.Declared).Any(static one => one.IsDefined(typeof(IdAttribute)))
+            && (member is FieldInfo || owner.GetField($"<{member.Name}>k__BackingField", ObjectFields.Declared) is not null);
+    }
+
+    // Orleans' own types rebuild their private members, and an application could not change them.
+    private static bool HasId(MemberInfo member) =>
+        member.IsDefined(typeof(IdAttribute))
+        && member.Module.Assembly.GetCustomAttribute<AssemblyProductAttribute>()?.Product != "Microsoft Orleans";
+
+    private static bool IsIgnored(MemberInfo member) =>
+        member.IsDefined(typeof(JsonIgnoreAttribute)) || member.IsDefined(typeof(NonSerializedAttribute));
+}

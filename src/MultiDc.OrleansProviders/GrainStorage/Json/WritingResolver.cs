@@ -1,0 +1,41 @@
+using System.Runtime.CompilerServices;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Serialization;
+
+namespace MultiDc.OrleansProviders.GrainStorage.Json;
+
+/// <summary>
+/// Omits the default of a struct or a converted member unless it must override an initial value. Many such defaults cannot be written or
+/// read, such as that of <c>ImmutableArray</c>.
+/// </summary>
+internal sealed class WritingResolver(JsonSerializerSettings settings) : DefaultContractResolver
+{
+    protected override JsonObjectContract CreateObjectContract(Type objectType)
+    {
+        var contract = base.CreateObjectContract(objectType);
+        foreach (var property in contract.Properties.Where(static one => one is { Ignored: false, Readable: true }))
+        {
+            var type = property.PropertyType!;
+            var isConverted = (property.Converter ?? Contracts.ConverterOf(type, settings)) is not null;
+            var isStruct = IsNeverNull(type) && Contracts.Of(type) is not JsonPrimitiveContract;
+            if ((isConverted || isStruct) && !HasInitialValue(contract, property))
+            {
+                property.DefaultValueHandling ??= DefaultValueHandling.Ignore;
+            }
+
+            // Older silos would pass this null to the converter, which may throw.
+            if (isConverted && Contracts.NeedsArguments(contract))
+            {
+                property.NullValueHandling ??= NullValueHandling.Ignore;
+            }
+        }
+
+        return contract;
+    }
+
+    private static bool IsNeverNull(Type type) => type.IsValueType && Nullable.GetUnderlyingType(type) is null;
+
+    private static bool HasInitialValue(JsonObjectContract contract, JsonProperty property) =>
+        Contracts.FromNewInstance(contract, property.ValueProvider!.GetValue) is { } initial
+        && !(IsNeverNull(property.PropertyType!) && initial.Equals(RuntimeHelpers.GetUninitializedObject(property.PropertyType!)));
+}

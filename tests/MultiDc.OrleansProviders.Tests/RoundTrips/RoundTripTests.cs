@@ -1,0 +1,196 @@
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.Tests.Moving;
+using Orleans.EventSourcing.LogStorage;
+using Orleans.EventSourcing.StateStorage;
+using Orleans.Serialization;
+using Orleans.Storage;
+using Orleans.Transactions;
+using static MultiDc.OrleansProviders.Tests.Support.Given;
+
+namespace MultiDc.OrleansProviders.Tests.RoundTrips;
+
+[Trait("Tier", "quick")]
+public sealed class RoundTripTests : ProviderTests
+{
+    private static readonly JsonSerializerOptions WithFields = new() { IncludeFields = true };
+
+    private readonly HomemadeStorage former = new("new");
+    private IServiceProvider services;
+    private int writes;
+
+    public RoundTripTests() => services = Silo(silo => silo
+        .AddMultiDcGrainStorageAsDefault(static options => options.CopyFrom = "former")
+        .Services.AddKeyedSingleton<IGrainStorage>("former", former));
+
+    // Release 0.4.0 reads and writes with this serializer.
+    private IGrainStorageSerializer Older => services.GetRequiredService<IGrainStorageSerializer>();
+
+    private string Key => $"default/state/{{cart/ada}}/{writes}";
+
+    [Fact]
+    public async Task Generated_classes_and_values_read_back()
+    {
+        var check = typeof(RoundTripTests).GetMethod(nameof(CheckGeneratedAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
+        for (var seed = 0; seed < 60; seed++)
+        {
+            var random = new Random(seed);
+            await (Task)check.MakeGenericMethod(Generated.Class(random, depth: 2)).Invoke(this, [random])!;
+        }
+    }
+
+    [Fact]
+    public async Task Journaled_and_transactional_records_read_back()
+    {
+        await CheckAsync(new GrainStateWithMetaData<Preferences>(Preferences.Changed()));
+        await CheckAsync(new LogStateWithMetaData<Preferences> { Log = [Preferences.Changed(), new()] });
+        await CheckAsync(new TransactionalStateRecord<Preferences>
+        {
+            CommittedState = Preferences.Changed(),
+            PendingStates = [new() { State = Preferences.Changed() }],
+        });
+    }
+
+    [Fact]
+    public async Task The_format_matches_its_golden_file()
+    {
+        await CheckAsync(Preferences.Changed());
+        var golden = await File.ReadAllLinesAsync(Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/state-json-2.txt"));
+        Assert.Equal(Assert.Single(golden), await Keyspace.GetStringAsync(Key));
+    }
+
+    [Fact]
+    public async Task A_state_of_an_older_release_reads_as_it_did()
+    {
+        var content = Older.Serialize(new Preferences { Name = "Ada" });
+        await Keyspace.PutAsync(Key, $"1:{content}");
+        AssertSame(Older.Deserialize<Preferences>(content), await ReadAsync<Preferences>());
+    }
+
+    [Fact]
+    public async Task Defaults_of_structs_and_converted_members_read_back_and_do_not_fail_older_silos()
+    {
+        var state = new Converted { Address = null, Size = default, Inner = new(null, default) };
+        Assert.Equal(state, await RoundTripAsync(state));
+        Assert.Equal(state.Inner, Older.Deserialize<Converted>(await StoredAsync())!.Inner);
+    }
+
+    [Fact]
+    public async Task A_static_initial_value_is_not_changed()
+    {
+        var before = Describe(new Statics<List<int>, Properties<int, string>>());
+        await CheckAsync(new Statics<List<int>, Properties<int, string>>([42], new(42, "changed")));
+        Assert.Equal(before, Describe(new Statics<List<int>, Properties<int, string>>()));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Unusual_members_that_worked_before_still_work(bool mail)
+    {
+        var state = new Unusual { Exposed = { 1 }, Boxed = { ["int"] = 5, ["float"] = 0.1f }, Cache = 1, Mail = mail };
+        (state.Self, state.Unordered) = (state, new(1, 5000));
+        Assert.All(Enumerable.Range(0, 100), number => Assert.True(state.Unordered.TryAdd($"{number}", number)));
+        var read = await RoundTripAsync(state);
+        Assert.Equal((1, 5L, 100, mail), (Assert.Single(read.Exposed), (long)read.Boxed["INT"], read.Unordered.Count, read.Mail));
+        Assert.Same(read, read.Self);
+        Assert.Null((await RoundTripAsync(new Guarded())).Name);
+    }
+
+    [Fact]
+    public async Task A_state_that_would_not_read_back_is_rejected_with_the_remedy()
+    {
+        var secretive = new Secretive();
+        secretive.Add();
+
+        // Orleans allows the plain classes of this assembly, so this one comes from another.
+        await AssertRejectedAsync(new HostOptions(), @"HostOptions.*\[GenerateSerializer\]");
+        await AssertRejectedAsync(new List<object> { new HostOptions() }, @"HostOptions.*\[GenerateSerializer\]");
+        await AssertRejectedAsync(secretive, @"State\.count .*JsonProperty");
+        await AssertRejectedAsync(new Stack<int>([1, 2]), @"State\[0\] .*instead of Stack");
+        await AssertRejectedAsync(new Dictionary<int, object> { [1] = Guid.Empty }, @"State\[0\]\.Value .*instead of object");
+        Assert.Empty(await KeysAsync());
+    }
+
+    [Fact]
+    public async Task A_migration_keeps_default_values_and_reports_what_it_cannot_copy()
+    {
+        former.Put("0", Ada, Preferences.Changed());
+        AssertSame(Preferences.Changed(), await ReadAsync<Preferences>());
+        former.Put($"{++writes}", Ada, new Stack<int>([1, 2]));
+        await Assert.ThrowsAsync<MultiDcRejectedException>(ReadAsync<Stack<int>>);
+    }
+
+    [Fact]
+    public async Task An_application_that_allows_all_types_keeps_that_setting()
+    {
+        services = Silo(static silo => silo.AddMultiDcGrainStorageAsDefault()
+            .Configure<OrleansJsonSerializerOptions>(static options => options.AllowAllTypes = true));
+        await CheckAsync(new Positional<HostOptions, Preferences>(new() { ShutdownTimeout = default }, Preferences.Changed()));
+    }
+
+    [Fact]
+    public async Task A_serializer_that_the_application_chose_is_untouched()
+    {
+        IGrainStorageSerializer own = new JsonGrainStorageSerializer(new(Options.Create(new OrleansJsonSerializerOptions())));
+        Action<IServiceCollection>[] choices =
+        [
+            all => all.AddSingleton(own),
+            all => all.AddKeyedSingleton("Default", own),
+            all => all.Configure<MultiDcStorageOptions>("Default", options => options.GrainStorageSerializer = own),
+            all => all.Configure<OrleansJsonSerializerOptions>(
+                options => options.JsonSerializerSettings.ObjectCreationHandling = Newtonsoft.Json.ObjectCreationHandling.Replace),
+        ];
+        foreach (var choose in choices)
+        {
+            services = Silo(silo => choose(silo.AddMultiDcGrainStorageAsDefault().Services));
+            await RoundTripAsync(Preferences.Changed());
+            Assert.Equal($"{own.Serialize(Preferences.Changed())}", $"{await StoredAsync()}");
+        }
+    }
+
+    private static string Describe<T>(T state) => JsonSerializer.Serialize(state, WithFields);
+
+    private static bool IsSame(string expected, string actual) => JsonNode.DeepEquals(JsonNode.Parse(expected), JsonNode.Parse(actual));
+
+    private static void AssertSame<T>(T expected, T actual) =>
+        Assert.True(IsSame(Describe(expected), Describe(actual)), $"{typeof(T)}: wrote {Describe(expected)}, read {Describe(actual)}");
+
+    private async Task CheckGeneratedAsync<T>(Random random)
+    {
+        for (var i = 0; i < 5; i++)
+        {
+            var state = (T)Generated.Value(typeof(T), random);
+            await CheckAsync(state);
+
+            // Orleans' serializer would change static initial values.
+            if (!$"{typeof(T)}".Contains("Statics", StringComparison.Ordinal))
+            {
+                AssertSame(Older.Deserialize<T>(Older.Serialize(state)), Older.Deserialize<T>(await StoredAsync()));
+            }
+        }
+    }
+
+    private async Task AssertRejectedAsync<T>(T state, string pattern) =>
+        Assert.Matches(pattern, (await Assert.ThrowsAsync<MultiDcRejectedException>(() => RoundTripAsync(state))).Message);
+
+    private async Task CheckAsync<T>(T state) => AssertSame(state, await RoundTripAsync(state));
+
+    private async Task<T> RoundTripAsync<T>(T state)
+    {
+        await services.Storage().WriteStateAsync($"{++writes}", Ada, new GrainState<T>(state));
+        return await ReadAsync<T>();
+    }
+
+    private async Task<T> ReadAsync<T>()
+    {
+        var state = new GrainState<T>();
+        await services.Storage().ReadStateAsync($"{writes}", Ada, state);
+        return state.State!;
+    }
+
+    private async Task<BinaryData> StoredAsync() => new((await Keyspace.GetStringAsync(Key))!["1:".Length..]);
+}

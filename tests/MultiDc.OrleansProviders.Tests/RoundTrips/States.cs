@@ -1,0 +1,85 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Net;
+using Newtonsoft.Json;
+
+namespace MultiDc.OrleansProviders.Tests.RoundTrips;
+
+[GenerateSerializer]
+internal sealed class Preferences
+{
+    [Id(0)]
+    public bool Mail { get; set; } = true;
+
+    [Id(1)]
+    public string? Name { get; set; } = "guest";
+
+    [Id(2)]
+    public List<string> Tags { get; set; } = ["new"];
+
+    public static Preferences Changed() => new() { Mail = false, Name = null, Tags = ["old"] };
+}
+
+[GenerateSerializer]
+internal sealed record Converted
+{
+    [Id(0)]
+    public IPAddress? Address { get; set; } = IPAddress.Loopback;
+
+    [Id(1)]
+    public (int, int) Size { get; set; } = (3, 4);
+
+    [Id(2)]
+    public Positional<IPAddress?, GrainId>? Inner { get; set; }
+}
+
+/// <summary>Unusual members that work with Orleans' serializer.</summary>
+[GenerateSerializer]
+internal sealed class Unusual
+{
+    [Id(0)]
+    private readonly List<int> hidden = [];
+
+    public IList<int> Exposed => hidden;
+
+    public string Computed => $"{hidden.Count} {Guid.NewGuid()}";
+
+    [Id(1)]
+    public Dictionary<string, object> Boxed { get; set; } = new(StringComparer.OrdinalIgnoreCase);
+
+    [Id(2)]
+    public ConcurrentDictionary<string, int> Unordered { get; set; } = [];
+
+    [Id(3)]
+    public ImmutableArray<int> Unset { get; set; }
+
+    [Id(4)]
+    public Unusual? Self { get; set; }
+
+    [Id(5), JsonIgnore]
+    public int Cache { get; set; }
+
+    [Id(6)]
+    public IGrainWithStringKey? Grain { get; set; }
+
+    [Id(7)]
+    public bool Mail { get; set; } = true;
+}
+
+[GenerateSerializer]
+internal sealed class Guarded
+{
+    [Id(0)]
+    private string? name;
+
+    public string? Name { get => name; set => name = value ?? throw new ArgumentNullException(nameof(value)); }
+}
+
+[GenerateSerializer]
+internal sealed class Secretive
+{
+    [Id(0)]
+    private int count;
+
+    public int Add() => ++count;
+}
