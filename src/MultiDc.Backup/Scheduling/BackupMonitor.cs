@@ -28,10 +28,14 @@ internal sealed partial class BackupMonitor(BackupPlan plan, TimeProvider time, 
                     groups.Remove(gone);
                 }
 
-                return new($"{plan.Address}", work is not null, problems.Values.FirstOrDefault(), [.. keyspaces.Select(one =>
+                var problem = problems.Values.FirstOrDefault() ?? plan.Warning;
+                return new($"{plan.Address}", work is not null, problem, [.. keyspaces.Select(one =>
                 {
-                    var (hasPoint, since) = groups[one.Group] = groups.GetValueOrDefault(one.Group, (false, now));
-                    return new BackupAge(one.Name, hasPoint, now > since ? now - since : default, plan.MaxAgeOf(one));
+                    // A time from a clock that was ahead would keep the age at zero, and the alert silent.
+                    var (hasPoint, since) = groups.GetValueOrDefault(one.Group, (false, now));
+                    since = since > now ? now : since;
+                    groups[one.Group] = (hasPoint, since);
+                    return new BackupAge(one.Name, hasPoint, now - since, plan.MaxAgeOf(one));
                 })]);
             }
         }
@@ -55,7 +59,11 @@ internal sealed partial class BackupMonitor(BackupPlan plan, TimeProvider time, 
     {
         lock (gate)
         {
-            groups[keyspace.Group] = (true, groups.GetValueOrDefault(keyspace.Group) is (true, var known) && known > upTo ? known : upTo);
+            var (hasPoint, known) = groups.GetValueOrDefault(keyspace.Group);
+            if (!hasPoint || known < upTo || known > time.GetUtcNow())
+            {
+                groups[keyspace.Group] = (true, upTo);
+            }
         }
     }
 

@@ -12,6 +12,8 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
     // Silos of earlier releases allow a point of transactions only every five minutes.
     private static readonly TimeSpan Lateness = TimeSpan.FromMinutes(10);
 
+    private static readonly TimeSpan Forever = TimeSpan.FromDays(36600);
+
     public required TimeSpan Every { get; init; }
 
     public required TimeSpan Keep { get; init; }
@@ -25,6 +27,9 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
     public required long? MaxBytesPerSecond { get; init; }
 
     public required string LockKeyspace { get; init; }
+
+    /// <summary>Describes a setting that is accepted but probably a mistake. Null if there is none.</summary>
+    public string? Warning { get; private init; }
 
     /// <summary>How often old chains are looked for, and the running ones checked.</summary>
     public TimeSpan UpkeepEvery
@@ -48,7 +53,7 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
             ("none", _) => throw Wrong("Encryption", "it is set to none, but KeyFiles is also set. Remove one of the two"),
             _ => throw Wrong("Encryption", "it must be aes or none"),
         };
-        return new(address, open, codec)
+        var plan = new BackupPlan(address, open, codec)
         {
             Every = LengthOf("Every", settings.Every, "1s", "366d"),
             Keep = LengthOf("Keep", settings.Keep, "1s", "36600d"),
@@ -63,6 +68,7 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
             LockKeyspace = settings.LockKeyspace is { } name && Names.IsKeyspace(name) && !Names.IsSystemKeyspace(name) ? name
                 : throw Wrong("LockKeyspace", $"the name of a keyspace has {Names.Rule}"),
         };
+        return plan.WithWarningAbout(settings);
     }
 
     /// <summary>Registers have no watch.</summary>
@@ -74,6 +80,33 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
     /// <summary>When the chain after this one begins. If several times were missed, one is made up.</summary>
     public DateTimeOffset DueAfter(DateTimeOffset begunAt) =>
         begunAt + Every - (At is { } at ? TimeSpan.FromTicks((begunAt - DateTimeOffset.UnixEpoch - at).Ticks % Every.Ticks) : default);
+
+    // Earlier releases started with these settings, so they must not stop a silo.
+    private BackupPlan WithWarningAbout(BackupSettings settings)
+    {
+        const string Remedy = "Write it like 30d or 30m, and restart the silo";
+        var keep = $"MultiDc:Backup:Keep is {Shown.Quoted(settings.Keep)}";
+        var every = $"MultiDc:Backup:Every is {Shown.Quoted(settings.Every)}";
+        if (MayMeanMonths(settings.Keep))
+        {
+            return this with { Keep = Forever, Warning = $"{keep}, which can mean months or minutes, so no backup is deleted. {Remedy}" };
+        }
+
+        if (MayMeanMonths(settings.Every))
+        {
+            return this with { Warning = $"{every}, which is read as minutes, not months. {Remedy}" };
+        }
+
+        if (Keep < Every)
+        {
+            return this with { Warning = $"{keep}, but {every}. Set Keep to at least Every (m means minutes), and restart the silo" };
+        }
+
+        return this;
+    }
+
+    // Next to another unit, as in 1H30M, the M can only mean minutes.
+    private static bool MayMeanMonths(string duration) => duration.Where(char.IsLetter).SequenceEqual("M");
 
     // .NET itself would read 24:00:00 as 24 days, and 10 as ten days.
     private static TimeSpan LengthOf(string name, string? text, string least, string most)

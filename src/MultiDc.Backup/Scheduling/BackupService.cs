@@ -46,6 +46,11 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
             return;
         }
 
+        if (plan.Warning is { } warning)
+        {
+            LogSettingWarning(logger, warning);
+        }
+
         var lifetime = services.GetRequiredService<IHostApplicationLifetime>();
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, lifetime.ApplicationStopping);
         using var started = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token, lifetime.ApplicationStarted);
@@ -152,6 +157,9 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
 
     [LoggerMessage(7262, LogLevel.Information, "Backups: {Notice}")]
     private static partial void LogNotice(ILogger logger, string notice);
+
+    [LoggerMessage(7279, LogLevel.Warning, "Backups: {Warning}")]
+    private static partial void LogSettingWarning(ILogger logger, string warning);
 
     [LoggerMessage(7263, LogLevel.Error, "The writer of backups has failed. A silo will go on from what the bucket has")]
     private static partial void LogFailed(ILogger logger, Exception exception);

@@ -10,7 +10,12 @@ internal static partial class TypedTime
 {
     public const string Examples = "'10 minutes ago', '14:05 UTC', 'yesterday 9:30pm Europe/Berlin' or 2026-12-30T14:05:00+01:00";
 
+    private const string UnknownZone = "has a zone that is unknown or ambiguous. Write UTC, local, an offset like +01:00, or Europe/Berlin";
+
     private static readonly string[] Days = ["yyyy-M-d", "yyyy/M/d", "d.M.yyyy", "d MMM yyyy", "d MMMM yyyy", "MMM d yyyy", "MMMM d yyyy"];
+
+    // Parsing checks that the weekday fits the date.
+    private static readonly string[] DaysWithWeekday = [.. Days.SelectMany(static day => new[] { day, $"ddd {day}", $"dddd {day}" })];
     private static readonly string[] Clocks = ["H:mm", "H:mm:ss.FFFFFFF", "htt", "h:mmtt", "h:mm:sstt"];
     private static readonly string[] Numbers = ["one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"];
 
@@ -18,7 +23,7 @@ internal static partial class TypedTime
     public static DateTimeOffset Parse(string text, DateTimeOffset now, TimeZoneInfo local)
     {
         var typed = Spaces().Replace(text, " ").Trim();
-        var moment = ParseAge(typed.ToLowerInvariant()) is { } age ? now - age : ParseMoment(typed, now, local);
+        var moment = ParseAge(typed.ToLowerInvariant()) is { } age ? now - age : ParseUnixTime(typed) ?? ParseMoment(typed, now, local);
 
         // The writer's clock may be a little ahead.
         return moment <= now.AddMinutes(1) ? moment.ToUniversalTime()
@@ -27,22 +32,41 @@ internal static partial class TypedTime
 
     private static TimeSpan? ParseAge(string text)
     {
-        var compact = Word().Replace(text.TrimStart('-'), static word => word.Value switch
+        var compact = Word().Replace(Half().Replace(text.TrimStart('-'), "0.5 "), static word => word.Value switch
         {
             "ago" or "and" => "",
             "a" or "an" => "1",
             "sec" or "secs" or "second" or "seconds" or "min" or "mins" or "minute" or "minutes" or "hr" or "hrs" or "hour" or "hours"
-                or "day" or "days" => word.Value[..1],
+                or "day" or "days" or "week" or "weeks" => word.Value[..1],
             var other => Array.IndexOf(Numbers, other) is >= 0 and var at ? $"{at + 1}" : other,
         });
+        compact = Weeks().Replace(SpaceAtUnit().Replace(compact, ""), WeeksAsDays);
         return text == "now" ? TimeSpan.Zero
-            : Duration.Parse(SpaceAtUnit().Replace(compact, ""), TimeSpan.FromSeconds(1)) is < 3_000_000_000 and var seconds
+            : Duration.Parse(compact, TimeSpan.FromSeconds(1)) is < 3_000_000_000 and var seconds
                 ? TimeSpan.FromSeconds((double)seconds) : null;
+    }
+
+    private static string WeeksAsDays(Match match)
+    {
+        var weeks = decimal.Parse(match.Groups["weeks"].Value, CultureInfo.InvariantCulture);
+        var days = decimal.Parse("0" + match.Groups["days"].Value, CultureInfo.InvariantCulture);
+        return string.Create(CultureInfo.InvariantCulture, $"{(7 * weeks) + days}d");
+    }
+
+    private static DateTimeOffset? ParseUnixTime(string text)
+    {
+        if (UnixTime().Match(text) is not { Success: true, Groups: var parts })
+        {
+            return null;
+        }
+
+        var seconds = decimal.Parse($"{parts["seconds"].Value}.{parts["fraction"].Value}0", CultureInfo.InvariantCulture);
+        return DateTimeOffset.UnixEpoch.AddTicks((long)(seconds * TimeSpan.TicksPerSecond));
     }
 
     private static DateTimeOffset ParseMoment(string text, DateTimeOffset now, TimeZoneInfo local)
     {
-        var parts = Moment().Match(text).Groups;
+        var parts = Moment().Match(PastedTime.Normalize(text)).Groups;
         var clock = parts["clock"].Value.Replace(" ", "", StringComparison.Ordinal);
         if (!TimeOnly.TryParseExact(clock, Clocks, CultureInfo.InvariantCulture, default, out var time))
         {
@@ -50,17 +74,26 @@ internal static partial class TypedTime
         }
 
         var name = parts["zone"].Value;
-        var zone = (name.ToLowerInvariant() is "" or "local" ? local : FindZone(name))
-            ?? throw Wrong(text, "has a zone that is unknown or ambiguous. Write UTC, local, an offset like +01:00, or Europe/Berlin");
+        var abbreviated = PastedTime.OffsetsOf(name);
+        var isLocal = name.ToLowerInvariant() is "" or "local" || abbreviated.Length > 0;
+        var zone = (isLocal ? local : FindZone(name)) ?? throw Wrong(text, UnknownZone);
         var today = DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(now, zone).DateTime);
         var wall = (parts["day"].Value.ToLowerInvariant() switch
         {
             "" or "today" => today,
             "yesterday" => today.AddDays(-1),
             var day =>
-                DateOnly.TryParseExact(day, Days, CultureInfo.InvariantCulture, default, out var date) && date.Year is > 1970 and < 9999
+                DateOnly.TryParseExact(day, DaysWithWeekday, CultureInfo.InvariantCulture, default, out var date)
+                && date.Year is > 1970 and < 9999
                 ? date : throw Wrong(text, "has a day that is wrong or ambiguous. Write it like 2026-12-30"),
         }).ToDateTime(time);
+
+        // Abbreviations such as CST name several zones, and people write EST in summer too. So only this machine's is accepted.
+        if (abbreviated.Length > 0 && !abbreviated.Contains(local.GetUtcOffset(wall).TotalHours))
+        {
+            throw Wrong(text, UnknownZone);
+        }
+
         return zone.IsInvalidTime(wall) || zone.IsAmbiguousTime(wall)
             ? throw Wrong(text, $"falls within a daylight saving time change in {zone.Id}. Give the zone as an offset, like +01:00")
             : name.Length == 0 && zone.GetUtcOffset(wall) != TimeSpan.Zero
@@ -68,7 +101,6 @@ internal static partial class TypedTime
             : new(wall, zone.GetUtcOffset(wall));
     }
 
-    // Abbreviations such as CST name several zones, and people write EST in summer too.
     private static TimeZoneInfo? FindZone(string name)
     {
         if (Offset().Match(name) is not { Success: true, Groups: var parts })
@@ -86,6 +118,17 @@ internal static partial class TypedTime
 
     [GeneratedRegex(@"(\s|,\s)+")]
     private static partial Regex Spaces();
+
+    [GeneratedRegex(@"\A(a )?half (an? )?")]
+    private static partial Regex Half();
+
+    [GeneratedRegex(@"\A(?<weeks>[0-9]{1,6}(\.[0-9]{1,6})?)w((?<days>[0-9]{1,6})d)?", RegexOptions.ExplicitCapture)]
+    private static partial Regex Weeks();
+
+    // Seconds, milliseconds, microseconds or nanoseconds. Without the @, 2026123014 is more likely a date.
+    [GeneratedRegex(
+        @"\A(@|(?=1))(?<seconds>[0-9]{10})(\.(?<fraction>[0-9]{1,9})|(?<fraction>([0-9]{3}){0,3}))\z", RegexOptions.ExplicitCapture)]
+    private static partial Regex UnixTime();
 
     [GeneratedRegex("[a-z]+")]
     private static partial Regex Word();

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using MultiDc.Backup;
 using MultiDc.Backup.Chains;
@@ -28,6 +29,25 @@ public sealed class BucketInputTests
     [InlineData("2026-12-30T14:05:07+0530", "30 08:35:07")]
     [InlineData("29.12.2026, 2pm UTC-3", "29 17:00:00")]
     [InlineData("Dec 29, 2026 14:05Z", "29 14:05:00")]
+    [InlineData("Wed Dec 30 14:05:07 UTC 2026", "30 14:05:07")]
+    [InlineData("Wed Dec 30 03:05:07 PM CET 2026", "30 14:05:07")]
+    [InlineData("Wed 30 Dec 2026 02:05:07 PM UTC", "30 14:05:07")]
+    [InlineData("Wed, 30 Dec 2026 15:05:07 +0100", "30 14:05:07")]
+    [InlineData("Wed Dec 30 15:05:07 2026 +0100", "30 14:05:07")]
+    [InlineData("Wed 2026-12-30 14:05:07 UTC", "30 14:05:07")]
+    [InlineData("Wed Dec 30 2026 15:05:07 GMT+0100 (Central European Standard Time)", "30 14:05:07")]
+    [InlineData("2026-12-30T14:05:07.999999999Z", "30 14:05:07")]
+    [InlineData("2026-12-30T14:05:07,517946433+00:00", "30 14:05:07")]
+    [InlineData("2026-12-30 14:05:07.5 +0000 UTC", "30 14:05:07")]
+    [InlineData("[30/Dec/2026:14:05:07 +0000]", "30 14:05:07")]
+    [InlineData("@1798639507", "30 14:05:07")]
+    [InlineData("1798639507123", "30 14:05:07")]
+    [InlineData("Wed Dec  2 14:05:07 +03 2026", "02 11:05:07")]
+    [InlineData("23:55 yesterday UTC", "29 23:55:00")]
+    [InlineData("23:55 local yesterday", "29 22:55:00")]
+    [InlineData("half an hour ago", "30 14:30:00")]
+    [InlineData("1 week ago", "23 15:00:00")]
+    [InlineData("two weeks and 1 day ago", "15 15:00:00")]
     public void Times_are_read(string text, string expected) =>
         Assert.Equal(expected, TypedTime.Parse(text, Now, Berlin).ToString("dd HH:mm:ss", CultureInfo.InvariantCulture));
 
@@ -40,6 +60,11 @@ public sealed class BucketInputTests
     [InlineData("1 0 minutes ago", "no time of day")]
     [InlineData("2 months ago", "no time of day")]
     [InlineData("16:00Z", "in the future")]
+    [InlineData("Tue Dec 30 14:05:07 UTC 2026", "wrong or ambiguous")]
+    [InlineData("Monday 14:05Z", "wrong or ambiguous")]
+    [InlineData("2026-07-01 14:05 CET", "unknown or ambiguous")]
+    [InlineData("23:55 yesterday", "needs a zone")]
+    [InlineData("two and a half hours ago", "no time of day")]
     public void Nothing_is_guessed(string text, string why) =>
         Assert.Contains(why, Assert.Throws<CommandException>(() => TypedTime.Parse(text, Now, Berlin)).Message, StringComparison.Ordinal);
 
@@ -88,6 +113,19 @@ public sealed class BucketInputTests
 
         static void Require(BackupSettings settings, string text) => Assert.Contains(
             text, Assert.Throws<OptionsValidationException>(() => BackupPlan.Read(settings, [])).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("1M", "1d", 36600 * 24, "no backup is deleted")]
+    [InlineData(" 1.5M ", "1s", 36600 * 24, "no backup is deleted")]
+    [InlineData("6m", "1d", 0.1, "at least Every")]
+    [InlineData("7D", "1M", 7 * 24, "minutes, not months")]
+    [InlineData("1H30M", "1h", 1.5, "^$")]
+    public void A_doubtful_retention_is_reported_and_does_not_stop_the_silo(string keep, string every, double hours, string problem)
+    {
+        var plan = BackupPlan.Read(new() { To = "folder", Encryption = "none", Keep = keep, Every = every }, []);
+        Assert.Equal(hours, plan.Keep.TotalHours);
+        Assert.Matches(problem, new BackupMonitor(plan, TimeProvider.System, NullLogger.Instance).Status.Problem ?? "");
     }
 
     [Fact]
