@@ -227,20 +227,44 @@ public sealed record ReadAtLeastRequest([property: Id(0)] ReadOnlyMemory<byte> K
 }
 
 /// <summary>A request for one page of a scan.</summary>
-/// <param name="Prefix">The prefix of the keys. Empty: all keys.</param>
-/// <param name="After">Only greater keys are returned. Null: start at the first key with the prefix.</param>
-/// <param name="MaxEntries">The greatest number of entries to return. The replica may return fewer.</param>
-/// <param name="Timeout">The time limit for the replica.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.ScanRequest")]
-public sealed record ScanRequest(
-    [property: Id(0)] ReadOnlyMemory<byte> Prefix, [property: Id(1)] ReadOnlyMemory<byte>? After, [property: Id(2)] int MaxEntries,
-        [property: Id(3)] TimeSpan Timeout) : ITicketedRequest
+public sealed record ScanRequest : ITicketedRequest
 {
+    // The record is not positional, because Orleans would then serialize After in addition to this field.
+    [Id(1)]
+    private readonly OptionalBytes sentAfter;
+
+    [Id(4)]
+    private readonly OptionalBytes sentBefore;
+
+    /// <summary>Creates the request.</summary>
+    public ScanRequest(ReadOnlyMemory<byte> Prefix, ReadOnlyMemory<byte>? After, int MaxEntries, TimeSpan Timeout)
+    {
+        this.Prefix = Prefix;
+        this.After = After;
+        this.MaxEntries = MaxEntries;
+        this.Timeout = Timeout;
+    }
+
+    /// <summary>The prefix of the keys. Empty: all keys.</summary>
+    [Id(0)]
+    public ReadOnlyMemory<byte> Prefix { get; init; }
+
+    /// <summary>Only greater keys are returned. Null: start at the first key with the prefix.</summary>
+    public ReadOnlyMemory<byte>? After { get => sentAfter.Bytes; init => sentAfter = new(value); }
+
+    /// <summary>The greatest number of entries to return. The replica may return fewer.</summary>
+    [Id(2)]
+    public int MaxEntries { get; init; }
+
+    /// <summary>The time limit for the replica.</summary>
+    [Id(3)]
+    public TimeSpan Timeout { get; init; }
+
     /// <summary>
     /// Only smaller keys are returned. Null: no such limit. Silos of release 0.1.0 ignore this, and also return the keys after it.
     /// </summary>
-    [Id(4)]
-    public ReadOnlyMemory<byte>? Before { get; init; }
+    public ReadOnlyMemory<byte>? Before { get => sentBefore.Bytes; init => sentBefore = new(value); }
 
     /// <summary>True if the replica may leave out the values. Silos of release 0.1.0 always return them.</summary>
     [Id(5)]
@@ -280,6 +304,15 @@ public sealed record ScanRequest(
     /// <summary>Only from silos.</summary>
     [Id(13)]
     internal SplitMessage? Split { get; init; }
+
+    /// <summary>Returns the arguments of the constructor.</summary>
+    public void Deconstruct(out ReadOnlyMemory<byte> Prefix, out ReadOnlyMemory<byte>? After, out int MaxEntries, out TimeSpan Timeout)
+    {
+        Prefix = this.Prefix;
+        After = this.After;
+        MaxEntries = this.MaxEntries;
+        Timeout = this.Timeout;
+    }
 }
 
 /// <summary>A page of a scan, or why there is none.</summary>

@@ -58,9 +58,36 @@ public sealed record DeletePrefixOperation(ReadOnlyMemory<byte> Key) : WriteOper
 /// <summary>
 /// Sets the value if the key has the expected value. Otherwise rejected as <see cref="RejectionReason.PreconditionFailed"/>.
 /// </summary>
-/// <param name="Key">The key.</param>
-/// <param name="Expected">The expected value. Null: the key must be absent.</param>
-/// <param name="Value">Its new value.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.CompareAndSetOperation")]
-public sealed record CompareAndSetOperation(
-    ReadOnlyMemory<byte> Key, [property: Id(0)] ReadOnlyMemory<byte>? Expected, [property: Id(1)] ReadOnlyMemory<byte> Value) : WriteOperation(Key);
+public sealed record CompareAndSetOperation : WriteOperation
+{
+    // The record is not positional, because Orleans would then serialize Expected in addition to this field.
+    [Id(0)]
+    private readonly OptionalBytes sentExpected;
+
+    /// <summary>Creates the operation.</summary>
+    /// <param name="Key">The key.</param>
+    /// <param name="Expected">The expected value. Null: the key must be absent.</param>
+    /// <param name="Value">Its new value.</param>
+    public CompareAndSetOperation(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Expected, ReadOnlyMemory<byte> Value)
+        : base(Key)
+    {
+        this.Expected = Expected;
+        this.Value = Value;
+    }
+
+    /// <summary>The expected value. Null: the key must be absent.</summary>
+    public ReadOnlyMemory<byte>? Expected { get => sentExpected.Bytes; init => sentExpected = new(value); }
+
+    /// <summary>The new value.</summary>
+    [Id(1)]
+    public ReadOnlyMemory<byte> Value { get; init; }
+
+    /// <summary>Returns the arguments of the constructor.</summary>
+    public void Deconstruct(out ReadOnlyMemory<byte> Key, out ReadOnlyMemory<byte>? Expected, out ReadOnlyMemory<byte> Value)
+    {
+        Key = this.Key;
+        Expected = this.Expected;
+        Value = this.Value;
+    }
+}

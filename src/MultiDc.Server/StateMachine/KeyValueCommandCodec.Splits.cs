@@ -32,10 +32,10 @@ internal static partial class KeyValueCommandCodec
         WritePosition(writer, step.From);
         WritePosition(writer, step.To);
         writer.WriteInt32(step.Rows.Length);
-        foreach (var (key, value) in step.Rows)
+        foreach (var row in step.Rows)
         {
-            writer.WriteBytes(key);
-            writer.WriteBytes(value);
+            writer.WriteBytes(row.Key);
+            writer.WriteBytes(row.Value);
         }
     }
 

@@ -70,8 +70,10 @@ internal sealed partial class KeyValueStateMachine
         }
 
         // Another driver may have imported the first rows.
-        foreach (var (row, value) in command.Rows.Where(one => IsBetween(before.Position, new(command.From.Pass, one.Key), Split.Position)))
+        foreach (var copied in command.Rows.Where(one => IsBetween(before.Position, new(command.From.Pass, one.Key), Split.Position)))
         {
+            var row = copied.Key;
+            var value = copied.Value;
             var old = command.From.Pass > 0 && row.Span[0] == StateRows.EntryPrefix ? await CurrentAsync(row) : null;
             SizeChange += SizeOfRow(row, value) - SizeOfRow(row, old);
             changed[row] = value;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using MultiDc.Grains;
 
 namespace MultiDc.Server.StateMachine;
 
@@ -31,7 +32,15 @@ internal readonly record struct CopyPosition([property: Id(0)] int Pass, [proper
 
 /// <summary>A row of a parent. A value of null is a deletion.</summary>
 [GenerateSerializer, Immutable, Alias("MultiDc.CopiedRow")]
-internal readonly record struct CopiedRow([property: Id(0)] ReadOnlyMemory<byte> Key, [property: Id(1)] ReadOnlyMemory<byte>? Value);
+internal readonly record struct CopiedRow([property: Id(0)] ReadOnlyMemory<byte> Key, [property: Id(1)] OptionalBytes SentValue)
+{
+    public CopiedRow(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? bytes)
+        : this(key, new OptionalBytes(bytes))
+    {
+    }
+
+    public ReadOnlyMemory<byte>? Value => SentValue.Bytes;
+}
 
 /// <summary>What a shard's state knows of splits.</summary>
 /// <param name="Phase">Its part.</param>

@@ -1,0 +1,53 @@
+using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Grains;
+using MultiDc.Server.Splits;
+using MultiDc.Server.StateMachine;
+using Orleans.Serialization;
+
+namespace MultiDc.Server.Tests.Hosting;
+
+/// <summary>Sends messages through Orleans' serializer, which the simulators and calls within a silo skip.</summary>
+public sealed class MessageRoundTripTests : IDisposable
+{
+    private const int Seeds = 12;
+
+    private readonly ServiceProvider services = new ServiceCollection().AddSerializer().BuildServiceProvider();
+
+    private Serializer Serializer => services.GetRequiredService<Serializer>();
+
+    public void Dispose() => services.Dispose();
+
+    [Fact]
+    public void Every_message_arrives_unchanged_with_shared_empty_and_absent_buffers()
+    {
+        Assert.Superset(new HashSet<Type> { typeof(SplitReply), typeof(CompareAndSetOperation) }, RandomMessages.Types.ToHashSet());
+        Assert.All(RandomMessages.Types, type =>
+        {
+            for (var seed = 0; seed < Seeds; seed++)
+            {
+                // Several values can travel together, for example in a bundle, but a call is always a message of its own.
+                var random = new RandomMessages(seed);
+                var count = type.IsAssignableTo(typeof(Orleans.Serialization.Invocation.IInvokable)) ? 1 : 3;
+                object?[] sent = [.. Enumerable.Range(0, count).Select(_ => random.Create(type))];
+                var received = Serializer.Deserialize<object?[]>(Serializer.SerializeToArray(sent));
+                Assert.Equal(RandomMessages.Describe(sent), RandomMessages.Describe(received));
+            }
+        });
+    }
+
+    [Theory]
+    [InlineData("0708", "20000521E840050708210005010F0011E0E020E840050708C10BE0E0")]
+    [InlineData("", "20000521E840050708210001E0E020E840050708C10BE0E0")]
+    public void Rows_with_a_shared_value_from_release_0_4_0_are_read(string value, string message) => Assert.Equal(
+        [value, value],
+        Serializer.Deserialize<CopiedRow[]>(Convert.FromHexString(message))!.Select(row => Convert.ToHexString(row.Value!.Value.Span)));
+
+    [Fact]
+    public void Optional_buffers_are_written_so_that_the_codec_of_release_0_4_0_reads_them()
+    {
+        byte[] shared = [7, 8];
+        ReadOnlyMemory<byte>?[] values = [shared, shared, null, ReadOnlyMemory<byte>.Empty, ReadOnlyMemory<byte>.Empty, shared.AsMemory(1)];
+        var message = Serializer.SerializeToArray(Array.ConvertAll(values, static value => new OptionalBytes(value)));
+        Assert.Equal(RandomMessages.Describe(values), RandomMessages.Describe(Serializer.Deserialize<ReadOnlyMemory<byte>?[]>(message)));
+    }
+}
