@@ -64,4 +64,12 @@ public sealed record SiloUsage(
     /// <summary>Null if the silo takes no part in backups.</summary>
     [Id(11)]
     public BackupStatus? Backups { get; init; }
+
+    /// <summary>The splits that this silo drives without success. Null if there are none, and from releases up to 0.4.0.</summary>
+    [Id(12)]
+    internal StalledSplit[]? StalledSplits { get; init; }
 }
+
+/// <summary>A split whose current step keeps failing.</summary>
+[GenerateSerializer, Immutable, Alias("MultiDc.StalledSplit")]
+internal sealed record StalledSplit([property: Id(0)] string Keyspace, [property: Id(1)] string Error);

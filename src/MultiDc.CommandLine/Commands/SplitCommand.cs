@@ -140,6 +140,9 @@ internal static class SplitCommand
     {
         private const int Cells = 20;
 
+        // A longer line, such as an error, would wrap and could not be overwritten.
+        private const int MaxRedrawnLength = 80;
+
         private long loggedAt = surroundings.Time.GetTimestamp();
         private int width;
 
@@ -153,7 +156,7 @@ internal static class SplitCommand
                 _ => $"[{new string('#', (int)(share * Cells)).PadRight(Cells, '.')}] {100 * share:0} % "
                     + $"of {ByteCount.Describe(value.Bytes)}",
             };
-            if (surroundings.ErrorIsTerminal)
+            if (surroundings.ErrorIsTerminal && line.Length <= MaxRedrawnLength)
             {
                 surroundings.Error.Write($"\r{line.PadRight(width)}");
                 width = line.Length;
@@ -161,7 +164,8 @@ internal static class SplitCommand
             else if (surroundings.Time.GetElapsedTime(loggedAt) >= LoadProgress.LogPeriod)
             {
                 loggedAt = surroundings.Time.GetTimestamp();
-                surroundings.Error.WriteLine(line);
+                surroundings.Error.WriteLine(width > 0 ? $"\r{line}" : line);
+                width = 0;
             }
         }
 

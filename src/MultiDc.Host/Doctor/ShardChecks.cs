@@ -16,6 +16,8 @@ internal static class ShardChecks
     {
         var sizes = facts.Replicas.Where(static one => one.Bytes is not null).GroupBy(static one => SurvivalChecks.AddressOf(one).Shard)
             .ToLookup(static shard => shard.Key.Keyspace, static shard => shard.Max(static one => one.Bytes!.Value));
+        var stalls = facts.Silos.SelectMany(static silo => silo.Usage.StalledSplits ?? [])
+            .ToLookup(static stall => stall.Keyspace, static stall => stall.Error);
         foreach (var keyspace in facts.Ring?.Keyspaces ?? [])
         {
             var (name, count, isHashed) = (keyspace.Name, keyspace.ShardCount, keyspace.Partitioning == Partitioning.Hash);
@@ -24,7 +26,15 @@ internal static class ShardChecks
             var bytes = sizes[keyspace.Group].OrderDescending().ElementAtOrDefault(isHashed ? count / 2 : 0);
             var silos = keyspace.FullDatacenters.Max(one => facts.Silos.Count(silo => silo.Datacenter == one) / keyspace.ReplicasIn(one));
             var factor = Math.Min(KeyspaceDescriptor.MaxShardCount / count, Math.Max(2 * bytes / LargeBytes, (silos + count - 1) / count));
-            if (keyspace.Split is { Phase: SplitPhase.Copying } split)
+            if (keyspace.Split is { } stalled && stalls[name].FirstOrDefault() is { } error)
+            {
+                yield return new(
+                    Severity.Warning, Check.Shards, $"The split of keyspace {name} is stalled: {error}",
+                    stalled.Phase == SplitPhase.Copying
+                        ? facts.Command($"keyspace split {name} --cancel") + "    # only if you cannot fix the cause"
+                        : facts.Command("status"));
+            }
+            else if (keyspace.Split is { Phase: SplitPhase.Copying } split)
             {
                 yield return new(
                     Severity.Note, Check.Shards,

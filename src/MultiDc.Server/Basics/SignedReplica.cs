@@ -13,6 +13,12 @@ internal sealed class SignedReplica(IReplicaGrain inner, SiloCredential credenti
     /// <summary>The name of the credential's bytes in the request context.</summary>
     public const string ContextKey = "multidc.silo";
 
+    /// <summary>
+    /// Receives the errors of the scans in the caller's asynchronous flow. The router reports only its last attempt, which is usually a
+    /// follower that names the leader.
+    /// </summary>
+    public static readonly AsyncLocal<Action<string>?> OnScanError = new();
+
     public Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request) => ShowAsync(() => inner.OpenSessionAsync(request));
 
     public Task<WriteResult> WriteAsync(WriteRequest request) => ShowAsync(() => inner.WriteAsync(request));
@@ -29,7 +35,24 @@ internal sealed class SignedReplica(IReplicaGrain inner, SiloCredential credenti
 
     public Task<ReadResult> ReadByFollowerAsync(Grains.ReadRequest request) => ShowAsync(() => inner.ReadByFollowerAsync(request));
 
-    public Task<ScanReply> ScanAsync(ScanRequest request) => ShowAsync(() => inner.ScanAsync(request));
+    public async Task<ScanReply> ScanAsync(ScanRequest request)
+    {
+        try
+        {
+            var reply = await ShowAsync(() => inner.ScanAsync(request));
+            if (reply.Rejection is { Reason: not (RejectionReason.NotLeader or RejectionReason.NotReady) } rejection)
+            {
+                OnScanError.Value?.Invoke(rejection.Detail);
+            }
+
+            return reply;
+        }
+        catch (Exception exception)
+        {
+            OnScanError.Value?.Invoke($"{exception.GetType().Name}: {exception.Message}");
+            throw;
+        }
+    }
 
     public Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request) => ShowAsync(() => inner.ReadLeaseAsync(request));
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
@@ -11,7 +12,7 @@ namespace MultiDc.Server.Control;
 /// <summary>The calls of a split, through the silo's router. Any thread may use it.</summary>
 internal sealed partial class RoutedSplitCalls(
     SystemShards shards, RingView view, IDatacenterLinks links, SiloAuthenticator gate, PumpResources resources, TimeProvider time,
-    ILogger<RoutedSplitCalls> logger) : ISplitCalls
+    SplitFailures failures, ILogger<RoutedSplitCalls> logger) : ISplitCalls
 {
     private const int MaxChangeAttempts = 8;
 
@@ -19,11 +20,15 @@ internal sealed partial class RoutedSplitCalls(
 
     public async Task<SplitReply?> AskAsync(KeyspaceDescriptor group, int shard, SplitRequest request, TimeSpan timeout)
     {
+        string? firstError = null;
+        SignedReplica.OnScanError.Value = error => firstError ??= error;
         var reply = await shards.Router.ScanAsync(
             group.ShardAt(shard), group.FullPlaces, new(default, null, 1, default) { Split = request, HasPriority = true }, timeout);
         if (reply.Rejection is { } rejection)
         {
-            LogNoAnswer(logger, group.ShardAt(shard), rejection.Detail);
+            var reason = firstError ?? rejection.Detail;
+            LogNoAnswer(logger, group.ShardAt(shard), reason);
+            failures.CallFailed(group.Name, $"shard {group.ShardAt(shard)}: {reason.Split('\n', 2)[0].TrimEnd()}");
         }
 
         return reply.Split as SplitReply;
@@ -32,6 +37,15 @@ internal sealed partial class RoutedSplitCalls(
     /// <summary>Looks at all shards of a group.</summary>
     public Task<SplitReply?[]> LookAsync(KeyspaceDescriptor group) =>
         Task.WhenAll(Enumerable.Range(0, group.ShardCount).Select(shard => AskAsync(group, shard, new(), Patience)));
+
+    /// <summary>Returns the error of a split that keeps failing, or null. It asks all silos, because any of them may drive it.</summary>
+    public async Task<string?> FindStallAsync(string keyspace)
+    {
+        var answers = await Task.WhenAll(links.Datacenters.Select(datacenter =>
+            CallAsync<IUsageGrain, ImmutableArray<SiloUsage>>(datacenter, static grain => grain.GetUsageAsync(), Patience)));
+        return answers.Where(static silos => !silos.IsDefault).SelectMany(static silos => silos)
+            .SelectMany(static silo => silo.StalledSplits ?? []).FirstOrDefault(split => split.Keyspace == keyspace)?.Error;
+    }
 
     // The ring grain mends a ring that is damaged. This class cannot use it, because it may be in the silo that has just died.
     public async Task<RingSnapshot?> ChangeRingAsync(Func<RingSnapshot, RingSnapshot> change)

@@ -12,7 +12,7 @@ namespace MultiDc.Server.Control;
 /// </summary>
 internal sealed partial class SplitKeeper(
     RingView view, ReplicaReports replicas, RoutedSplitCalls calls, SplitOrders orders, Periods waits, TimeProvider time,
-    ILogger<SplitKeeper> logger) : IBackgroundJob
+    SplitFailures failures, ILogger<SplitKeeper> logger) : IBackgroundJob
 {
     private readonly long startedAt = time.GetTimestamp();
     private readonly SizeTrend trend = new(waits.SplitPatience);
@@ -27,8 +27,10 @@ internal sealed partial class SplitKeeper(
 
     public async Task RunAsync(CancellationToken stoppingToken)
     {
-        // All silos note the phases. So the time of old shards does not begin again with each election.
         var ring = view.Ring;
+        ForgetOutdatedFailures(ring);
+
+        // All silos note the phases. So the time of old shards does not begin again with each election.
         (isBusy, known) = (false, ring.Keyspaces.Where(static one => one.Split is not null)
             .ToDictionary(KeyOf, one => known.GetValueOrDefault(KeyOf(one)) ?? Note(one)));
         if (ring.Keyspaces.All(static one => one is { Split: null, SplitAtBytes: null }) || !replicas.LeadsRing())
@@ -53,6 +55,18 @@ internal sealed partial class SplitKeeper(
     private static (string Name, SplitPhase Phase, ulong Incarnation) KeyOf(KeyspaceDescriptor keyspace) =>
         (keyspace.Name, keyspace.Split!.Phase, keyspace.Split.Incarnation);
 
+    private void ForgetOutdatedFailures(RingSnapshot ring)
+    {
+        foreach (var split in known.Keys)
+        {
+            var isCurrent = ring.TryGetKeyspace(split.Name, out var keyspace) && keyspace.Split is not null && KeyOf(keyspace) == split;
+            if (!isCurrent || !replicas.LeadsRing())
+            {
+                failures.Forget(split.Name);
+            }
+        }
+    }
+
     private Known Note(KeyspaceDescriptor keyspace)
     {
         var (own, other) = (keyspace.ShardCount, keyspace.Split!.ShardCount);
@@ -68,9 +82,26 @@ internal sealed partial class SplitKeeper(
             return;
         }
 
-        var obstacle = await split.Driver.StepAsync(keyspace.Name);
-        isBusy |= obstacle is null;
-        if (obstacle is not null && obstacle != split.Obstacle)
+        string? obstacle;
+        try
+        {
+            obstacle = await split.Driver.StepAsync(keyspace.Name);
+        }
+        catch (Exception exception)
+        {
+            failures.StepFailed(keyspace.Name, $"{exception.GetType().Name}: {exception.Message}");
+            throw;
+        }
+
+        if (obstacle is null)
+        {
+            isBusy = true;
+            failures.Forget(keyspace.Name);
+            return;
+        }
+
+        failures.StepFailed(keyspace.Name, obstacle);
+        if (obstacle != split.Obstacle)
         {
             LogWaits(logger, keyspace.Name, split.Obstacle = obstacle);
         }

@@ -18,6 +18,7 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
 
     // A look costs each shard a round of messages. So those who wait share one for a while.
     private volatile Look? lastLook;
+    private volatile Stall? lastStall;
 
     public Task<SplitReport> BeginAsync(string name, SplitOrder order, bool onlyPlans) => OfAsync(name, async (ring, keyspace) =>
     {
@@ -67,6 +68,28 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
 
     public Task<SplitReport> GetAsync(string name) => OfAsync(name, async (_, keyspace) =>
     {
+        if (keyspace.Split is null or { Phase: SplitPhase.Retired })
+        {
+            return Report(keyspace);
+        }
+
+        if (lastStall is not { } stall || stall.Split != keyspace.Split || time.GetElapsedTime(stall.At) > Patience)
+        {
+            stall = new(keyspace.Split, time.GetTimestamp(), calls.FindStallAsync(name));
+            lastStall = stall;
+        }
+
+        var report = await ReportProgressAsync(keyspace);
+        if (await stall.Error is not { } error)
+        {
+            return report;
+        }
+
+        return report with { Obstacle = report.Obstacle is { } advice ? $"{advice} ({error})" : $"the split is stalled: {error}" };
+    });
+
+    private async Task<SplitReport> ReportProgressAsync(KeyspaceDescriptor keyspace)
+    {
         if (keyspace.Split?.Phase != SplitPhase.Copying)
         {
             return Report(keyspace);
@@ -90,7 +113,7 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
                         + "moment, or cancel"
                 : null,
         };
-    });
+    }
 
     private static SplitReport Report(KeyspaceDescriptor keyspace) => new(null)
     {
@@ -129,4 +152,6 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
     }
 
     private sealed record Look(KeyspaceSplit Split, long At, Task<SplitReply?[][]> Shards);
+
+    private sealed record Stall(KeyspaceSplit Split, long At, Task<string?> Error);
 }

@@ -32,7 +32,8 @@ internal interface IUsageService : IGrainService
 /// <inheritdoc/>
 internal sealed class UsageService(
     GrainId id, Silo silo, ILoggerFactory loggers, ProcessUsage usage, ILocalSiloDetails details, ReplicaReports replicas,
-    SiloMetrics requests, ISiloCondition condition, SiloDescriber describer, JournalTeller history, TimeProvider time)
+    SiloMetrics requests, ISiloCondition condition, SiloDescriber describer, JournalTeller history, SplitFailures splits,
+    TimeProvider time)
     : GrainService(id, silo, loggers), IUsageService
 {
     public Task<SiloUsage> GetUsageAsync() => Task.FromResult(usage.Now(details.Name) with
@@ -41,6 +42,7 @@ internal sealed class UsageService(
         Release = ProcessPlace.Release,
         Clock = time.GetUtcNow(),
         Backups = describer.Backups,
+        StalledSplits = splits.FindStalled(),
         DiskSpareBytes = describer.DiskSpareBytes,
         CertificateEnd = describer.CertificateEnds is { } ends ? ends.Own < ends.Authority ? ends.Own : ends.Authority : null,
     });

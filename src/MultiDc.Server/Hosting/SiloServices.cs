@@ -193,6 +193,7 @@ internal static class SiloServices
             .AddSingleton<RingRecall>()
             .AddSingleton<KeyspaceOrders>()
             .AddScoped<KeyspaceRebuilds>()
+            .AddSingleton<SplitFailures>()
             .AddSingleton<RoutedSplitCalls>()
             .AddSingleton<SplitOrders>()
             .AddSingleton<IBackgroundJob, SplitKeeper>()

@@ -28,6 +28,7 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
 
     private TimeLimit rest = new(time, default);
     private int failedSeals;
+    private string? sealFailure;
     private bool hasLooked;
 
     // The quickest look at the shards. Waiting for the network takes nothing from clients.
@@ -110,7 +111,7 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
             : !isCurrent || !copies.All(static copy =>
                 copy.Position.Row.IsEmpty && copy.Pages <= (copy.Position.Pass > LateRound ? LatePages : 1)) ? null
             : !copies.All(static copy => copy.IsCounted) ? "shards still count their rows"
-            : rest.Left > TimeSpan.Zero ? "it is waiting to retry, because the last write pause did not complete the switch"
+            : rest.Left > TimeSpan.Zero ? $"it is waiting to retry, because the last write pause did not complete the switch: {sealFailure}"
             : await SwitchAsync(keyspace, copies);
     }
 
@@ -182,6 +183,7 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
         }
 
         rest = new(time, LongestSeal * (2 << Math.Min(failedSeals++, 8)));
+        sealFailure = why;
         return why;
     }
 

@@ -148,9 +148,15 @@ public sealed class PumpPaceTests
         RequireBytes(new SnapshotChunkReply(false, 1) { Awaited = 2, ArrivedBytes = 3 }, "20E8000101050105010DE0");
 
     [Fact]
-    public void The_usage_of_a_silo_is_written_as_ever_and_read() => RequireBytes(
-        new SiloUsage("s", Guid.Empty, TimeSpan.FromTicks(1), 2, 3, 4) { DiskSpareBytes = -5 },
-        "20E84003734121000000000000000000000000000000008101000000000000000109010D0111C101C101C101C1010113C101E0");
+    public void The_usage_of_a_silo_is_written_as_ever_and_read()
+    {
+        const string FieldsOf040 = "20E84003734121000000000000000000000000000000008101000000000000000109010D0111C101C101C101C1010113C101";
+        var usage = new SiloUsage("s", Guid.Empty, TimeSpan.FromTicks(1), 2, 3, 4) { DiskSpareBytes = -5 };
+        RequireBytes(usage, FieldsOf040 + "C101E0");
+
+        using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
+        Assert.Equal(usage, services.GetRequiredService<Serializer>().Deserialize<SiloUsage>(Convert.FromHexString(FieldsOf040 + "E0")));
+    }
 
     private static void RequireBytes<T>(T value, string hex)
     {
