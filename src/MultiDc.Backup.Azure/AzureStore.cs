@@ -20,7 +20,7 @@ internal sealed class AzureStore(BlobContainerClient container, string prefix) :
         try
         {
             using var blob = (await BlobOf(name).DownloadStreamingAsync(null, cancellationToken).ConfigureAwait(false)).Value;
-            var content = new byte[Math.Min(blob.Details.ContentLength, IBackupStore.MaxObjectBytes)];
+            var content = new byte[Math.Min(blob.Details.ContentLength, IBackupStore.MaxReadBytes)];
             await blob.Content.ReadExactlyAsync(content, cancellationToken).ConfigureAwait(false);
             return content;
         }

@@ -24,7 +24,7 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
         try
         {
             using var response = await client.GetObjectAsync(bucket, prefix + name, cancellationToken).ConfigureAwait(false);
-            var content = new byte[Math.Min(response.ContentLength, IBackupStore.MaxObjectBytes)];
+            var content = new byte[Math.Min(response.ContentLength, IBackupStore.MaxReadBytes)];
             await response.ResponseStream.ReadExactlyAsync(content, cancellationToken).ConfigureAwait(false);
             return content;
         }
@@ -39,6 +39,13 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
         var above = prefix + folder;
         var request = new ListObjectsV2Request { BucketName = bucket, Prefix = above, Delimiter = "/", ContinuationToken = continuation };
         var page = await client.ListObjectsV2Async(request, cancellationToken).ConfigureAwait(false);
+
+        // S3 can send status 200 and then fail. Treating such a page as the last one would hide the newest objects.
+        if (page is { IsTruncated: null } or { IsTruncated: true, NextContinuationToken: null or "" })
+        {
+            throw new BackupStoreException(0, "IncompleteList");
+        }
+
         return new StorePage(
             [
                 .. (page.CommonPrefixes ?? []).Select(name => new StoreItem(name[above.Length..].TrimEnd('/'), null)),
@@ -47,8 +54,17 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
             page.IsTruncated == true ? page.NextContinuationToken : null);
     });
 
-    public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
-        SendAsync(() => client.DeleteObjectAsync(bucket, prefix + name, cancellationToken));
+    public async Task DeleteAsync(string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await SendAsync(() => client.DeleteObjectAsync(bucket, prefix + name, cancellationToken)).ConfigureAwait(false);
+        }
+        catch (BackupStoreException exception) when (exception is { Status: 404, Code: not "NoSuchBucket" })
+        {
+            // Unlike S3, Google Cloud Storage reports an object that is already deleted.
+        }
+    }
 
     public void Dispose() => client.Dispose();
 
@@ -66,7 +82,7 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
         {
             throw new BackupStoreException(401, "NoMachineIdentity");
         }
-        catch (Exception exception) when (exception is not OperationCanceledException)
+        catch (Exception exception) when (exception is not (OperationCanceledException or BackupStoreException))
         {
             throw BackupStoreException.NoAnswer(exception);
         }

@@ -8,10 +8,14 @@ namespace MultiDc.Backup.Chains;
 /// <param name="System">Null: the only one that fits.</param>
 /// <param name="MayBeInGap">True if the time is that of an earlier choice.</param>
 internal sealed record PointQuery(
-    DateTimeOffset? At = null, IReadOnlyCollection<string>? Keyspaces = null, string? System = null, bool MayBeInGap = false);
+    DateTimeOffset? At = null, IReadOnlyCollection<string>? Keyspaces = null, string? System = null, bool MayBeInGap = false)
+{
+    /// <summary>Null unless the points are restored into a running system.</summary>
+    public RestoreTarget? Target { get; init; }
 
-/// <summary>What a bucket has of one system for one name of a keyspace.</summary>
-internal sealed record CatalogEntry(string System, string Keyspace, IReadOnlyList<PointSpan> Spans, ChosenPoint? Chosen, string? Gap);
+    /// <summary>True if a keyspace whose first backup is unfinished is an error too.</summary>
+    public bool MustBeComplete { get; init; }
+}
 
 /// <summary>A point for each keyspace.</summary>
 /// <param name="Points">By the names of their keyspaces.</param>
@@ -36,13 +40,7 @@ internal static class ChainCatalog
                 from chain in await bucket.ListLogsAsync(keyspace, cancellationToken).ConfigureAwait(false)
                 where chain.Segments.Count > 0 && chain.Name.System == (query.System ?? chain.Name.System)
                 group chain by chain.Name.System into chains
-                let timeline = new Timeline([.. chains])
-                let last = timeline.FindLast(query.At ?? DateTimeOffset.MaxValue)
-
-                // The lists of all keyspaces together may not fit into memory.
-                select new CatalogEntry(
-                    chains.Key, keyspace, timeline.Spans, last is null ? null : last with { Chain = new(last.Chain.Name, []) },
-                    query is { At: { } at, MayBeInGap: false } ? timeline.DescribeGap(at) : null));
+                select CatalogEntry.Of([.. chains], query, bucket.Time.GetUtcNow()));
         }
 
         return entries;
@@ -53,13 +51,25 @@ internal static class ChainCatalog
         Bucket bucket, PointQuery query, Reporter progress, CancellationToken cancellationToken)
     {
         var all = await ListAsync(bucket, query, cancellationToken).ConfigureAwait(false);
-        var entries = ChooseSystem(bucket.Address, all, query);
-        foreach (var other in all.Where(static one => one.Chosen is not null).Select(static one => one.System).Except([entries[0].System]))
+        var entries = await ChooseSystemAsync(bucket, all, query, cancellationToken).ConfigureAwait(false);
+        var newest = await ReadNewestAsync(bucket, entries, cancellationToken).ConfigureAwait(false);
+        if (SystemChoice.MustBeNamed(newest.ClusterId, all, query))
         {
-            progress.Notice($"The backups of a former system had ended by then. To take those, give --system {other} without --at");
+            throw await AskForSystemAsync(bucket, all, query.Target, cancellationToken).ConfigureAwait(false);
         }
 
-        var newest = await ReadNewestAsync(bucket, entries, cancellationToken).ConfigureAwait(false);
+        foreach (var other in all.Where(static one => one.Chosen is not null).Select(static one => one.System).Except([entries[0].System]))
+        {
+            progress.Notice($"Another system has only earlier restore points. To use those, specify --system {other} without --at");
+        }
+
+        foreach (var warning in entries.Select(static entry => entry.Warning).OfType<string>())
+        {
+            progress.Notice(warning);
+        }
+
+        // Silos back up every keyspace, whereas 'backup create' may have been given only some.
+        var expectsAll = query.Keyspaces is null && entries.Exists(static one => one.Chosen is { Chain.Name.Kind: not ChainKind.Manual });
         var (points, names) = (new List<ChosenPoint>(), query.Keyspaces ?? newest.Keyspaces);
         foreach (var name in names.Distinct().Order(StringComparer.Ordinal))
         {
@@ -71,6 +81,11 @@ internal static class ChainCatalog
                     points.Add(point);
                     progress.Notice($"{name}: taking its restore point of {BackupManifest.Precisely(point.Segment.At)}");
                     break;
+                case null when expectsAll:
+                case { Spans: [] } when expectsAll && query.MustBeComplete:
+                    throw new BackupDamagedException(
+                        $"keyspace {Shown.Quoted(name)} has no restore point. Its backups were deleted, or the first one has not finished. "
+                        + "To continue without it, name the other keyspaces with --keyspace");
                 case var entry:
                     var lack = $"keyspace {Shown.Quoted(name)} has no restore point{DescribeFirst(entry?.Spans ?? [])}";
                     progress.Notice(query.Keyspaces is null ? $"Left out: {lack}" : throw Wrong(lack));
@@ -98,43 +113,83 @@ internal static class ChainCatalog
     }
 
     /// <summary>Asks which system is meant.</summary>
-    public static BackupException AskForSystem(BackupAddress address, IEnumerable<CatalogEntry> entries) => Wrong(
-        $"{address} has backups of several systems, for example because one was bootstrapped again. Choose one:" + string.Concat(
-            from entry in entries
-            from span in entry.Spans
-            group span by entry.System into spans
-            orderby spans.Min(static span => span.First)
-            select $"\n  --system {spans.Key}    from {BackupManifest.Precisely(spans.Min(static span => span.First))} "
-                + $"to {BackupManifest.Precisely(spans.Max(static span => span.Last))}"));
+    public static async Task<BackupException> AskForSystemAsync(
+        Bucket bucket, IEnumerable<CatalogEntry> entries, RestoreTarget? target, CancellationToken cancellationToken)
+    {
+        var lines = new List<string>();
+        foreach (var system in entries.Where(static entry => entry.Spans.Count > 0).OrderBy(static entry => entry.Spans[0].First)
+            .GroupBy(static entry => entry.System))
+        {
+            var point = await TryReadNewestAsync(bucket, system, cancellationToken).ConfigureAwait(false);
+            lines.Add($"\n  --system {system.Key}    from {BackupManifest.Precisely(system.First().Spans[0].First)} "
+                + $"to {BackupManifest.Precisely(system.Max(static entry => entry.Spans[^1].Last))}"
+                + (point is null ? "" : $", ClusterId {Shown.Quoted(point.ClusterId)}")
+                + (system.Key == target?.System ? " (the target of this restore)" : ""));
+        }
+
+        var problem = lines.Count == 1 && target is not null
+            ? "has these backups only from a system other than the target. To restore them anyway, add:"
+            : "has backups of several systems, for example because one was bootstrapped again. Choose one:";
+        return Wrong($"{bucket.Address} {problem}{string.Concat(lines)}");
+    }
+
+    /// <summary>Reads a system's newest point for a command that also works without the key. Null if it cannot be read.</summary>
+    public static async Task<ChainPoint?> TryReadNewestAsync(
+        Bucket bucket, IEnumerable<CatalogEntry> system, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var newest = system.Select(static entry => entry.Chosen).OfType<ChosenPoint>().MaxBy(static point => point.Segment.At);
+            return newest is null ? null : await ReadAsync(bucket, newest, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception is BackupDamagedException or BackupException { Error: BackupError.FolderUnusable })
+        {
+            return null;
+        }
+    }
+
+    private static async Task<ChainPoint> ReadAsync(Bucket bucket, ChosenPoint point, CancellationToken cancellationToken)
+    {
+        var name = point.Chain.Name.Log + point.Segment;
+        return Segment.Decode(name, await bucket.ReadAsync(name, cancellationToken).ConfigureAwait(false)).Point
+            ?? throw new BackupDamagedException($"{name} has no restore point");
+    }
 
     // The newest point may be of a user who cannot see roles.
     private static async Task<ChainPoint> ReadNewestAsync(Bucket bucket, List<CatalogEntry> entries, CancellationToken cancellationToken)
     {
         ChainPoint? newest = null;
-        foreach (var (chain, last) in entries.Select(static entry => entry.Chosen).OfType<ChosenPoint>()
+        foreach (var chosen in entries.Select(static entry => entry.Chosen).OfType<ChosenPoint>()
             .OrderByDescending(static point => point.Segment.At).TakeWhile(_ => newest?.Roles is null))
         {
-            var point = (await bucket.WalkBackAsync(chain, last, cancellationToken).FirstAsync(cancellationToken).ConfigureAwait(false))
-                .Segment.Point ?? throw new BackupDamagedException($"{chain.Name.Log}{last} has no restore point");
+            var point = await ReadAsync(bucket, chosen, cancellationToken).ConfigureAwait(false);
             newest = (newest ?? point) with { Roles = point.Roles };
         }
 
         return newest!;
     }
 
-    private static List<CatalogEntry> ChooseSystem(BackupAddress address, List<CatalogEntry> entries, PointQuery query)
+    private static async Task<List<CatalogEntry>> ChooseSystemAsync(
+        Bucket bucket, List<CatalogEntry> all, PointQuery query, CancellationToken cancellationToken)
     {
-        var systems = entries.Where(static entry => entry.Chosen is not null).GroupBy(static entry => entry.System).ToArray();
-
-        // A system that had ended is not meant beside one that was running.
-        var running = Array.FindAll(systems, static system => system.Any(static entry => entry.Gap is null));
-        return (running.Length > 0 ? running : systems) switch
+        if (all.TrueForAll(static entry => entry.Chosen is null))
         {
-            [] => throw Wrong($"{address} has no restore point{(query.System is null ? "" : " of that system")}"
-                + DescribeFirst([.. entries.SelectMany(static entry => entry.Spans)])),
-            [var only] => entries.FindAll(entry => entry.System == only.Key),
-            _ => throw AskForSystem(address, entries),
-        };
+            throw Wrong($"{bucket.Address} has no restore point{(query.System is null ? "" : " of that system")}"
+                + DescribeFirst([.. all.SelectMany(static entry => entry.Spans)]));
+        }
+
+        var system = SystemChoice.Choose(all, query)
+            ?? throw await AskForSystemAsync(bucket, all, query.Target, cancellationToken).ConfigureAwait(false);
+        var entries = new List<CatalogEntry>();
+        foreach (var entry in all.Where(entry => entry.System == system))
+        {
+            var isRivalNewer = entry is { Chosen: { } chosen, Rival: { } rival } && PointOrder.IsFurther(
+                (await ReadAsync(bucket, rival, cancellationToken).ConfigureAwait(false)).Cut.Revisions,
+                (await ReadAsync(bucket, chosen, cancellationToken).ConfigureAwait(false)).Cut.Revisions);
+            entries.Add(isRivalNewer ? entry with { Chosen = entry.Rival } : entry);
+        }
+
+        return entries;
     }
 
     private static string DescribeFirst(IReadOnlyList<PointSpan> spans) =>

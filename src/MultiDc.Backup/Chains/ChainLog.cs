@@ -43,26 +43,22 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
 
     private int OpenBytes => changes.WrittenCount + (seen.Count * TransactionPartBytes);
 
-    /// <summary>Returns true if it is time to cut.</summary>
-    public bool Add(WatchBatch batch, SeenPart? transaction)
+    /// <summary>Adds a revision, and cuts a segment whenever one is full.</summary>
+    public async Task AddAsync(WatchBatch batch, SeenPart? transaction, CancellationToken cancellationToken)
     {
-        lock (gate)
+        // A revision can be larger than an object, so it can span segments. Position moves only after its last change: until then no
+        // point contains the revision, and a successor reads all of it again.
+        foreach (var change in batch.Events)
         {
-            var before = OpenBytes;
-            foreach (var change in batch.Events)
+            if (Add(change.Entry is { } present ? BackupEntry.Of(present) : new(change.Key, null, batch.Revision.Value, 0)))
             {
-                var entry = change.Entry is { } present ? BackupEntry.Of(present) : new(change.Key, null, batch.Revision.Value, 0);
-                EntryCodec.Write(changes, entry);
-                leases.Note(entry);
+                await CutAsync(null, cancellationToken).ConfigureAwait(false);
             }
+        }
 
-            if (transaction is not null)
-            {
-                seen.Add(transaction);
-            }
-
-            Position = batch.Token;
-            return OpenBytes >= (work.AddOpenBytes(OpenBytes - before) > MaxOpenBytes ? EarlyBytes : FullBytes);
+        if (EndRevision(batch.Token, transaction))
+        {
+            await CutAsync(null, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -126,6 +122,34 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
         while (uploads.Reader.TryRead(out var left))
         {
             work.Spool.Remove(left.Item);
+        }
+    }
+
+    // Returns true if the segment must be cut within the revision.
+    private bool Add(BackupEntry change)
+    {
+        lock (gate)
+        {
+            EntryCodec.Write(changes, change);
+            leases.Note(change);
+            work.AddOpenBytes(EntryCodec.LengthOf(change));
+            return OpenBytes >= 2 * FullBytes;
+        }
+    }
+
+    // Returns true if it is time to cut.
+    private bool EndRevision(WatchToken position, SeenPart? transaction)
+    {
+        lock (gate)
+        {
+            var before = OpenBytes;
+            if (transaction is not null)
+            {
+                seen.Add(transaction);
+            }
+
+            Position = position;
+            return OpenBytes >= (work.AddOpenBytes(OpenBytes - before) > MaxOpenBytes ? EarlyBytes : FullBytes);
         }
     }
 

@@ -1,13 +1,14 @@
 using System.Runtime.CompilerServices;
 using MultiDc.Backup.Stores;
+using MultiDc.Ring;
 
 namespace MultiDc.Backup.Chains;
 
 /// <summary>A chain, and the segments that the bucket lists for it, by number.</summary>
 internal sealed record ListedChain(ChainName Name, IReadOnlyList<SegmentName> Segments)
 {
-    /// <summary>The earliest first.</summary>
-    public SegmentName[] Points { get; } = [.. Segments.Where(static one => one.HasPoint).OrderBy(static one => one.At)];
+    /// <summary>In sequence, whatever the writer's clock said.</summary>
+    public SegmentName[] Points { get; } = [.. Segments.Where(static one => one.HasPoint)];
 
     /// <summary>False if it has no segment, or a number is missing.</summary>
     public bool IsWhole => Segments is [.., var last] && Segments.DistinctBy(static one => one.Number).Count() == last.Number + 1;
@@ -30,6 +31,23 @@ internal static class ChainReader
         .. (await bucket.ListAsync($"{ChainName.Root}{keyspace}/", cancellationToken).ConfigureAwait(false))
             .Select(item => ChainName.Parse(keyspace, item.Name)).OfType<ChainName>(),
     ];
+
+    /// <summary>Returns the id under which a running system has chains in the bucket, or null if it has none.</summary>
+    public static async Task<string?> FindSystemAsync(
+        this Bucket bucket, string clusterId, IEnumerable<KeyspaceDescriptor> keyspaces, CancellationToken cancellationToken)
+    {
+        foreach (var keyspace in keyspaces.OrderBy(static one => one.FirstIndex))
+        {
+            var origin = ChainName.OriginOf(clusterId, keyspace);
+            var chains = await bucket.ListChainsAsync(keyspace.Name, cancellationToken).ConfigureAwait(false);
+            if (chains.LastOrDefault(chain => chain.Origin == origin) is { } known)
+            {
+                return known.System;
+            }
+        }
+
+        return null;
+    }
 
     public static async Task<ListedChain> ListLogAsync(this Bucket bucket, ChainName chain, CancellationToken cancellationToken) => new(
         chain,

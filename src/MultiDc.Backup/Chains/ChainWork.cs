@@ -85,20 +85,10 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         await bucket.RequireFormatAsync(mayBegin: true, cancellationToken).ConfigureAwait(false);
-        string? oldest = null;
-        foreach (var keyspace in View.Keyspaces.OrderBy(static one => one.FirstIndex))
-        {
-            var origin = ChainName.OriginOf(clusterId, keyspace);
-            oldest ??= origin;
-            var chains = await bucket.ListChainsAsync(keyspace.Name, cancellationToken).ConfigureAwait(false);
-            if (chains.LastOrDefault(chain => chain.Origin == origin) is { } known)
-            {
-                SystemId = known.System;
-                return;
-            }
-        }
-
-        SystemId = oldest ?? throw new BackupException(BackupError.Rejected, "there are no keyspaces");
+        var oldest = View.Keyspaces.MinBy(static one => one.FirstIndex)
+            ?? throw new BackupException(BackupError.Rejected, "there are no keyspaces");
+        SystemId = await bucket.FindSystemAsync(clusterId, View.Keyspaces, cancellationToken).ConfigureAwait(false)
+            ?? ChainName.OriginOf(clusterId, oldest);
     }
 
     /// <summary>The chains of a keyspace that a writer of this kind may go on with, oldest first.</summary>

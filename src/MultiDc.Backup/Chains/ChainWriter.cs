@@ -23,6 +23,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     private readonly ChainLeases leases = new(work.Source, keyspace, head?.Last.Leases);
     private readonly ulong[] lastChanges = new ulong[keyspace.ShardCount];
     private readonly bool isTold = work.View.TellsTransactions;
+    private readonly DateTimeOffset startedAt = work.Time.GetUtcNow();
     private ChainLog? opened;
     private ChainPoint? written;
 
@@ -160,10 +161,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
             }
 
             lastChanges[at.Shard] = batch.IsProgress && seen is null ? lastChanges[at.Shard] : at.Revision;
-            if (log.Add(batch, seen))
-            {
-                await log.CutAsync(null, cancellationToken).ConfigureAwait(false);
-            }
+            await log.AddAsync(batch, seen, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -224,7 +222,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
         KeyspaceDescriptor now, PointFinder finder, ChainScan scan, CancellationToken cancellationToken)
     {
         var found = keyspace.HasRegisters
-            ? (name.BegunAt, work.Time.GetUtcNow(), new ExactCut(WatchToken.OfAllShards(keyspace.Group, [scan.LastRevision]), []))
+            ? (startedAt, work.Time.GetUtcNow(), new ExactCut(WatchToken.OfAllShards(keyspace.Group, [scan.LastRevision]), []))
             : await finder.FindAsync(now, cancellationToken).ConfigureAwait(false);
         var clocks = await leases.AskAsync(cancellationToken).ConfigureAwait(false);
         if (written is null)
@@ -242,7 +240,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     private async Task AddAsync(ChainLog log, ChainPoint? point, bool isLast, CancellationToken cancellationToken)
     {
         if (point is not null && written is not null && !isLast && point.To - written.To < leases.LimitIdle(IdlePointEvery)
-            && written.To.UtcTicks >= Volatile.Read(ref dueAfterTicks) && IsSame(written, point))
+            && point.To >= written.To && written.To.UtcTicks >= Volatile.Read(ref dueAfterTicks) && IsSame(written, point))
         {
             idle = point;
             if (log.IsAllStored)

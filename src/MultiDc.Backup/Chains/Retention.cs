@@ -17,16 +17,6 @@ internal sealed class Retention(ChainWork work, TimeSpan keep)
     // The latest time that the service has given to a segment. One in the future would make all chains old.
     private DateTimeOffset now = DateTimeOffset.UnixEpoch;
 
-    /// <summary>The points that make a chain needless: they are of the same keyspace, later than all of its own, and old enough.</summary>
-    public static IEnumerable<ChosenPoint> FindReplacements(ListedChain chain, IEnumerable<ListedChain> all, DateTimeOffset limit) =>
-        chain.Segments.Any(segment => segment.StoredAt > limit) ? []
-            : from other in all
-              where other.Name != chain.Name && other.Name.Origin == chain.Name.Origin
-              from point in other.Points.Where(one => one.At > (chain.Points.LastOrDefault()?.At ?? chain.Name.BegunAt)).Take(1)
-              where point.StoredAt <= limit
-              orderby point.At descending
-              select new ChosenPoint(other, point);
-
     /// <summary>Deletes the newest segment first, and parts last. So whatever an interruption leaves is a whole chain.</summary>
     public static async Task DeleteAsync(Bucket bucket, ChainName chain, CancellationToken cancellationToken)
     {
@@ -85,7 +75,7 @@ internal sealed class Retention(ChainWork work, TimeSpan keep)
     private async Task<bool> IsNeedlessAsync(ListedChain chain, List<ListedChain> all, CancellationToken cancellationToken)
     {
         string? damage = null;
-        foreach (var replacement in FindReplacements(chain, all, now - keep))
+        foreach (var replacement in RetentionRule.FindReplacements(chain, all, now - keep))
         {
             // Some services go on listing an empty folder.
             if (chain.Segments.Count == 0)

@@ -6,18 +6,29 @@ internal sealed record PointSpan(DateTimeOffset First, DateTimeOffset Last, int 
 internal sealed record ChosenPoint(ListedChain Chain, SegmentName Segment);
 
 /// <summary>The points that one system has for one name of a keyspace. Pure.</summary>
-internal sealed class Timeline(IReadOnlyList<ListedChain> chains)
+internal sealed class Timeline(IReadOnlyList<ListedChain> chains, DateTimeOffset now)
 {
     /// <summary>A running chain has its points closer together, even if nothing changes.</summary>
     public static readonly TimeSpan MaxDistance = 1.5 * ChainWriter.IdlePointEvery;
 
     /// <summary>The earliest first.</summary>
-    public IReadOnlyList<PointSpan> Spans { get; } = Join(chains.SelectMany(SpansOf).OrderBy(static span => span.First));
+    public IReadOnlyList<PointSpan> Spans => field ??= Join(chains.SelectMany(SpansOf).OrderBy(static span => span.First));
+
+    /// <summary>The latest time in a point's name, if it lies in the future.</summary>
+    public DateTimeOffset? FutureTime => chains.SelectMany(static chain => chain.Points)
+        .Where(point => point.At - now > PointOrder.Tolerance).Max(static point => (DateTimeOffset?)point.At);
 
     /// <summary>The last point that has ended by then. Null if there is none.</summary>
     public ChosenPoint? FindLast(DateTimeOffset at) => chains
-        .SelectMany(chain => chain.Points.Where(point => point.At <= at).TakeLast(1), static (chain, last) => new ChosenPoint(chain, last))
+        .SelectMany(
+            chain => PointOrder.WithReliableTimes(chain, now).Where(point => point.At <= at).TakeLast(1),
+            static (chain, last) => new ChosenPoint(chain, last))
         .MaxBy(static one => one.Segment.At);
+
+    /// <summary>The point with exactly this time, as a command has printed it, even if the clock was wrong.</summary>
+    public ChosenPoint? FindExactly(DateTimeOffset at) => chains
+        .SelectMany(chain => chain.Points.Where(point => point.At == at), static (chain, point) => new ChosenPoint(chain, point))
+        .LastOrDefault();
 
     /// <summary>Names the neighbours of a time after which a continuous backup had stopped. Null if it is in no gap.</summary>
     public string? DescribeGap(DateTimeOffset at)
@@ -25,7 +36,9 @@ internal sealed class Timeline(IReadOnlyList<ListedChain> chains)
         var (before, next) = (Spans.LastOrDefault(span => span.First <= at), Spans.FirstOrDefault(span => span.First > at));
 
         // A chain that runs makes a point when the next one begins. Without such a point, it has ended.
-        var mayRun = next is null && !chains.Any(chain => chain.Name.Kind == ChainKind.Continuous && chain.Name.BegunAt > before?.Last);
+        // A start time in the future says nothing about that.
+        var mayRun = next is null && !chains.Any(chain => chain is { Name.Kind: ChainKind.Continuous, Points: [] }
+            && chain.Name.BegunAt > before?.Last && chain.Name.BegunAt - now < PointOrder.Tolerance);
 
         // People type whole seconds.
         return before is not { IsContinuous: true } || at - before.Last < (mayRun ? MaxDistance : TimeSpan.FromSeconds(1)) ? null
@@ -33,13 +46,14 @@ internal sealed class Timeline(IReadOnlyList<ListedChain> chains)
                 + (next is null ? "none follows" : $"the next of {BackupManifest.Precisely(next.First)}");
     }
 
-    private static IEnumerable<PointSpan> SpansOf(ListedChain chain)
+    private IEnumerable<PointSpan> SpansOf(ListedChain chain)
     {
-        for (var (first, last) = (0, 0); last < chain.Points.Length; last++)
+        var points = PointOrder.WithReliableTimes(chain, now);
+        for (var (first, last) = (0, 0); last < points.Length; last++)
         {
-            if (last == chain.Points.Length - 1 || chain.Points[last + 1].At - chain.Points[last].At > MaxDistance)
+            if (last == points.Length - 1 || points[last + 1].At - points[last].At > MaxDistance)
             {
-                yield return new(chain.Points[first].At, chain.Points[last].At, last - first + 1, chain.Name.Kind == ChainKind.Continuous);
+                yield return new(points[first].At, points[last].At, last - first + 1, chain.Name.Kind == ChainKind.Continuous);
                 first = last + 1;
             }
         }

@@ -56,6 +56,13 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
             NoteSuccess();
         }
 
+        // A chain that began while the clock was ahead must not postpone the next one.
+        var latestDue = plan.DueAfter(work.Time.GetUtcNow() + PointOrder.Tolerance);
+        if (dueAt > latestDue)
+        {
+            dueAt = plan.DueAfter(work.Time.GetUtcNow());
+        }
+
         if (running is [] or [{ Writer.StoredUpTo: not null }] && work.Time.GetUtcNow() >= dueAt && work.FindNow(keyspace) is not null)
         {
             var writer = ChainWriter.Begin(work, keyspace, kind, last);
@@ -77,7 +84,11 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
             var writer = isFinished || (name != last && chain.Points is []) ? null
                 : await ChainWriter.ResumeAsync(work, keyspace, chain, cancellationToken).ConfigureAwait(false);
             writers.AddRange(writer is null ? [] : [writer]);
-            dueAt = name == last && (isFinished || writer is not null) ? plan.DueAfter(name.BegunAt) : dueAt;
+            if (name == last && (isFinished || writer is not null))
+            {
+                dueAt = await FindDueTimeAsync(chain, cancellationToken).ConfigureAwait(false);
+            }
+
             if (chain is { Points: [.., var point], IsWhole: true })
             {
                 work.Observer?.OnStored(keyspace, point.At);
@@ -86,6 +97,19 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
         }
 
         writers.ForEach(writer => Start(writer, "goes on", cancellationToken));
+    }
+
+    private async Task<DateTimeOffset> FindDueTimeAsync(ListedChain chain, CancellationToken cancellationToken)
+    {
+        var now = work.Time.GetUtcNow();
+        if (!await work.Bucket.HasCurrentKeyAsync(chain.Name.Log + chain.Segments[0], cancellationToken).ConfigureAwait(false))
+        {
+            work.Source.Progress.Notice($"{keyspace.Name}: a new chain is due, because the encryption key has changed");
+            return now;
+        }
+
+        // The age of a chain that is dated in the future is unknown.
+        return chain.Name.BegunAt - now > PointOrder.Tolerance ? now : plan.DueAfter(chain.Name.BegunAt);
     }
 
     private void Start(ChainWriter writer, string verb, CancellationToken cancellationToken)

@@ -19,6 +19,8 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
 
     public ObjectCodec Codec => codec;
 
+    public TimeProvider Time => time;
+
     public TimeSpan FirstPause { get; init; } = TimeSpan.FromMilliseconds(200);
 
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromMinutes(2);
@@ -81,10 +83,10 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
             {
                 await to.PutAsync(name, stored, stop).ConfigureAwait(false);
             }
-            catch (BackupStoreException exception) when (StoreErrors.IsImmutable(exception))
+            catch (BackupStoreException exception) when (!StoreErrors.IsTransient(exception))
             {
-                // An earlier attempt may have arrived.
-                if (!(await to.GetAsync(name, stop).ConfigureAwait(false)).AsSpan().SequenceEqual(stored))
+                // An earlier attempt may have arrived, and each service refuses to overwrite a locked object with a different error.
+                if (!await IsStoredAsync(to, name, stored, stop).ConfigureAwait(false))
                 {
                     throw;
                 }
@@ -98,6 +100,10 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
     /// <exception cref="BackupDamagedException">It is missing or changed, or needs another key.</exception>
     public async Task<byte[]> ReadAsync(string name, CancellationToken cancellationToken) => codec.Open(
         name, await GetAsync(name, cancellationToken).ConfigureAwait(false) ?? throw new BackupDamagedException($"{name} is missing"));
+
+    /// <summary>True if an object exists and is sealed with the key that seals new objects.</summary>
+    public async Task<bool> HasCurrentKeyAsync(string name, CancellationToken cancellationToken) =>
+        await GetAsync(name, cancellationToken).ConfigureAwait(false) is { } stored && codec.HasCurrentKey(stored);
 
     public async Task<List<StoreItem>> ListAsync(string folder, CancellationToken cancellationToken)
     {
@@ -128,6 +134,19 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
     {
         store?.Dispose();
         replaced?.Dispose();
+    }
+
+    private static async Task<bool> IsStoredAsync(IBackupStore store, string name, byte[] stored, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await store.GetAsync(name, cancellationToken).ConfigureAwait(false) is { } found && found.AsSpan().SequenceEqual(stored);
+        }
+        catch (BackupStoreException exception) when (!StoreErrors.IsTransient(exception))
+        {
+            // The caller reports why the put was refused, which is the more useful error.
+            return false;
+        }
     }
 
     private Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>

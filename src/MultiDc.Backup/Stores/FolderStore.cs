@@ -30,7 +30,7 @@ internal sealed class FolderStore(string root) : IBackupStore
             try
             {
                 using var file = File.OpenRead(FileOf(name));
-                var content = new byte[Math.Min(file.Length, IBackupStore.MaxObjectBytes)];
+                var content = new byte[Math.Min(file.Length, IBackupStore.MaxReadBytes)];
                 file.ReadExactly(content);
                 return content;
             }

@@ -6,8 +6,11 @@ namespace MultiDc.Backup.Stores;
 /// </summary>
 public interface IBackupStore : IDisposable
 {
-    /// <summary>No object of a backup is larger. A store need not read more than this.</summary>
+    /// <summary>New objects are kept below this size. For reading, see <see cref="MaxReadBytes"/>.</summary>
     const int MaxObjectBytes = 32 * 1024 * 1024;
+
+    /// <summary>A store need not read more of an object than this. Version 0.4.0 wrote a large batch as one object.</summary>
+    const int MaxReadBytes = 512 * 1024 * 1024;
 
     /// <summary>Stores an object durably.</summary>
     Task PutAsync(string name, byte[] content, CancellationToken cancellationToken);

@@ -35,8 +35,18 @@ internal sealed class ObjectCodec(IReadOnlyList<byte[]> keys)
     public static string IdOf(byte[] key) =>
         Convert.ToHexStringLower(HKDF.DeriveKey(HashAlgorithmName.SHA256, key, SaltAt - IdAt, [], [.. "multidc key id"u8]));
 
+    public bool HasCurrentKey(byte[] stored) => stored.Length >= SaltAt
+        && stored.AsSpan(IdAt..SaltAt).SequenceEqual(keys is [var key, ..] ? Convert.FromHexString(IdOf(key)) : new byte[SaltAt - IdAt]);
+
+    /// <exception cref="BackupException">The object would be too large to read back.</exception>
     public byte[] Seal(string name, ReadOnlySpan<byte> content)
     {
+        // Content that cannot be compressed grows a little, so this leaves room.
+        if (content.Length > IBackupStore.MaxReadBytes / 2)
+        {
+            throw new BackupException(BackupError.Rejected, $"{name} is too large to store: {ByteCount.Describe(content.Length)}");
+        }
+
         using var compressor = new Compressor(level: 1);
         var packed = compressor.Wrap(content);
         var stored = new byte[HeaderBytes + packed.Length + TagBytes];
@@ -73,7 +83,7 @@ internal sealed class ObjectCodec(IReadOnlyList<byte[]> keys)
                 : stored.AsSpan(^TagBytes).SequenceEqual(ChecksumOf(name, stored)) ? stored.AsSpan(HeaderBytes..^TagBytes)
                 : throw Changed(name);
             using var decompressor = new Decompressor();
-            return decompressor.Unwrap(packed, IBackupStore.MaxObjectBytes).ToArray();
+            return decompressor.Unwrap(packed, IBackupStore.MaxReadBytes).ToArray();
         }
         catch (Exception exception) when (exception is CryptographicException or ZstdException)
         {

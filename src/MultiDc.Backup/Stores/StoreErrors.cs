@@ -7,7 +7,8 @@ internal static class StoreErrors
     public static bool IsTransient(BackupStoreException error) => error.Status is 0 or 408 or 429 or (>= 500 and not 501)
         || error.Code is "RequestTimeout" or "BadDigest" or "Md5Mismatch" or "IncompleteBody" or "OperationAborted";
 
-    public static bool IsImmutable(BackupStoreException error) => error.Code.StartsWith("BlobImmutable", StringComparison.Ordinal);
+    public static bool IsImmutable(BackupStoreException error) => error.Code.StartsWith("BlobImmutable", StringComparison.Ordinal)
+        || error.Code is "ObjectLockedByBucketPolicy";
 
     /// <summary>The cause, and the setting that mends it.</summary>
     public static string Describe(BackupStoreException error) => (error.Status, error.Code) switch

@@ -69,10 +69,14 @@ internal static partial class BackupCommand
         {
             Description = "Delete the backups. Without this option, the command only shows what it would delete.",
         };
+        var force = new Option<bool>("--force")
+        {
+            Description = "Also delete recent backups, and the backups of keyspaces that still exist.",
+        };
         var command = new Command("forget",
             "Delete all backups of a dropped keyspace or a former system. Silos never delete the last backup automatically.")
         {
-            address, keyspaces, bucket.System, yes, bucket.CredentialsFile, json,
+            address, keyspaces, bucket.System, yes, force, bucket.KeyFiles, bucket.CredentialsFile, json,
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -81,7 +85,7 @@ internal static partial class BackupCommand
                 new BucketActions(surroundings, bucket.Open(parsed, parsed.GetRequiredValue(address)), parsed.GetValue(json));
             await (query is { Keyspaces: null, System: null }
                 ? throw new CommandException(ExitCode.WrongUsage, "name what to forget with --keyspace or --system")
-                : actions.ForgetAsync(query, parsed.GetValue(yes), cancellationToken));
+                : actions.ForgetAsync(query, parsed.GetValue(yes), parsed.GetValue(force), cancellationToken));
             return (int)ExitCode.Done;
         });
         return command;

@@ -40,18 +40,24 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
         foreach (var system in entries.GroupBy(static entry => entry.System)
             .OrderBy(static all => all.Max(static one => one.Chosen?.Segment.At)))
         {
-            Write(null, $"system {system.Key}");
+            var clusterId = (await ChainCatalog.TryReadNewestAsync(bucket, system, cancellationToken))?.ClusterId;
+            Write(null, $"system {system.Key}{(clusterId is null ? "" : $"\tClusterId {Shown.Quoted(clusterId)}")}");
+            foreach (var warning in system.Select(static entry => entry.Warning).OfType<string>())
+            {
+                Progress.Notice(warning);
+            }
+
             foreach (var (_, keyspace, spans, _, _) in system)
             {
                 if (spans.Count == 0)
                 {
-                    Write(new { System = system.Key, Keyspace = keyspace, Points = 0 }, $"  {keyspace}\tno point yet");
+                    Write(new { System = system.Key, Keyspace = keyspace, Points = 0, clusterId }, $"  {keyspace}\tno point yet");
                 }
 
                 foreach (var (at, (first, last, points, isContinuous)) in spans.Index())
                 {
                     Write(
-                        new { System = system.Key, Keyspace = keyspace, Points = points, First = first, Last = last },
+                        new { System = system.Key, Keyspace = keyspace, Points = points, First = first, Last = last, clusterId },
                         $"  {keyspace}\t{BackupManifest.Precisely(first)}" + (points > 1 ? $" to {BackupManifest.Precisely(last)}" : "")
                             + $"\t{Counted.Of(points, "point")}{(isContinuous && at < spans.Count - 1 ? ", then a gap" : "")}");
                 }
@@ -61,7 +67,7 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
 
     public Task VerifyAsync(PointQuery query, CancellationToken cancellationToken) => NameDamageAsync(async () =>
     {
-        var choice = await ChainCatalog.ChooseAsync(bucket, query, Progress, cancellationToken);
+        var choice = await ChainCatalog.ChooseAsync(bucket, query with { MustBeComplete = true }, Progress, cancellationToken);
         foreach (var (chain, point) in choice.Points)
         {
             var bytes = await bucket.VerifyAsync(chain, point, new(null, surroundings.Time), cancellationToken);
@@ -77,34 +83,44 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
         NameDamageAsync(async () => await new ChainFetch(bucket, new(folder), Progress).RunAsync(
             await ChainCatalog.ChooseAsync(bucket, query, Progress, cancellationToken), query.Keyspaces is null, cancellationToken));
 
-    public async Task ForgetAsync(PointQuery query, bool isConfirmed, CancellationToken cancellationToken)
+    /// <summary>Identifies the system that a restore writes to, so that it does not get another system's data by accident.</summary>
+    public async Task<RestoreTarget> FindTargetAsync(
+        IMultiDcClient client, TimeSpan timeout, bool isOverwritten, CancellationToken cancellationToken)
+    {
+        await bucket.RequireFormatAsync(mayBegin: false, cancellationToken);
+        var source = new SystemWork(client, timeout, new(null, surroundings.Time), Progress, surroundings.Time, new());
+        var clusterId = await CreateRun.FindClusterIdAsync(source, "", cancellationToken);
+        var keyspaces = await client.ListKeyspacesAsync(cancellationToken)
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces");
+        return new(await bucket.FindSystemAsync(clusterId, keyspaces, cancellationToken), clusterId, isOverwritten);
+    }
+
+    public async Task ForgetAsync(PointQuery query, bool isConfirmed, bool isForced, CancellationToken cancellationToken)
     {
         var entries = await ChainCatalog.ListAsync(bucket, query, cancellationToken);
         var system = entries.Select(static entry => entry.System).Distinct().ToArray() switch
         {
             [] => throw new CommandException(ExitCode.WrongUsage, $"{bucket.Address} has no such backups"),
             [var only] => only,
-            _ => throw ChainCatalog.AskForSystem(bucket.Address, entries),
+            _ => throw await ChainCatalog.AskForSystemAsync(bucket, entries, null, cancellationToken),
         };
-        var plans = new List<(string Keyspace, ChainName[] Chains, bool Spares)>();
-        foreach (var entry in entries)
+        var plans = (await SurveyAsync(system, cancellationToken)).Plan(query.Keyspaces, isForced);
+        if (Array.Find(plans, static plan => plan.Deleted.Count == 0) is { } refused)
         {
-            // If a name was used again, its newest keyspace is probably alive.
-            var all = await (await bucket.ListChainsAsync(entry.Keyspace, cancellationToken)).ToAsyncEnumerable()
-                .Where(chain => chain.System == system).Where(HasObjectsAsync).ToArrayAsync(cancellationToken);
-            var former = query.Keyspaces is null ? [] : Array.FindAll(all, chain => chain.Origin != all[^1].Origin);
-            plans.Add(former is [] ? (entry.Keyspace, all, false) : (entry.Keyspace, former, true));
+            throw new CommandException(
+                ExitCode.WrongUsage,
+                $"nothing was deleted. {refused.Keyspace}: {refused.WhyKept}. To delete even the backups of live keyspaces, add --force");
         }
 
         if (!isConfirmed)
         {
-            var names = plans.Select(static one => one.Spares ? $"the former keyspaces named {one.Keyspace}" : one.Keyspace);
+            var names = plans.Select(static one => one.WhyKept is null ? one.Keyspace : $"the former keyspaces named {one.Keyspace}");
             throw new CommandException(
                 ExitCode.WrongUsage,
                 $"this would delete all backups of {string.Join(", ", names)} of system {system} permanently. Add --yes");
         }
 
-        foreach (var (keyspace, chains, spares) in plans)
+        foreach (var (keyspace, chains, whyKept) in plans)
         {
             foreach (var chain in chains)
             {
@@ -112,20 +128,38 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
             }
 
             Write(
-                new { System = system, Keyspace = keyspace, Chains = chains.Length },
-                $"{keyspace}: {Counted.Of(chains.Length, "chain")} deleted"
-                    + (spares ? ". Those of the newest keyspace of that name stay. The same command would now delete them" : ""));
+                new { System = system, Keyspace = keyspace, Chains = chains.Count },
+                $"{keyspace}: {Counted.Of(chains.Count, "chain")} deleted" + (whyKept is null ? "" : $". The others are kept: {whyKept}"));
         }
-
-        // Some services go on listing an empty folder.
-        async ValueTask<bool> HasObjectsAsync(ChainName chain, CancellationToken stop) =>
-            await bucket.ListAsync(chain.Parts, stop) is [_, ..] || await bucket.ListAsync(chain.Log, stop) is [_, ..];
     }
 
     public void Dispose()
     {
         line.End();
         bucket.Dispose();
+    }
+
+    private async Task<Forgetting> SurveyAsync(string system, CancellationToken cancellationToken)
+    {
+        var now = surroundings.Time.GetUtcNow();
+        var activity = new List<ChainActivity>();
+        var entries = new List<CatalogEntry>();
+        foreach (var keyspace in await bucket.ListKeyspacesAsync(cancellationToken))
+        {
+            var chains = await (await bucket.ListLogsAsync(keyspace, cancellationToken)).ToAsyncEnumerable()
+                .Where(chain => chain.Name.System == system).Where(HasObjectsAsync).ToArrayAsync(cancellationToken);
+            if (chains.Length > 0)
+            {
+                activity.AddRange(chains.Select(ChainActivity.Of));
+                entries.Add(CatalogEntry.Of(chains, new(), now));
+            }
+        }
+
+        return new(activity, (await ChainCatalog.TryReadNewestAsync(bucket, entries, cancellationToken))?.Keyspaces, now);
+
+        // Some services go on listing an empty folder.
+        async ValueTask<bool> HasObjectsAsync(ListedChain chain, CancellationToken stop) =>
+            chain.Segments.Count > 0 || await bucket.ListAsync(chain.Name.Parts, stop) is [_, ..];
     }
 
     private async Task<T> NameDamageAsync<T>(Func<Task<T>> read)

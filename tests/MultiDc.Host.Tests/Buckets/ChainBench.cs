@@ -21,6 +21,12 @@ internal sealed class ChainBench : IBackupStore
     /// <summary>For writers that start from now on. Zero: the usual period.</summary>
     public TimeSpan UpkeepEvery { get; set; }
 
+    /// <summary>The name of the system, for writers that start from now on.</summary>
+    public string ClusterId { get; set; } = "tests";
+
+    /// <summary>The writers' clock.</summary>
+    public ShiftedClock Clock { get; } = new();
+
     public ConcurrentDictionary<string, (byte[] Content, DateTimeOffset At)> Objects { get; private init; } = [];
 
     /// <summary>The service's clock. It stands still, and differs from that of the writers.</summary>
@@ -52,6 +58,20 @@ internal sealed class ChainBench : IBackupStore
 
     /// <summary>What the bucket would have if all writers were killed now.</summary>
     public ChainBench Copy() => new() { Objects = new(Objects.ToArray()) };
+
+    /// <summary>Copies the objects to a folder, for commands to read.</summary>
+    public void CopyTo(string folder)
+    {
+        foreach (var (name, (content, _)) in Objects)
+        {
+            var file = Path.Combine(folder, name);
+            Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+            File.WriteAllBytes(file, content);
+        }
+    }
+
+    public int CountChainsWithPoints() => Objects.Keys.Where(static name => name.EndsWith("-point", StringComparison.Ordinal))
+        .DistinctBy(static name => name.Split("/log/")[0]).Count();
 
     public Writer Start(IMultiDcClient client, BackupSettings? settings = null) => new(this, client, settings ?? new());
 
@@ -115,6 +135,13 @@ internal sealed class ChainBench : IBackupStore
         FirstPause = default,
     };
 
+    internal sealed class ShiftedClock : TimeProvider
+    {
+        public TimeSpan Shift { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Shift;
+    }
+
     /// <summary>What a silo does while it holds the lock.</summary>
     internal sealed class Writer : IAsyncDisposable
     {
@@ -125,11 +152,11 @@ internal sealed class ChainBench : IBackupStore
         public Writer(ChainBench bench, IMultiDcClient client, BackupSettings settings)
         {
             (settings.To, settings.Encryption, settings.PointEvery) = ("unused", "none", "20ms");
-            var (plan, time) = (BackupPlan.Read(settings, []) with { UpkeepEvery = bench.UpkeepEvery }, TimeProvider.System);
+            var (plan, time) = (BackupPlan.Read(settings, []) with { UpkeepEvery = bench.UpkeepEvery }, bench.Clock);
             monitor = new(plan, time, NullLogger.Instance);
             monitor.Work = Work = new(
                 new(client, TimeSpan.FromMinutes(1), new(null, time), new(null, null, time), time, new()), bench.Bucket,
-                new(Path.GetTempPath, static () => null) { MaxMemoryBytes = 0 }, "tests")
+                new(Path.GetTempPath, static () => null) { MaxMemoryBytes = 0 }, bench.ClusterId)
             {
                 PointEvery = plan.PointEvery, Observer = monitor, LeadKeyspace = "shop",
             };

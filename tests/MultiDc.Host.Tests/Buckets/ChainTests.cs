@@ -103,12 +103,12 @@ public sealed class ChainTests : IAsyncLifetime
         }
 
         var chains = await Bench.ListAsync();
-        Assert.Single(new Timeline(chains[..2]).Spans);
+        Assert.Single(new Timeline(chains[..2], DateTimeOffset.UtcNow).Spans);
         Change();
         system.ForgetChanges();
         await Task.Delay(1100);
         await RunAsync();
-        var spans = new Timeline(await Bench.ListAsync()).Spans;
+        var spans = new Timeline(await Bench.ListAsync(), DateTimeOffset.UtcNow).Spans;
         var refusal = await Assert.ThrowsAsync<BackupException>(() => ChooseAsync(new(spans[^1].First.AddMilliseconds(-1))));
         Assert.EndsWith(
             $"{BackupManifest.Precisely(spans[^2].Last)}, and the next of {BackupManifest.Precisely(spans[^1].First)}", refusal.Message,
@@ -147,16 +147,19 @@ public sealed class ChainTests : IAsyncLifetime
     public async Task Keys_are_rotated_as_the_manual_says_and_then_the_old_one_is_not_needed()
     {
         // Silos restart one by one, so the writer's first key can change back and forth.
-        foreach (var keys in new byte[][] { [0], [0, 1], [1, 0], [0, 1], [1, 0] })
+        foreach (var (keys, chains) in new (byte[], int)[] { ([0], 1), ([0, 1], 1), ([1, 0], 2), ([0, 1], 3), ([1, 0], 4) })
         {
             Bench.UseKeys(keys);
             Change();
-            await RunAsync();
+            await Task.Delay(5);
+            await using var writer = Bench.Start(system);
+            await writer.CatchUpAsync();
+            await UntilAsync("a chain with the first key", () => Bench.CountChainsWithPoints() == chains);
         }
 
-        Assert.Single(await Bench.ListAsync());
         await Bench.RequireTruePointsAsync(system);
         Bench.UseKeys(1);
+        Assert.Equal(system.StateOf("shop"), (await FetchAsync(Bench.Bucket, (await ChooseAsync(new())).Points.Single())).Keys);
         var early = await Assert.ThrowsAsync<BackupDamagedException>(() => Bench.RequireTruePointsAsync(system));
         Assert.Contains("needs the key with the id", early.Message, StringComparison.Ordinal);
 

@@ -72,14 +72,14 @@ public sealed class ServiceTests(ServiceTests.Servers servers) : IClassFixture<S
         string[] forget = ["--keyspace", "shop", "--credentials-file", server.CredentialsFile];
         Assert.Equal(2, (await run.RunAsync("forget", forget)).ExitCode);
 
-        // The name is used again. Only the second command deletes the backup of the new keyspace.
+        // The name is used again. The backups of both keyspaces are recent, so only --force deletes them.
         await system.CreateKeyspaceAsync("other", 1);
         await run.DoAsync("create", ["--keyspace", "other", .. server.Options]);
         await system.DropKeyspaceAsync("shop");
         await system.CreateKeyspaceAsync("shop", 2);
         await run.DoAsync("create", ["--keyspace", "shop", .. server.Options]);
-        Assert.Contains("2 chains deleted. Those of", await run.DoAsync("forget", [.. forget, "--yes"]), StringComparison.Ordinal);
-        Assert.Contains("1 chain deleted", await run.DoAsync("forget", [.. forget, "--yes"]), StringComparison.Ordinal);
+        Assert.Equal(2, (await run.RunAsync("forget", [.. forget, "--yes"])).ExitCode);
+        Assert.Contains("3 chains deleted", await run.DoAsync("forget", [.. forget, "--yes", "--force"]), StringComparison.Ordinal);
         Assert.DoesNotContain("shop", await run.DoAsync("list", server.Options), StringComparison.Ordinal);
         Assert.Empty(await bucket.ListAsync(chains[0].Name.Parts, default));
 
@@ -205,6 +205,47 @@ public sealed class ServiceTests(ServiceTests.Servers servers) : IClassFixture<S
         await RequireRefusalAsync(() => bucket.PutAsync("one", [1], default), "protects it");
         proxy.Faults.Enqueue(immutable);
         await RequireRefusalAsync(() => bucket.DeleteAsync("one", default), "protects it");
+    }
+
+    [BucketTheory]
+    [InlineData(409, "ObjectLockedByBucketPolicy")]
+    [InlineData(403, "RetentionPolicyNotMet")]
+    public async Task A_lost_response_does_not_block_a_locked_bucket(int status, string code)
+    {
+        var (server, proxy) = await servers.GetAsync("s3");
+        using var bucket = server.Open(server.AddressOf(prefix, proxy.Port));
+        proxy.Faults.Enqueue(FaultyProxy.LoseAnswerAsync);
+        proxy.Faults.Enqueue(FaultyProxy.Error(status, code));
+        await bucket.PutAsync("one", Content, default);
+        proxy.Faults.Enqueue(FaultyProxy.Error(status, code));
+        await RequireRefusalAsync(() => bucket.PutAsync("one", [1], default), code);
+    }
+
+    [BucketTheory]
+    [InlineData("s3", "")]
+    [InlineData("s3", "<ListBucketResult></ListBucketResult>")]
+    [InlineData("s3", "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>")]
+    [InlineData("azure", "")]
+    [InlineData("azure", "<html></html>")]
+    public async Task An_incomplete_page_with_status_200_is_requested_again(string kind, string body)
+    {
+        var (server, proxy) = await servers.GetAsync(kind);
+        using var bucket = server.Open(server.AddressOf(prefix, proxy.Port));
+        await bucket.PutAsync("one", Content, default);
+        proxy.Faults.Enqueue((context, _) => context.Response.WriteAsync(body));
+        Assert.Single(await bucket.ListAsync("", default));
+    }
+
+    [BucketTheory]
+    [InlineData("s3", "NoSuchKey")]
+    public async Task A_delete_accepts_a_missing_object_but_not_a_missing_bucket(string kind, string code)
+    {
+        var (server, proxy) = await servers.GetAsync(kind);
+        using var bucket = server.Open(server.AddressOf(prefix, proxy.Port));
+        proxy.Faults.Enqueue(FaultyProxy.Error(404, code));
+        await bucket.DeleteAsync("one", default);
+        proxy.Faults.Enqueue(FaultyProxy.Error(404, "NoSuchBucket"));
+        await RequireRefusalAsync(() => bucket.DeleteAsync("one", default), "does not exist");
     }
 
     private static async Task RequireRefusalAsync(Func<Task> request, string cause)

@@ -64,6 +64,7 @@ public sealed class SiloBackupTests
         Assert.NotEqual(0, finishes);
         using var run = new BackupRun(survivor) { Address = server.AddressOf("shop") };
         Assert.Contains("flags: that point is complete", await run.DoAsync("verify", server.Options), StringComparison.Ordinal);
+        await RequireOwnSystemAsync(run, server);
 
         TestSilo? FindWriter() => cluster.Silos.FirstOrDefault(static silo =>
             silo.Services.GetRequiredService<IBackupReporter>().Status?.Keyspaces is [{ HasPoint: true }, { HasPoint: true }]);
@@ -71,6 +72,18 @@ public sealed class SiloBackupTests
         async Task<ListedChain> UntilPointsAsync(int count) => Assert.Single(await Testing.Cluster.Poll.UntilAsync(
             $"{count} points", () => bucket.ListLogsAsync("default", default), all => all.Sum(static one => one.Points.Length) >= count,
             static all => $"{all.Sum(static one => one.Points.Length)}", TimeSpan.FromMinutes(2)));
+    }
+
+    // Another system shares the address, and is the only one that has the keyspace.
+    private static async Task RequireOwnSystemAsync(BackupRun run, BucketServer server)
+    {
+        var staging = new BusySystem(TimeProvider.System);
+        await staging.CreateKeyspaceAsync("orders", 1);
+        using var other = new BackupRun(staging) { Address = run.Address };
+        await other.DoAsync("create", server.Options);
+        var refused = await run.RunAsync("restore", ["--keyspace", "orders", .. server.Options]);
+        Assert.Contains("a system other than the target", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("(the target of this restore)", (await run.RunAsync("restore", server.Options)).Error, StringComparison.Ordinal);
     }
 
     // The third key is only compared, so its shard has a part without changes.
