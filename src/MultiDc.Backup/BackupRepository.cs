@@ -1,3 +1,4 @@
+using MultiDc.Backup.Undelete;
 using MultiDc.Client;
 
 namespace MultiDc.Backup;
@@ -111,6 +112,16 @@ public sealed class BackupRepository
         await new BackupRights(work).RestoreAsync(manifest, cancellationToken).ConfigureAwait(false);
         return new(manifest.ToInfo(), [], work.Progress.Notices);
     }
+
+    /// <summary>Restores only the keys that a live keyspace lacks.</summary>
+    internal Task<MissingKeysResult> RestoreMissingAsync(
+        IMultiDcClient client, RestoreOptions options, MissingKeysRequest request, CancellationToken cancellationToken) => Task.Run(
+        () =>
+        {
+            var (manifest, chosen) = Choose(options);
+            return new MissingKeysRun(WorkOf(client, options), manifest.Id, request).RunAsync(chosen, cancellationToken);
+        },
+        CancellationToken.None);
 
     /// <summary>The backup and the keyspaces that the options mean.</summary>
     internal (BackupManifest Manifest, IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> Chosen) Choose(RestoreOptions options)

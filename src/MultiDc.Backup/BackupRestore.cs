@@ -127,7 +127,8 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         }
 
         checkpoints.Save(keyspace, into.Checkpoint);
-        var counts = new Counts { Same = into.Checkpoint?.Keys ?? 0, Expired = into.Checkpoint?.Expired ?? 0 };
+        var kept = new KeptKeys(work, keyspace);
+        var counts = new Counts(kept) { Same = into.Checkpoint?.Keys ?? 0, Expired = into.Checkpoint?.Expired ?? 0 };
         if (into.HasKeys && options.Overwrite && keyspace.MaxShardBytes is not null)
         {
             // A full shard accepts only deletions.
@@ -138,7 +139,10 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
         // Only a write notices a drop, and the last parts may have needed none.
         return (await ListAsync(keyspace.Name, cancellationToken).ConfigureAwait(false))?.Origin == keyspace.Origin
-            ? new(backup.Settings.Name, keyspace.Name, counts.Written, counts.Same, counts.Deleted, counts.Expired)
+            ? new(backup.Settings.Name, keyspace.Name, counts.Written - kept.RefusedRows, counts.Same, counts.Deleted, counts.Expired)
+            {
+                Kept = kept.Count, FirstKept = kept.First,
+            }
             : throw BackupProblem.Of(keyspace.Name, RejectionReason.UnknownKeyspace, "it was dropped meanwhile");
     }
 
@@ -172,6 +176,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         await using var writes = new BulkWriter(bound, keyspace.Name, keyspace, timeout, null, cancellationToken)
         {
             OnDelay = work.Progress.Notice,
+            SelectAbsent = options.Overwrite ? null : rows => counts.Kept.SelectAbsentAsync(rows, cancellationToken),
         };
 
         // A checkpoint holds as soon as the rows before it are written.
@@ -232,7 +237,8 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
         void SaveCheckpoint()
         {
-            while (pending.TryPeek(out var next) && next.Rows <= writes.WrittenWithoutGap)
+            // The checkpoint never passes a kept key, so that a resumed restore reports that key too.
+            while (pending.TryPeek(out var next) && next.Rows <= writes.WrittenWithoutGap && counts.Kept.Count == 0)
             {
                 checkpoints.Save(keyspace, pending.Dequeue().Checkpoint);
             }
@@ -242,7 +248,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         {
             try
             {
-                await CompleteAsync(writes, keyspace.Name, cancellationToken).ConfigureAwait(false);
+                await RestoreWrites.CompleteAsync(writes, keyspace.Name, cancellationToken).ConfigureAwait(false);
             }
             finally
             {
@@ -254,12 +260,6 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
         async ValueTask AddAsync(WriteOperation operation, KeyValueEntry? present)
         {
-            if (present is not null && !options.Overwrite)
-            {
-                throw new BackupException(
-                    BackupError.Rejected, $"somebody else has written key {Shown.Quoted(present.Key.Span)} since the restore began");
-            }
-
             addedRows++;
             if (!await writes.AddAsync(new(operation, Present: present?.ModifyRevision ?? default)).ConfigureAwait(false))
             {
@@ -269,6 +269,12 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
         async ValueTask DeleteAsync(KeyValueEntry present)
         {
+            if (!options.Overwrite)
+            {
+                counts.Kept.Add(present.Key.Span);
+                return;
+            }
+
             counts.Deleted++;
             Report();
             await AddAsync(new DeleteOperation(present.Key.ToArray()), present).ConfigureAwait(false);
@@ -276,9 +282,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
         async ValueTask RestoreAsync(BackupEntry entry, KeyValueEntry? present)
         {
-            var left = entry.Lease == 0 ? (TimeSpan?)null
-                : backup.Leases.TryGetValue(new(backup.Settings.ShardOf(entry.Key.Span).Number, entry.Lease), out var end)
-                    ? end - work.Time.GetUtcNow() : TimeSpan.Zero;
+            var left = RestoreWrites.TimeLeft(backup, entry, work.Time.GetUtcNow());
 
             // If the interrupted run has written a key with a time to live, it has its end already.
             var isSame = present is not null && present.Value.Span.SequenceEqual(entry.Value!.Value.Span)
@@ -306,36 +310,17 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
                 return;
             }
 
+            if (present is not null && !options.Overwrite)
+            {
+                counts.Kept.Add(present.Key.Span);
+                return;
+            }
+
             counts.Written++;
             counts.Bytes += EntryCodec.LengthOf(entry);
             Report();
             await work.Rate.SpendAsync(EntryCodec.LengthOf(entry), cancellationToken).ConfigureAwait(false);
-
-            // Copies: a key that waits for others of its shard would keep its whole part in memory.
-            var (key, value) = (entry.Key.ToArray(), entry.Value!.Value.ToArray());
-            WriteOperation put = left is { } life
-                ? new ExpiringPutOperation(key, value, new(life < TimeToLive.MaxLength ? life : TimeToLive.MaxLength))
-                : new PutOperation(key, value);
-            await AddAsync(put, present).ConfigureAwait(false);
-        }
-    }
-
-    // Throws if the writer has stopped.
-    private static async Task CompleteAsync(BulkWriter writes, string name, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await writes.CompleteAsync().ConfigureAwait(false);
-        }
-        catch (Exception exception) when (exception is not OperationCanceledException)
-        {
-            throw new BackupException(BackupError.Unexpected, exception.Message, exception);
-        }
-
-        cancellationToken.ThrowIfCancellationRequested();
-        if (writes.Failure is var (_, result))
-        {
-            throw BackupProblem.Of(name, result);
+            await AddAsync(RestoreWrites.PutOf(entry, left), present).ConfigureAwait(false);
         }
     }
 
@@ -365,8 +350,10 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         };
     }
 
-    private sealed class Counts
+    private sealed class Counts(KeptKeys kept)
     {
+        public KeptKeys Kept => kept;
+
         public long Written { get; set; }
 
         public long Bytes { get; set; }

@@ -14,13 +14,19 @@ internal static class PatientScan
     /// <param name="cancellationToken">Cancels the scan.</param>
     /// <param name="atLeast">No page may be older. Null: all are linearizable.</param>
     /// <exception cref="BackupException">A shard did not answer again and again, or refused.</exception>
+    public static IAsyncEnumerable<KeyValueEntry> RunAsync(
+        SystemWork work, string keyspace, byte[]? after, byte[]? upTo, CancellationToken cancellationToken, WatchToken? atLeast = null) =>
+        RunAsync(work, keyspace, BackupPart.Between(after, upTo), cancellationToken, atLeast);
+
+    /// <summary>Returns the entries of an interval, in key order.</summary>
     public static async IAsyncEnumerable<KeyValueEntry> RunAsync(
-        SystemWork work, string keyspace, byte[]? after, byte[]? upTo, [EnumeratorCancellation] CancellationToken cancellationToken,
+        SystemWork work, string keyspace, KeyInterval range, [EnumeratorCancellation] CancellationToken cancellationToken,
         WatchToken? atLeast = null)
     {
+        byte[]? after = null;
         for (var retries = new Retries(work.Progress); ;)
         {
-            var keys = BackupPart.Between(after, upTo);
+            var keys = after is null ? range : KeyInterval.Between((byte[])[.. after, 0], range.Before);
             await using var found = (atLeast is null
                     ? work.Client.ScanRangeAsync(keyspace, keys, false, work.Timeout, cancellationToken)
                     : work.Client.ScanAtLeastAsync(keyspace, keys, atLeast, work.Timeout, cancellationToken))

@@ -59,7 +59,8 @@ internal sealed class RestoreRun
 
         await new BackupRights(work).RestoreIfNewAsync(manifest, isNewSystem, cancellationToken).ConfigureAwait(false);
         done.ForEach(keyspace => checkpoints.Save(keyspace, null));
-        return restored;
+        var mixed = restored.Where(static one => one.Kept > 0).ToArray();
+        return mixed.Length == 0 ? restored : throw new BackupException(BackupError.Rejected, DescribeKept(mixed));
     }
 
     private async Task<RestoredKeyspace> RestoreAsync(
@@ -83,7 +84,7 @@ internal sealed class RestoreRun
                 ? restore.LimitAsync(backup, name, cancellationToken)
                 : new RestoredSettings(work.Client, progress).ApplyAsync(backup.Settings, new(into.Keyspace, wasUsed), cancellationToken))
                 .ConfigureAwait(false);
-            checkpoints.Save(into.Keyspace, into.Checkpoint is null ? null : new(isCreated, IsDone: true, backup.Parts.Count));
+            checkpoints.Save(into.Keyspace, into.Checkpoint is null ? null : FinalCheckpoint(restored));
             done.Add(into.Keyspace);
             return restored;
         }
@@ -97,6 +98,10 @@ internal sealed class RestoreRun
             throw new BackupException(error, Describe(exception.Message, error == BackupError.Rejected), exception);
         }
 
+        // If a later keyspace is interrupted, the next run compares this one again, and reports its kept keys.
+        RestoreCheckpoint FinalCheckpoint(RestoredKeyspace restored) =>
+            restored.Kept > 0 ? new(isCreated) : new(isCreated, IsDone: true, backup.Parts.Count);
+
         string Describe(string cause, bool isRefused) =>
             $"keyspace {Shown.Quoted(name)} is not restored: {cause}. What was written stays. To continue, "
             + (!isRefused && !options.Overwrite && checkpoints.Read(into.Keyspace) is not null
@@ -104,9 +109,15 @@ internal sealed class RestoreRun
                 : rest + (isCreated && backup.HasLimits ? ". Then set the limits of sizes with 'multidc keyspace alter'" : ""));
     }
 
+    private string DescribeKept(RestoredKeyspace[] mixed) =>
+        $"somebody else has written key {mixed[0].FirstKept} of keyspace {Shown.Quoted(mixed[0].Name)} since the restore began. "
+        + $"The restore kept what others wrote ({Counted.Of(mixed.Sum(static one => one.Kept), "key")}) and restored everything else. "
+        + $"To discard those writes, stop the applications and {DescribeOverwrite(mixed.Select(static one => one.NameInBackup))}";
+
+    private string DescribeRest(int from) => DescribeOverwrite(chosen.Skip(from).Select(static one => one.Keyspace.Settings.Name));
+
     // Without the id, it could be a newer backup, which has only a part of the keys. With the keyspaces that are restored already, it would
     // delete what was written to them since.
-    private string DescribeRest(int from) =>
-        work.Words.RestoreRest(manifest.Id) + (chosen.Count == 1 ? "" : ", and only these keyspaces: "
-            + work.Words.Listed(chosen.Skip(from).Select(static one => one.Keyspace.Settings.Name)));
+    private string DescribeOverwrite(IEnumerable<string> keyspaces) =>
+        work.Words.RestoreRest(manifest.Id) + (chosen.Count == 1 ? "" : $", and only these keyspaces: {work.Words.Listed(keyspaces)}");
 }

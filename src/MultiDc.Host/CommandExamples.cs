@@ -71,6 +71,7 @@ internal static class CommandExamples
         multidc backup verify /backup/shop
         multidc backup restore /backup/shop --keyspace default --as yesterday
         multidc backup restore s3://backups/shop --key-file backup.key --at 10m -k default --as before
+        multidc backup restore /backup/shop --prefix order/ --missing-only --dry-run
         multidc backup fetch s3://backups/shop /backup/shop --key-file backup.key --at 2026-12-30T09:00Z
         multidc backup key backup.key
         multidc backup forget s3://backups/shop --keyspace before --yes

@@ -35,6 +35,12 @@ internal sealed partial class BulkWriter
     /// <summary>Is told now and then why a batch has waited for longer than its time limit. Calls do not overlap.</summary>
     public Action<string>? OnDelay { get; init; }
 
+    /// <summary>
+    /// If set, a row is written only if its key is absent. The function receives the rows of a batch in which some key exists, and
+    /// returns those to try again. It must not return a row that it received alone. Calls can overlap.
+    /// </summary>
+    public Func<BulkRow[], Task<BulkRow[]>>? SelectAbsent { get; init; }
+
     private static bool IsFinal(WriteResult result) => result is Rejected rejected && !Outcomes.IsUnavailable(rejected.Reason);
 
     private async Task<bool> WriteAsync(Batch batch, BulkRow[] rows)
@@ -51,6 +57,15 @@ internal sealed partial class BulkWriter
         {
             // The parent applies nothing any more, so no earlier attempt can come late.
             return await WriteAsync(batch, rows).ConfigureAwait(false);
+        }
+
+        if (SelectAbsent is not null && result is Rejected { Reason: RejectionReason.PreconditionFailed })
+        {
+            var absent = await SelectAbsent(rows).ConfigureAwait(false);
+            if (absent.Length < rows.Length)
+            {
+                return absent.Length == 0 || await WriteAsync(batch, absent).ConfigureAwait(false);
+            }
         }
 
         if (rows.Length > 1 && IsFinal(result))
@@ -98,7 +113,7 @@ internal sealed partial class BulkWriter
         var (conflicts, failures, startedAt, hasTurn) = (0, 0, Time.GetTimestamp(), false);
         var backoff = new Backoff(FirstPause, LongestPause);
         var seen = hasBatches ? RevisionOf(shard) : rows[0].Present;
-        var request = RequestFor(rows, seen, conflicts);
+        var request = SelectAbsent is null ? RequestFor(rows, seen, conflicts) : BulkRow.IfAbsent(rows);
         var mayHaveHappened = false;
         try
         {
@@ -111,6 +126,11 @@ internal sealed partial class BulkWriter
                     Rejected { Reason: RejectionReason.PreconditionFailed } failed => failed.Revision,
                     _ => null,
                 };
+                if (conflictAt is not null && SelectAbsent is not null)
+                {
+                    return new Rejected(RejectionReason.PreconditionFailed, "a key exists");
+                }
+
                 if (conflictAt is { } revision)
                 {
                     // Nobody knows whether an earlier attempt or somebody else has written the key, so the rows are written again.

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Text;
 using MultiDc.Backup;
+using MultiDc.Backup.Undelete;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
 using MultiDc.CommandLine.Loading;
@@ -39,6 +41,20 @@ internal static partial class BackupCommand
         {
             Description = "Restore only permissions: add the user roles that are in the backup but missing from the system.",
         };
+        var missingOnly = new Option<bool>("--missing-only")
+        {
+            Description = "Undo a delete: restore only the keys that one live keyspace lacks. Existing keys are never changed, and locks "
+                + "are not restored.",
+        };
+        var prefix = new Option<string?>("--prefix", "-p")
+        {
+            Description = "With --missing-only, restore only the keys that begin with this prefix. Default: all keys.",
+            HelpName = "prefix",
+        };
+        var dryRun = new Option<bool>("--dry-run")
+        {
+            Description = "With --missing-only, list the keys that would be restored, and write nothing.",
+        };
         var rate = RateOption("The maximum number of bytes to write per second, such as 20MB. Default: no limit.");
         var connecting = new ConnectOptions(surroundings);
         var command = new Command(
@@ -46,8 +62,8 @@ internal static partial class BackupCommand
             "Restore keyspaces from a backup into a running system. The backup is verified first, and missing keyspaces are created with "
             + "their original settings. If the restore is interrupted, run the same command to resume it.")
         {
-            folder, id, keyspaces, name, overwrite, allowLower, onlyRights, rate, bucket.At, bucket.System, bucket.KeyFiles,
-            bucket.CredentialsFile, workFolder,
+            folder, id, keyspaces, name, missingOnly, prefix, dryRun, overwrite, allowLower, onlyRights, rate, bucket.At, bucket.System,
+            bucket.KeyFiles, bucket.CredentialsFile, workFolder,
         };
         return command.Connected(surroundings, connecting, parsed =>
         {
@@ -67,6 +83,16 @@ internal static partial class BackupCommand
                 throw new CommandException(ExitCode.WrongUsage, $"{onlyRights.Name} cannot be combined with --keyspace or --as");
             }
 
+            if (!parsed.GetValue(missingOnly) && (parsed.GetValue(prefix) is not null || parsed.GetValue(dryRun)))
+            {
+                throw new CommandException(ExitCode.WrongUsage, $"{prefix.Name} and {dryRun.Name} require {missingOnly.Name}");
+            }
+
+            if (parsed.GetValue(missingOnly) && Array.Find([overwrite, allowLower, onlyRights], one => parsed.GetValue(one)) is { } other)
+            {
+                throw new CommandException(ExitCode.WrongUsage, $"{missingOnly.Name} cannot be combined with {other.Name}");
+            }
+
             if (!bucket.IsAddress(parsed, place))
             {
                 var local = Open(surroundings, place);
@@ -81,7 +107,11 @@ internal static partial class BackupCommand
                 using var fetched = new FetchedFolder(
                     parsed.GetValue(workFolder) ?? wanted.CheckpointFolder ?? surroundings.WorkingFolder,
                     $"{address.Address} {string.Join(',', query.Keyspaces ?? [])} {wanted.NewName}");
-                var manifest = await actions.FetchAsync(query, fetched.Path, cancellationToken).ConfigureAwait(false);
+                var changesLiveData = wanted.Overwrite || parsed.GetValue(missingOnly);
+                var target = await actions.FindTargetAsync(work.Client, work.Timeout, changesLiveData, cancellationToken)
+                    .ConfigureAwait(false);
+                var manifest = await actions.FetchAsync(query with { Target = target }, fetched.Path, cancellationToken)
+                    .ConfigureAwait(false);
                 return await RestoreAsync(Open(surroundings, fetched.Path), manifest.Id, work, cancellationToken).ConfigureAwait(false);
             };
 
@@ -101,11 +131,36 @@ internal static partial class BackupCommand
                         ReportOf(surroundings, connecting.IsJson(parsed)).Restored(chosenId, restored);
                     },
                 };
+                if (parsed.GetValue(missingOnly))
+                {
+                    return await RestoreMissingAsync(backups, options, work, progress, cancellationToken).ConfigureAwait(false);
+                }
+
                 var restoring = parsed.GetValue(onlyRights)
                     ? backups.RestoreRightsAsync(work.Client, options, cancellationToken)
                     : backups.RestoreAsync(work.Client, options, cancellationToken);
                 await AwaitAsync(restoring, progress).ConfigureAwait(false);
                 return ExitCode.Done;
+            }
+
+            async Task<ExitCode> RestoreMissingAsync(
+                BackupRepository backups, RestoreOptions options, ClientWork work, ProgressLine progress,
+                CancellationToken cancellationToken)
+            {
+                var report = new MissingKeysReport(surroundings.Out, connecting.IsJson(parsed));
+                var isDryRun = parsed.GetValue(dryRun);
+                var request = new MissingKeysRequest(Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? ""), isDryRun ? List : null);
+                var result = await AwaitAsync(backups.RestoreMissingAsync(work.Client, options, request, cancellationToken), progress)
+                    .ConfigureAwait(false);
+                report.Summary(options.BackupId!, result, isDryRun);
+                return result.Incomplete == 0 ? ExitCode.Done : throw new CommandException(
+                    ExitCode.Rejected, "some grain states are incomplete. Rerun the command, if necessary with an earlier backup or time");
+
+                void List(ReadOnlyMemory<byte> key)
+                {
+                    progress.End();
+                    report.Key(key);
+                }
             }
         });
     }

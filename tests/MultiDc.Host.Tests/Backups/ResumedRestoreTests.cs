@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Backup;
 using MultiDc.Client;
@@ -88,6 +89,58 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
 
         Assert.Equal((3, "theirs"), (exitCode, system.StateOf("orders")[key]));
         Assert.Matches($"somebody else has written key '{key}'.* --overwrite .* only these keyspaces: --keyspace orders", error);
+    }
+
+    [Theory]
+    [InlineData("carts", "cart", false)]
+    [InlineData("carts", "cart", true)]
+    [InlineData("orders", "k11", false)]
+    [InlineData("orders", "k11", true)]
+    [InlineData("orders", "k48", true)]
+    public async Task A_write_during_the_restore_is_kept_and_named_and_the_rest_is_restored(string keyspace, string key, bool isResumed)
+    {
+        var interrupts = isResumed;
+        client.OnBatch = (batch, send) =>
+        {
+            var keys = batch.Then.Select(static put => Encoding.UTF8.GetString(put.Key.Span)).ToArray();
+            if (interrupts && keys.Contains("k48"))
+            {
+                throw new IOException("cut");
+            }
+
+            if (keys.Contains(key) && !system.StateOf(keyspace).ContainsKey(key))
+            {
+                system.Put(keyspace, key, "paid");
+            }
+
+            return send();
+        };
+        if (isResumed)
+        {
+            Assert.Contains("To continue, rerun the command. ", (await run.RunAsync("restore")).Error);
+            interrupts = false;
+        }
+
+        var (exitCode, output, error) = await run.RunAsync("restore");
+
+        Assert.Equal(3, exitCode);
+        Assert.Equal("paid", system.StateOf(keyspace)[key]);
+        Assert.Contains($"somebody else has written key '{key}' of keyspace '{keyspace}'", error);
+        Assert.Contains("except for 1 key that others wrote", output);
+        Assert.Equal(saved.Where(one => one.Key != key), system.StateOf("orders").Where(one => one.Key != key));
+        Assert.Equal(100_000, (await system.ListKeyspacesAsync())!.Single(static one => one.Name == "orders").MaxValueBytes);
+    }
+
+    [Fact]
+    public async Task A_write_whose_response_was_lost_is_not_mistaken_for_that_of_a_client()
+    {
+        client.OnBatch = static async (_, send) => await send() switch
+        {
+            AppliedBatch { Succeeded: true } => new Unknown("lost"),
+            var other => other,
+        };
+        Assert.Contains("41 keys written", await run.DoAsync("restore"));
+        Assert.Equal(saved, system.StateOf("orders"));
     }
 
     [Theory]

@@ -203,11 +203,12 @@ internal static class JsonExamples
     {
         var system = new BusySystem(TimeProvider.System);
         await system.CreateKeyspaceAsync("k", 1);
-        system.Put("k", "a", "1");
         using var run = new BackupRun(system);
         var members = new List<string>();
-        foreach (var arguments in new string[][] { ["create"], ["list"], ["verify"], ["restore", "--as", "l"] })
+        string[][] commands = [["create"], ["list"], ["verify"], ["restore", "--as", "l"], ["restore", "--missing-only", "--dry-run"]];
+        foreach (var arguments in commands)
         {
+            system.Put("k", "a", arguments[0] == "create" ? "1" : null);
             var (exitCode, output, error) = await run.RunAsync(arguments[0], [.. arguments[1..], "--json"]);
             Assert.True(exitCode == 0, error);
             members.AddRange(JsonShape.Describe($"multidc backup {arguments[0]} --json", output));

@@ -1,0 +1,141 @@
+using System.Runtime.CompilerServices;
+using MultiDc.Client;
+using MultiDc.Ring;
+
+namespace MultiDc.Backup.Undelete;
+
+/// <summary>
+/// Writes the keys that a backup has and a live keyspace lacks. Each write requires its key to be absent, so clients can keep writing,
+/// and a repeated run needs no checkpoint. All requests stay within the prefix, which may be all that the user can access.
+/// </summary>
+internal sealed class MissingKeysRestore(BackupWork work, KeyspaceBackup backup, KeyspaceDescriptor keyspace, MissingKeysRequest request)
+{
+    private readonly MissingKeysResult result = new(backup.Settings.Name, keyspace.Name);
+    private readonly KeptKeys kept = new(work, keyspace);
+    private readonly RegisterScan reader = new(work, keyspace);
+
+    // A large state sorts before its parts, but is written after them, so that no grain reads an incomplete state.
+    private readonly Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> largeStates = new(KeyEquality.Instance);
+    private long bytes;
+
+    public async Task<MissingKeysResult> RunAsync(CancellationToken cancellationToken)
+    {
+        await WriteAsync(FindMissingAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
+        await WriteAsync(FindCompleteStatesAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
+        result.Written -= kept.RefusedRows;
+        result.Existing += kept.RefusedRows;
+        return result;
+    }
+
+    private async Task WriteAsync(IAsyncEnumerable<BackupEntry> entries, CancellationToken cancellationToken)
+    {
+        var client = work.Client.WritingOnlyTo(keyspace);
+        await using var writes = new BulkWriter(client, keyspace.Name, keyspace, work.Timeout, null, cancellationToken)
+        {
+            OnDelay = work.Progress.Notice,
+            SelectAbsent = rows => kept.SelectAbsentAsync(rows, cancellationToken),
+        };
+        await foreach (var entry in entries.ConfigureAwait(false))
+        {
+            var left = RestoreWrites.TimeLeft(backup, entry, work.Time.GetUtcNow());
+            if (left < TimeToLive.MinLength)
+            {
+                result.Expired++;
+                continue;
+            }
+
+            result.Written++;
+            if (request.DryRun is { } list)
+            {
+                list(entry.Key);
+                continue;
+            }
+
+            bytes += EntryCodec.LengthOf(entry);
+            work.Progress.Report(BackupStep.Writing, keyspace.Name, result.Written, bytes);
+            await work.Rate.SpendAsync(EntryCodec.LengthOf(entry), cancellationToken).ConfigureAwait(false);
+            if (!await writes.AddAsync(new(RestoreWrites.PutOf(entry, left))).ConfigureAwait(false))
+            {
+                break;
+            }
+        }
+
+        await RestoreWrites.CompleteAsync(writes, keyspace.Name, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async IAsyncEnumerable<BackupEntry> FindMissingAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        foreach (var entries in request.Read(work.Folder, backup))
+        {
+            var absent = await FindAbsentAsync([.. entries.Select(static entry => entry.Key)], cancellationToken).ConfigureAwait(false);
+            foreach (var entry in entries)
+            {
+                if (!absent.Contains(entry.Key))
+                {
+                    result.Existing++;
+                }
+                else if (OwnedKeys.Contains(entry) || await IsUnusedPartAsync(entry.Key, cancellationToken).ConfigureAwait(false))
+                {
+                    result.Skipped++;
+                }
+                else if (LargeGrainState.PartsOf(entry.Key.Span, entry.Value!.Value.Span).Length > 0)
+                {
+                    largeStates.Add(entry.Key.ToArray(), entry.Value.Value.ToArray());
+                }
+                else
+                {
+                    yield return entry;
+                }
+            }
+        }
+    }
+
+    private async IAsyncEnumerable<BackupEntry> FindCompleteStatesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        foreach (var (key, value) in largeStates)
+        {
+            // The backup may have been taken during the delete, or a silo may have swept the parts while no state named them.
+            var parts = LargeGrainState.PartsOf(key.Span, value.Span);
+            if (request.DryRun is null && (await FindAbsentAsync(parts, cancellationToken).ConfigureAwait(false)).Count > 0)
+            {
+                result.Incomplete++;
+                work.Progress.Notice($"{keyspace.Name}: grain state {Shown.Quoted(key.Span)} is not restored, because a part is missing");
+                continue;
+            }
+
+            yield return new(key, value, Revision: 0, Lease: 0);
+        }
+    }
+
+    // A grain that saves a new state deletes the parts of the old one.
+    private async ValueTask<bool> IsUnusedPartAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken)
+    {
+        if (LargeGrainState.StateOf(key.Span) is not { } state)
+        {
+            return false;
+        }
+
+        if (!largeStates.TryGetValue(state, out var value))
+        {
+            var live = await reader.ReadAsync([state], cancellationToken).SingleAsync(cancellationToken).ConfigureAwait(false);
+            value = live.Entry?.Value ?? default;
+        }
+
+        return !LargeGrainState.PartsOf(state, value.Span).Any(part => part.Span.SequenceEqual(key.Span));
+    }
+
+    private async Task<HashSet<ReadOnlyMemory<byte>>> FindAbsentAsync(ReadOnlyMemory<byte>[] sorted, CancellationToken cancellationToken)
+    {
+        var absent = sorted.ToHashSet(KeyEquality.Instance);
+        var range = KeyInterval.Between(sorted[0], (byte[])[.. sorted[^1].Span, 0]);
+        var present = keyspace.HasRegisters
+            ? reader.ReadAsync(sorted, cancellationToken).Select(static read => read.Entry).OfType<KeyValueEntry>()
+            : PatientScan.RunAsync(work, keyspace.Name, range, cancellationToken);
+        await foreach (var entry in present.ConfigureAwait(false))
+        {
+            absent.Remove(entry.Key);
+        }
+
+        return absent;
+    }
+}
