@@ -15,6 +15,9 @@ internal sealed record PointQuery(
 
     /// <summary>True if a keyspace whose first backup is unfinished is an error too.</summary>
     public bool MustBeComplete { get; init; }
+
+    /// <summary>True if only permissions are restored, so a keyspace without backups is no error.</summary>
+    public bool IsForRights { get; init; }
 }
 
 /// <summary>A point for each keyspace.</summary>
@@ -81,11 +84,12 @@ internal static class ChainCatalog
                     points.Add(point);
                     progress.Notice($"{name}: taking its restore point of {BackupManifest.Precisely(point.Segment.At)}");
                     break;
-                case null when expectsAll:
+                case null when expectsAll && !query.IsForRights:
                 case { Spans: [] } when expectsAll && query.MustBeComplete:
                     throw new BackupDamagedException(
                         $"keyspace {Shown.Quoted(name)} has no restore point. Its backups were deleted, or the first one has not finished. "
-                        + "To continue without it, name the other keyspaces with --keyspace");
+                        + "To continue without it, name the other keyspaces with --keyspace. "
+                        + "In a new system, then restore the remaining permissions with --only-rights");
                 case var entry:
                     var lack = $"keyspace {Shown.Quoted(name)} has no restore point{DescribeFirst(entry?.Spans ?? [])}";
                     progress.Notice(query.Keyspaces is null ? $"Left out: {lack}" : throw Wrong(lack));

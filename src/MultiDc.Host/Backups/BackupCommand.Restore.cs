@@ -110,8 +110,8 @@ internal static partial class BackupCommand
                 var changesLiveData = wanted.Overwrite || parsed.GetValue(missingOnly);
                 var target = await actions.FindTargetAsync(work.Client, work.Timeout, changesLiveData, cancellationToken)
                     .ConfigureAwait(false);
-                var manifest = await actions.FetchAsync(query with { Target = target }, fetched.Path, cancellationToken)
-                    .ConfigureAwait(false);
+                var targeted = query with { Target = target, IsForRights = parsed.GetValue(onlyRights) };
+                var manifest = await actions.FetchAsync(targeted, fetched.Path, cancellationToken).ConfigureAwait(false);
                 return await RestoreAsync(Open(surroundings, fetched.Path), manifest.Id, work, cancellationToken).ConfigureAwait(false);
             };
 
