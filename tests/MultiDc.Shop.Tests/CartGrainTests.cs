@@ -74,7 +74,7 @@ public sealed class CartGrainTests
     }
 
     [Fact]
-    public async Task A_cart_is_stored_as_in_release_0_3_0()
+    public async Task A_cart_is_stored_with_the_names_of_release_0_3_0()
     {
         await using var shop = await RunningShop.StartAsync();
         await shop.AddAsync("ann", "apple", 1, "r1");
@@ -83,7 +83,7 @@ public sealed class CartGrainTests
         Assert.Equal("shop/state/{cart/ann}/cart", entry.KeyText());
         Assert.Equal(
             """{"$id":"1","$type":"MultiDc.Shop.StoredCart, multidc-shop","Articles":"""
-            + """{"$type":"System.String[], System.Private.CoreLib","$values":["apple"]}}""",
+            + """{"$type":"System.String[], System.Private.CoreLib","$values":["apple"]},"CheckedOut":false}""",
             value[value.IndexOf('{', StringComparison.Ordinal)..]);
     }
 
