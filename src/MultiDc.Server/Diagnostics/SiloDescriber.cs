@@ -1,4 +1,5 @@
 using System.Net;
+using MultiDc.Grains;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Basics;
 using MultiDc.Storage;
@@ -7,7 +8,8 @@ namespace MultiDc.Server.Diagnostics;
 
 /// <summary>Tells consoles about this silo's process. It never waits for the disk.</summary>
 internal sealed class SiloDescriber(
-    ILocalSiloDetails silo, IReplicaStore store, ConnectionSecurity security, TimeProvider time, IBackupReporter? backups = null)
+    ILocalSiloDetails silo, IReplicaStore store, ConnectionSecurity security, SplitFailures splits, TimeProvider time,
+    IBackupReporter? backups = null)
 {
     private readonly long startedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -19,6 +21,8 @@ internal sealed class SiloDescriber(
         security.Files?.Current is { } set ? (set.OwnEnd, set.AuthorityEnd) : null;
 
     public BackupStatus? Backups => backups?.Status;
+
+    public StalledSplit[]? StalledSplits => splits.FindStalled();
 
     public long? DiskSpareBytes => store.SpareBytes;
 

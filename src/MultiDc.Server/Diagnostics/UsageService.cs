@@ -32,8 +32,7 @@ internal interface IUsageService : IGrainService
 /// <inheritdoc/>
 internal sealed class UsageService(
     GrainId id, Silo silo, ILoggerFactory loggers, ProcessUsage usage, ILocalSiloDetails details, ReplicaReports replicas,
-    SiloMetrics requests, ISiloCondition condition, SiloDescriber describer, JournalTeller history, SplitFailures splits,
-    TimeProvider time)
+    SiloMetrics requests, ISiloCondition condition, SiloDescriber describer, JournalTeller history, TimeProvider time)
     : GrainService(id, silo, loggers), IUsageService
 {
     public Task<SiloUsage> GetUsageAsync() => Task.FromResult(usage.Now(details.Name) with
@@ -42,7 +41,7 @@ internal sealed class UsageService(
         Release = ProcessPlace.Release,
         Clock = time.GetUtcNow(),
         Backups = describer.Backups,
-        StalledSplits = splits.FindStalled(),
+        StalledSplits = describer.StalledSplits,
         DiskSpareBytes = describer.DiskSpareBytes,
         CertificateEnd = describer.CertificateEnds is { } ends ? ends.Own < ends.Authority ? ends.Own : ends.Authority : null,
     });
