@@ -113,7 +113,8 @@ launch_silo() {
 silo_serves() {
     local folder
     folder=$(silo_folder "$1")
-    tail -c "+$(($(<"$folder/log-start") + 1))" "$folder/silo.log" | grep -q "^silo $1 .* serves on gateway"
+    # With -q, grep would stop reading at the match, and the pipeline would fail if the log is long.
+    tail -c "+$(($(<"$folder/log-start") + 1))" "$folder/silo.log" | grep "^silo $1 .* serves on gateway" >/dev/null
 }
 
 wait_for_silo() { wait_for $silo_patience_seconds "$1" "$(silo_folder "$1")/silo.log" "served" silo_serves "$1"; }

@@ -179,7 +179,7 @@ until_true() {
 
 nothing_fires() { local firing; firing=$(ask 'ALERTS{alertstate="firing"}') && [ -z "$firing" ]; }
 
-was_delivered() { tail -n "+$((mark + 1))" "$messages" | grep -qE "^[0-9]+ $1 $2 ${3:-.*}\$"; }
+was_delivered() { tail -n "+$((mark + 1))" "$messages" | grep -E "^[0-9]+ $1 $2 ${3:-.*}\$" >/dev/null; }
 
 # fired ALERT [DATACENTER], cleared ALERT [DATACENTER]: waits until the receiver has been told so.
 fired() { until_true "$* has fired and was delivered" was_delivered firing "$@"; }
@@ -202,7 +202,7 @@ dashboards() {
         query=${query//\$__rate_interval/1m}
         query=${query//\$system/.*}
         count=$((count + 1))
-        ask "$query" | grep -q '=> [-+0-9]' || {
+        ask "$query" | grep '=> [-+0-9]' >/dev/null || {
             empty=$((empty + 1))
             say "   the panel '$panel' is empty: $query"
         }
@@ -321,7 +321,7 @@ lost_membership() {
     cleared MultiDcMembershipLost
 }
 
-fires() { ask "ALERTS{alertstate=\"firing\", alertname=\"$1\"}" | grep -q .; }
+fires() { ask "ALERTS{alertstate=\"firing\", alertname=\"$1\"}" | grep . >/dev/null; }
 
 # What follows from it fires too, but is not delivered.
 lost_datacenter() {

@@ -1,6 +1,6 @@
 namespace MultiDc.Host.Tests.Tidy;
 
-/// <summary>How tests/run.sh schedules groups and cleans up.</summary>
+/// <summary>How the scripts behind the tests schedule groups, wait for silos and clean up.</summary>
 [Trait("Tier", "system")]
 public sealed class RunScriptTests
 {
@@ -48,6 +48,23 @@ public sealed class RunScriptTests
             """);
 
         Assert.Equal("started\nspared", output);
+    }
+
+    [Fact]
+    public async Task A_local_silo_counts_as_started_however_much_it_logs_afterwards()
+    {
+        using var folder = new TemporaryFolder();
+        var output = await RunAsync($$"""
+            source infra/local/silos.sh
+            set -o pipefail
+            cd '{{folder.Path}}'
+            silo_folder() { pwd; }
+            echo 0 >log-start
+            { echo 'silo a of dc1 serves on gateway'; seq 500000; } >silo.log
+            for silo in a b; do silo_serves $silo && echo yes || echo no; done
+            """);
+
+        Assert.Equal("yes\nno", output);
     }
 
     private static async Task<string> RunAsync(string script)
