@@ -302,6 +302,30 @@ tests:
               summary: no silo is writing backups
               runbook: docs/alerts.md#multidcnobackupwriter
 
+  - name: a backup is damaged, and another one is not verified in time
+    interval: 1m
+    input_series:
+      - { series: 'multidc_backup_damaged{instance="east-1", keyspace="orders"}', values: '0x5 1x15' }
+      - { series: 'multidc_backup_verified_age_seconds{instance="east-1", keyspace="carts"}', values: '3600+60x20' }
+      - { series: 'multidc_backup_verified_age_limit_seconds{instance="east-1", keyspace="carts"}', values: '3900x20' }
+    alert_rule_test:
+      - { alertname: MultiDcBackupDamaged, eval_time: 5m, exp_alerts: [] }
+      - { alertname: MultiDcBackupNotVerified, eval_time: 15m, exp_alerts: [] }
+      - alertname: MultiDcBackupDamaged
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, keyspace: orders }
+            exp_annotations:
+              summary: a backup of orders is damaged
+              runbook: docs/alerts.md#multidcbackupdamaged
+      - alertname: MultiDcBackupNotVerified
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, keyspace: carts }
+            exp_annotations:
+              summary: no restore point of carts from the last 1h 20m 0s is verified
+              runbook: docs/alerts.md#multidcbackupnotverified
+
   - name: no backup for more than 26 hours
     interval: 15s
     input_series:

@@ -144,6 +144,21 @@ groups:
           summary: 'the backup of {{ $labels.keyspace }} is behind by {{ $value | humanizeDuration }}'
           runbook: docs/alerts.md#multidcbackuppointtooold
 
+      - alert: MultiDcBackupDamaged
+        expr: max by (system, keyspace) (multidc_backup_damaged) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: 'a backup of {{ $labels.keyspace }} is damaged'
+          runbook: docs/alerts.md#multidcbackupdamaged
+
+      - alert: MultiDcBackupNotVerified
+        expr: max by (system, keyspace) (multidc_backup_verified_age_seconds > multidc_backup_verified_age_limit_seconds)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'no restore point of {{ $labels.keyspace }} from the last {{ $value | humanizeDuration }} is verified'
+          runbook: docs/alerts.md#multidcbackupnotverified
+
       - alert: MultiDcNoBackupWriter
         expr: max by (system) (multidc_backup_writer) == 0
         for: 10m

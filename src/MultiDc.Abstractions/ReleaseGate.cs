@@ -57,6 +57,9 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>Earlier silos can neither apply the steps of a split, nor read a ring that has one.</summary>
     public static ReleaseGate Splits => new(4);
 
+    /// <summary>Earlier silos cannot tell a command the system's backup identity.</summary>
+    public static ReleaseGate BackupIdentity => new(5);
+
     /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
     public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;
 

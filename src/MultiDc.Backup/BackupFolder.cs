@@ -126,6 +126,10 @@ internal sealed class BackupFolder(string path)
         }
     }
 
+    /// <summary>Calls <see cref="Store"/> on a thread of its own, because a sync would block a thread of the pool.</summary>
+    public Task StoreAsync(BackupPart part, byte[] content) => Task.Factory.StartNew(
+        () => Store(part, content), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
     /// <summary>Reads and checks a part.</summary>
     /// <param name="part">The part.</param>
     /// <param name="after">The last key of the part before it. Null: there is none, or it does not matter.</param>

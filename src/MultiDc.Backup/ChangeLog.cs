@@ -49,9 +49,9 @@ internal sealed class ChangeLog : IDisposable
     /// <summary>Adds what a watch has returned.</summary>
     public void Add(WatchBatch changes)
     {
-        foreach (var change in changes.Events)
+        foreach (var change in KeyspaceReader.ChangesOf(changes))
         {
-            EntryCodec.Write(batch, change.Entry is { } entry ? BackupEntry.Of(entry) : new(change.Key, null, changes.Revision.Value, 0));
+            EntryCodec.Write(batch, change);
         }
 
         Mark(changes.Shard.Number, changes.Revision);

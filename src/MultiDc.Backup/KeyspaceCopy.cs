@@ -3,11 +3,7 @@ using MultiDc.Ring;
 
 namespace MultiDc.Backup;
 
-/// <summary>
-/// Copies a keyspace while it is written. A scan reads every key once, each at another moment. A watch, which begins before the scan,
-/// returns all changes meanwhile. Both together give the state at any revision after the scan. Everything is in files, so that another
-/// process can go on.
-/// </summary>
+/// <summary>Copies a keyspace with a <see cref="KeyspaceReader"/>. Everything is in files, so another process can continue.</summary>
 internal sealed class KeyspaceCopy : IAsyncDisposable
 {
     // How long a shard may have no replica that serves the watch.
@@ -18,6 +14,7 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
 
     private readonly BackupWork work;
     private readonly KeyspaceDescriptor keyspace;
+    private readonly KeyspaceReader reader;
     private readonly string partsFile;
     private readonly string changesFile;
     private readonly CancellationTokenSource stopping = new();
@@ -47,7 +44,7 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
         }
 
         KeysFound = parts.Sum(static part => (long)part.Keys);
-
+        reader = new(work, keyspace) { Keys = KeysFound, Bytes = parts.Sum(static part => (long)part.Bytes) };
         watching = Task.Run(WatchAsync, CancellationToken.None);
     }
 
@@ -138,9 +135,23 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
         changes.Dispose();
         var result = new List<BackupPart>();
         using var writer = new PartWriter(work.Folder, keyspace, result.Add);
-        using var merge = new PartMerge(ChangeLog.ReadLastChanges(changesFile, keyspace, revisions, ChangeSorter.UsualMemoryBytes), writer);
-        parts.ForEach(part => merge.Add(work.Folder, part));
+        var lastChanges = ChangeLog.ReadLastChanges(changesFile, keyspace, revisions, ChangeSorter.UsualMemoryBytes);
+        using var merge = new PartMerge(lastChanges, entry => writer.Add(entry));
+        foreach (var part in parts)
+        {
+            // A part without changes stays as it is, and is not read.
+            if (writer.IsBetweenParts && !merge.HasChangesUpTo(part.Last))
+            {
+                writer.Keep(part);
+            }
+            else
+            {
+                merge.Add(work.Folder.Read(part));
+            }
+        }
+
         merge.Finish();
+        writer.Finish();
         return result;
     }
 
@@ -164,7 +175,6 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
 
     private async Task WatchAsync()
     {
-        var start = changes.Position is { } known ? WatchStart.After(known) : WatchStart.Now;
         lock (gate)
         {
             position = changes.Position;
@@ -175,14 +185,9 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
             begun.TrySetResult();
         }
 
-        var all = WatchFilter.Prefix(default) with { MayLag = true };
-        await foreach (var batch in work.Client.WatchAsync(keyspace.Name, all, start, WatchTimeout, stopping.Token).ConfigureAwait(false))
+        var watch = reader.WatchAsync(position, tellsTransactions: false, WatchTimeout, stopping.Token);
+        await foreach (var batch in watch.ConfigureAwait(false))
         {
-            if (batch.Token.Keyspace != keyspace.Group)
-            {
-                throw new MultiDcUnavailableException(RejectionReason.UnknownKeyspace, "it was dropped and created again");
-            }
-
             changes.Add(batch);
             Interlocked.Increment(ref batches);
             lock (gate)
@@ -209,26 +214,13 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
     private async Task ScanAsync(CancellationToken cancellationToken)
     {
         using var list = new FileStream(partsFile, FileMode.Append, FileAccess.Write, FileShare.Read, 0);
-        var keys = parts.Sum(static part => (long)part.Keys);
-        var bytes = parts.Sum(static part => (long)part.Bytes);
         var after = parts.Count > 0 ? parts[^1].Last : null;
-        using var writer = new PartWriter(work.Folder, keyspace, part =>
+        var output = new FolderScanOutput(work.Folder, part =>
         {
-            parts.Add(part);
             PartList.Add(list, part);
+            parts.Add(part);
         });
-        await foreach (var found in PatientScan.RunAsync(work, keyspace.Name, after, null, cancellationToken, position)
-            .ConfigureAwait(false))
-        {
-            var entry = BackupEntry.Of(found);
-            writer.Add(entry);
-            keys++;
-            bytes += EntryCodec.LengthOf(entry);
-            work.Progress.Report(BackupStep.Reading, keyspace.Name, keys, bytes);
-            await work.Rate.SpendAsync(EntryCodec.LengthOf(entry), cancellationToken).ConfigureAwait(false);
-        }
-
-        writer.Finish();
+        await reader.ScanAsync(after, position, output, cancellationToken).ConfigureAwait(false);
         PartList.Add(list, null);
         isRead = true;
     }

@@ -4,29 +4,20 @@ namespace MultiDc.Backup;
 internal sealed class PartMerge : IDisposable
 {
     private readonly IEnumerator<BackupEntry> next;
-    private readonly PartWriter writer;
+    private readonly Action<BackupEntry> write;
     private bool hasNext;
 
     /// <param name="changes">The last change of each changed key, in key order.</param>
-    /// <param name="writer">Gets the result.</param>
-    public PartMerge(IEnumerable<BackupEntry> changes, PartWriter writer)
+    /// <param name="write">Gets the result, in key order.</param>
+    public PartMerge(IEnumerable<BackupEntry> changes, Action<BackupEntry> write)
     {
-        (next, this.writer) = (changes.GetEnumerator(), writer);
+        this.write = write;
+        next = changes.GetEnumerator();
         hasNext = next.MoveNext();
     }
 
-    /// <summary>Adds a part of the writer's folder. One without changes stays as it is, and is not read.</summary>
-    public void Add(BackupFolder folder, BackupPart part)
-    {
-        if (writer.IsBetweenParts && (!hasNext || next.Current.Key.Span.SequenceCompareTo(part.Last) > 0))
-        {
-            writer.Keep(part);
-        }
-        else
-        {
-            Add(folder.Read(part));
-        }
-    }
+    /// <summary>True if a change that is not applied yet has this key or an earlier one.</summary>
+    public bool HasChangesUpTo(ReadOnlySpan<byte> key) => hasNext && next.Current.Key.Span.SequenceCompareTo(key) <= 0;
 
     public void Add(IEnumerable<BackupEntry> entries)
     {
@@ -41,11 +32,7 @@ internal sealed class PartMerge : IDisposable
         }
     }
 
-    public void Finish()
-    {
-        WriteChangesBefore(null);
-        writer.Finish();
-    }
+    public void Finish() => WriteChangesBefore(null);
 
     public void Dispose() => next.Dispose();
 
@@ -62,7 +49,7 @@ internal sealed class PartMerge : IDisposable
     {
         if (entry.Value is not null)
         {
-            writer.Add(entry);
+            write(entry);
         }
     }
 }

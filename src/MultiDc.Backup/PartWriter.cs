@@ -38,7 +38,7 @@ internal sealed class PartWriter(BackupFolder folder, KeyspaceDescriptor keyspac
     {
         if (ended is var (part, content))
         {
-            pending.Enqueue((part, StoreAsync(part, content)));
+            pending.Enqueue((part, folder.StoreAsync(part, content)));
         }
 
         while (pending.TryPeek(out var first) && (pending.Count > maxPending || first.Stored.IsCompleted))
@@ -48,8 +48,4 @@ internal sealed class PartWriter(BackupFolder folder, KeyspaceDescriptor keyspac
             pending.Dequeue();
         }
     }
-
-    // A sync blocks its thread, so that is not one of the pool.
-    private Task StoreAsync(BackupPart part, byte[] content) => Task.Factory.StartNew(
-        () => folder.Store(part, content), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 }

@@ -8,18 +8,10 @@ internal static class RegisterCopy
     /// <exception cref="BackupException">The acceptors did not answer, or refused.</exception>
     public static async Task<KeyspaceBackup> RunAsync(BackupWork work, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
-        var (scan, parts, keys, bytes) = (new RegisterScan(work, keyspace), new List<BackupPart>(), 0L, 0L);
-        using var writer = new PartWriter(work.Folder, keyspace, parts.Add);
-        await foreach (var found in scan.RunAsync(null, null, cancellationToken).ConfigureAwait(false))
-        {
-            var entry = BackupEntry.Of(found);
-            writer.Add(entry);
-            work.Progress.Report(BackupStep.Reading, keyspace.Name, ++keys, bytes += EntryCodec.LengthOf(entry));
-            await work.Rate.SpendAsync(EntryCodec.LengthOf(entry), cancellationToken).ConfigureAwait(false);
-        }
-
-        writer.Finish();
-        return Describe(keyspace, scan.LastRevision, parts);
+        var reader = new KeyspaceReader(work, keyspace);
+        var parts = new List<BackupPart>();
+        await reader.ScanAsync(null, null, new FolderScanOutput(work.Folder, parts.Add), cancellationToken).ConfigureAwait(false);
+        return Describe(keyspace, reader.LastRevision, parts);
     }
 
     /// <summary>A keyspace of registers in a backup. In place of a shard's revision, it has the greatest one of its keys.</summary>

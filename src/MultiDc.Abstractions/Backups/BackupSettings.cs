@@ -37,8 +37,12 @@ public sealed class BackupSettings
     /// <summary>How often a keyspace that changes gets a restore point, up to <c>5m</c>. Default: <c>10s</c>.</summary>
     public string PointEvery { get; set => field = string.IsNullOrEmpty(value) ? "10s" : value; } = "10s";
 
+    /// <summary>How often the newest restore point of each keyspace is read back and verified. Default: <c>6h</c>.</summary>
+    public string VerifyEvery { get; set => field = string.IsNullOrEmpty(value) ? "6h" : value; } = "6h";
+
     /// <summary>
-    /// The maximum number of bytes to read per second, such as <c>20MB</c>. Changes do not count toward the limit. Default: no limit.
+    /// The maximum number of bytes to read per second, such as <c>20MB</c>. Changes do not count toward the limit. Default: no limit for
+    /// full backups, and <c>20MB</c> for verification.
     /// </summary>
     public string MaxRate { get; set => field = value ?? ""; } = "";
 

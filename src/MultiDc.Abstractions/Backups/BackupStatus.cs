@@ -11,7 +11,32 @@ namespace MultiDc;
 [GenerateSerializer, Immutable, Alias("MultiDc.BackupStatus")]
 public sealed record BackupStatus(
     [property: Id(0)] string To, [property: Id(1)] bool IsWriter, [property: Id(2)] string? Problem,
-    [property: Id(3)] ImmutableArray<BackupAge> Keyspaces);
+    [property: Id(3)] ImmutableArray<BackupAge> Keyspaces)
+{
+    /// <summary>
+    /// The ids of the silo's encryption keys, beginning with the one that encrypts, or only <c>none</c>. Empty for a silo of 0.4.0.
+    /// </summary>
+    [Id(4)]
+    public ImmutableArray<string> KeyIds { get => field.IsDefault ? [] : field; init; } = [];
+
+    /// <summary>The damage that this silo has found in the last 24 hours.</summary>
+    [Id(5)]
+    public ImmutableArray<BackupDamageReport> Damage { get => field.IsDefault ? [] : field; init; } = [];
+
+    /// <summary>The ids of other systems whose silos have used the same address in the last hour.</summary>
+    [Id(6)]
+    public ImmutableArray<string> OtherSystems { get => field.IsDefault ? [] : field; init; } = [];
+
+    /// <summary>The time of a restore point that is dated in the future. Null if the silo knows none.</summary>
+    [Id(7)]
+    public DateTimeOffset? FuturePoint { get; init; }
+}
+
+/// <summary>A backup that a silo could not read back.</summary>
+/// <param name="Keyspace">The keyspace.</param>
+/// <param name="Detail">Names the object that is missing or changed.</param>
+[GenerateSerializer, Immutable, Alias("MultiDc.BackupDamageReport")]
+public sealed record BackupDamageReport([property: Id(0)] string Keyspace, [property: Id(1)] string Detail);
 
 /// <summary>How much of a keyspace a restore could lack.</summary>
 /// <param name="Keyspace">The keyspace.</param>
@@ -20,7 +45,20 @@ public sealed record BackupStatus(
 /// <param name="Limit">A greater age shows a fault.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.BackupAge")]
 public sealed record BackupAge(
-    [property: Id(0)] string Keyspace, [property: Id(1)] bool HasPoint, [property: Id(2)] TimeSpan Age, [property: Id(3)] TimeSpan Limit);
+    [property: Id(0)] string Keyspace, [property: Id(1)] bool HasPoint, [property: Id(2)] TimeSpan Age, [property: Id(3)] TimeSpan Limit)
+{
+    /// <summary>True if the silo has read a restore point back in full, and has found no damage since.</summary>
+    [Id(4)]
+    public bool IsVerified { get; init; }
+
+    /// <summary>The age of the last verified restore point. Without one: how long the silo has tried.</summary>
+    [Id(5)]
+    public TimeSpan VerifiedAge { get; init; }
+
+    /// <summary>A greater <see cref="VerifiedAge"/> shows a fault. Null for a silo of 0.4.0, which does not verify.</summary>
+    [Id(6)]
+    public TimeSpan? VerifiedLimit { get; init; }
+}
 
 /// <summary>How the package MultiDc.Backup reports to its silo.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -3,23 +3,18 @@ namespace MultiDc.Backup.Chains;
 /// <summary>What a bucket has of one system for one name of a keyspace.</summary>
 internal sealed record CatalogEntry(string System, string Keyspace, IReadOnlyList<PointSpan> Spans, ChosenPoint? Chosen, string? Gap)
 {
-    /// <summary>A point that is earlier in sequence than the chosen one, but has a later time. Their revisions decide.</summary>
-    public ChosenPoint? Rival { get; private init; }
+    /// <summary>Other points that may be newer than the chosen one. Only their contents can tell.</summary>
+    public IReadOnlyList<ChosenPoint> Rivals { get; private init; } = [];
 
-    /// <summary>A warning about a point from the future, or null.</summary>
-    public string? Warning { get; private init; }
+    /// <summary>Warnings about points from the future, and about points that cannot be restored.</summary>
+    public IReadOnlyList<string> Warnings { get; private init; } = [];
 
     /// <summary>Chooses a point from the listed chains of one system and keyspace name. Pure.</summary>
     public static CatalogEntry Of(IReadOnlyList<ListedChain> chains, PointQuery query, DateTimeOffset now)
     {
         var timeline = new Timeline(chains, now);
         var name = chains[0].Name;
-        var entry = new CatalogEntry(name.System, name.Keyspace, timeline.Spans, null, null)
-        {
-            Warning = timeline.FutureTime is not { } future ? null
-                : $"{name.Keyspace}: a restore point is dated {BackupManifest.Precisely(future)}, which is in the future. "
-                    + "Check the clocks of the silos and of this machine",
-        };
+        var entry = new CatalogEntry(name.System, name.Keyspace, timeline.Spans, null, null) { Warnings = [.. WarnOf(chains, timeline)] };
         if (query.At is { } at)
         {
             return query.MayBeInGap
@@ -28,9 +23,28 @@ internal sealed record CatalogEntry(string System, string Keyspace, IReadOnlyLis
         }
 
         var newest = PointOrder.FindNewest(chains);
-        var latest = timeline.FindLast(now + PointOrder.Tolerance);
-        var isRival = latest?.Segment.At > newest?.Segment.At && latest?.Chain.Name.Origin == newest?.Chain.Name.Origin;
-        return entry with { Chosen = WithoutList(newest), Rival = isRival ? WithoutList(latest) : null };
+        var rivals = newest is null ? [] : PointOrder.FindRivals(chains, newest, now);
+        return entry with { Chosen = WithoutList(newest), Rivals = [.. rivals.Select(static rival => WithoutList(rival)!)] };
+    }
+
+    private static IEnumerable<string> WarnOf(IReadOnlyList<ListedChain> chains, Timeline timeline)
+    {
+        var keyspace = chains[0].Name.Keyspace;
+        if (timeline.FutureTime is { } future)
+        {
+            yield return $"{keyspace}: a restore point is dated {BackupManifest.Precisely(future)}, which is in the future. "
+                + "Check the clocks of the silos and of this machine";
+        }
+
+        foreach (var chain in chains.Where(static chain => !chain.IsWhole))
+        {
+            var wholeSegments = chain.Segments.DistinctBy(static one => one.Number).TakeWhile(static (one, at) => one.Number == at).Count();
+            if (chain.Points.Where(point => point.Number >= wholeSegments).ToArray() is [var first, ..] lost)
+            {
+                yield return $"{keyspace}: the restore points from {BackupManifest.Precisely(first.At)} to "
+                    + $"{BackupManifest.Precisely(lost[^1].At)} cannot be restored, because {chain.Name} lacks segment {wholeSegments}";
+            }
+        }
     }
 
     // The lists of all keyspaces together may not fit into memory.

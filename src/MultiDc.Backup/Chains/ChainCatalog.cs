@@ -55,7 +55,7 @@ internal static class ChainCatalog
     {
         var all = await ListAsync(bucket, query, cancellationToken).ConfigureAwait(false);
         var entries = await ChooseSystemAsync(bucket, all, query, cancellationToken).ConfigureAwait(false);
-        var newest = await ReadNewestAsync(bucket, entries, cancellationToken).ConfigureAwait(false);
+        var newest = await NewestPoints.DescribeSystemAsync(bucket, entries, cancellationToken).ConfigureAwait(false);
         if (SystemChoice.MustBeNamed(newest.ClusterId, all, query))
         {
             throw await AskForSystemAsync(bucket, all, query.Target, cancellationToken).ConfigureAwait(false);
@@ -66,7 +66,7 @@ internal static class ChainCatalog
             progress.Notice($"Another system has only earlier restore points. To use those, specify --system {other} without --at");
         }
 
-        foreach (var warning in entries.Select(static entry => entry.Warning).OfType<string>())
+        foreach (var warning in entries.SelectMany(static entry => entry.Warnings))
         {
             progress.Notice(warning);
         }
@@ -124,53 +124,20 @@ internal static class ChainCatalog
         foreach (var system in entries.Where(static entry => entry.Spans.Count > 0).OrderBy(static entry => entry.Spans[0].First)
             .GroupBy(static entry => entry.System))
         {
-            var point = await TryReadNewestAsync(bucket, system, cancellationToken).ConfigureAwait(false);
+            var clusterId = await NewestPoints.TryReadClusterIdAsync(bucket, system, cancellationToken).ConfigureAwait(false);
             lines.Add($"\n  --system {system.Key}    from {BackupManifest.Precisely(system.First().Spans[0].First)} "
                 + $"to {BackupManifest.Precisely(system.Max(static entry => entry.Spans[^1].Last))}"
-                + (point is null ? "" : $", ClusterId {Shown.Quoted(point.ClusterId)}")
+                + (clusterId is null ? "" : $", ClusterId {Shown.Quoted(clusterId)}")
                 + (system.Key == target?.System ? " (the target of this restore)" : ""));
         }
 
-        var problem = lines.Count == 1 && target is not null
-            ? "has these backups only from a system other than the target. To restore them anyway, add:"
-            : "has backups of several systems, for example because one was bootstrapped again. Choose one:";
+        var problem = (lines.Count, target?.System) switch
+        {
+            (_, "") => "may have backups of a clone, and the silos cannot tell now which are their own. Choose:",
+            (1, _) when target is not null => "has these backups only from a system other than the target. To restore them anyway, add:",
+            _ => "has backups of several systems, for example because one was bootstrapped again or cloned. Choose one:",
+        };
         return Wrong($"{bucket.Address} {problem}{string.Concat(lines)}");
-    }
-
-    /// <summary>Reads a system's newest point for a command that also works without the key. Null if it cannot be read.</summary>
-    public static async Task<ChainPoint?> TryReadNewestAsync(
-        Bucket bucket, IEnumerable<CatalogEntry> system, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var newest = system.Select(static entry => entry.Chosen).OfType<ChosenPoint>().MaxBy(static point => point.Segment.At);
-            return newest is null ? null : await ReadAsync(bucket, newest, cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception exception) when (exception is BackupDamagedException or BackupException { Error: BackupError.FolderUnusable })
-        {
-            return null;
-        }
-    }
-
-    private static async Task<ChainPoint> ReadAsync(Bucket bucket, ChosenPoint point, CancellationToken cancellationToken)
-    {
-        var name = point.Chain.Name.Log + point.Segment;
-        return Segment.Decode(name, await bucket.ReadAsync(name, cancellationToken).ConfigureAwait(false)).Point
-            ?? throw new BackupDamagedException($"{name} has no restore point");
-    }
-
-    // The newest point may be of a user who cannot see roles.
-    private static async Task<ChainPoint> ReadNewestAsync(Bucket bucket, List<CatalogEntry> entries, CancellationToken cancellationToken)
-    {
-        ChainPoint? newest = null;
-        foreach (var chosen in entries.Select(static entry => entry.Chosen).OfType<ChosenPoint>()
-            .OrderByDescending(static point => point.Segment.At).TakeWhile(_ => newest?.Roles is null))
-        {
-            var point = await ReadAsync(bucket, chosen, cancellationToken).ConfigureAwait(false);
-            newest = (newest ?? point) with { Roles = point.Roles };
-        }
-
-        return newest!;
     }
 
     private static async Task<List<CatalogEntry>> ChooseSystemAsync(
@@ -184,16 +151,7 @@ internal static class ChainCatalog
 
         var system = SystemChoice.Choose(all, query)
             ?? throw await AskForSystemAsync(bucket, all, query.Target, cancellationToken).ConfigureAwait(false);
-        var entries = new List<CatalogEntry>();
-        foreach (var entry in all.Where(entry => entry.System == system))
-        {
-            var isRivalNewer = entry is { Chosen: { } chosen, Rival: { } rival } && PointOrder.IsFurther(
-                (await ReadAsync(bucket, rival, cancellationToken).ConfigureAwait(false)).Cut.Revisions,
-                (await ReadAsync(bucket, chosen, cancellationToken).ConfigureAwait(false)).Cut.Revisions);
-            entries.Add(isRivalNewer ? entry with { Chosen = entry.Rival } : entry);
-        }
-
-        return entries;
+        return await NewestPoints.SettleAsync(bucket, all.Where(entry => entry.System == system), cancellationToken).ConfigureAwait(false);
     }
 
     private static string DescribeFirst(IReadOnlyList<PointSpan> spans) =>

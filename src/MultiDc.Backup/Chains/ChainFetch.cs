@@ -1,6 +1,5 @@
 using System.Globalization;
 using MultiDc.Backup.Stores;
-using MultiDc.Ring;
 
 namespace MultiDc.Backup.Chains;
 
@@ -20,7 +19,7 @@ internal sealed class ChainFetch(Bucket bucket, BackupFolder folder, Reporter pr
             fetched.Add(await FetchAsync(chosen, cancellationToken).ConfigureAwait(false));
         }
 
-        var (from, to) = (fetched.Min(static one => one.Point.From), choice.Newest.To);
+        var (from, to) = (fetched.Min(static one => one.Point.From), fetched.Select(static one => one.Point.To).Max());
         var stamp = to.UtcDateTime.ToString(IdFormat, CultureInfo.InvariantCulture);
         var id = Enumerable.Range(1, int.MaxValue).Select(number => number == 1 ? stamp : $"{stamp}-{number}")
             .First(candidate => !File.Exists(folder.ManifestOf(candidate)));
@@ -37,47 +36,21 @@ internal sealed class ChainFetch(Bucket bucket, BackupFolder folder, Reporter pr
     /// <summary>Stores the parts of one point.</summary>
     public async Task<(ChainPoint Point, KeyspaceBackup Keyspace)> FetchAsync(ChosenPoint chosen, CancellationToken cancellationToken)
     {
-        using var sorter = new ChangeSorter(folder.Path);
-        var (lengths, parts, name) = (new Dictionary<LeaseOfShard, TimeSpan>(), new List<BackupPart>(), chosen.Chain.Name.Keyspace);
-        var (point, settings, keys, bytes) = ((ChainPoint?)null, (KeyspaceDescriptor?)null, 0L, 0L);
-        await using var scanned = bucket.ReadPointAsync(chosen.Chain, chosen.Segment, Add, cancellationToken)
-            .GetAsyncEnumerator(cancellationToken);
-
-        // All segments come before the first part.
-        var hasMore = await scanned.MoveNextAsync().ConfigureAwait(false);
-        using var writer = new PartWriter(folder, settings!, part =>
+        var name = chosen.Chain.Name.Keyspace;
+        var parts = new List<BackupPart>();
+        var keys = 0L;
+        var bytes = 0L;
+        await using var reader = new PointReader(bucket, chosen, folder.Path);
+        var (point, settings) = await reader
+            .OpenAsync(read => progress.Report(BackupStep.Reading, name, 0, bytes += read), cancellationToken).ConfigureAwait(false);
+        using var writer = new PartWriter(folder, settings, part =>
         {
             parts.Add(part);
             progress.Report(BackupStep.Reading, name, keys += part.Keys, bytes += part.Bytes);
         });
-        using var merge = new PartMerge(sorter.Read(), writer);
-        for (; hasMore; hasMore = await scanned.MoveNextAsync().ConfigureAwait(false))
-        {
-            merge.Add(scanned.Current);
-        }
-
-        merge.Finish();
-        var ends = ChainLeases.EndsOf(parts.SelectMany(static part => part.Leases), point!, lengths);
-        return (point!, new(settings!, point!.Cut.Revisions, keys, ends, parts));
-
-        void Add(string place, Segment segment)
-        {
-            point ??= segment.Point ?? throw new BackupDamagedException($"{place} has no restore point");
-            settings ??= BackupManifest.FromJson(point.Settings);
-            foreach (var (lease, length) in segment.Leases.Lengths)
-            {
-                lengths.TryAdd(lease, length);
-            }
-
-            foreach (var change in segment.ReadChanges(place))
-            {
-                if (point.Cut.Contains(new(settings.ShardOf(change.Key.Span).Number, change.Revision)))
-                {
-                    sorter.Add(change);
-                }
-            }
-
-            progress.Report(BackupStep.Reading, name, 0, bytes += segment.Changes.Length);
-        }
+        await reader.ReadAsync(entry => writer.Add(entry)).ConfigureAwait(false);
+        writer.Finish();
+        var ends = ChainLeases.EndsOf(parts.SelectMany(static part => part.Leases), point, reader.LeaseLengths);
+        return (point, new(settings, point.Cut.Revisions, keys, ends, parts));
     }
 }

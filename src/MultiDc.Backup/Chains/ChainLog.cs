@@ -48,9 +48,9 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
     {
         // A revision can be larger than an object, so it can span segments. Position moves only after its last change: until then no
         // point contains the revision, and a successor reads all of it again.
-        foreach (var change in batch.Events)
+        foreach (var change in KeyspaceReader.ChangesOf(batch))
         {
-            if (Add(change.Entry is { } present ? BackupEntry.Of(present) : new(change.Key, null, batch.Revision.Value, 0)))
+            if (Add(change))
             {
                 await CutAsync(null, cancellationToken).ConfigureAwait(false);
             }
@@ -79,7 +79,8 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
         try
         {
             var content = Take(point).Encode();
-            var own = $"{new SegmentName(nextNumber++, point?.To ?? work.Time.GetUtcNow(), ChainName.NewUnique(), point is not null)}";
+            var at = point?.To ?? work.Time.GetUtcNow();
+            var own = $"{new SegmentName(nextNumber++, at, work.Bucket.NewUnique(), point is not null)}";
             previous = new(own, Segment.HashOf(content));
             var stored = work.Bucket.Codec.Seal(name.Log + own, content);
             await work.RepeatAsync(() => QueueAsync(new(name.Log + own, work.Spool.Add(stored), point?.From)), cancellationToken)

@@ -24,7 +24,7 @@ internal enum ChainKind
 /// </summary>
 /// <param name="Keyspace">The name of the keyspace.</param>
 /// <param name="BegunAt">By the writer's clock.</param>
-/// <param name="System">Differs for a system that was founded anew.</param>
+/// <param name="System">Differs for a system that was founded anew, or started from a copy of the disks.</param>
 /// <param name="Origin">Differs for a keyspace that was created anew.</param>
 /// <param name="Kind">Who writes it.</param>
 /// <param name="Unique">Random digits.</param>
@@ -38,10 +38,10 @@ internal sealed record ChainName(string Keyspace, DateTimeOffset BegunAt, string
 
     public string Parts => $"{this}/parts/";
 
-    public static string NewUnique() => RandomNumberGenerator.GetHexString(16, lowercase: true);
+    public static string OriginOf(string clusterId, KeyspaceDescriptor keyspace) => HashOf($"{clusterId} {keyspace.Origin}");
 
-    public static string OriginOf(string clusterId, KeyspaceDescriptor keyspace) =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{clusterId} {keyspace.Origin}")))[..12];
+    /// <summary>The digits that stand for a text in a name.</summary>
+    public static string HashOf(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..12];
 
     /// <summary>Null if it is not the name of a chain.</summary>
     public static ChainName? Parse(string keyspace, string name) =>

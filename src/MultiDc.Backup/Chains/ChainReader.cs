@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using MultiDc.Backup.Stores;
-using MultiDc.Ring;
 
 namespace MultiDc.Backup.Chains;
 
@@ -31,23 +30,6 @@ internal static class ChainReader
         .. (await bucket.ListAsync($"{ChainName.Root}{keyspace}/", cancellationToken).ConfigureAwait(false))
             .Select(item => ChainName.Parse(keyspace, item.Name)).OfType<ChainName>(),
     ];
-
-    /// <summary>Returns the id under which a running system has chains in the bucket, or null if it has none.</summary>
-    public static async Task<string?> FindSystemAsync(
-        this Bucket bucket, string clusterId, IEnumerable<KeyspaceDescriptor> keyspaces, CancellationToken cancellationToken)
-    {
-        foreach (var keyspace in keyspaces.OrderBy(static one => one.FirstIndex))
-        {
-            var origin = ChainName.OriginOf(clusterId, keyspace);
-            var chains = await bucket.ListChainsAsync(keyspace.Name, cancellationToken).ConfigureAwait(false);
-            if (chains.LastOrDefault(chain => chain.Origin == origin) is { } known)
-            {
-                return known.System;
-            }
-        }
-
-        return null;
-    }
 
     public static async Task<ListedChain> ListLogAsync(this Bucket bucket, ChainName chain, CancellationToken cancellationToken) => new(
         chain,
@@ -107,7 +89,7 @@ internal static class ChainReader
 
     /// <summary>Reads and checks all that a point needs: first its segments, backwards, and then the entries of its parts.</summary>
     public static async IAsyncEnumerable<IReadOnlyList<BackupEntry>> ReadPointAsync(
-        this Bucket bucket, ListedChain chain, SegmentName point, Action<string, Segment> onSegment,
+        this Bucket bucket, ListedChain chain, SegmentName point, Func<string, Segment, ValueTask> onSegment,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var parts = new List<ChainPart>();
@@ -115,7 +97,7 @@ internal static class ChainReader
         await foreach (var (link, segment) in bucket.WalkBackAsync(chain, point, cancellationToken).ConfigureAwait(false))
         {
             parts.AddRange(segment.Parts.Reverse());
-            onSegment(chain.Name.Log + link.Name, segment);
+            await onSegment(chain.Name.Log + link.Name, segment).ConfigureAwait(false);
         }
 
         parts.Reverse();
@@ -137,16 +119,20 @@ internal static class ChainReader
         this Bucket bucket, ListedChain chain, SegmentName point, RateLimit rate, CancellationToken cancellationToken)
     {
         var bytes = 0L;
-        var parts = bucket.ReadPointAsync(chain, point, (name, segment) => bytes += SizeOf(segment.ReadChanges(name)), cancellationToken);
-        await foreach (var size in parts.Select(SizeOf).ConfigureAwait(false))
+        var parts = bucket.ReadPointAsync(chain, point, (name, segment) => CountAsync(segment.ReadChanges(name)), cancellationToken);
+        await foreach (var entries in parts.ConfigureAwait(false))
         {
-            bytes += size;
-            await rate.SpendAsync(size, cancellationToken).ConfigureAwait(false);
+            await CountAsync(entries).ConfigureAwait(false);
         }
 
         return bytes;
 
-        static int SizeOf(IEnumerable<BackupEntry> entries) => entries.Sum(static entry => EntryCodec.LengthOf(entry));
+        ValueTask CountAsync(IEnumerable<BackupEntry> entries)
+        {
+            var size = entries.Sum(static entry => EntryCodec.LengthOf(entry));
+            bytes += size;
+            return rate.SpendAsync(size, cancellationToken);
+        }
     }
 
     // Keeps the order. It begins with one request, because many callers need no more.

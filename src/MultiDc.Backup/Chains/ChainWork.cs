@@ -10,12 +10,31 @@ internal interface IChainObserver
     /// <summary>The bucket has all writes to the keyspace that were acknowledged before this time.</summary>
     void OnStored(KeyspaceDescriptor keyspace, DateTimeOffset upTo);
 
+    /// <summary>A restore point of this time was read back in full.</summary>
+    /// <param name="keyspace">Its keyspace.</param>
+    /// <param name="point">Its time.</param>
+    /// <param name="latest">The latest time of any point in its chain, which is later if a clock was wrong.</param>
+    void OnVerified(KeyspaceDescriptor keyspace, DateTimeOffset point, DateTimeOffset latest);
+
+    /// <summary>An object of a chain is missing or changed.</summary>
+    void OnDamage(KeyspaceDescriptor keyspace, string detail);
+
+    /// <summary>The silos of another system have just used the same address.</summary>
+    void OnOtherSystem(string system);
+
+    /// <summary>The system continues under a new id, because a copy of it has claimed the former one.</summary>
+    void OnNewSystemId(string former, string system);
+
+    /// <summary>The system has written backups before, but the address has none of its claims.</summary>
+    void OnUnknownAddress();
+
     /// <summary>A task fails. Null: it does not any more.</summary>
     void OnProblem(object task, string? problem);
 }
 
 /// <summary>What a point tells about its system.</summary>
-internal sealed record SystemView(IReadOnlyList<KeyspaceDescriptor> Keyspaces, IReadOnlyList<AccessRole>? Roles, bool TellsTransactions);
+internal sealed record SystemView(
+    IReadOnlyList<KeyspaceDescriptor> Keyspaces, IReadOnlyList<AccessRole>? Roles, bool TellsTransactions, RingVersion Ring);
 
 /// <summary>A chain cannot go on. Only a new one can have further points.</summary>
 internal sealed class ChainEndedException(string message) : Exception(message);
@@ -23,6 +42,8 @@ internal sealed class ChainEndedException(string message) : Exception(message);
 /// <summary>What the writers of all chains of a process share.</summary>
 internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, string clusterId) : IDisposable
 {
+    // One chain is read back at a time, so that verification needs little memory and never holds back a scan.
+    private readonly SemaphoreSlim readBacks = new(1);
     private long openBytes;
     private string? rolesNotice;
 
@@ -47,10 +68,13 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
     /// <summary>Each scan needs about 64 MiB. With two, a large keyspace does not hold back all others.</summary>
     public SemaphoreSlim Scans { get; } = new(2);
 
-    public SystemView View { get; private set; } = new([], null, false);
+    /// <summary>Limits how fast chains are read back.</summary>
+    public RateLimit ReadBackRate { get; init; } = source.Rate;
+
+    public SystemView View { get; private set; } = new([], null, false, default);
 
     /// <summary>See <see cref="ChainName.System"/>.</summary>
-    public string SystemId { get; private set; } = "";
+    public string SystemId { get; set; } = "";
 
     /// <summary>Counts the changes that are in no segment yet, over all chains.</summary>
     public long AddOpenBytes(long bytes) => Interlocked.Add(ref openBytes, bytes);
@@ -61,8 +85,9 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
 
     public async Task LookAsync(CancellationToken cancellationToken)
     {
-        var keyspaces = await source.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false);
+        // In this order, a list of keyspaces is never older than the version that it gets.
         var ring = await source.Client.GetRingAsync(cancellationToken).ConfigureAwait(false);
+        var keyspaces = await source.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false);
         if (keyspaces is null || ring is null)
         {
             throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces");
@@ -78,24 +103,58 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
             source.Progress.Notice(notice);
         }
 
-        View = new(keyspaces, roles, ReleaseGate.TransactionsInWatches.Ask(ring).IsYes);
+        View = new(keyspaces, roles, ReleaseGate.TransactionsInWatches.Ask(ring).IsYes, ring.Version);
     }
 
-    /// <summary>Checks the bucket. The system is the one of any chain whose keyspace still exists, and otherwise a new one.</summary>
-    public async Task BeginAsync(CancellationToken cancellationToken)
+    /// <summary>Reads the system's keyspaces, checks the bucket, and finds the system's id there.</summary>
+    public async Task BeginAsync(IdentityReader? readRecord, CancellationToken cancellationToken)
     {
+        await LookAsync(cancellationToken).ConfigureAwait(false);
         await bucket.RequireFormatAsync(mayBegin: true, cancellationToken).ConfigureAwait(false);
-        var oldest = View.Keyspaces.MinBy(static one => one.FirstIndex)
-            ?? throw new BackupException(BackupError.Rejected, "there are no keyspaces");
-        SystemId = await bucket.FindSystemAsync(clusterId, View.Keyspaces, cancellationToken).ConfigureAwait(false)
-            ?? ChainName.OriginOf(clusterId, oldest);
+        if (View.Keyspaces.Count == 0)
+        {
+            throw new BackupException(BackupError.Rejected, "there are no keyspaces");
+        }
+
+        var identity = await SystemIdentity.FindAsync(bucket, clusterId, View.Keyspaces, readRecord, cancellationToken)
+            .ConfigureAwait(false);
+        if (identity.Doubt is { } doubt)
+        {
+            if (identity.Candidates > 1)
+            {
+                throw new BackupException(
+                    BackupError.Unavailable,
+                    $"{bucket.Address} has backups of several copies of this system, and {doubt}. Use a new address");
+            }
+
+            source.Progress.Notice($"The backup is stored as system {identity.System}, without a check for clones, because {doubt}");
+        }
+
+        SystemId = identity.System;
+    }
+
+    /// <summary>Reads all that a point needs, at a bounded rate. The point is chosen when its turn comes, which can take hours.</summary>
+    /// <exception cref="BackupDamagedException">An object is missing, changed or foreign, or needs another key.</exception>
+    public async Task<ChosenPoint> ReadBackAsync(Func<Task<ChosenPoint>> choose, CancellationToken cancellationToken)
+    {
+        await readBacks.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var point = await choose().ConfigureAwait(false);
+            await bucket.VerifyAsync(point.Chain, point.Segment, ReadBackRate, cancellationToken).ConfigureAwait(false);
+            return point;
+        }
+        finally
+        {
+            readBacks.Release();
+        }
     }
 
     /// <summary>The chains of a keyspace that a writer of this kind may go on with, oldest first.</summary>
     public async Task<ChainName[]> ListOwnAsync(KeyspaceDescriptor keyspace, ChainKind kind, CancellationToken cancellationToken) =>
     [
         .. (await bucket.ListChainsAsync(keyspace.Name, cancellationToken).ConfigureAwait(false))
-            .Where(chain => (chain.Origin, chain.Kind) == (ChainName.OriginOf(clusterId, keyspace), kind)),
+            .Where(chain => chain.System == SystemId && chain.Origin == ChainName.OriginOf(clusterId, keyspace) && chain.Kind == kind),
     ];
 
     /// <summary>Repeats an attempt until it succeeds. What an operator must mend is tried less often.</summary>
@@ -134,5 +193,6 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
     {
         Observer?.OnProblem(this, null);
         Scans.Dispose();
+        readBacks.Dispose();
     }
 }

@@ -20,6 +20,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
 
     private readonly TaskCompletionSource finishing = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly KeyspaceReader reader = new(work.Source, keyspace);
     private readonly ChainLeases leases = new(work.Source, keyspace, head?.Last.Leases);
     private readonly ulong[] lastChanges = new ulong[keyspace.ShardCount];
     private readonly bool isTold = work.View.TellsTransactions;
@@ -40,9 +41,10 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
 
     public bool IsFinished { get; private set; }
 
-    public int StoredParts => opened?.Scan.Parts ?? 0;
+    public bool IsAbandoned => isAbandoned;
 
-    public int StoredSegments => opened?.StoredSegments ?? 0;
+    /// <summary>What the bucket has confirmed so far.</summary>
+    public StoredChain Stored => new(name, opened?.StoredSegments ?? head?.Number + 1 ?? 0, opened?.Scan.Parts ?? 0);
 
     /// <summary>Begins a chain. It sorts after the last one, whatever the clocks say.</summary>
     public static ChainWriter Begin(ChainWork work, KeyspaceDescriptor keyspace, ChainKind kind, ChainName? last)
@@ -50,7 +52,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
         var at = ChainName.RoundUp(work.Time.GetUtcNow() is var now && last?.BegunAt > now ? last.BegunAt : now);
         return new(
             work, keyspace,
-            new(keyspace.Name, at, work.SystemId, ChainName.OriginOf(work.ClusterId, keyspace), kind, ChainName.NewUnique()),
+            new(keyspace.Name, at, work.SystemId, ChainName.OriginOf(work.ClusterId, keyspace), kind, work.Bucket.NewUnique()),
             null);
     }
 
@@ -89,7 +91,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
             // A chain that goes on must watch at once. A new one would only gather changes while it waits.
             await (head is null ? TakeTurnAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
             var start = head?.Last.To ?? (keyspace.HasRegisters ? WatchToken.OfAllShards(keyspace.Group, [default])
-                : RequireOwn(await Watch(WatchStart.Now, cancellationToken).FirstAsync(cancellationToken).ConfigureAwait(false)).Token);
+                : (await Watch(null, cancellationToken).FirstAsync(cancellationToken).ConfigureAwait(false)).Token);
             using var log = new ChainLog(work, name, head, start, leases, isTold);
             opened = log;
             await WriteAsync(log, cancellationToken).ConfigureAwait(false);
@@ -116,11 +118,11 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
         using var late = new CancellationTokenSource(Timeout.InfiniteTimeSpan, work.Time);
         using var registration = cancellationToken.Register(() => late.CancelAfter(Grace));
         await (head is null ? log.CutAsync(null, cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
-        var (finder, scan) = (new PointFinder(work, log, isTold, head?.AfterCut), new ChainScan(work, keyspace, name, log, leases));
+        var finder = new PointFinder(work, log, isTold, head?.AfterCut);
         var uploading = log.UploadAsync(NoteStored, late.Token);
         var watching = keyspace.HasRegisters ? Task.Delay(Timeout.Infinite, stopping.Token) : WatchAsync(log, finder, stopping.Token);
-        var scanning = log.Scan.IsDone ? Task.CompletedTask : ScanAsync(scan, stopping.Token);
-        var pointing = MakePointsAsync(log, finder, scan, scanning, stopping.Token);
+        var scanning = log.Scan.IsDone ? Task.CompletedTask : ScanAsync(log, stopping.Token);
+        var pointing = MakePointsAsync(log, finder, scanning, stopping.Token);
         var first = await Task.WhenAny(uploading, watching, pointing).ConfigureAwait(false);
         await stopping.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(watching, scanning, pointing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -141,19 +143,17 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
         await first.ConfigureAwait(false);
     }
 
-    private IAsyncEnumerable<WatchBatch> Watch(WatchStart start, CancellationToken cancellationToken) => work.Source.Client.WatchAsync(
-        keyspace.Name, WatchFilter.Prefix(default) with { MayLag = true, TellsTransactions = isTold }, start,
-        work.Observer is null || start.Token is null ? work.Source.Timeout * 4 : null, cancellationToken);
-
-    private WatchBatch RequireOwn(WatchBatch batch) => batch.Token.Keyspace == keyspace.Group ? batch : throw Gone();
+    // A silo waits for a running watch without a limit, because a new chain could not watch either.
+    private IAsyncEnumerable<WatchBatch> Watch(WatchToken? after, CancellationToken cancellationToken) =>
+        reader.WatchAsync(after, isTold, work.Observer is null || after is null ? work.Source.Timeout * 4 : null, cancellationToken);
 
     private static ChainEndedException Gone() => new("the keyspace was dropped, or has other shards");
 
     private async Task WatchAsync(ChainLog log, PointFinder finder, CancellationToken cancellationToken)
     {
-        await foreach (var batch in Watch(WatchStart.After(log.Position), cancellationToken).ConfigureAwait(false))
+        await foreach (var batch in Watch(log.Position, cancellationToken).ConfigureAwait(false))
         {
-            var at = new ShardRevision(RequireOwn(batch).Shard.Number, batch.Revision.Value);
+            var at = new ShardRevision(batch.Shard.Number, batch.Revision.Value);
             var seen = batch.Transaction is { } part ? new SeenPart(at, part) : null;
             if (seen is not null)
             {
@@ -166,13 +166,15 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     }
 
     // A keyspace that does not answer must not keep the turn.
-    private Task ScanAsync(ChainScan scan, CancellationToken cancellationToken) => work.RepeatAsync(
+    private Task ScanAsync(ChainLog log, CancellationToken cancellationToken) => work.RepeatAsync(
         async () =>
         {
             await (turns > 0 ? Task.CompletedTask : TakeTurnAsync(cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             try
             {
-                await scan.RunAsync(cancellationToken).ConfigureAwait(false);
+                var output = new ChainScanOutput(work, name, log, leases);
+                await reader.ScanAsync(log.Scan.LastKey, log.Position, output, cancellationToken).ConfigureAwait(false);
+                log.Add(null);
             }
             finally
             {
@@ -189,7 +191,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
 
     private void EndTurn() => _ = Interlocked.Exchange(ref turns, 0) > 0 ? work.Scans.Release() : 0;
 
-    private async Task MakePointsAsync(ChainLog log, PointFinder finder, ChainScan scan, Task scanning, CancellationToken cancellationToken)
+    private async Task MakePointsAsync(ChainLog log, PointFinder finder, Task scanning, CancellationToken cancellationToken)
     {
         while (isTold == work.View.TellsTransactions)
         {
@@ -199,11 +201,11 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
             var now = work.FindNow(keyspace) ?? throw Gone();
             ChainPoint? point = null;
             await work.TryAsync(this, !isScanned ? () => leases.AskAsync(cancellationToken)
-                : async () => point = await FindPointAsync(now, finder, scan, cancellationToken).ConfigureAwait(false))
+                : async () => point = await FindPointAsync(now, finder, cancellationToken).ConfigureAwait(false))
                 .ConfigureAwait(false);
             if (isAbandoned)
             {
-                throw new ChainEndedException("it has lost objects");
+                throw new ChainEndedException("it is damaged");
             }
 
             await AddAsync(log, point, isLast, cancellationToken).ConfigureAwait(false);
@@ -218,11 +220,10 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
         }
     }
 
-    private async Task<ChainPoint?> FindPointAsync(
-        KeyspaceDescriptor now, PointFinder finder, ChainScan scan, CancellationToken cancellationToken)
+    private async Task<ChainPoint?> FindPointAsync(KeyspaceDescriptor now, PointFinder finder, CancellationToken cancellationToken)
     {
         var found = keyspace.HasRegisters
-            ? (startedAt, work.Time.GetUtcNow(), new ExactCut(WatchToken.OfAllShards(keyspace.Group, [scan.LastRevision]), []))
+            ? (startedAt, work.Time.GetUtcNow(), new ExactCut(WatchToken.OfAllShards(keyspace.Group, [reader.LastRevision]), []))
             : await finder.FindAsync(now, cancellationToken).ConfigureAwait(false);
         var clocks = await leases.AskAsync(cancellationToken).ConfigureAwait(false);
         if (written is null)
@@ -232,9 +233,16 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
             _ = present.FirstOrDefault(one => one.Group == keyspace.Group) ?? throw Gone();
         }
 
+        // A point must not carry the version of a ring in which its keyspace is gone.
+        var view = work.View;
+        if (!view.Keyspaces.Any(one => one.Group == keyspace.Group))
+        {
+            throw Gone();
+        }
+
         return found is not var (from, to, cut) ? null : new(
             from, ChainName.RoundUp(to), cut, work.ClusterId, BackupManifest.ToJson(now), clocks,
-            [.. work.View.Keyspaces.Select(static one => one.Name)], work.View.Roles);
+            [.. view.Keyspaces.Select(static one => one.Name)], view.Roles, view.Ring.Value);
     }
 
     private async Task AddAsync(ChainLog log, ChainPoint? point, bool isLast, CancellationToken cancellationToken)

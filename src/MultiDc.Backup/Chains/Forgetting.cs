@@ -21,6 +21,9 @@ internal sealed class Forgetting(IReadOnlyList<ChainActivity> chains, IReadOnlyL
 {
     private static readonly TimeSpan UsualInterval = TimeSpan.FromDays(1);
 
+    /// <summary>From the system's last claim. Null if it has made none, because only commands or silos of 0.4.0 have written.</summary>
+    public KeyspaceRoster? Roster { get; init; }
+
     /// <summary>Plans to forget the named keyspaces, or the whole system if <paramref name="keyspaces"/> is null.</summary>
     public ForgetPlan[] Plan(IReadOnlyCollection<string>? keyspaces, bool isForced)
     {
@@ -67,8 +70,18 @@ internal sealed class Forgetting(IReadOnlyList<ChainActivity> chains, IReadOnlyL
             return $"the keyspace was backed up recently, so its backups are protected until {BackupManifest.Precisely(life.OverdueAt)}";
         }
 
-        // Silence alone proves nothing, because the silos may be stopped.
-        var later = chains.Where(one => one.WrittenAt >= life.OverdueAt).ToArray();
+        if (Roster?.Origins.Contains(life.Chains[0].Origin) == true)
+        {
+            return "the keyspace still exists";
+        }
+
+        if (Roster?.StoredAt >= life.OverdueAt)
+        {
+            return null;
+        }
+
+        // Silence alone proves nothing, because the silos may be stopped. Without claims, the backups of others are the best evidence.
+        var later = Roster is null ? chains.Where(one => one.WrittenAt >= life.OverdueAt).ToArray() : [];
         if (later.Any(one => one.Name.Keyspace == life.Keyspace))
         {
             return null;

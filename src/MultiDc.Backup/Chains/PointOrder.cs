@@ -6,18 +6,42 @@ internal static class PointOrder
     /// <summary>Clocks that differ by less than this are not reported as wrong.</summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
 
-    /// <summary>The last point in sequence. Clocks decide only between chains that do not share a sequence.</summary>
-    public static ChosenPoint? FindNewest(IEnumerable<ListedChain> chains) => chains
-        .Where(static chain => chain.Points.Length > 0)
-        .GroupBy(static chain => (chain.Name.Origin, chain.Name.Kind), static (_, same) => same.MaxBy(static one => one.Name.BegunAt)!)
-        .Select(static chain => new ChosenPoint(chain, chain.Points[^1]))
+    // A few, because a clock that was ahead can give several chains the latest times.
+    private const int RivalsByEachClock = 3;
+
+    /// <summary>The point that is probably the newest, judged by names alone. Clocks decide only between different sequences.</summary>
+    public static ChosenPoint? FindNewest(IEnumerable<ListedChain> chains) => LastOfEachSequence(chains)
         .OrderBy(static one => Math.Min(one.Segment.At.UtcTicks, one.Segment.StoredAt.UtcTicks))
         .ThenBy(static one => one.Segment.At)
         .LastOrDefault();
 
-    /// <summary>True if a point has all the revisions of another point, and more.</summary>
-    public static bool IsFurther(WatchToken point, WatchToken other) =>
-        point.Keyspace == other.Keyspace && ExactCut.Reaches(point, other) && !ExactCut.Reaches(other, point);
+    /// <summary>Points that the sequence or either clock puts after the newest one. <see cref="IsNewer"/> decides among them.</summary>
+    public static IEnumerable<ChosenPoint> FindRivals(IReadOnlyList<ListedChain> chains, ChosenPoint newest, DateTimeOffset now) =>
+        LastOfEachSequence(chains)
+            .Concat(LatestBy(chains, static point => point.At))
+            .Concat(LatestBy(chains, static point => point.StoredAt))
+            .Distinct()
+            .Where(other => other != newest && (other.Chain.Name.BegunAt > newest.Chain.Name.BegunAt || MayFollow(other, newest, now)));
+
+    /// <summary>
+    /// False if both clocks agree that a point is earlier than another. That settles it, because revisions and the ring's version go back
+    /// when all disks are rolled back.
+    /// </summary>
+    public static bool MayFollow(ChosenPoint point, ChosenPoint other, DateTimeOffset now) =>
+        point.Segment.At >= other.Segment.At || point.Segment.StoredAt >= other.Segment.StoredAt || other.Segment.At - now > Tolerance;
+
+    /// <summary>True if the revisions or the ring show that a point follows another point of the same system and keyspace name.</summary>
+    public static bool IsNewer(ChainPoint point, ChainPoint other)
+    {
+        var own = point.Cut.Revisions;
+        var others = other.Cut.Revisions;
+        if (own.Keyspace == others.Keyspace && !own.Equals(others))
+        {
+            return ExactCut.Reaches(own, others);
+        }
+
+        return point.Ring > other.Ring;
+    }
 
     /// <summary>The points whose times agree with their sequence, earliest first. Only these can be selected by time.</summary>
     public static SegmentName[] WithReliableTimes(ListedChain chain, DateTimeOffset now)
@@ -38,6 +62,18 @@ internal static class PointOrder
 
         return [.. reliable.Concat(chain.Points.Where(one => branched.Contains(one.Number))).OrderBy(static one => one.At)];
     }
+
+    private static IEnumerable<ChosenPoint> LastOfEachSequence(IEnumerable<ListedChain> chains) => chains
+        .Where(static chain => chain.Points.Length > 0)
+        .GroupBy(static chain => (chain.Name.Origin, chain.Name.Kind), static (_, same) => same.MaxBy(static one => one.Name.BegunAt)!)
+        .Select(static chain => new ChosenPoint(chain, chain.Points[^1]));
+
+    private static IEnumerable<ChosenPoint> LatestBy(IEnumerable<ListedChain> chains, Func<SegmentName, DateTimeOffset> clock) => chains
+        .Where(static chain => chain.Points.Length > 0)
+        .Select(chain => new ChosenPoint(chain, Enumerable.Reverse(chain.Points).MaxBy(clock)!))
+        .OrderByDescending(one => clock(one.Segment))
+        .Take(RivalsByEachClock)
+        .SelectMany(static one => new[] { one, new(one.Chain, one.Chain.Points[^1]) });
 
     // The clock has stepped back. Either it was ahead for the points from 'first' on, or it is behind for the next one.
     private static bool WereAhead(List<SegmentName> points, int first, SegmentName next, DateTimeOffset now)

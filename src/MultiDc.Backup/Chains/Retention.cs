@@ -32,7 +32,7 @@ internal sealed class Retention(ChainWork work, TimeSpan keep)
     }
 
     /// <exception cref="BackupException">A chain stays that is due. The others were deleted.</exception>
-    public async Task RunAsync(Func<ChainName, bool> isWritten, CancellationToken cancellationToken)
+    public async Task RunAsync(Func<ChainName, bool> isUsed, CancellationToken cancellationToken)
     {
         BackupException? problem = null;
         var keyspaces = await work.Bucket.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false);
@@ -47,7 +47,7 @@ internal sealed class Retention(ChainWork work, TimeSpan keep)
                     .Where(at => at <= work.Time.GetUtcNow()).Append(now).Max();
             }
 
-            foreach (var chain in chains.FindAll(chain => !isWritten(chain.Name)))
+            foreach (var chain in chains.FindAll(chain => !isUsed(chain.Name)))
             {
                 try
                 {
@@ -101,18 +101,13 @@ internal sealed class Retention(ChainWork work, TimeSpan keep)
         }
 
         string? damage = null;
-        await work.Scans.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            await work.Bucket.VerifyAsync(point.Chain, point.Segment, work.Source.Rate, cancellationToken).ConfigureAwait(false);
+            await work.ReadBackAsync(() => Task.FromResult(point), cancellationToken).ConfigureAwait(false);
         }
         catch (BackupDamagedException exception)
         {
             damage = exception.Message;
-        }
-        finally
-        {
-            work.Scans.Release();
         }
 
         verified[point.Chain.Name] = (now, point.Segment, damage);

@@ -67,6 +67,7 @@ internal sealed record ScanPosition(
 /// <param name="Deadlines">When the last deadline of each shard ends. A shard is missing if that had passed.</param>
 /// <param name="Keyspaces">The names of all keyspaces of the system.</param>
 /// <param name="Roles">The roles of all users. Null: they are not known.</param>
+/// <param name="Ring">The version of the ring, which orders creations, drops and splits without a clock. Null in points of 0.4.0.</param>
 internal sealed record ChainPoint(
     DateTimeOffset From, DateTimeOffset To, ExactCut Cut, string ClusterId, JsonElement Settings, IReadOnlyList<ClockReading> Deadlines,
-    IReadOnlyList<string> Keyspaces, IReadOnlyList<AccessRole>? Roles = null);
+    IReadOnlyList<string> Keyspaces, IReadOnlyList<AccessRole>? Roles = null, ulong? Ring = null);

@@ -4,7 +4,19 @@ namespace MultiDc.Backup.Chains;
 /// <param name="System">Its id at the backup address, or null if it has no chains there.</param>
 /// <param name="ClusterId">Its name, or an empty string if that is unknown.</param>
 /// <param name="IsOverwritten">True if the restore may replace and delete keys.</param>
-internal sealed record RestoreTarget(string? System, string ClusterId, bool IsOverwritten);
+internal sealed record RestoreTarget(string? System, string ClusterId, bool IsOverwritten)
+{
+    public static RestoreTarget Of(SystemIdentity identity, string clusterId, bool isOverwritten)
+    {
+        if (identity.Candidates == 0)
+        {
+            return new(null, clusterId, isOverwritten);
+        }
+
+        // No backups have an empty id, so the user has to choose.
+        return new(identity.Doubt is null ? identity.System : "", clusterId, isOverwritten);
+    }
+}
 
 /// <summary>Decides which system's backups a query refers to. Pure.</summary>
 internal static class SystemChoice

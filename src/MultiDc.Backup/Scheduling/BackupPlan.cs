@@ -12,6 +12,8 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
     // Silos of earlier releases allow a point of transactions only every five minutes.
     private static readonly TimeSpan Lateness = TimeSpan.FromMinutes(10);
 
+    private const long UsualReadBackRate = 20_000_000;
+
     private static readonly TimeSpan Forever = TimeSpan.FromDays(36600);
 
     public required TimeSpan Every { get; init; }
@@ -20,6 +22,8 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
 
     public required TimeSpan PointEvery { get; init; }
 
+    public required TimeSpan VerifyEvery { get; init; }
+
     public required TimeSpan? At { get; init; }
 
     public required bool IsContinuous { get; init; }
@@ -27,6 +31,8 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
     public required long? MaxBytesPerSecond { get; init; }
 
     public required string LockKeyspace { get; init; }
+
+    public long ReadBackBytesPerSecond => MaxBytesPerSecond ?? UsualReadBackRate;
 
     /// <summary>Describes a setting that is accepted but probably a mistake. Null if there is none.</summary>
     public string? Warning { get; private init; }
@@ -58,6 +64,7 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
             Every = LengthOf("Every", settings.Every, "1s", "366d"),
             Keep = LengthOf("Keep", settings.Keep, "1s", "36600d"),
             PointEvery = LengthOf("PointEvery", settings.PointEvery, "10ms", "5m"),
+            VerifyEvery = LengthOf("VerifyEvery", settings.VerifyEvery, "10ms", "366d"),
             At = string.IsNullOrEmpty(settings.At) ? null
                 : TimeOnly.TryParseExact(settings.At, ["H:mm", "H:mm:ss"], CultureInfo.InvariantCulture, default, out var at)
                     ? at.ToTimeSpan() : throw Wrong("At", $"{Shown.Quoted(settings.At)} is not a time of day, such as 02:00. It is in UTC"),
@@ -76,6 +83,9 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
         IsContinuous && !keyspace.HasRegisters ? ChainKind.Continuous : ChainKind.Scheduled;
 
     public TimeSpan MaxAgeOf(KeyspaceDescriptor keyspace) => Lateness + (KindOf(keyspace) == ChainKind.Continuous ? default : 1.1 * Every);
+
+    /// <summary>Allows one period between verifications, and another one for the verification itself.</summary>
+    public TimeSpan MaxVerifiedAgeOf(KeyspaceDescriptor keyspace) => MaxAgeOf(keyspace) + (2 * VerifyEvery);
 
     /// <summary>When the chain after this one begins. If several times were missed, one is made up.</summary>
     public DateTimeOffset DueAfter(DateTimeOffset begunAt) =>

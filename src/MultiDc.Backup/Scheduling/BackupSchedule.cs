@@ -3,7 +3,7 @@ using MultiDc.Backup.Chains;
 
 namespace MultiDc.Backup.Scheduling;
 
-/// <summary>Backs up all keyspaces of a system, as they come and go, and deletes old chains.</summary>
+/// <summary>Backs up all keyspaces of a system, as they come and go, and deletes old chains. The work must know the system's id.</summary>
 internal sealed class BackupSchedule(ChainWork work, BackupPlan plan)
 {
     private readonly ConcurrentDictionary<string, (KeyspaceSchedule Schedule, Task Run)> keyspaces = [];
@@ -12,13 +12,6 @@ internal sealed class BackupSchedule(ChainWork work, BackupPlan plan)
     {
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var stop = stopping.Token;
-        await work.RepeatAsync(
-            async () =>
-            {
-                await work.LookAsync(stop).ConfigureAwait(false);
-                await work.BeginAsync(stop).ConfigureAwait(false);
-            },
-            stop).ConfigureAwait(false);
         var deleting = DeleteAsync(stop);
         try
         {
@@ -55,9 +48,17 @@ internal sealed class BackupSchedule(ChainWork work, BackupPlan plan)
         for (var pause = plan.UpkeepEvery / 10; ; pause = plan.UpkeepEvery)
         {
             await Task.Delay(pause, work.Time, cancellationToken).ConfigureAwait(false);
-            await work.TryAsync(this, () => retention.RunAsync(IsWritten, cancellationToken)).ConfigureAwait(false);
+            await work.TryAsync(this, KeepUpAsync).ConfigureAwait(false);
         }
 
-        bool IsWritten(ChainName chain) => keyspaces.Values.Any(one => one.Schedule.Writes(chain));
+        // The oldest object is the first that a lifecycle rule deletes. The list comes first, because it fails for an unmounted share.
+        async Task KeepUpAsync()
+        {
+            await work.Bucket.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false);
+            await work.Bucket.RequireFormatAsync(mayBegin: true, cancellationToken).ConfigureAwait(false);
+            await retention.RunAsync(IsUsed, cancellationToken).ConfigureAwait(false);
+        }
+
+        bool IsUsed(ChainName chain) => keyspaces.Values.Any(one => one.Schedule.Uses(chain));
     }
 }

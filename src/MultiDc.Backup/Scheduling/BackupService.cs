@@ -105,12 +105,14 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
         using var work = new ChainWork(source, bucket, spool, silo.ClusterId)
         {
             PointEvery = plan.PointEvery, LeadKeyspace = plan.LockKeyspace, Observer = monitor,
+            ReadBackRate = new(plan.ReadBackBytesPerSecond, time),
         };
         LogWrites(logger, plan.Address);
         try
         {
             monitor.Work = work;
-            Task[] both = [new BackupSchedule(work, plan).RunAsync(ending.Token), HoldAsync(locks, held, work, ending.Token)];
+            var writer = new BackupWriter(work, plan, services.GetRequiredService<IBackupIdentityStore>());
+            Task[] both = [writer.RunAsync(ending.Token), HoldAsync(locks, held, work, ending.Token)];
             await Task.WhenAny(both).ConfigureAwait(false);
             await ending.CancelAsync().ConfigureAwait(false);
             await Task.WhenAll(both).ConfigureAwait(false);

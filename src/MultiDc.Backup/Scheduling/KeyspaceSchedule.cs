@@ -7,14 +7,19 @@ namespace MultiDc.Backup.Scheduling;
 internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, KeyspaceDescriptor keyspace)
 {
     private readonly ChainKind kind = plan.KindOf(keyspace);
+    private readonly ChainAuditor auditor = new(work, plan, keyspace);
 
     // Oldest first. Only the loop changes it.
     private volatile (ChainWriter Writer, Task Run)[] running = [];
     private ChainName? last;
+
+    // The chain with the newest restore point, unless it is known to be damaged.
+    private volatile ChainName? restorable;
     private DateTimeOffset dueAt;
     private int failures;
 
-    public bool Writes(ChainName chain) => running.Any(one => one.Writer.Name == chain);
+    /// <summary>True if retention must leave the chain alone, because it is being written or checked.</summary>
+    public bool Uses(ChainName chain) => chain == restorable || chain == auditor.Chain || running.Any(one => one.Writer.Name == chain);
 
     /// <summary>Returns when the keyspace is gone, and all that was read of it is stored.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -24,19 +29,16 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
         try
         {
             await work.RepeatAsync(() => ResumeAsync(stop), stop).ConfigureAwait(false);
-            for (var checkedAt = work.Time.GetTimestamp(); work.FindNow(keyspace) is not null || running.Length > 0;)
+            while (work.FindNow(keyspace) is not null || running.Length > 0)
             {
+                await AuditAsync(stop).ConfigureAwait(false);
                 Advance(stop);
                 await Task.Delay(plan.PointEvery / 10, work.Time, stop).ConfigureAwait(false);
-                foreach (var ended in Array.FindAll(running, static one => one.Run.IsCompleted))
+                var ended = Array.FindAll(running, static one => one.Run.IsCompleted);
+                NoteNewestPoint();
+                foreach (var (writer, run) in ended)
                 {
-                    await EndAsync(ended.Writer, ended.Run, stop).ConfigureAwait(false);
-                }
-
-                if (work.Time.GetElapsedTime(checkedAt) >= plan.UpkeepEvery)
-                {
-                    await work.RepeatAsync(() => CheckAsync(stop), stop).ConfigureAwait(false);
-                    checkedAt = work.Time.GetTimestamp();
+                    await EndAsync(writer, run, stop).ConfigureAwait(false);
                 }
             }
         }
@@ -44,13 +46,14 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
         {
             await stopping.CancelAsync().ConfigureAwait(false);
             await Task.WhenAll(running.Select(static one => one.Run)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await auditor.StopAsync().ConfigureAwait(false);
             work.Observer?.OnProblem(this, null);
         }
     }
 
     private void Advance(CancellationToken cancellationToken)
     {
-        if (running is [.. var older, { Writer.StoredUpTo: not null } newest] && newest.Writer.Name == last && dueAt != default)
+        if (running is [.. var older, { Writer: { StoredUpTo: not null, IsAbandoned: false } } newest] && newest.Writer.Name == last)
         {
             Array.ForEach(older, static one => one.Writer.Finish());
             NoteSuccess();
@@ -89,6 +92,13 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
                 dueAt = await FindDueTimeAsync(chain, cancellationToken).ConfigureAwait(false);
             }
 
+            // A chain with another key is not damaged, and a new chain is about to replace it.
+            if (restorable is null && chain.Points is [.., var newest]
+                && !await work.Bucket.HasOtherKeyAsync(name.Log + newest, cancellationToken).ConfigureAwait(false))
+            {
+                restorable = name;
+            }
+
             if (chain is { Points: [.., var point], IsWhole: true })
             {
                 work.Observer?.OnStored(keyspace, point.At);
@@ -102,7 +112,7 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
     private async Task<DateTimeOffset> FindDueTimeAsync(ListedChain chain, CancellationToken cancellationToken)
     {
         var now = work.Time.GetUtcNow();
-        if (!await work.Bucket.HasCurrentKeyAsync(chain.Name.Log + chain.Segments[0], cancellationToken).ConfigureAwait(false))
+        if (await work.Bucket.HasOtherKeyAsync(chain.Name.Log + chain.Segments[0], cancellationToken).ConfigureAwait(false))
         {
             work.Source.Progress.Notice($"{keyspace.Name}: a new chain is due, because the encryption key has changed");
             return now;
@@ -131,6 +141,11 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
                 return;
             }
 
+            if (writer.IsAbandoned)
+            {
+                return;
+            }
+
             await work.RepeatAsync(
                 async () =>
                 {
@@ -143,10 +158,9 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
         catch (Exception exception) when (exception is ChainEndedException or BackupException)
         {
             work.Source.Progress.Notice($"{writer.Name} has ended: {exception.Message}");
-            if (writer.Name == last)
+            if (writer.Name == last && !writer.IsAbandoned)
             {
-                // If silos forget changes again and again, scans must not become their load.
-                dueAt = work.Time.GetUtcNow() + (plan.PointEvery * ((1 << Math.Min(failures, 6)) - 1));
+                BeginAgainAfter(failures);
                 work.Observer?.OnProblem(
                     this, ++failures > 2 ? $"chains of keyspace {keyspace.Name} end early: {exception.Message}" : null);
             }
@@ -159,24 +173,44 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
         work.Observer?.OnProblem(this, null);
     }
 
-    // Somebody, or a lifecycle rule, may have deleted objects. No later point of that chain could be restored.
-    private async Task CheckAsync(CancellationToken cancellationToken)
+    // If chains fail again and again, scans must not become the load of the silos and the bucket.
+    private void BeginAgainAfter(int earlierFailures) =>
+        dueAt = work.Time.GetUtcNow() + (plan.PointEvery * ((1 << Math.Min(earlierFailures, 6)) - 1));
+
+    private void NoteNewestPoint()
     {
-        var (name, stored, parts) = running switch
+        var newest = running.Select(static one => one.Writer)
+            .LastOrDefault(static one => one is { StoredUpTo: not null, IsAbandoned: false });
+        if (newest is not null && !(restorable?.BegunAt > newest.Name.BegunAt))
         {
-            [{ Writer: var writer }] => (writer.Name, writer.StoredSegments, writer.StoredParts),
-            [] when kind != ChainKind.Continuous && failures == 0 => (last, 1, 0),
-            _ => default((ChainName?, int, int)),
-        };
-        if (name is not null && stored > 0
-            && await work.Bucket.ListLogAsync(name, cancellationToken).ConfigureAwait(false) is var chain
-            && (chain.Segments.Select(static one => one.Number).Distinct().Count(number => number < stored) < stored
-                || (await work.Bucket.ListAsync(name.Parts, cancellationToken).ConfigureAwait(false)).Count < parts))
-        {
-            work.Observer?.OnProblem(this, $"{name} has lost objects, so its restore points cannot be restored");
-            Array.ForEach(running, static one => one.Writer.Abandon());
-            await work.Bucket.RequireFormatAsync(mayBegin: true, cancellationToken).ConfigureAwait(false);
-            dueAt = default;
+            restorable = newest.Name;
         }
+    }
+
+    private async Task AuditAsync(CancellationToken cancellationToken)
+    {
+        var written = running.Where(static one => !one.Writer.IsAbandoned).Select(static one => one.Writer.Stored).ToList();
+        var newest = restorable is { } name ? written.Find(one => one.Name == name) ?? new(name) : null;
+        var others = written.Where(one => one != newest);
+        if (await auditor.AdvanceAsync(newest, others, cancellationToken).ConfigureAwait(false) is not { } damaged)
+        {
+            return;
+        }
+
+        // No later point of that chain could be restored.
+        Array.Find(running, one => one.Writer.Name == damaged.Name).Writer?.Abandon();
+        if (restorable == damaged.Name)
+        {
+            restorable = null;
+        }
+
+        if (last == damaged.Name)
+        {
+            BeginAgainAfter(auditor.Failures - 1);
+        }
+
+        // Whoever has deleted the objects may have emptied the whole address.
+        await work.RepeatAsync(() => work.Bucket.RequireFormatAsync(mayBegin: true, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
     }
 }

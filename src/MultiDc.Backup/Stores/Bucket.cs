@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+
 namespace MultiDc.Backup.Stores;
 
 /// <summary>
@@ -6,6 +8,8 @@ namespace MultiDc.Backup.Stores;
 internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, ObjectCodec codec, TimeProvider time) : IDisposable
 {
     public const string FormatName = "format";
+
+    public const string ClaimsName = "writers";
 
     private const int Attempts = 6;
 
@@ -24,6 +28,12 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
     public TimeSpan FirstPause { get; init; } = TimeSpan.FromMilliseconds(200);
 
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromMinutes(2);
+
+    /// <summary>Returns 16 random hexadecimal digits for a name. The simulation replaces it, so that a seed gives the same run.</summary>
+    public Func<string> NewUnique { get; init; } = static () => RandomNumberGenerator.GetHexString(16, lowercase: true);
+
+    /// <summary>Returns a random number from 0 to 1, which spreads retries.</summary>
+    public Func<double> NextRandom { get; init; } = Random.Shared.NextDouble;
 
     private static ReadOnlySpan<byte> Format => "multidc-chains 1\n"u8;
 
@@ -68,8 +78,14 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
             throw Unusable("has backups of another kind, or of a later version of multidc. Name an empty folder");
         }
 
+        // A lifecycle rule may have deleted it, and every other object names its own format.
+        if (!mayBegin && !address.IsFolder && items.Any(static item => item.Name == "chains"))
+        {
+            return;
+        }
+
         await (!mayBegin ? throw Unusable($"has no backups: its object '{FormatName}' is missing")
-            : items.Any(static item => item.Name != "chains" && item.Name.Split('.') is not [FormatName, _, "new"])
+            : items.Any(static item => item.Name is not ("chains" or ClaimsName) && item.Name.Split('.') is not [FormatName, _, "new"])
                 ? throw Unusable("has other files and no backups. Name an empty folder")
             : PutAsync(FormatName, Format.ToArray(), cancellationToken)).ConfigureAwait(false);
     }
@@ -96,14 +112,18 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
         },
         cancellationToken);
 
+    /// <summary>Returns an object as it is stored. Null if it is missing.</summary>
+    public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
+        SendAsync($"read at {name}", (from, stop) => from.GetAsync(name, stop), cancellationToken);
+
     /// <summary>Returns the content of a sealed object.</summary>
     /// <exception cref="BackupDamagedException">It is missing or changed, or needs another key.</exception>
     public async Task<byte[]> ReadAsync(string name, CancellationToken cancellationToken) => codec.Open(
         name, await GetAsync(name, cancellationToken).ConfigureAwait(false) ?? throw new BackupDamagedException($"{name} is missing"));
 
-    /// <summary>True if an object exists and is sealed with the key that seals new objects.</summary>
-    public async Task<bool> HasCurrentKeyAsync(string name, CancellationToken cancellationToken) =>
-        await GetAsync(name, cancellationToken).ConfigureAwait(false) is { } stored && codec.HasCurrentKey(stored);
+    /// <summary>True if an object is sealed with another key than new objects are. False if it is missing or unrecognizable.</summary>
+    public async Task<bool> HasOtherKeyAsync(string name, CancellationToken cancellationToken) =>
+        await GetAsync(name, cancellationToken).ConfigureAwait(false) is { } stored && codec.HasOtherKey(stored);
 
     public async Task<List<StoreItem>> ListAsync(string folder, CancellationToken cancellationToken)
     {
@@ -149,9 +169,6 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
         }
     }
 
-    private Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
-        SendAsync($"read at {name}", (from, stop) => from.GetAsync(name, stop), cancellationToken);
-
     private BackupException Unusable(string why) => new(BackupError.FolderUnusable, $"{address} {why}");
 
     private async Task<T> SendAsync<T>(
@@ -183,7 +200,7 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
                 }
             }
 
-            await Task.Delay(backoff.Next() * (0.5 + Random.Shared.NextDouble()), time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(backoff.Next() * (0.5 + NextRandom()), time, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -20,6 +20,9 @@ internal sealed class ObjectCodec(IReadOnlyList<byte[]> keys)
 
     private static ReadOnlySpan<byte> Format => "MDCOBJ01"u8;
 
+    /// <summary>The id of each key, beginning with the one that writes.</summary>
+    public IReadOnlyList<string> KeyIds { get; } = [.. keys.Select(IdOf)];
+
     /// <exception cref="BackupException">A file cannot be read, or has no key.</exception>
     public static ObjectCodec OfFiles(IEnumerable<string> files) => new([.. files.Select(static (file, at) =>
     {
@@ -35,8 +38,11 @@ internal sealed class ObjectCodec(IReadOnlyList<byte[]> keys)
     public static string IdOf(byte[] key) =>
         Convert.ToHexStringLower(HKDF.DeriveKey(HashAlgorithmName.SHA256, key, SaltAt - IdAt, [], [.. "multidc key id"u8]));
 
-    public bool HasCurrentKey(byte[] stored) => stored.Length >= SaltAt
-        && stored.AsSpan(IdAt..SaltAt).SequenceEqual(keys is [var key, ..] ? Convert.FromHexString(IdOf(key)) : new byte[SaltAt - IdAt]);
+    public bool HasOtherKey(byte[] stored)
+    {
+        var current = KeyIds is [var id, ..] ? Convert.FromHexString(id) : new byte[SaltAt - IdAt];
+        return stored.Length >= SaltAt && stored.AsSpan().StartsWith(Format) && !stored.AsSpan(IdAt..SaltAt).SequenceEqual(current);
+    }
 
     /// <exception cref="BackupException">The object would be too large to read back.</exception>
     public byte[] Seal(string name, ReadOnlySpan<byte> content)
@@ -53,7 +59,7 @@ internal sealed class ObjectCodec(IReadOnlyList<byte[]> keys)
         Format.CopyTo(stored);
         if (keys is [var key, ..])
         {
-            Convert.FromHexString(IdOf(key)).CopyTo(stored, IdAt);
+            Convert.FromHexString(KeyIds[0]).CopyTo(stored, IdAt);
             RandomNumberGenerator.Fill(stored.AsSpan(SaltAt..HeaderBytes));
             using var cipher = CipherOf(key, stored);
             cipher.Encrypt(Nonce, packed, stored.AsSpan(HeaderBytes..^TagBytes), stored.AsSpan(^TagBytes), ContextOf(name, stored));
@@ -105,8 +111,9 @@ internal sealed class ObjectCodec(IReadOnlyList<byte[]> keys)
     {
         var id = Convert.ToHexStringLower(stored.AsSpan(IdAt..SaltAt));
         using var cipher = CipherOf(
-            keys.FirstOrDefault(key => IdOf(key) == id) ?? throw new BackupDamagedException($"{name} needs the key with the id {id}, but "
-                + (keys.Count == 0 ? "no --key-file was given" : $"the key files have {string.Join(", ", keys.Select(IdOf))}")),
+            keys.Where((_, at) => KeyIds[at] == id).FirstOrDefault() ?? throw new BackupDamagedException(
+                $"{name} needs the key with the id {id}, but "
+                + (keys.Count == 0 ? "no --key-file was given" : $"the key files have {string.Join(", ", KeyIds)}")),
             stored);
         var packed = new byte[stored.Length - HeaderBytes - TagBytes];
         cipher.Decrypt(Nonce, stored.AsSpan(HeaderBytes..^TagBytes), stored.AsSpan(^TagBytes), packed, ContextOf(name, stored));

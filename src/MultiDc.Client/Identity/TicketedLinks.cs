@@ -104,6 +104,8 @@ internal sealed class TicketedLink(IDatacenterLink inner, ITicketSource tickets)
             _ when typeof(TGrain) == typeof(ITokenGrain) => new TicketedTokens((ITokenGrain)grain, tickets) as TGrain,
             _ when typeof(TGrain) == typeof(IRegisterGrain) => new TicketedRegisters((IRegisterGrain)grain, tickets) as TGrain,
             _ when typeof(TGrain) == typeof(IRebuildGrain) => new TicketedRebuild((IRebuildGrain)grain, tickets) as TGrain,
+            _ when typeof(TGrain) == typeof(IBackupIdentityGrain) =>
+                new TicketedBackupIdentity((IBackupIdentityGrain)grain, tickets) as TGrain,
             _ => grain,
         };
         return grain is not null;

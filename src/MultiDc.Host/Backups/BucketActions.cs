@@ -23,8 +23,7 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
         using var work =
             new ChainWork(source, bucket, spool, await CreateRun.FindClusterIdAsync(source, assumedClusterId, cancellationToken));
         var chosen = await CreateRun.ChooseAsync(source, options.Keyspaces, cancellationToken);
-        await work.LookAsync(cancellationToken);
-        await work.BeginAsync(cancellationToken);
+        await work.BeginAsync(await SystemIdentity.FindReaderAsync(source, cancellationToken), cancellationToken);
         foreach (var keyspace in chosen)
         {
             var from = await ChainCreation.RunAsync(work, keyspace, cancellationToken);
@@ -40,9 +39,9 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
         foreach (var system in entries.GroupBy(static entry => entry.System)
             .OrderBy(static all => all.Max(static one => one.Chosen?.Segment.At)))
         {
-            var clusterId = (await ChainCatalog.TryReadNewestAsync(bucket, system, cancellationToken))?.ClusterId;
+            var clusterId = await NewestPoints.TryReadClusterIdAsync(bucket, system, cancellationToken);
             Write(null, $"system {system.Key}{(clusterId is null ? "" : $"\tClusterId {Shown.Quoted(clusterId)}")}");
-            foreach (var warning in system.Select(static entry => entry.Warning).OfType<string>())
+            foreach (var warning in system.SelectMany(static entry => entry.Warnings))
             {
                 Progress.Notice(warning);
             }
@@ -92,7 +91,9 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
         var clusterId = await CreateRun.FindClusterIdAsync(source, "", cancellationToken);
         var keyspaces = await client.ListKeyspacesAsync(cancellationToken)
             ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces");
-        return new(await bucket.FindSystemAsync(clusterId, keyspaces, cancellationToken), clusterId, isOverwritten);
+        var readRecord = await SystemIdentity.FindReaderAsync(source, cancellationToken);
+        var identity = await SystemIdentity.FindAsync(bucket, clusterId, keyspaces, readRecord, cancellationToken);
+        return RestoreTarget.Of(identity, clusterId, isOverwritten);
     }
 
     public async Task ForgetAsync(PointQuery query, bool isConfirmed, bool isForced, CancellationToken cancellationToken)
@@ -104,7 +105,7 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
             [var only] => only,
             _ => throw await ChainCatalog.AskForSystemAsync(bucket, entries, null, cancellationToken),
         };
-        var plans = (await SurveyAsync(system, cancellationToken)).Plan(query.Keyspaces, isForced);
+        var plans = (await ForgetSurvey.RunAsync(bucket, system, cancellationToken)).Plan(query.Keyspaces, isForced);
         if (Array.Find(plans, static plan => plan.Deleted.Count == 0) is { } refused)
         {
             throw new CommandException(
@@ -137,29 +138,6 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
     {
         line.End();
         bucket.Dispose();
-    }
-
-    private async Task<Forgetting> SurveyAsync(string system, CancellationToken cancellationToken)
-    {
-        var now = surroundings.Time.GetUtcNow();
-        var activity = new List<ChainActivity>();
-        var entries = new List<CatalogEntry>();
-        foreach (var keyspace in await bucket.ListKeyspacesAsync(cancellationToken))
-        {
-            var chains = await (await bucket.ListLogsAsync(keyspace, cancellationToken)).ToAsyncEnumerable()
-                .Where(chain => chain.Name.System == system).Where(HasObjectsAsync).ToArrayAsync(cancellationToken);
-            if (chains.Length > 0)
-            {
-                activity.AddRange(chains.Select(ChainActivity.Of));
-                entries.Add(CatalogEntry.Of(chains, new(), now));
-            }
-        }
-
-        return new(activity, (await ChainCatalog.TryReadNewestAsync(bucket, entries, cancellationToken))?.Keyspaces, now);
-
-        // Some services go on listing an empty folder.
-        async ValueTask<bool> HasObjectsAsync(ListedChain chain, CancellationToken stop) =>
-            chain.Segments.Count > 0 || await bucket.ListAsync(chain.Name.Parts, stop) is [_, ..];
     }
 
     private async Task<T> NameDamageAsync<T>(Func<Task<T>> read)

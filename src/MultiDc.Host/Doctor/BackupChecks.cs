@@ -27,6 +27,11 @@ internal static class BackupChecks
             yield return new(Severity.Warning, Check.Backups, $"Backups stop if {all[0].Silo.Datacenter} is lost", SameSettings);
         }
 
+        foreach (var finding in BackupSafetyChecks.Of(all))
+        {
+            yield return finding;
+        }
+
         if (all.FirstOrDefault(static one => one.Status.IsWriter) is not ({ } writer, { } status))
         {
             yield return new(
@@ -45,21 +50,49 @@ internal static class BackupChecks
                 "Fix the cause. The silo retries automatically");
         }
 
+        string[] unverified = [.. status.Keyspaces.Where(static one => one.VerifiedAge > one.VerifiedLimit).Select(DescribeVerified)];
+        if (unverified.Length > 0)
+        {
+            yield return new(
+                Severity.Warning, Check.Backups, $"The verification of backups is overdue: {Examination.Name(unverified)}",
+                "Check that the silos may read from the bucket. If the backups are large, raise MultiDc:Backup:MaxRate or VerifyEvery");
+        }
+
         string[] late = [.. status.Keyspaces.Where(static one => one.Age > one.Limit).Select(Describe)];
         if (late.Length > 0)
         {
             yield return new(Severity.Critical, Check.Backups, $"Backups to {status.To} are overdue: {Examination.Name(late)}", remedy);
         }
-        else if (status.Keyspaces.MaxBy(static one => (!one.HasPoint, one.Age)) is { } oldest)
+        else if (unverified.Length == 0 && !HasUnreplacedDamage(status)
+            && status.Keyspaces.MaxBy(static one => (!one.HasPoint, one.Age)) is { } oldest)
         {
             yield return new(
-                Severity.Note, Check.Backups, $"Silo {writer.Name} backs up to {status.To}. The furthest behind: {Describe(oldest)}",
+                Severity.Note, Check.Backups,
+                $"Silo {writer.Name} backs up to {status.To}. The furthest behind: {Describe(oldest)}. {DescribeVerification(status)}",
                 "No action is needed. Run 'multidc backup list' with the address to see all restore points");
         }
     }
 
+    private static bool HasUnreplacedDamage(BackupStatus status) =>
+        status.Keyspaces.Any(age => !age.IsVerified && status.Damage.Any(damage => damage.Keyspace == age.Keyspace));
+
     private static string Describe(BackupAge last) => !last.HasPoint ? $"{last.Keyspace} has no known restore point"
-        : $"the last restore point of {last.Keyspace} is "
-            + (last.Age.TotalMinutes < 2 ? $"{last.Age.TotalSeconds:0} s old"
-                : last.Age.TotalHours < 2 ? $"{last.Age.TotalMinutes:0} min old" : $"{last.Age.TotalHours:0} h old");
+        : $"the last restore point of {last.Keyspace} is {Describe(last.Age)} old";
+
+    private static string DescribeVerification(BackupStatus status)
+    {
+        var oldest = status.Keyspaces.MaxBy(static one => (!one.IsVerified, one.VerifiedAge))!;
+        return oldest.VerifiedLimit is null ? "That silo runs release 0.4.0, which does not verify backups"
+            : $"Verification: {DescribeVerified(oldest)}";
+    }
+
+    private static string DescribeVerified(BackupAge last) => !last.IsVerified ? $"{last.Keyspace} has no verified restore point yet"
+        : $"the last verified restore point of {last.Keyspace} is {Describe(last.VerifiedAge)} old";
+
+    private static string Describe(TimeSpan age) => age switch
+    {
+        { TotalMinutes: < 2 } => $"{age.TotalSeconds:0} s",
+        { TotalHours: < 2 } => $"{age.TotalMinutes:0} min",
+        _ => $"{age.TotalHours:0} h",
+    };
 }

@@ -48,6 +48,7 @@ internal static class AccessRules
         [Method<ISplitGrain>(nameof(ISplitGrain.BeginSplitAsync))] = OnKeyspace("split keyspace"),
         [Method<ISplitGrain>(nameof(ISplitGrain.CancelSplitAsync))] = OnKeyspace("cancel the split of keyspace"),
         [Method<ISplitGrain>(nameof(ISplitGrain.GetSplitAsync))] = AccessRule.Login,
+        [Method<IBackupIdentityGrain>(nameof(IBackupIdentityGrain.ReadBackupIdentityAsync))] = AccessRule.Login,
         [Method<IUsageGrain>(nameof(IUsageGrain.GetUsageAsync))] = AccessRule.Login,
         [Method<IOperatorGrain>(nameof(IOperatorGrain.GetBalanceAsync))] = AccessRule.Login,
         [Method<IOperatorGrain>(nameof(IOperatorGrain.GetReplicaChangeAsync))] = AccessRule.Login,

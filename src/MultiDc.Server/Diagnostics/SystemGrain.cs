@@ -14,9 +14,12 @@ namespace MultiDc.Server.Diagnostics;
 /// <inheritdoc/>
 /// <remarks>Every silo has an activation of its own, as with <see cref="PingGrain"/>.</remarks>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
-internal sealed class SystemGrain(IOptions<MultiDcOptions> options, IDatacenterLinks links, ISiloTopology topology, OpenPorts ports)
-    : Grain, ISystemGrain
+internal sealed class SystemGrain(
+    IOptions<MultiDcOptions> options, IDatacenterLinks links, ISiloTopology topology, OpenPorts ports, IBackupIdentityStore backupIdentity)
+    : Grain, ISystemGrain, IBackupIdentityGrain
 {
+    public Task<string?> ReadBackupIdentityAsync() => backupIdentity.ReadAsync();
+
     public Task<SystemDescription> DescribeAsync() => Task.FromResult(new SystemDescription(
         options.Value.ClusterId,
         [.. links.Datacenters],

@@ -87,6 +87,7 @@ internal static class SiloServices
         .AddSingleton<StoredRing>()
         .AddSingleton<RingView>()
         .AddSingleton<SystemShards>()
+        .AddSingleton<IBackupIdentityStore, BackupIdentityStore>()
         .AddScoped<RingShard>()
         .AddScoped<RingMemory>()
         .AddSingleton<ReplicaRecords>()

@@ -66,6 +66,7 @@ internal sealed record KeyspaceView(
         new("splits at", DescribeBytes(keyspace.SplitAtBytes)),
         new("transactions", keyspace.HasTransactions ? "on" : null),
         new("last backup point", backups.Length == 0 ? null : DescribeBackup(keyspace, backups)),
+        new("last verified point", DescribeVerification(keyspace, backups)),
     ];
 
     private static string? DescribeSplit(KeyspaceSplit? split, long copiedBytes, long? bytes) => split?.Phase switch
@@ -81,11 +82,34 @@ internal sealed record KeyspaceView(
     private static string DescribeBackup(KeyspaceDescriptor keyspace, BackupStatus[] silos) =>
         silos.SelectMany(static silo => silo.Keyspaces).FirstOrDefault(one => one.Keyspace == keyspace.Name) switch
         {
-            { HasPoint: true, Age: var age } last => (age.TotalSeconds < 120 ? $"{age.TotalSeconds:0} s ago"
-                : age.TotalMinutes < 120 ? $"{age.TotalMinutes:0} min ago" : $"{age.TotalHours:0} h ago")
-                + (age > last.Limit ? ", overdue" : ""),
+            { HasPoint: true } last => DescribeAge(last.Age, last.Limit),
             _ => silos.Any(static silo => silo.IsWriter) ? "none known yet" : "unknown: no silo writes backups",
         };
+
+    // Null if no silo verifies backups.
+    private static string? DescribeVerification(KeyspaceDescriptor keyspace, BackupStatus[] silos)
+    {
+        var last = silos.SelectMany(static silo => silo.Keyspaces).FirstOrDefault(one => one.Keyspace == keyspace.Name);
+        if (last?.VerifiedLimit is not { } limit)
+        {
+            return null;
+        }
+
+        var verified = last.IsVerified ? DescribeAge(last.VerifiedAge, limit) : "none yet";
+        var isDamaged = silos.SelectMany(static silo => silo.Damage).Any(one => one.Keyspace == keyspace.Name);
+        return isDamaged ? $"{verified}; a damaged backup was found in the last 24 hours" : verified;
+    }
+
+    private static string DescribeAge(TimeSpan age, TimeSpan limit)
+    {
+        var text = age switch
+        {
+            { TotalSeconds: < 120 } => $"{age.TotalSeconds:0} s ago",
+            { TotalMinutes: < 120 } => $"{age.TotalMinutes:0} min ago",
+            _ => $"{age.TotalHours:0} h ago",
+        };
+        return age > limit ? $"{text}, overdue" : text;
+    }
 
     private static string? DescribeBytes(long? bytes) =>
         bytes is null ? null : string.Create(CultureInfo.InvariantCulture, $"{bytes:n0} bytes");

@@ -21,7 +21,8 @@ public sealed class BackupServiceTests
         var (system, bench) = (new BusySystem(TimeProvider.System), new ChainBench());
         await system.CreateKeyspaceAsync("default", 2);
         bench.UseKeys();
-        var (cutOff, other) = (new Silo(bench), new Silo(bench));
+        var ring = new MemoryIdentityStore();
+        var (cutOff, other) = (new Silo(bench, ring), new Silo(bench, ring));
         using var first = await cutOff.StartAsync(system, locks.Locks.WithoutGuards());
         await UntilAsync("a point", () => StatusOf(first).Keyspaces is [{ HasPoint: true }]);
         using var second = await other.StartAsync(system, locks.Locks.WithoutGuards());
@@ -35,9 +36,28 @@ public sealed class BackupServiceTests
         cutOff.RefusesPuts = false;
         await UntilAsync("one writer", () => StatusOf(first).IsWriter != StatusOf(second).IsWriter);
         await Task.WhenAll(first.StopAsync(), second.StopAsync());
-
-        static BackupStatus StatusOf(IHost host) => host.Services.GetRequiredService<IBackupReporter>().Status!;
     }
+
+    [Fact]
+    public async Task A_writer_that_cannot_publish_its_claim_releases_the_lock()
+    {
+        using var locks = new InMemoryMultiDc();
+        var system = new BusySystem(TimeProvider.System);
+        await system.CreateKeyspaceAsync("default", 1);
+        var bench = new ChainBench();
+        bench.UseKeys();
+        await bench.Bucket.RequireFormatAsync(mayBegin: true, default);
+        var ring = new MemoryIdentityStore();
+        using var first = await new Silo(bench, ring) { RefusesPuts = true }.StartAsync(system, locks.Locks.WithoutGuards());
+        await UntilAsync("the refusal", () => StatusOf(first).Problem?.Contains("denied", StringComparison.Ordinal) == true);
+
+        using var second = await new Silo(bench, ring).StartAsync(system, locks.Locks.WithoutGuards());
+        await UntilAsync("a verified point", () => StatusOf(second).Keyspaces is [{ IsVerified: true }]);
+        Assert.Empty(StatusOf(second).OtherSystems);
+        await Task.WhenAll(first.StopAsync(), second.StopAsync());
+    }
+
+    private static BackupStatus StatusOf(IHost host) => host.Services.GetRequiredService<IBackupReporter>().Status!;
 
     private static async Task<SortedDictionary<string, string>> FetchNewestAsync(Bucket bucket)
     {
@@ -45,7 +65,25 @@ public sealed class BackupServiceTests
         return (await FetchAsync(bucket, chosen.Points.Single())).Keys;
     }
 
-    private sealed class Silo(ChainBench bench) : IBackupSilo, IBackupStoreProvider, IBackupStore
+    private sealed class MemoryIdentityStore : IBackupIdentityStore
+    {
+        private readonly Lock gate = new();
+        private string? record;
+
+        public Task<string?> ReadAsync() => Task.FromResult(Volatile.Read(ref record));
+
+        public Task<bool> TryReplaceAsync(string? expected, string value)
+        {
+            lock (gate)
+            {
+                var isExpected = record == expected;
+                record = isExpected ? value : record;
+                return Task.FromResult(isExpected);
+            }
+        }
+    }
+
+    private sealed class Silo(ChainBench bench, IBackupIdentityStore ring) : IBackupSilo, IBackupStoreProvider, IBackupStore
     {
         public bool RefusesPuts { get; set; }
 
@@ -61,7 +99,7 @@ public sealed class BackupServiceTests
 
         public async Task<IHost> StartAsync(IMultiDcClient client, IMultiDcLocks locks)
         {
-            var host = new HostBuilder().ConfigureServices(services => services.AddSingleton(client).AddSingleton(locks)
+            var host = new HostBuilder().ConfigureServices(services => services.AddSingleton(client).AddSingleton(locks).AddSingleton(ring)
                 .AddSingleton<IBackupSilo>(this).AddSingleton<IBackupStoreProvider>(this).AddMultiDcBackups()).Build();
             await host.StartAsync();
             return host;

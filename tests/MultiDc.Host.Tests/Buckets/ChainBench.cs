@@ -24,6 +24,9 @@ internal sealed class ChainBench : IBackupStore
     /// <summary>The name of the system, for writers that start from now on.</summary>
     public string ClusterId { get; set; } = "tests";
 
+    /// <summary>For writers that start from now on, as if they had claimed it. Null: they find it in the bucket.</summary>
+    public string? SystemId { get; set; }
+
     /// <summary>The writers' clock.</summary>
     public ShiftedClock Clock { get; } = new();
 
@@ -31,6 +34,9 @@ internal sealed class ChainBench : IBackupStore
 
     /// <summary>The service's clock. It stands still, and differs from that of the writers.</summary>
     public DateTimeOffset Now { get; set; } = new(2001, 1, 1, 0, 0, 0, default);
+
+    /// <summary>An object that is listed, but cannot be read.</summary>
+    public string? Archived { get; set; }
 
     /// <summary>Called before each put and deletion.</summary>
     public Func<string, CancellationToken, Task> BeforeWrite { get; set; } = static (_, _) => Task.CompletedTask;
@@ -98,8 +104,9 @@ internal sealed class ChainBench : IBackupStore
         Objects[name] = (content, Now);
     }
 
-    public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
-        Task.FromResult<byte[]?>(Objects.GetValueOrDefault(name).Content);
+    public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) => name == Archived
+        ? throw new BackupStoreException(403, "InvalidObjectState")
+        : Task.FromResult<byte[]?>(Objects.GetValueOrDefault(name).Content);
 
     public Task<StorePage> ListAsync(string folder, string? continuation, CancellationToken cancellationToken)
     {
@@ -160,7 +167,12 @@ internal sealed class ChainBench : IBackupStore
             {
                 PointEvery = plan.PointEvery, Observer = monitor, LeadKeyspace = "shop",
             };
-            running = Task.Run(() => new BackupSchedule(Work, plan).RunAsync(stop.Token));
+            running = Task.Run(async () =>
+            {
+                await Work.RepeatAsync(() => Work.BeginAsync(null, stop.Token), stop.Token);
+                Work.SystemId = bench.SystemId ?? Work.SystemId;
+                await new BackupSchedule(Work, plan).RunAsync(stop.Token);
+            });
         }
 
         public ChainWork Work { get; }

@@ -67,6 +67,18 @@ public sealed class ChainRuleTests
         Assert.Equal(deleted, Assert.Single(plans).Deleted.Count);
     }
 
+    [Theory]
+    [InlineData("prod", 60, 0)]
+    [InlineData("other", 5, 0)]
+    [InlineData("other", 60, 1)]
+    public void A_claim_outweighs_the_silence_of_a_keyspace(string liveOrigin, int claimedAt, int deleted)
+    {
+        var name = Chain("prod", 0).Name;
+        ChainActivity[] chains = [new(name, Time(0)), new(name with { Keyspace = "other" }, Time(60))];
+        var forgetting = new Forgetting(chains, null, Time(60)) { Roster = new([liveOrigin], Time(claimedAt)) };
+        Assert.Equal(deleted, Assert.Single(forgetting.Plan(["shop"], isForced: false)).Deleted.Count);
+    }
+
     private static DateTimeOffset Time(int minutes) => DateTimeOffset.UnixEpoch.AddMinutes(minutes);
 
     // As in a copied bucket, the service's times say nothing about the order.

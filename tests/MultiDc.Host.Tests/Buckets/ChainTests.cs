@@ -175,11 +175,13 @@ public sealed class ChainTests : IAsyncLifetime
     [InlineData(true, "/parts/")]
     [InlineData(true, "/log/")]
     [InlineData(false, "/log/")]
+    [InlineData(false, "/parts/")]
+    [InlineData(false, "-point")]
     public async Task A_chain_that_has_lost_objects_is_followed_by_a_new_one(bool isContinuous, string lost)
     {
         Bench.UpkeepEvery = TimeSpan.FromMilliseconds(100);
         await using var writer = Bench.Start(system, new() { Continuous = isContinuous });
-        await UntilAsync("a point", () => writer.Status.Keyspaces is [{ HasPoint: true }]);
+        await UntilAsync("a point", () => writer.Status.Keyspaces is [{ IsVerified: true }]);
         var damaged = Assert.Single(await Bench.ListAsync()).Name;
         Assert.True(Bench.Objects.Remove(Bench.Objects.Keys.Order().First(name => name.Contains(lost, StringComparison.Ordinal)), out _));
         await UntilAsync("a point of a new chain", () => Bench.Objects.Keys.Any(name =>

@@ -82,7 +82,7 @@ public sealed class SiloBackupTests
         using var other = new BackupRun(staging) { Address = run.Address };
         await other.DoAsync("create", server.Options);
         var refused = await run.RunAsync("restore", ["--keyspace", "orders", .. server.Options]);
-        Assert.Contains("a system other than the target", refused.Error, StringComparison.Ordinal);
+        Assert.True(refused.Error.Contains("a system other than the target", StringComparison.Ordinal), refused.Error);
         Assert.Contains("(the target of this restore)", (await run.RunAsync("restore", server.Options)).Error, StringComparison.Ordinal);
     }
 

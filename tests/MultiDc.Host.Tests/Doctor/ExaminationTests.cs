@@ -25,6 +25,16 @@ public sealed partial class ExaminationTests
         ["the bucket refuses"] = (BackedUp(new("s3://b", true, "access is denied", [])),
             "Warning backups", "denied", "retries automatically"),
         ["nobody backs up"] = (BackedUp(new("s3://b", false, "no lock", [])), "Critical backups", "no lock", "LockKeyspace"),
+        ["a backup is damaged"] = (BackedUp(Damaged), "Critical backups", "is missing. No new backup has been verified", "lifecycle rule"),
+        ["a damaged backup is replaced"] = (BackedUp(Damaged with { Keyspaces = [] }), "Warning backups", "may be lost", "24 hours"),
+        ["verification is overdue"] = (BackedUp(new("s3://b", true, null, [Unverified])),
+            "Warning backups", "orders has no verified restore point yet", "VerifyEvery"),
+        ["a second system backs up"] = (BackedUp(Writing with { OtherSystems = ["07ea0ae3db14"] }),
+            "Warning backups", "in the last hour: 07ea0ae3db14", "--system"),
+        ["a point is in the future"] = (BackedUp(Writing with { FuturePoint = Now.AddHours(1) }),
+            "Warning backups", "in the future", "clocks"),
+        ["backup keys differ"] = (WithBackupKeys(["k1"], ["k2"]), "Critical backups", "keys that other silos lack", "KeyFiles"),
+        ["a key rotation is unfinished"] = (WithBackupKeys(["k2", "k1"], ["k1", "k2"]), "Warning backups", "k2 on east", "rotation"),
         ["redis writes nothing"] = (Healthy with { Redis = Redis with { AppendsOnly = false } },
             "Critical redis", "loses the membership table when it restarts", "redis-cli -h 10.1.0.9 -p 6379 config set appendonly yes"),
         ["redis writes snapshots"] = (Healthy with { Redis = Redis with { AppendsOnly = false, Snapshots = "900 1" } },
@@ -256,6 +266,29 @@ public sealed partial class ExaminationTests
         Assert.Equal(
             [Severity.Critical, Severity.Critical, Severity.Warning], Examination.Of(facts).Findings.Select(static one => one.Severity));
     }
+
+    private static BackupStatus Writing => new("s3://b", true, null, []);
+
+    private static BackupAge Unverified => new("orders", true, default, TimeSpan.FromHours(1))
+    {
+        VerifiedAge = TimeSpan.FromDays(1), VerifiedLimit = TimeSpan.FromHours(12),
+    };
+
+    private static BackupStatus Damaged => Writing with
+    {
+        Damage = [new("orders", "a part is missing")], Keyspaces = [Unverified with { VerifiedAge = default }],
+    };
+
+    private static SystemFacts WithBackupKeys(string[] inEast, string[] elsewhere) => Healthy with
+    {
+        Silos =
+        [
+            .. Healthy.Silos.Select(silo => silo with
+            {
+                Usage = silo.Usage with { Backups = Writing with { KeyIds = [.. silo.Datacenter == East ? inEast : elsewhere] } },
+            }),
+        ],
+    };
 
     private static SystemFacts BackedUp(BackupStatus status) =>
         Healthy with { Silos = [.. Healthy.Silos.Select(silo => silo with { Usage = silo.Usage with { Backups = status } })] };

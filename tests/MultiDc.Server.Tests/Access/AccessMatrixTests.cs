@@ -41,6 +41,7 @@ public sealed class AccessMatrixTests(AccessCluster shared, ITestOutputHelper ou
     {
         ["IPingGrain.PingAsync"] = (Need.Nothing, static _ => []),
         ["ISystemGrain.DescribeAsync"] = (Need.Nothing, static _ => []),
+        ["IBackupIdentityGrain.ReadBackupIdentityAsync"] = (Need.Login, static _ => []),
         ["IUsageGrain.GetUsageAsync"] = (Need.Login, static _ => []),
 
         ["IReplicaGrain.GetStatusAsync"] = (Need.Login, static _ => []),

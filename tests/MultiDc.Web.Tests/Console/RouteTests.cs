@@ -54,6 +54,22 @@ public sealed class RouteTests(ITestOutputHelper output)
             [new("s3://b", true, null, [new("orders", true, TimeSpan.FromSeconds(7), TimeSpan.FromMinutes(1))])], 0).Settings;
         Assert.Contains(new("split", "into 8 shards: 0 % copied"), settings);
         Assert.Contains(settings, static one => one is { Name: "last backup point", Value: ['7', ..] });
+        Assert.DoesNotContain(settings, static one => one.Name == "last verified point");
+    }
+
+    [Fact]
+    public void A_keyspace_shows_its_last_verified_point_and_recent_damage()
+    {
+        var keyspace = new KeyspaceDescriptor("orders", 2, [.. Three]);
+        var shards = new Pictures { Keyspaces = [keyspace] }.Take().Shards.Where(static one => one.Id.Keyspace == "orders").ToArray();
+        var age = new BackupAge("orders", true, default, default)
+        {
+            IsVerified = true, VerifiedAge = TimeSpan.FromHours(3), VerifiedLimit = TimeSpan.FromHours(12),
+        };
+        var status = new BackupStatus("s3://b", true, null, [age]) { Damage = [new("orders", "a part is missing")] };
+        Assert.Contains(
+            new("last verified point", "3 h ago; a damaged backup was found in the last 24 hours"),
+            KeyspaceView.Of(keyspace, shards, [status], 0).Settings);
     }
 
     [Fact]
