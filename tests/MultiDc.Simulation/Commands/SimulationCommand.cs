@@ -18,6 +18,7 @@ internal static class SimulationCommand
           sweep --seeds 1000 --minutes 10       many runs; ends after ten minutes at the latest
           registers sweep --seeds 10000         the same for keyspaces of registers, which Paxos decides
           transactions sweep --seeds 10000      the same for transactions over three shards
+          backups sweep --seeds 5000            the same for continuous backups to a bucket
 
         Exit codes: 0 no violation, 1 a violation was found.
         """;
@@ -27,6 +28,7 @@ internal static class SimulationCommand
         RunCommand.Create(), ReplayCommand.Create(), SweepCommand.Create(), RegistersCommand.Create(),
         new TransactionsCommand(TransactionRun.Go).Create("transactions", "Three Raft groups, and the product's transactions over them."),
         new TransactionsCommand(Splits.SplitRun.Go).Create("splits", "Two shards become four, by two of the product's drivers."),
+        new TransactionsCommand(Backups.BackupRun.Go).Create("backups", "The product's backup writer, retention and choice of points."),
     };
 
     public static Option<ulong> SeedOption() => new("--seed") { Description = "Which run.", Required = true };

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace MultiDc.Simulation.Transactions;
 
-/// <summary><c>transactions</c> and <c>splits</c>: the commands of the worlds that have several shards.</summary>
+/// <summary><c>transactions</c>, <c>splits</c> and <c>backups</c>: the commands of the worlds that have several shards.</summary>
 internal sealed class TransactionsCommand(Func<ulong, TextWriter?, TransactionRunResult> run)
 {
     public Command Create(string name, string description) => new(name, description) { Run(), Sweep() };
