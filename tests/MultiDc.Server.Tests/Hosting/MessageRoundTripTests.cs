@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Grains;
 using MultiDc.Server.Splits;
@@ -7,11 +8,16 @@ using Orleans.Serialization;
 namespace MultiDc.Server.Tests.Hosting;
 
 /// <summary>Sends messages through Orleans' serializer, which the simulators and calls within a silo skip.</summary>
-public sealed class MessageRoundTripTests : IDisposable
+public sealed partial class MessageRoundTripTests : IDisposable
 {
     private const int Seeds = 12;
 
     private readonly ServiceProvider services = new ServiceCollection().AddSerializer().BuildServiceProvider();
+
+    // A serializable type, or an interface for whose methods Orleans generates messages.
+    [GeneratedRegex(@"^\s*\[.*\b(GenerateSerializer|RegisterSerializer)\b|\binterface\s+\w+[^{;]*:[^{;]*\b(I\w*Grain\w*|IAddressable)\b",
+        RegexOptions.Multiline)]
+    private static partial Regex MessageDeclaration { get; }
 
     private Serializer Serializer => services.GetRequiredService<Serializer>();
 
@@ -20,7 +26,9 @@ public sealed class MessageRoundTripTests : IDisposable
     [Fact]
     public void Every_message_arrives_unchanged_with_shared_empty_and_absent_buffers()
     {
-        Assert.Superset(new HashSet<Type> { typeof(SplitReply), typeof(CompareAndSetOperation) }, RandomMessages.Types.ToHashSet());
+        Assert.Superset(
+            new HashSet<string> { nameof(SplitReply), nameof(CompareAndSetOperation), "RelayedCall", "ClientRequest", "Envelope" },
+            RandomMessages.Types.Select(static type => type.Name).ToHashSet());
         Assert.All(RandomMessages.Types, type =>
         {
             for (var seed = 0; seed < Seeds; seed++)
@@ -33,6 +41,19 @@ public sealed class MessageRoundTripTests : IDisposable
                 Assert.Equal(RandomMessages.Describe(sent), RandomMessages.Describe(received));
             }
         });
+    }
+
+    // This reads the sources, because a project that this one does not reference could declare messages too.
+    [Fact]
+    public void Every_project_that_declares_messages_is_covered()
+    {
+        var root = Repository.PathOf("src");
+        var declaring = Directory.EnumerateFiles(root, "*.cs", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(root, file).Split(Path.DirectorySeparatorChar))
+            .Where(static parts => !parts.Intersect(["samples", "obj", "bin"]).Any())
+            .Where(parts => MessageDeclaration.IsMatch(File.ReadAllText(Path.Combine([root, .. parts]))))
+            .Select(static parts => parts[0]);
+        Assert.Equal(declaring.Distinct().Order(), RandomMessages.Product.Select(static assembly => assembly.GetName().Name!).Order());
     }
 
     [Theory]

@@ -6,7 +6,9 @@ using System.Net;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using MultiDc.Client;
 using MultiDc.Grains;
+using MultiDc.OrleansProviders;
 using MultiDc.Server.Basics;
 using Orleans.Serialization.Invocation;
 
@@ -18,19 +20,25 @@ internal sealed class RandomMessages(int seed)
     private const int MaxDepth = 4;
     private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    private static readonly Assembly[] Product = [typeof(IReplicaGrain).Assembly, typeof(SiloCredential).Assembly];
     private static readonly ConcurrentDictionary<Type, Member[]> Members = [];
     private static readonly ConcurrentDictionary<Type, Type[]> Subtypes = [];
 
     private readonly Random random = new(seed);
     private readonly byte[][] buffers = [[], [1], [0, 255, 7]];
 
+    /// <summary>The assemblies that declare messages.</summary>
+    public static Assembly[] Product { get; } =
+    [
+        typeof(IReplicaGrain).Assembly, typeof(IMultiDcClient).Assembly, typeof(SiloCredential).Assembly,
+        typeof(GlobalGrainException).Assembly,
+    ];
+
     /// <summary>All serializable types, and the types that Orleans generates for the arguments of calls.</summary>
     public static Type[] Types { get; } =
     [
         .. Product.SelectMany(static assembly => assembly.GetTypes())
-            .Where(static type => IsGenerated(type) || type.Name.StartsWith("Invokable_", StringComparison.Ordinal))
-            .Where(static type => !type.IsAbstract && !type.IsAssignableTo(typeof(Exception)))
+            .Where(static type => IsGenerated(type) || IsCall(type))
+            .Where(static type => !type.IsAbstract)
             .OrderBy(static type => type.FullName, StringComparer.Ordinal),
     ];
 
@@ -58,6 +66,17 @@ internal sealed class RandomMessages(int seed)
             return simple;
         }
 
+        // The relay of global grains carries an application's call and request context. MultiDc's own calls stand in for the former.
+        if (type == typeof(IInvokable))
+        {
+            return Create(OneOf(Array.FindAll(Types, IsCall)), depth);
+        }
+
+        if (type == typeof(object))
+        {
+            return Create(OneOf([typeof(string), typeof(int), typeof(byte[])]), depth);
+        }
+
         if (!IsComposite(type))
         {
             return CreateCollection(type, depth);
@@ -81,6 +100,8 @@ internal sealed class RandomMessages(int seed)
 
     private static bool IsGenerated(Type type) => type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false);
 
+    private static bool IsCall(Type type) => type.Name.StartsWith("Invokable_", StringComparison.Ordinal);
+
     private static bool IsComposite(Type type) =>
         (Product.Contains(type.Assembly) && !type.IsEnum && !type.IsArray) || type.Name == typeof(KeyValuePair<,>).Name
         || type.IsAssignableTo(typeof(ITuple));
@@ -89,7 +110,7 @@ internal sealed class RandomMessages(int seed)
 
     private static IEnumerable<MemberInfo> FindMembers(Type type)
     {
-        if (type.IsAssignableTo(typeof(IInvokable)))
+        if (IsCall(type))
         {
             return type.GetFields(Own).Where(static field => field.IsPublic && field.FieldType != typeof(CancellationToken));
         }
@@ -99,9 +120,9 @@ internal sealed class RandomMessages(int seed)
             return type.GetFields(Own);
         }
 
-        return type.GetMembers(Own).Where(static member => member.IsDefined(typeof(IdAttribute)))
-            .Select(member => type.GetField($"<{member.Name}>k__BackingField", Own) ?? member)
-            .Concat(FindMembers(type.BaseType!));
+        var own = type.GetMembers(Own).Where(static member => member.IsDefined(typeof(IdAttribute)))
+            .Select(member => type.GetField($"<{member.Name}>k__BackingField", Own) ?? member);
+        return Product.Contains(type.BaseType!.Assembly) ? own.Concat(FindMembers(type.BaseType)) : own;
     }
 
     private T OneOf<T>(T[] choices) => choices[random.Next(choices.Length)];
@@ -119,6 +140,7 @@ internal sealed class RandomMessages(int seed)
         _ when type == typeof(Guid) => new Guid(random.Next(), 1, 2, new byte[8]),
         _ when type == typeof(SiloAddress) => SiloAddress.New(IPAddress.Loopback, 1, random.Next()),
         _ when type == typeof(GrainId) => GrainId.Create("replica", OneOf(["a", "b"])),
+        _ when type == typeof(GrainInterfaceType) => GrainInterfaceType.Create(OneOf(["cart", "stock"])),
         _ => null,
     };
 
