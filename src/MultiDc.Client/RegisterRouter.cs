@@ -97,7 +97,7 @@ internal sealed class RegisterRouter(IDatacenterLinks links, SilentDatacenters s
     }
 
     // An application's own Orleans client can remember its cluster as it was before an upgrade. Other datacenters serve then.
-    private static IRegisterGrain? SiloOf(IDatacenterLink link)
+    internal static IRegisterGrain? SiloOf(IDatacenterLink link)
     {
         try
         {

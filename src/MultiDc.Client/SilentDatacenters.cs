@@ -27,7 +27,7 @@ internal sealed class SilentDatacenters(TimeProvider time)
         {
             if ((last is not { } at || time.GetElapsedTime(at) >= ProbePeriod) && probedAt.TryUpdate(datacenter, time.GetTimestamp(), last)
                 && links.TryGetLink(datacenter, out var link) && link.IsUp
-                && link.TryGetGrain<IRegisterGrain>(datacenter.Value, out var silo))
+                && RegisterRouter.SiloOf(link) is { } silo)
             {
                 _ = ProbeAsync(link, silo, group, key.ToArray());
             }

@@ -254,7 +254,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         await WatchStartAsync(starting).ConfigureAwait(false);
         await starting.ConfigureAwait(false);
         var reached = new GrainReferences(host.Services.GetRequiredService<IClusterClient>());
-        return reached.Knows(typeof(IPingGrain)) ? reached : null;
+        return reached.Find<IPingGrain>(Gateway) is null ? null : reached;
     }
 
     /// <summary>

@@ -64,9 +64,10 @@ public interface IDatacenterLink
     }
 
     /// <summary>
-    /// Gets a reference to a grain of that datacenter. False if the connection was never up. True does not mean that a call will arrive, so
-    /// callers set their own time limits.
+    /// Gets a reference to a grain of that datacenter. False if the connection was never up, or if the datacenter is known to have no
+    /// active silo. True does not mean that a call will arrive, so callers set their own time limits.
     /// </summary>
+    /// <exception cref="ArgumentException">The datacenter's silos run an earlier release, which lacks this grain.</exception>
     bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey;
 }

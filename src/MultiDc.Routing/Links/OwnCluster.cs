@@ -62,6 +62,12 @@ internal sealed partial class OwnCluster : IAsyncDisposable
                 // All versions of silos have this grain. If the client does not find it, it is not connected yet.
                 grains.Get<IPingGrain>("own");
                 isConnected = true;
+                if (!isKnown)
+                {
+                    // Unlike the client of a gateway, the application's client cannot be replaced when it has forgotten the grains.
+                    grains.RememberTypes();
+                }
+
                 var trouble = await probe.AskAsync(
                     grains, "own", surroundings.Options.PingTimeout, surroundings.Time, stopping.Token).ConfigureAwait(false);
                 if (trouble is { Text: var text } && refusal != text)

@@ -69,7 +69,7 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
     public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey
     {
-        grain = Choose().Grains?.Get<TGrain>(key);
+        grain = Choose().Grains?.Find<TGrain>(key);
         return grain is not null;
     }
 

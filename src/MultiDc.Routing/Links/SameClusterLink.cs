@@ -18,7 +18,7 @@ internal sealed class SameClusterLink(DatacenterId datacenter, GrainReferences r
     public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey
     {
-        grain = cluster is { IsUsable: false } ? null : references.Get<TGrain>(key);
+        grain = cluster is { IsUsable: false } ? null : references.Find<TGrain>(key);
         return grain is not null;
     }
 }

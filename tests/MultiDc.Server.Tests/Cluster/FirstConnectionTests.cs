@@ -95,19 +95,4 @@ public sealed class FirstConnectionTests : IAsyncLifetime
         client.GetRequiredService<IDatacenterLinks>().TryGetLink(new("east"), out var link) ? link : throw new KeyNotFoundException();
 
     private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
-
-    /// <summary>Holds a stop up when the silo has left its cluster, and its gateway is still open.</summary>
-    private sealed class HeldStop : ILifecycleParticipant<ISiloLifecycle>
-    {
-        public TaskCompletionSource Reached { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(
-            nameof(HeldStop), ServiceLifecycleStage.BecomeActive - 1, static _ => Task.CompletedTask, _ =>
-            {
-                Reached.SetResult();
-                return Released.Task;
-            });
-    }
 }

@@ -81,6 +81,27 @@ internal sealed class LoneSilos : IAsyncDisposable
             });
         }).BuildServiceProvider();
 
+    /// <summary>Starts an application that reaches a datacenter through its own Orleans client.</summary>
+    public async Task<IHost> StartApplicationAsync(string datacenter, Action<IClientBuilder> more)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "application" });
+        Log.AddTo(builder.Logging, "application");
+        builder.UseOrleansClient(orleans =>
+        {
+            orleans.UseStaticClustering(IPEndPoint.Parse(GatewayOf(datacenter)));
+            orleans.Configure<ClusterOptions>(options => (options.ClusterId, options.ServiceId) = (datacenter, SystemName));
+            orleans.UseMultiDc(options =>
+            {
+                (options.ClusterId, options.Datacenter) = (SystemName, datacenter);
+                options.Datacenters.Add(new() { Name = datacenter });
+            });
+            more(orleans);
+        });
+        var application = builder.Build();
+        await application.StartAsync();
+        return application;
+    }
+
     public Task UntilLoggedAsync(string text) => UntilAsync(
         $"the log says: {text}", () => Task.FromResult(Log.Lines.Any(line => line.Contains(text, StringComparison.Ordinal))),
         static says => says);

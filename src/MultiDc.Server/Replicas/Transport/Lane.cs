@@ -32,7 +32,7 @@ internal sealed class Lane(DatacenterId datacenter, TimeProvider time) : IDatace
     public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey
     {
-        grain = client?.Grains?.Get<TGrain>(key);
+        grain = client?.Grains?.Find<TGrain>(key);
         return grain is not null;
     }
 }
