@@ -21,13 +21,16 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
     public bool Contains(GrainType type)
     {
         var (manifest, known) = (manifests.Current, cache);
-        if (known is null || known.Manifest != manifest)
+        if (known is null || (known.Manifest != manifest && HasGrains(manifest)))
         {
             cache = known = new(manifest, new());
         }
 
-        return known.Types.GetOrAdd(type, static (type, all) => all.Self.Find(type, all.Manifest), (Self: this, Manifest: manifest));
+        return known.Types.GetOrAdd(type, static (type, all) => all.Self.Find(type, all.Manifest), (Self: this, known.Manifest));
     }
+
+    // A client that reloads its manifest while the last silo stops gets an empty one. It must go on relaying when the silos are back.
+    private static bool HasGrains(ClusterManifest cluster) => cluster.AllGrainManifests.Any(static silo => !silo.Grains.IsEmpty);
 
     private bool Find(GrainType type, ClusterManifest cluster) => cluster.AllGrainManifests.Append(manifests.LocalGrainManifest)
         .Any(silo => silo.Grains.TryGetValue(GrainType.Create(NameOf(type)), out var properties) && IsGlobal(properties));

@@ -9,8 +9,11 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 internal interface IRelayGrain : IGrainWithIntegerKey;
 
 /// <inheritdoc/>
-[GrainType("multidc.relay"), StatelessWorker(1), Reentrant]
-internal sealed class RelayGrain : Grain, IRelayGrain;
+[GrainType(TypeName), StatelessWorker(1), Reentrant]
+internal sealed class RelayGrain : Grain, IRelayGrain
+{
+    public const string TypeName = "multidc.relay";
+}
 
 /// <summary>A client's call, for a silo to route. Orleans' generated requests cannot take their time limit from another call.</summary>
 [GenerateSerializer, Alias("MultiDc.ClientRequest")]

@@ -58,9 +58,15 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     /// <summary>In a client: lets a silo route the call.</summary>
     public async Task<Response> SendToSiloAsync(RelayedCall call)
     {
-        var relay = (GrainReference)Grains.GetGrain<IRelayGrain>(call.Target.GetUniformHashCode() % RelayGrains);
         var request = new ClientRequest { Call = call, Timeout = call.Remaining };
-        await Runtime.InvokeMethodAsync(relay, request, InvokeMethodOptions.None).ConfigureAwait(false);
+        await Runtime.InvokeMethodAsync(RelayFor(call.Target), request, InvokeMethodOptions.None).ConfigureAwait(false);
         return request.Response!;
+    }
+
+    /// <summary>Names the relay's type, because a client that reloads its manifest while the last silo stops cannot resolve it.</summary>
+    public GrainReference RelayFor(GrainId target)
+    {
+        var key = GrainIdKeyExtensions.CreateIntegerKey(target.GetUniformHashCode() % RelayGrains);
+        return (GrainReference)Grains.GetGrain<IRelayGrain>(GrainId.Create(GrainType.Create(RelayGrain.TypeName), key));
     }
 }
