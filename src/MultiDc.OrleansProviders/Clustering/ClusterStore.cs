@@ -43,6 +43,10 @@ internal sealed partial class ClusterStore(
 
                 return;
             }
+            catch (MultiDcRejectedException denial) when (createTable && denial.Reason == RejectionReason.AccessDenied)
+            {
+                throw RequireWritePermission(denial);
+            }
             catch (MultiDcException exception) when (exception is not MultiDcRejectedException { IsTransient: false })
             {
                 if (time.GetElapsedTime(startedAt) >= options.Value.InitializationTimeout)
@@ -72,6 +76,16 @@ internal sealed partial class ClusterStore(
             .ToDictionaryAsync(StoredValue.KeyOf, cancellationToken: cancellationToken).ConfigureAwait(false);
         entries.Remove(TableKey, out var table);
         return (table, entries.ToDictionary(static entry => entry.Key, static entry => StoredValue.JsonOf<DateTime>(entry.Value)));
+    }
+
+    // A silo's first call is a read, so the denial recommends a permission with which its next call would fail.
+    private MultiDcRejectedException RequireWritePermission(MultiDcRejectedException denial)
+    {
+        var cause = denial.Message.Split("An administrator can allow it")[0].TrimEnd(' ', '.');
+        return new(
+            denial.Reason,
+            $"{cause}. A silo reads and writes its membership table. An administrator can allow it: "
+            + $"multidc access grant USER write {options.Value.Keyspace} --prefix {connection.Application ?? "default"}/");
     }
 
     // Silos that have lost their table go on with their heartbeats. A new table would found a second cluster beside them.

@@ -34,6 +34,19 @@ public sealed class MembershipFaultTests : ClusteringTests
     }
 
     [Fact]
+    public async Task A_silo_without_permissions_is_told_to_get_write_and_a_client_to_get_read()
+    {
+        Faults.NextReads(RejectionReason.AccessDenied, RejectionReason.AccessDenied);
+        var ofSilo = await Assert.ThrowsAsync<MultiDcRejectedException>(() => Table.InitializeMembershipTableAsync(true));
+        Assert.EndsWith("multidc access grant USER write default --prefix default/", ofSilo.Message);
+        Assert.DoesNotContain("grant USER read", ofSilo.Message);
+
+        var gateways = OrleansClient(static client => client.UseMultiDcClustering()).GetRequiredService<IGatewayListProvider>();
+        var ofClient = await Assert.ThrowsAsync<MultiDcRejectedException>(gateways.InitializeGatewayListProvider);
+        Assert.Contains("grant USER read", ofClient.Message);
+    }
+
+    [Fact]
     public async Task A_table_that_is_gone_does_not_begin_anew_by_itself_and_its_ETags_do_not_fit_the_next()
     {
         var former = (await Table.ReadAllAsync()).Version.Next();
