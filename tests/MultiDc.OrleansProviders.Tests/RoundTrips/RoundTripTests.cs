@@ -101,15 +101,23 @@ public sealed class RoundTripTests : ProviderTests
     }
 
     [Fact]
-    public async Task A_state_that_would_not_read_back_is_rejected_with_the_remedy()
+    public async Task A_private_field_with_an_id_is_stored_where_older_silos_ignore_it()
     {
         var secretive = new Secretive();
         secretive.Add();
+        Assert.Equal(2, (await RoundTripAsync(secretive)).Add());
+        Assert.EndsWith("\"Secretive.count\":1}", $"{await StoredAsync()}", StringComparison.Ordinal);
+        Assert.Equal(1, Older.Deserialize<Secretive>(await StoredAsync())!.Add());
+    }
 
+    [Fact]
+    public async Task A_state_that_would_not_read_back_is_rejected_with_the_remedy()
+    {
         // Orleans allows the plain classes of this assembly, so this one comes from another.
         await AssertRejectedAsync(new HostOptions(), @"HostOptions.*\[GenerateSerializer\]");
         await AssertRejectedAsync(new List<object> { new HostOptions() }, @"HostOptions.*\[GenerateSerializer\]");
-        await AssertRejectedAsync(secretive, @"State\.count .*JsonProperty");
+        await AssertRejectedAsync(new Unsettable(), @"State\.Id .*JsonProperty");
+        await AssertRejectedAsync(new PriorityQueue<int, int>([(1, 1)]), @"State\.Count ");
         await AssertRejectedAsync(new Stack<int>([1, 2]), @"State\[0\] .*instead of Stack");
         await AssertRejectedAsync(new Dictionary<int, object> { [1] = Guid.Empty }, @"State\[0\]\.Value .*instead of object");
         Assert.Empty(await KeysAsync());

@@ -83,3 +83,10 @@ internal sealed class Secretive
 
     public int Add() => ++count;
 }
+
+[GenerateSerializer]
+internal sealed class Unsettable
+{
+    [Id(0)]
+    public Guid Id { get; } = Guid.NewGuid();
+}

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
@@ -20,7 +21,9 @@ internal sealed class CheckedJsonSerializer : IGrainStorageSerializer
     private static readonly ConditionalWeakTable<IGrainStorageSerializer, IGrainStorageSerializer> Substitutes = [];
 
     private readonly JsonSerializerSettings writing;
+    private readonly JsonSerializerSettings writingHidden;
     private readonly JsonSerializerSettings reading;
+    private readonly JsonSerializerSettings checkingOlder;
 
     private CheckedJsonSerializer(IGrainStorageSerializer original, JsonSerializerSettings settings)
     {
@@ -29,8 +32,10 @@ internal sealed class CheckedJsonSerializer : IGrainStorageSerializer
         {
             DefaultValueHandling = DefaultValueHandling.Include,
             NullValueHandling = NullValueHandling.Include,
-            ContractResolver = new WritingResolver(settings),
+            ContractResolver = new WritingResolver(settings, includesHidden: false),
         };
+        writingHidden = new(writing) { ContractResolver = new WritingResolver(settings, includesHidden: true) };
+        checkingOlder = new(settings) { ContractResolver = new OlderReadingResolver() };
         reading = new(writing) { ContractResolver = new ReadingResolver(settings) };
     }
 
@@ -44,17 +49,16 @@ internal sealed class CheckedJsonSerializer : IGrainStorageSerializer
 
     public BinaryData Serialize<T>(T? input)
     {
-        var complete = Attempt(input, SerializeComplete);
-        if (complete is { Content: not null, IsTooLarge: false, Problem: null })
+        var complete = Attempt(input, writing);
+        if (complete is { Content: not null, IsTooLarge: false })
         {
             return complete.Content;
         }
 
         // Some states work only in format 1, for example because a setter rejects null, or because it is smaller.
-        var compact = Attempt(input, Original.Serialize);
-        if (compact is { Content: not null, Problem: null })
+        if (Attempt(input, null).Content is { } compact)
         {
-            return compact.Content;
+            return compact;
         }
 
         if (complete.IsTooLarge)
@@ -62,15 +66,31 @@ internal sealed class CheckedJsonSerializer : IGrainStorageSerializer
             return complete.Content!;
         }
 
-        throw new MultiDcRejectedException(
+        var withHidden = Attempt(input, writingHidden);
+        return withHidden.Content ?? throw new MultiDcRejectedException(
             RejectionReason.InvalidArgument,
-            $"A state of type {typeof(T)} would not read back as it was written. {complete.Problem} "
+            $"A state of type {typeof(T)} would not read back as it was written. {withHidden.Problem} "
             + "Alternatively, set a GrainStorageSerializer that supports this state.");
     }
 
-    public T? Deserialize<T>(BinaryData input) => input.ToMemory().Span is [(byte)CompleteMark, ..]
-        ? JsonConvert.DeserializeObject<T>(input.ToString(), reading)
-        : Original.Deserialize<T>(input);
+    public T? Deserialize<T>(BinaryData input) =>
+        input.ToMemory().Span is [(byte)CompleteMark, ..] ? Read<T>(input, reading) : Original.Deserialize<T>(input);
+
+    private static T? Read<T>(BinaryData input, JsonSerializerSettings settings)
+    {
+        try
+        {
+            // A string of the whole JSON would be twice its size.
+            using var reader = new JsonTextReader(new StreamReader(input.ToStream(), bufferSize: 256));
+            var serializer = JsonSerializer.CreateDefault(settings);
+            serializer.CheckAdditionalContent = true;
+            return serializer.Deserialize<T>(reader);
+        }
+        finally
+        {
+            SharedValues.Forget();
+        }
+    }
 
     private static JsonSerializerSettings? FindDefaultSettings(IServiceProvider services, IGrainStorageSerializer configured)
     {
@@ -92,18 +112,33 @@ internal sealed class CheckedJsonSerializer : IGrainStorageSerializer
         return hasDefaultRules && ObjectFields.Holds(configured, settings) ? settings : null;
     }
 
-    private BinaryData SerializeComplete<T>(T state)
+    private static BinaryData SerializeComplete<T>(T state, JsonSerializerSettings settings)
     {
-        var json = JsonConvert.SerializeObject(state, typeof(T), writing);
-        return new(json is ['{' or '[', ..] ? CompleteMark + json : json);
+        var json = JsonConvert.SerializeObject(state, typeof(T), settings);
+        if (json is not ['{' or '[', ..])
+        {
+            return new(json);
+        }
+
+        var bytes = new byte[1 + Encoding.UTF8.GetByteCount(json)];
+        bytes[0] = (byte)CompleteMark;
+        Encoding.UTF8.GetBytes(json, bytes.AsSpan(1));
+        return new(bytes);
     }
 
-    private Outcome Attempt<T>(T state, Func<T, BinaryData> serialize)
+    // Without settings, it tries format 1.
+    private Outcome Attempt<T>(T state, JsonSerializerSettings? settings)
     {
         try
         {
-            var outcome = new Outcome(serialize(state), null);
-            if (outcome.IsTooLarge || new StateComparer(writing).FindDifference(state, Deserialize<T>(outcome.Content!)) is not { } path)
+            var outcome = new Outcome(settings is null ? Original.Serialize(state) : SerializeComplete(state, settings), null);
+            if (outcome.IsTooLarge)
+            {
+                return outcome;
+            }
+
+            var copy = Read<T>(outcome.Content!, settings is null ? checkingOlder : reading);
+            if (new StateComparer(writing).FindDifference(state, copy) is not { } path)
             {
                 return outcome;
             }

@@ -17,20 +17,36 @@ internal static class Contracts
         contract.OverrideCreator is not null || contract.DefaultCreator is null;
 
     /// <summary>Reads something from a new instance, which has the type's initial values. Null if that is not possible.</summary>
-    public static object? FromNewInstance(JsonObjectContract contract, Func<object, object?> read)
+    public static object? FromNewInstance(JsonObjectContract contract, Func<object, object?> read) =>
+        TryGet(() => Construct(contract, static _ => null) is { } instance ? read(instance) : null);
+
+    /// <summary>A new instance whose constructor got the same arguments as that of the model. Null if that is not possible.</summary>
+    public static object? ConstructLike(JsonObjectContract contract, object model) => TryGet(() => Construct(
+        contract, parameter => contract.Properties.GetClosestMatchProperty(parameter.PropertyName!)?.ValueProvider?.GetValue(model)));
+
+    /// <summary>Runs a constructor or getter of the application on an object that has no data yet. Null if it throws.</summary>
+    public static object? TryGet(Func<object?> get)
     {
         try
         {
-            Type[] parameters = [.. contract.CreatorParameters.Select(static parameter => parameter.PropertyType!)];
-            var instance = NeedsArguments(contract)
-                ? contract.CreatedType.GetConstructor(ObjectFields.Declared, parameters)?.Invoke(new object?[parameters.Length])
-                : contract.DefaultCreator!();
-            return instance is null ? null : read(instance);
+            return get();
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            // A constructor may reject empty arguments. If its initial values matter, the check of each write reports them.
+            // Such code may reject empty values. If its result matters, the check of each write reports that.
             return null;
         }
+    }
+
+    private static object? Construct(JsonObjectContract contract, Func<JsonProperty, object?> argumentFor)
+    {
+        if (!NeedsArguments(contract))
+        {
+            return contract.DefaultCreator!();
+        }
+
+        Type[] types = [.. contract.CreatorParameters.Select(static parameter => parameter.PropertyType!)];
+        var constructor = contract.CreatedType.GetConstructor(ObjectFields.Declared, types);
+        return constructor?.Invoke([.. contract.CreatorParameters.Select(argumentFor)]);
     }
 }

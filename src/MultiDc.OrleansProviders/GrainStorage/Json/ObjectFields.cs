@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
 
@@ -9,18 +10,33 @@ internal static class ObjectFields
     public const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     private static readonly ConcurrentDictionary<Type, FieldInfo[]> Fields = new();
+    private static readonly ConcurrentDictionary<Type, FieldInfo[]> CollectionFields = new();
 
     /// <summary>The instance members of a type, including the private members of its base classes.</summary>
     public static IEnumerable<MemberInfo> MembersOf(Type? type) =>
         type is null ? [] : type.GetMembers(Declared).Concat(MembersOf(type.BaseType));
 
-    /// <summary>The values of the fields that can hold an object. The internals of .NET's own classes are left out.</summary>
-    public static IEnumerable<object> ValuesOf(object owner) =>
-        Fields.GetOrAdd(owner.GetType(), FindFields).Select(one => one.GetValue(owner)).OfType<object>();
+    /// <summary>The fields in which a collection can keep another one, also those of .NET's own classes.</summary>
+    public static FieldInfo[] CollectionFieldsOf(Type type) => CollectionFields.GetOrAdd(type, static one =>
+    [
+        .. MembersOf(one).OfType<FieldInfo>().Where(static field =>
+            field.FieldType is { IsValueType: false, IsArray: false } && field.FieldType.IsAssignableTo(typeof(IEnumerable))),
+    ]);
 
-    public static bool Holds(object owner, object value, int depth = 3) =>
-        ValuesOf(owner).Contains(value, ReferenceEqualityComparer.Instance)
-        || (depth > 1 && ValuesOf(owner).Any(inner => Holds(inner, value, depth - 1)));
+    /// <summary>True if a field has the value, directly or through other objects. The internals of .NET's classes are left out.</summary>
+    public static bool Holds(object owner, object value, int depth = 3)
+    {
+        var fields = Fields.GetOrAdd(owner.GetType(), FindFields);
+        foreach (var field in fields)
+        {
+            if (ReferenceEquals(field.GetValue(owner), value))
+            {
+                return true;
+            }
+        }
+
+        return depth > 1 && Array.Exists(fields, field => field.GetValue(owner) is { } inner && Holds(inner, value, depth - 1));
+    }
 
     private static FieldInfo[] FindFields(Type type) =>
     [

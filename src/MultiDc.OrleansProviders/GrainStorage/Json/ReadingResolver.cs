@@ -8,11 +8,10 @@ namespace MultiDc.OrleansProviders.GrainStorage.Json;
 /// <summary>Makes stored values override the initial values of members.</summary>
 internal sealed class ReadingResolver(JsonSerializerSettings settings) : DefaultContractResolver
 {
-    private readonly InitialValues initialValues = new();
-
     protected override JsonObjectContract CreateObjectContract(Type objectType)
     {
         var contract = base.CreateObjectContract(objectType);
+        HiddenMembers.AddTo(contract);
         var needsArguments = Contracts.NeedsArguments(contract);
         foreach (var property in contract.Properties.Where(static one => !one.Ignored))
         {
@@ -25,7 +24,7 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings) : Default
 
             if ((property.Converter ?? Contracts.ConverterOf(property.PropertyType!, settings)) is not { CanRead: true } converter)
             {
-                property.ValueProvider = new Member(initialValues, contract, property, property.ValueProvider!);
+                property.ValueProvider = new Member(property, property.ValueProvider!);
             }
             else if (!needsArguments && property.NullValueHandling is null)
             {
@@ -41,13 +40,12 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings) : Default
         && member.IsDefined(typeof(IdAttribute));
 
     /// <summary>While it reads, Newtonsoft.Json gets the value of a member only to fill it. For null, it creates a new value.</summary>
-    private sealed class Member(InitialValues initialValues, JsonObjectContract owner, JsonProperty property, IValueProvider inner)
-        : IValueProvider
+    private sealed class Member(JsonProperty property, IValueProvider inner) : IValueProvider
     {
         public void SetValue(object target, object? value) => inner.SetValue(target, value);
 
         public object? GetValue(object target) =>
-            inner.GetValue(target) is { } initial && initialValues.PrepareToFill(owner, property, target, initial) ? initial : null;
+            inner.GetValue(target) is { } initial && InitialValues.PrepareToFill(property, inner, target, initial) ? initial : null;
     }
 
     /// <summary>Converters that were written for Orleans' settings do not expect null.</summary>

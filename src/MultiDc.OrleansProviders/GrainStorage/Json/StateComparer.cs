@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
@@ -10,6 +11,8 @@ namespace MultiDc.OrleansProviders.GrainStorage.Json;
 internal sealed class StateComparer(JsonSerializerSettings settings)
 {
     private const string Here = "";
+
+    private readonly Dictionary<Type, bool> isOpaque = [];
 
     // Ends cycles. The keys are objects of the copy.
     private readonly Dictionary<object, object> matched = new(ReferenceEqualityComparer.Instance);
@@ -33,14 +36,19 @@ internal sealed class StateComparer(JsonSerializerSettings settings)
             return null;
         }
 
-        // A converter or callback may change values on purpose.
-        if (contract is JsonObjectContract { OnDeserializedCallbacks.Count: > 0 }
-            || Contracts.ConverterOf(written.GetType(), settings) is not null)
+        if (IsOpaque(contract, read))
         {
             return null;
         }
 
-        if (ReferenceEquals(matched.GetValueOrDefault(read), written))
+        // A struct is in no cycle of its own.
+        if (written is ValueType)
+        {
+            return CompareContents(contract, written, read);
+        }
+
+        // References can lead much deeper than the JSON is nested. The objects down there are also reached by a shorter path.
+        if (ReferenceEquals(matched.GetValueOrDefault(read), written) || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
         {
             return null;
         }
@@ -95,6 +103,26 @@ internal sealed class StateComparer(JsonSerializerSettings settings)
         return depth == 0 ? 0 : StateMember.Of(item.GetType()).Aggregate(0, (sum, one) => (sum * 31) + HashOf(one.Get(item), depth - 1));
     }
 
+    // A converter or callback may change values on purpose.
+    private bool IsOpaque(JsonContract contract, object read)
+    {
+        var type = contract.UnderlyingType;
+        if (contract is JsonStringContract && read.GetType() == type)
+        {
+            // It has a TypeConverter.
+            return true;
+        }
+
+        if (!isOpaque.TryGetValue(type, out var answer))
+        {
+            answer = contract is JsonObjectContract { OnDeserializedCallbacks.Count: > 0 }
+                || Contracts.ConverterOf(type, settings) is not null;
+            isOpaque.Add(type, answer);
+        }
+
+        return answer;
+    }
+
     private string? CompareContents(JsonContract contract, object written, object read)
     {
         var hasSameType = written.GetType() == read.GetType();
@@ -121,7 +149,9 @@ internal sealed class StateComparer(JsonSerializerSettings settings)
     {
         foreach (var member in StateMember.Of(written.GetType()))
         {
-            if (FindDifference(member.Get(written), member.Get(read)) is { } path)
+            // A getter whose result changes by itself, such as an age, computes its value.
+            var value = member.Get(written);
+            if (FindDifference(value, member.Get(read)) is { } path && !HasChanged(value, member.Get(written)))
             {
                 return $".{member.Name}{path}";
             }
@@ -129,6 +159,9 @@ internal sealed class StateComparer(JsonSerializerSettings settings)
 
         return null;
     }
+
+    private bool HasChanged(object? first, object? second) =>
+        first is ValueType or string && new StateComparer(settings).FindDifference(first, second) is not null;
 
     private string? CompareItems(JsonContract contract, List<object?> written, List<object?> read)
     {

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Reflection;
-using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Json;
@@ -18,7 +17,7 @@ internal sealed record StateMember(string Name, Func<object, object?> Get)
         foreach (var member in ObjectFields.MembersOf(type).Where(static one => one is FieldInfo or PropertyInfo { CanRead: true }))
         {
             var property = contract?.Properties.FirstOrDefault(one => one.UnderlyingName == member.Name);
-            if (property is null ? HasId(member) && !IsIgnored(member) : MustReadBack(contract!, property, member))
+            if (property is null ? HiddenMembers.IsState(member) : MustReadBack(contract!, property, member))
             {
                 yield return new(member.Name, (property?.ValueProvider ?? new ReflectionValueProvider(member)).GetValue);
             }
@@ -33,22 +32,21 @@ internal sealed record StateMember(string Name, Func<object, object?> Get)
             return false;
         }
 
-        if (property.Writable || HasId(member) || contract.CreatorParameters.GetClosestMatchProperty(property.PropertyName!) is not null)
+        if (property.Writable || HiddenMembers.HasId(member)
+            || contract.CreatorParameters.GetClosestMatchProperty(property.PropertyName!) is not null)
         {
             return true;
         }
 
+        // JSON stores a priority queue as an object, and reads it back empty.
+        if (member.DeclaringType!.Name == typeof(PriorityQueue<,>).Name)
+        {
+            return member.Name == nameof(PriorityQueue<,>.Count);
+        }
+
         // In a class without [Id] attributes, every public member that has storage of its own is state.
-        var owner = member.DeclaringType!;
+        var owner = member.DeclaringType;
         return !owner.GetMembers(ObjectFields.Declared).Any(static one => one.IsDefined(typeof(IdAttribute)))
             && (member is FieldInfo || owner.GetField($"<{member.Name}>k__BackingField", ObjectFields.Declared) is not null);
     }
-
-    // Orleans' own types rebuild their private members, and an application could not change them.
-    private static bool HasId(MemberInfo member) =>
-        member.IsDefined(typeof(IdAttribute))
-        && member.Module.Assembly.GetCustomAttribute<AssemblyProductAttribute>()?.Product != "Microsoft Orleans";
-
-    private static bool IsIgnored(MemberInfo member) =>
-        member.IsDefined(typeof(JsonIgnoreAttribute)) || member.IsDefined(typeof(NonSerializedAttribute));
 }

@@ -8,11 +8,16 @@ namespace MultiDc.OrleansProviders.GrainStorage.Json;
 /// Omits the default of a struct or a converted member unless it must override an initial value. Many such defaults cannot be written or
 /// read, such as that of <c>ImmutableArray</c>.
 /// </summary>
-internal sealed class WritingResolver(JsonSerializerSettings settings) : DefaultContractResolver
+internal sealed class WritingResolver(JsonSerializerSettings settings, bool includesHidden) : DefaultContractResolver
 {
     protected override JsonObjectContract CreateObjectContract(Type objectType)
     {
         var contract = base.CreateObjectContract(objectType);
+        if (includesHidden)
+        {
+            HiddenMembers.AddTo(contract);
+        }
+
         foreach (var property in contract.Properties.Where(static one => one is { Ignored: false, Readable: true }))
         {
             var type = property.PropertyType!;
