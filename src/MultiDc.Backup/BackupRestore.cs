@@ -1,3 +1,4 @@
+using MultiDc.Backup.Conflicts;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
@@ -28,13 +29,19 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
     /// <summary>Waits for a keyspace that was just created. Only the ring knows its identity, and a datacenter may lag.</summary>
     /// <inheritdoc cref="FindAsync" path="/exception"/>
-    public async Task<ExistingKeyspace> FindNewAsync(string name, KeyspaceDescriptor? former, CancellationToken cancellationToken)
+    public async Task<ExistingKeyspace> FindNewAsync(string name, KeyspaceDescriptor? former, CancellationToken cancellationToken) =>
+        await ExamineAsync(await WaitForNewAsync(name, former, cancellationToken).ConfigureAwait(false), cancellationToken)
+            .ConfigureAwait(false);
+
+    /// <summary>Waits until the datacenter lists a keyspace with other shards than the former ones.</summary>
+    /// <exception cref="BackupException">It does not do so in time.</exception>
+    public async Task<KeyspaceDescriptor> WaitForNewAsync(string name, KeyspaceDescriptor? former, CancellationToken cancellationToken)
     {
         for (var waited = TimeSpan.Zero; waited <= timeout; waited += RingPause)
         {
             if (await ListAsync(name, cancellationToken).ConfigureAwait(false) is { } keyspace && keyspace.Group != former?.Group)
             {
-                return await ExamineAsync(keyspace, cancellationToken).ConfigureAwait(false);
+                return keyspace;
             }
 
             await Task.Delay(RingPause, cancellationToken).ConfigureAwait(false);
@@ -112,10 +119,11 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
     }
 
     /// <summary>Writes the keys. If the keyspace has keys, only those that differ. Overwriting deletes all others.</summary>
-    /// <remarks>Locks belong to their present holders. So the keys of held locks are neither written nor deleted.</remarks>
+    /// <remarks>Held locks, and keys that clients have changed since the restore began, are neither written nor deleted.</remarks>
     /// <exception cref="BackupDamagedException">A part is damaged. All parts before it are restored.</exception>
     /// <exception cref="BackupException">A write failed.</exception>
-    public async Task<RestoredKeyspace> RunAsync(KeyspaceBackup backup, ExistingKeyspace into, CancellationToken cancellationToken)
+    public async Task<RestoredKeyspace> RunAsync(
+        KeyspaceBackup backup, ExistingKeyspace into, IClientChanges changes, CancellationToken cancellationToken)
     {
         var keyspace = into.Keyspace;
         if (into is { HasKeys: true, Checkpoint: { } from } && !options.Overwrite)
@@ -126,9 +134,9 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
                 $"{keyspace.Name}: going on {(isThere ? $"after {Counted.Of(from.Keys, "key")}" : "with a comparison of all keys")}");
         }
 
-        checkpoints.Save(keyspace, into.Checkpoint);
-        var kept = new KeptKeys(work, keyspace);
-        var counts = new Counts(kept) { Same = into.Checkpoint?.Keys ?? 0, Expired = into.Checkpoint?.Expired ?? 0 };
+        checkpoints.Save(keyspace, into.Checkpoint is { } begun ? begun with { Position = changes.Position } : null);
+        var kept = new KeptKeys(work, keyspace, changes);
+        var counts = new Counts(kept, changes) { Same = into.Checkpoint?.Keys ?? 0, Expired = into.Checkpoint?.Expired ?? 0 };
         if (into.HasKeys && options.Overwrite && keyspace.MaxShardBytes is not null)
         {
             // A full shard accepts only deletions.
@@ -139,7 +147,9 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
         // Only a write notices a drop, and the last parts may have needed none.
         return (await ListAsync(keyspace.Name, cancellationToken).ConfigureAwait(false))?.Origin == keyspace.Origin
-            ? new(backup.Settings.Name, keyspace.Name, counts.Written - kept.RefusedRows, counts.Same, counts.Deleted, counts.Expired)
+            ? new(
+                backup.Settings.Name, keyspace.Name, counts.Written - kept.RefusedPuts, counts.Same, counts.Deleted - kept.RefusedDeletes,
+                counts.Expired)
             {
                 Kept = kept.Count, FirstKept = kept.First,
             }
@@ -176,7 +186,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         await using var writes = new BulkWriter(bound, keyspace.Name, keyspace, timeout, null, cancellationToken)
         {
             OnDelay = work.Progress.Notice,
-            SelectAbsent = options.Overwrite ? null : rows => counts.Kept.SelectAbsentAsync(rows, cancellationToken),
+            Conflicts = counts.Kept,
         };
 
         // A checkpoint holds as soon as the rows before it are written.
@@ -240,7 +250,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
             // The checkpoint never passes a kept key, so that a resumed restore reports that key too.
             while (pending.TryPeek(out var next) && next.Rows <= writes.WrittenWithoutGap && counts.Kept.Count == 0)
             {
-                checkpoints.Save(keyspace, pending.Dequeue().Checkpoint);
+                checkpoints.Save(keyspace, pending.Dequeue().Checkpoint with { Position = counts.Changes.Position });
             }
         }
 
@@ -267,11 +277,13 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
             }
         }
 
+        bool MayDiscard(KeyValueEntry present) => options.Overwrite && !counts.Changes.IsNew(present);
+
         async ValueTask DeleteAsync(KeyValueEntry present)
         {
-            if (!options.Overwrite)
+            if (!MayDiscard(present))
             {
-                counts.Kept.Add(present.Key.Span);
+                counts.Kept.AddWritten(present.Key);
                 return;
             }
 
@@ -303,6 +315,14 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
                 return;
             }
 
+            var wasDeleted = counts.Changes.WasDeleted(entry.Key, present);
+            if (isSame && wasDeleted)
+            {
+                // An earlier run may have ended before it could undo its write.
+                counts.Kept.AddDoubtful(entry.Key);
+                return;
+            }
+
             if (isSame)
             {
                 counts.Same++;
@@ -310,9 +330,15 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
                 return;
             }
 
-            if (present is not null && !options.Overwrite)
+            if (present is not null && !MayDiscard(present))
             {
-                counts.Kept.Add(present.Key.Span);
+                counts.Kept.AddWritten(entry.Key);
+                return;
+            }
+
+            if (wasDeleted)
+            {
+                counts.Kept.AddDeleted(entry.Key);
                 return;
             }
 
@@ -350,9 +376,11 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         };
     }
 
-    private sealed class Counts(KeptKeys kept)
+    private sealed class Counts(KeptKeys kept, IClientChanges changes)
     {
         public KeptKeys Kept => kept;
+
+        public IClientChanges Changes => changes;
 
         public long Written { get; set; }
 

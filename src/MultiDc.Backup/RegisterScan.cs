@@ -22,14 +22,8 @@ internal sealed class RegisterScan(SystemWork work, KeyspaceDescriptor keyspace)
     public async IAsyncEnumerable<KeyValueEntry> RunAsync(
         byte[]? after, byte[]? upTo, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        // A backup of Raft shards can have longer keys. No register lies between such a key and its beginning.
-        var last = after is null ? default(ReadOnlyMemory<byte>?) : after.AsMemory(0, Math.Min(after.Length, RegisterLimits.MaxKeyBytes));
-        while (true)
+        await foreach (var keys in ListAsync(after, upTo, cancellationToken).ConfigureAwait(false))
         {
-            var page = await RepeatAsync(() => ListAsync(last, cancellationToken), static page => page.Rejection, cancellationToken)
-                .ConfigureAwait(false);
-            var keys = page.Entries.Select(static entry => entry.Key)
-                .TakeWhile(key => upTo is null || key.Span.SequenceCompareTo(upTo) <= 0).ToArray();
             await foreach (var read in ReadAsync(keys, cancellationToken).ConfigureAwait(false))
             {
                 if (read.Entry is { } entry)
@@ -37,7 +31,23 @@ internal sealed class RegisterScan(SystemWork work, KeyspaceDescriptor keyspace)
                     yield return entry;
                 }
             }
+        }
+    }
 
+    /// <summary>Like <see cref="RunAsync"/>, but returns pages of keys, including deleted ones.</summary>
+    /// <inheritdoc cref="RunAsync" path="/exception"/>
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>[]> ListAsync(
+        byte[]? after, byte[]? upTo, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        // A backup of Raft shards can have longer keys. No register lies between such a key and its beginning.
+        var last = after is null ? default(ReadOnlyMemory<byte>?) : after.AsMemory(0, Math.Min(after.Length, RegisterLimits.MaxKeyBytes));
+        while (true)
+        {
+            var page = await RepeatAsync(() => ListPageAsync(last, cancellationToken), static page => page.Rejection, cancellationToken)
+                .ConfigureAwait(false);
+            var keys = page.Entries.Select(static entry => entry.Key)
+                .TakeWhile(key => upTo is null || key.Span.SequenceCompareTo(upTo) <= 0).ToArray();
+            yield return keys;
             if (!page.HasMore || keys.Length < page.Entries.Count)
             {
                 yield break;
@@ -65,7 +75,7 @@ internal sealed class RegisterScan(SystemWork work, KeyspaceDescriptor keyspace)
         }
     }
 
-    private Task<ScanReply> ListAsync(ReadOnlyMemory<byte>? after, CancellationToken cancellationToken) =>
+    private Task<ScanReply> ListPageAsync(ReadOnlyMemory<byte>? after, CancellationToken cancellationToken) =>
         new GrainRequest<IRegisterGrain, ScanReply>(
             work.Client.Links?.Local ?? default, grain => grain.ListKeysAsync(keyspace.Group, after),
             static page => page.Rejection is { } rejection ? new Rejected(rejection.Reason, rejection.Detail) : null,

@@ -1,3 +1,4 @@
+using MultiDc.Backup.Conflicts;
 using MultiDc.Ring;
 
 namespace MultiDc.Backup;
@@ -26,11 +27,16 @@ internal sealed class RestoreRun
     /// <exception cref="BackupException">A keyspace is not restored. Those before it are.</exception>
     public async Task<IReadOnlyList<RestoredKeyspace>> RunAsync(CancellationToken cancellationToken)
     {
+        await using var clients = new ClientChanges(work);
         var unwritten = new List<KeyspaceBackup>();
         foreach (var (keyspace, newName) in chosen)
         {
             var found = await restore.FindAsync(newName, cancellationToken).ConfigureAwait(false);
             unwritten.Add(keyspace with { Parts = [.. keyspace.Parts.Skip(found?.Checkpoint?.Parts ?? 0)] });
+            if (found is not null and not { Checkpoint.IsDone: true })
+            {
+                await clients.FollowAsync(found.Keyspace, FindEarlierPosition(found), cancellationToken).ConfigureAwait(false);
+            }
         }
 
         BackupCheck.Require(work.Folder, manifest.Id, unwritten, progress, cancellationToken);
@@ -52,7 +58,7 @@ internal sealed class RestoreRun
                 continue;
             }
 
-            restored.Add(await RestoreAsync(chosen[i].Keyspace, chosen[i].NewName, found, DescribeRest(i), cancellationToken)
+            restored.Add(await RestoreAsync(chosen[i].Keyspace, chosen[i].NewName, found, clients, DescribeRest(i), cancellationToken)
                 .ConfigureAwait(false));
             options.OnRestored?.Invoke(restored[^1]);
         }
@@ -63,28 +69,78 @@ internal sealed class RestoreRun
         return mixed.Length == 0 ? restored : throw new BackupException(BackupError.Rejected, DescribeKept(mixed));
     }
 
+    // A resumed restore must also respect the deletes since its first run.
+    private string? FindEarlierPosition(ExistingKeyspace found)
+    {
+        if (options.Overwrite || !found.HasKeys)
+        {
+            return null;
+        }
+
+        if (found.Checkpoint?.Position is null)
+        {
+            ClientChanges.ReportGap(work, found.Keyspace, "its checkpoint does not cover the time of the interruption");
+        }
+
+        return found.Checkpoint?.Position;
+    }
+
+    private async Task<ExistingKeyspace> RaiseRevisionsAsync(
+        KeyspaceBackup backup, ExistingKeyspace into, CancellationToken cancellationToken)
+    {
+        var keyspace = into.Keyspace;
+        var revisions = new RestoredRevisions(work);
+        if (!await revisions.MustRaiseAsync(backup, keyspace, cancellationToken).ConfigureAwait(false))
+        {
+            return into;
+        }
+
+        if (!options.Overwrite)
+        {
+            if (await revisions.TryReplaceShardsAsync(backup, keyspace, cancellationToken).ConfigureAwait(false))
+            {
+                var moved = await restore.WaitForNewAsync(keyspace.Name, keyspace, cancellationToken).ConfigureAwait(false);
+                return into with { Keyspace = moved };
+            }
+
+            // Comparing the revisions can take long, and a reset loses all keys.
+            if (await restore.FindAsync(keyspace.Name, cancellationToken).ConfigureAwait(false) is { HasKeys: true })
+            {
+                throw new BackupException(
+                    BackupError.Rejected, $"keyspace {Shown.Quoted(keyspace.Name)} has keys now, so nothing was written to it");
+            }
+        }
+
+        await revisions.ResetAsync(backup, keyspace, cancellationToken).ConfigureAwait(false);
+        return await restore.FindNewAsync(keyspace.Name, keyspace, cancellationToken).ConfigureAwait(false);
+    }
+
     private async Task<RestoredKeyspace> RestoreAsync(
-        KeyspaceBackup backup, string name, ExistingKeyspace? found, string rest, CancellationToken cancellationToken)
+        KeyspaceBackup backup, string name, ExistingKeyspace? found, ClientChanges clients, string rest,
+        CancellationToken cancellationToken)
     {
         var into = found ?? await restore.CreateAsync(backup, name, cancellationToken).ConfigureAwait(false);
 
-        // A reset loses all keys. If the restore goes on, its first run has seen to the revisions.
-        if (!options.AllowLowerRevisions && (options.Overwrite || !into.HasKeys)
-            && await new RestoredRevisions(work).RaiseAsync(backup, into.Keyspace, cancellationToken).ConfigureAwait(false))
+        // If the restore goes on, its first run has seen to the revisions.
+        if (!options.AllowLowerRevisions && (options.Overwrite || !into.HasKeys))
         {
-            into = await restore.FindNewAsync(name, into.Keyspace, cancellationToken).ConfigureAwait(false);
+            into = await RaiseRevisionsAsync(backup, into, cancellationToken).ConfigureAwait(false);
         }
 
+        var changes = into.Keyspace.Origin == found?.Keyspace.Origin
+            ? await clients.FollowAsync(into.Keyspace, null, cancellationToken).ConfigureAwait(false)
+            : clients.FollowNew(into.Keyspace);
         var (isCreated, wasUsed) = (found is null or { Checkpoint.IsCreated: true }, found is { Checkpoint: null });
         into = into with { Checkpoint = into.Checkpoint is { } own && !wasUsed ? own with { IsCreated = isCreated } : null };
         try
         {
-            var restored = await restore.RunAsync(backup, into, cancellationToken).ConfigureAwait(false);
+            var restored = await restore.RunAsync(backup, into, changes, cancellationToken).ConfigureAwait(false);
             await (isCreated
                 ? restore.LimitAsync(backup, name, cancellationToken)
                 : new RestoredSettings(work.Client, progress).ApplyAsync(backup.Settings, new(into.Keyspace, wasUsed), cancellationToken))
                 .ConfigureAwait(false);
             checkpoints.Save(into.Keyspace, into.Checkpoint is null ? null : FinalCheckpoint(restored));
+            await clients.StopFollowingAsync(into.Keyspace).ConfigureAwait(false);
             done.Add(into.Keyspace);
             return restored;
         }
@@ -100,7 +156,7 @@ internal sealed class RestoreRun
 
         // If a later keyspace is interrupted, the next run compares this one again, and reports its kept keys.
         RestoreCheckpoint FinalCheckpoint(RestoredKeyspace restored) =>
-            restored.Kept > 0 ? new(isCreated) : new(isCreated, IsDone: true, backup.Parts.Count);
+            restored.Kept > 0 ? new(isCreated) { Position = changes.Position } : new(isCreated, IsDone: true, backup.Parts.Count);
 
         string Describe(string cause, bool isRefused) =>
             $"keyspace {Shown.Quoted(name)} is not restored: {cause}. What was written stays. To continue, "

@@ -1,3 +1,4 @@
+using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
 
@@ -5,10 +6,12 @@ namespace MultiDc.Backup;
 
 /// <summary>
 /// Keeps revisions and fencing tokens from going back in a restore. A keyspace that is older than the one in the backup has smaller
-/// revisions. The log of a shard cannot skip, so a new keyspace takes its place.
+/// revisions. The log of a shard cannot skip, so new shards or a new keyspace take its place.
 /// </summary>
 internal sealed class RestoredRevisions(BackupWork work)
 {
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
     /// <summary>True if each key gets a greater revision than it can have had in the backup.</summary>
     /// <param name="backup">The keyspace in the backup.</param>
     /// <param name="keyspace">The keyspace that gets its keys.</param>
@@ -23,10 +26,9 @@ internal sealed class RestoredRevisions(BackupWork work)
             >= (hasSameShards ? backup.Revisions.RevisionOf(shard) ?? backup.LastRevision : backup.LastRevision).Value);
     }
 
-    /// <summary>Resets the keyspace if its revisions are too small.</summary>
-    /// <returns>True if it was reset. Then it is empty.</returns>
-    /// <exception cref="BackupException">It cannot be reset, or does not answer.</exception>
-    public async Task<bool> RaiseAsync(KeyspaceBackup backup, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    /// <summary>True if the revisions of the keyspace are too small, and the silos can raise them.</summary>
+    /// <exception cref="BackupException">It does not answer.</exception>
+    public async Task<bool> MustRaiseAsync(KeyspaceBackup backup, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
         if (keyspace.FirstIndex > backup.LastRevision.Value || (keyspace.HasRegisters
             ? await AreRegistersAheadAsync(backup, keyspace, cancellationToken).ConfigureAwait(false)
@@ -52,6 +54,48 @@ internal sealed class RestoredRevisions(BackupWork work)
             return false;
         }
 
+        return true;
+    }
+
+    /// <summary>Moves the keyspace to new shards, as a split does. Unlike a reset, this keeps the writes that arrive meanwhile.</summary>
+    /// <returns>False if the silos refuse, as those of release 0.4.0 do, or if the keyspace has registers.</returns>
+    /// <exception cref="BackupException">The keyspace does not answer, or somebody has cancelled the move.</exception>
+    public async Task<bool> TryReplaceShardsAsync(KeyspaceBackup backup, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
+        var name = keyspace.Name;
+        var order = new SplitOrder { Above = backup.LastRevision, FromOne = true };
+        var retries = new Retries(work.Progress) { Pause = RetryPause };
+        if (keyspace.HasRegisters || !await retries.RunAsync(BeginAsync, cancellationToken).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        work.Progress.Notice($"{name}: its revisions are smaller than the backup's, so it gets new shards with the same settings");
+        var ended = await work.Client.WaitForSplitAsync(name, null, cancellationToken).ConfigureAwait(false);
+        if (ended.Keyspace?.FirstIndex > backup.LastRevision.Value)
+        {
+            return true;
+        }
+
+        throw BackupProblem.Of(name, ended.Failure ?? new Rejected(RejectionReason.PreconditionFailed, "the new shards were cancelled"));
+
+        async Task<bool> BeginAsync()
+        {
+            var begun = await work.Client.SplitKeyspaceAsync(name, order, cancellationToken).ConfigureAwait(false);
+            if (begun.Failure is { } failure && BackupProblem.ErrorOf(failure) != BackupError.Rejected)
+            {
+                // The order is safe to repeat, even if its outcome is unknown.
+                throw BackupProblem.Of(name, RejectionReason.Unavailable, Outcomes.Describe(failure));
+            }
+
+            return begun.Failure is null;
+        }
+    }
+
+    /// <summary>Drops the keyspace, and creates an empty one in its place.</summary>
+    /// <exception cref="BackupException">It cannot be reset.</exception>
+    public async Task ResetAsync(KeyspaceBackup backup, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
         var reset = await new GrainRequest<IKeyspaceResetGrain, WriteResult>(
                 work.Client.Links?.Local ?? default, grain => grain.ResetKeyspaceAsync(keyspace.Name, backup.LastRevision),
                 static result => result is Applied ? null : result, static failure => failure)
@@ -66,8 +110,8 @@ internal sealed class RestoredRevisions(BackupWork work)
         }
 
         work.Progress.Notice(
-            $"{keyspace.Name}: its revisions were smaller than the backup's. So it was dropped, and created again with its settings");
-        return true;
+            $"{keyspace.Name}: its revisions were smaller than the backup's. So it was dropped, and created again with its settings. "
+            + "Whatever clients wrote before that is only in the dropped keyspace; see 'multidc keyspace dropped'");
     }
 
     // Each register has revisions of its own, which a deletion keeps.

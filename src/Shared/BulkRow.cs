@@ -33,9 +33,9 @@ internal readonly record struct BulkRow(WriteOperation Operation, long Line = 0,
         Compare NotWrittenSince(BulkRow one) => Compare.ModifyRevision(one.Operation.Key, CompareRelation.Less, new(seen.Value + 1));
     }
 
-    /// <summary>The request that writes rows of one shard only if none of their keys exists.</summary>
-    public static WriteOperation IfAbsent(BulkRow[] rows) =>
-        RequestOf(rows, Array.ConvertAll(rows, static row => Compare.ModifyRevision(row.Operation.Key, CompareRelation.Equal, default)));
+    /// <summary>The request that writes rows of one shard only if each key still has the revision <see cref="Present"/>.</summary>
+    public static WriteOperation IfUnchanged(BulkRow[] rows) => RequestOf(
+        rows, Array.ConvertAll(rows, static row => Compare.ModifyRevision(row.Operation.Key, CompareRelation.Equal, row.Present)));
 
     /// <summary>The request that writes rows on conditions. Silos of release 0.2.0 take a time to live only outside of batches.</summary>
     public static WriteOperation RequestOf(BulkRow[] rows, Compare[] conditions) => rows is [{ Operation: ExpiringPutOperation put }]

@@ -35,11 +35,8 @@ internal sealed partial class BulkWriter
     /// <summary>Is told now and then why a batch has waited for longer than its time limit. Calls do not overlap.</summary>
     public Action<string>? OnDelay { get; init; }
 
-    /// <summary>
-    /// If set, a row is written only if its key is absent. The function receives the rows of a batch in which some key exists, and
-    /// returns those to try again. It must not return a row that it received alone. Calls can overlap.
-    /// </summary>
-    public Func<BulkRow[], Task<BulkRow[]>>? SelectAbsent { get; init; }
+    /// <summary>If set, a row is written only if its key is unchanged. Otherwise it replaces whatever the key has.</summary>
+    public IBulkConflicts? Conflicts { get; init; }
 
     private static bool IsFinal(WriteResult result) => result is Rejected rejected && !Outcomes.IsUnavailable(rejected.Reason);
 
@@ -59,12 +56,17 @@ internal sealed partial class BulkWriter
             return await WriteAsync(batch, rows).ConfigureAwait(false);
         }
 
-        if (SelectAbsent is not null && result is Rejected { Reason: RejectionReason.PreconditionFailed })
+        if (Conflicts is not null && result is Applied applied)
         {
-            var absent = await SelectAbsent(rows).ConfigureAwait(false);
-            if (absent.Length < rows.Length)
+            await Conflicts.ConfirmAsync(rows, IdOf(shard, into), applied.Revision, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (Conflicts is not null && result is Rejected { Reason: RejectionReason.PreconditionFailed })
+        {
+            var retries = await Conflicts.SelectRetriesAsync(rows, IdOf(shard, into), cancellationToken).ConfigureAwait(false);
+            if (!retries.SequenceEqual(rows))
             {
-                return absent.Length == 0 || await WriteAsync(batch, absent).ConfigureAwait(false);
+                return retries.Length == 0 || await WriteAsync(batch, retries).ConfigureAwait(false);
             }
         }
 
@@ -96,6 +98,8 @@ internal sealed partial class BulkWriter
         }
     }
 
+    private ShardId IdOf(Shard shard, Children? into) => new((into?.Keyspace ?? keyspace!).Group, shard.Number);
+
     private void Stop(BulkRow row, WriteResult result)
     {
         lock (gate)
@@ -113,7 +117,7 @@ internal sealed partial class BulkWriter
         var (conflicts, failures, startedAt, hasTurn) = (0, 0, Time.GetTimestamp(), false);
         var backoff = new Backoff(FirstPause, LongestPause);
         var seen = hasBatches ? RevisionOf(shard) : rows[0].Present;
-        var request = SelectAbsent is null ? RequestFor(rows, seen, conflicts) : BulkRow.IfAbsent(rows);
+        var request = Conflicts is null ? RequestFor(rows, seen, conflicts) : BulkRow.IfUnchanged(rows);
         var mayHaveHappened = false;
         try
         {
@@ -126,9 +130,9 @@ internal sealed partial class BulkWriter
                     Rejected { Reason: RejectionReason.PreconditionFailed } failed => failed.Revision,
                     _ => null,
                 };
-                if (conflictAt is not null && SelectAbsent is not null)
+                if (conflictAt is not null && Conflicts is not null)
                 {
-                    return new Rejected(RejectionReason.PreconditionFailed, "a key exists");
+                    return new Rejected(RejectionReason.PreconditionFailed, "a key has changed");
                 }
 
                 if (conflictAt is { } revision)

@@ -41,6 +41,13 @@ public sealed record SplitOrder
     /// <summary>Allows to split a single shard. Its applications may rely on all keys being in one log.</summary>
     [Id(2)]
     public bool FromOne { get; init; }
+
+    /// <summary>
+    /// The revisions of the new shards begin above this one. Without a number or split points, each shard is replaced by a single new
+    /// one, unless the keyspace already begins above it. Silos of release 0.4.0 reject such an order.
+    /// </summary>
+    [Id(3)]
+    public Revision? Above { get; init; }
 }
 
 /// <summary>A split that is planned, under way or done.</summary>

@@ -62,6 +62,11 @@ public sealed partial record KeyspaceDescriptor
     /// <exception cref="ArgumentException">It cannot have them. The message says why.</exception>
     internal KeyspaceDescriptor WithShards(SplitOrder order)
     {
+        if (order is { Above: not null, ShardCount: null, SplitPoints: [] } && !HasRegisters)
+        {
+            return this;
+        }
+
         ImmutableArray<ReadOnlyMemory<byte>> points =
         [
             .. Splits.Concat(order.SplitPoints).DistinctBy(static point => Convert.ToHexString(point.Span))

@@ -20,6 +20,13 @@ public readonly record struct WatchFilter([property: Id(0)] ReadOnlyMemory<byte>
     [Id(3)]
     public bool TellsTransactions { get; init; }
 
+    /// <summary>
+    /// True if the watch returns only the deletes that clients request, including those of absent keys. Other changes arrive as progress
+    /// marks. Silos up to release 0.4.0 ignore this property, and serve an ordinary watch.
+    /// </summary>
+    [Id(4)]
+    public bool OnlyDeletes { get; init; }
+
     /// <summary>One key. Only its shard is watched, so all its changes come in order.</summary>
     public static WatchFilter Key(ReadOnlyMemory<byte> key) => new(key, false);
 
@@ -34,6 +41,7 @@ public readonly record struct WatchFilter([property: Id(0)] ReadOnlyMemory<byte>
 
     /// <summary>Describes what is wrong with the filter. Null if nothing is.</summary>
     public string? DescribeProblem() => TellsTransactions && !Bytes.IsEmpty ? "only a watch of all keys reports transactions"
+        : TellsTransactions && OnlyDeletes ? "a watch of deletes does not report transactions"
         : !IsPrefix ? KeyLimits.DescribeKeyProblem(Bytes.Span)
         : Bytes.Length > KeyLimits.MaxKeyBytes ? $"the prefix has {Bytes.Length} bytes; keys have at most {KeyLimits.MaxKeyBytes}"
         : null;

@@ -44,4 +44,10 @@ internal sealed class MissingKeysResult(string nameInBackup, string name)
 
     /// <summary>Large grain states that were not restored, because one of their parts is lost.</summary>
     public long Incomplete { get; set; }
+
+    /// <summary>Keys that clients deleted during the restore, and that stay deleted.</summary>
+    public long DeletedMeanwhile { get; set; }
+
+    /// <summary>Keys that clients deleted during the restore, and that it may have brought back.</summary>
+    public long Doubtful { get; set; }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using MultiDc.Backup.Conflicts;
 using MultiDc.Client;
 using MultiDc.Ring;
 
@@ -8,10 +9,11 @@ namespace MultiDc.Backup.Undelete;
 /// Writes the keys that a backup has and a live keyspace lacks. Each write requires its key to be absent, so clients can keep writing,
 /// and a repeated run needs no checkpoint. All requests stay within the prefix, which may be all that the user can access.
 /// </summary>
-internal sealed class MissingKeysRestore(BackupWork work, KeyspaceBackup backup, KeyspaceDescriptor keyspace, MissingKeysRequest request)
+internal sealed class MissingKeysRestore(
+    BackupWork work, KeyspaceBackup backup, KeyspaceDescriptor keyspace, MissingKeysRequest request, IClientChanges changes)
 {
     private readonly MissingKeysResult result = new(backup.Settings.Name, keyspace.Name);
-    private readonly KeptKeys kept = new(work, keyspace);
+    private readonly KeptKeys kept = new(work, keyspace, changes);
     private readonly RegisterScan reader = new(work, keyspace);
 
     // A large state sorts before its parts, but is written after them, so that no grain reads an incomplete state.
@@ -22,8 +24,10 @@ internal sealed class MissingKeysRestore(BackupWork work, KeyspaceBackup backup,
     {
         await WriteAsync(FindMissingAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
         await WriteAsync(FindCompleteStatesAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
-        result.Written -= kept.RefusedRows;
-        result.Existing += kept.RefusedRows;
+        result.Written -= kept.RefusedPuts;
+        result.Existing += kept.WrittenByClients;
+        result.DeletedMeanwhile = kept.DeletedByClients;
+        result.Doubtful = kept.Doubtful;
         return result;
     }
 
@@ -33,7 +37,7 @@ internal sealed class MissingKeysRestore(BackupWork work, KeyspaceBackup backup,
         await using var writes = new BulkWriter(client, keyspace.Name, keyspace, work.Timeout, null, cancellationToken)
         {
             OnDelay = work.Progress.Notice,
-            SelectAbsent = rows => kept.SelectAbsentAsync(rows, cancellationToken),
+            Conflicts = kept,
         };
         await foreach (var entry in entries.ConfigureAwait(false))
         {
@@ -41,6 +45,12 @@ internal sealed class MissingKeysRestore(BackupWork work, KeyspaceBackup backup,
             if (left < TimeToLive.MinLength)
             {
                 result.Expired++;
+                continue;
+            }
+
+            if (changes.WasDeleted(entry.Key, null))
+            {
+                kept.AddDeleted(entry.Key);
                 continue;
             }
 

@@ -1,3 +1,4 @@
+using MultiDc.Backup.Conflicts;
 using MultiDc.Ring;
 
 namespace MultiDc.Backup.Undelete;
@@ -14,9 +15,13 @@ internal sealed class MissingKeysRun(BackupWork work, string backupId, MissingKe
         var (backup, name) = Choose(chosen);
         var keyspace = await FindAsync(name, cancellationToken).ConfigureAwait(false) ?? throw new BackupException(
             BackupError.Rejected, $"there is no keyspace {Shown.Quoted(name)}. If it was dropped, restore the whole keyspace instead");
+        await using var clients = new ClientChanges(work);
         try
         {
-            var result = await new MissingKeysRestore(work, backup, keyspace, request).RunAsync(cancellationToken).ConfigureAwait(false);
+            var keys = request.Read(work.Folder, backup).SelectMany(static entries => entries).Select(static entry => entry.Key);
+            var changes = await clients.FollowAsync(keyspace, request.Prefix, keys, cancellationToken).ConfigureAwait(false);
+            var restore = new MissingKeysRestore(work, backup, keyspace, request, changes);
+            var result = await restore.RunAsync(cancellationToken).ConfigureAwait(false);
             return (await FindAsync(name, cancellationToken).ConfigureAwait(false))?.Origin == keyspace.Origin
                 ? result
                 : throw BackupProblem.Of(name, RejectionReason.UnknownKeyspace, "it was dropped meanwhile");

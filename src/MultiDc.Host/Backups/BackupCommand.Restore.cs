@@ -153,6 +153,12 @@ internal static partial class BackupCommand
                 var result = await AwaitAsync(backups.RestoreMissingAsync(work.Client, options, request, cancellationToken), progress)
                     .ConfigureAwait(false);
                 report.Summary(options.BackupId!, result, isDryRun);
+                if (result.Doubtful > 0)
+                {
+                    throw new CommandException(
+                        ExitCode.Rejected, "the restore may have brought back keys that a client deleted meanwhile. Check the keys above");
+                }
+
                 return result.Incomplete == 0 ? ExitCode.Done : throw new CommandException(
                     ExitCode.Rejected, "some grain states are incomplete. Rerun the command, if necessary with an earlier backup or time");
 

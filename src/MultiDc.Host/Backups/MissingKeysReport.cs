@@ -25,7 +25,7 @@ internal sealed class MissingKeysReport(TextWriter output, bool json)
             JsonLine.Write(output, new
             {
                 Backup = id, Keyspace = result.NameInBackup, As = result.Name, DryRun = isDryRun,
-                result.Written, result.Existing, result.Expired, result.Skipped,
+                result.Written, result.Existing, result.Expired, Skipped = result.Skipped + result.DeletedMeanwhile,
             });
             return;
         }
@@ -34,6 +34,7 @@ internal sealed class MissingKeysReport(TextWriter output, bool json)
             $"keyspace {result.Name}: {Counted.Of(result.Written, "missing key")} {(isDryRun ? "would be restored" : "restored")} "
             + $"from backup {id}, {Counted.Of(result.Existing, "existing key")} left unchanged"
             + (result.Expired == 0 ? "" : $", {result.Expired} expired")
+            + (result.DeletedMeanwhile == 0 ? "" : $", {result.DeletedMeanwhile} deleted during the restore")
             + (result.Skipped == 0 ? "" : $", {result.Skipped} skipped (locks, claims and unused parts of grain state)"));
     }
 }

@@ -32,7 +32,15 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
             return new(SplitAdmission.Refuse(name, RejectionReason.InvalidArgument, exception.Message));
         }
 
-        if (children.DescribeOther(keyspace.Split is { Phase: SplitPhase.Copying } ? keyspace.OtherGroup! : keyspace) is null)
+        var above = order?.Above?.Value;
+        if (above > FirstNumbers.MaxAbove)
+        {
+            var why = $"it cannot begin above revision {above}; at most {FirstNumbers.MaxAbove} is allowed";
+            return new(SplitAdmission.Refuse(name, RejectionReason.InvalidArgument, why));
+        }
+
+        var newest = keyspace.Split is { Phase: SplitPhase.Copying } ? keyspace.OtherGroup! : keyspace;
+        if (children.DescribeOther(newest) is null && (above is null || newest.FirstIndex > above))
         {
             return Report(keyspace);
         }
@@ -48,7 +56,8 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
         }
 
         // The parents go on counting until they are sealed.
-        var first = Math.Max(FirstNumbers.IndexAt(ring, 0, time.GetUtcNow()), parents.Max(static one => one!.Revision) + FirstNumbers.Gap);
+        var first = Math.Max(
+            FirstNumbers.IndexAt(ring, above ?? 0, time.GetUtcNow()), parents.Max(static one => one!.Revision) + FirstNumbers.Gap);
         var begun =
             await ChangeAsync(name, (now, present) => (refusal = SplitAdmission.FindObstacle(now, present, children, order!)) is null
             ? now.WithSplitBegun(keyspace, children with { FirstIndex = first }) : now);

@@ -100,7 +100,7 @@ internal sealed partial class PumpLoop
 
     private void Answer(IReadOnlyList<LogEntry> entries, ApplyResult[] results)
     {
-        setup.History.Add(stateMachine.Changes, entries[^1].Index);
+        setup.History.Add(stateMachine.Changes, entries[^1].Index, stateMachine.DeletesOfAbsentKeys);
         var isWatched = Node.Role == RaftRole.Leader && IsAnyChangeWatched();
         var phase = Split.State.Phase;
         Split.Publish(stateMachine.Split, setup.History);

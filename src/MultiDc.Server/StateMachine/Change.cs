@@ -19,6 +19,12 @@ internal readonly record struct Change(
     /// <summary>In the last change of a revision that is part of a transaction. If the part changes nothing, the key is empty.</summary>
     public TransactionPart? Transaction { get; init; }
 
+    /// <summary>True if a client has deleted the key, even an absent one. False if its lease or time to live has ended.</summary>
+    public bool IsRequestedDelete { get; init; }
+
+    /// <summary>Such a delete changes nothing, so only a watch of deletes returns it.</summary>
+    public bool IsDeleteOfAbsentKey => IsRequestedDelete && PreviousRevision is null;
+
     /// <summary>The approximate memory that the change uses.</summary>
     public int SizeBytes => (HeldBytes ?? Length) + OverheadBytes;
 
@@ -47,7 +53,8 @@ internal readonly record struct Change(
         ? new(revision, told.Key, entry.Value, entry.CreateRevision, entry.Version, told.PreviousRevision, entry.Lease)
         : new(revision, told.Key, null, default, 0, told.PreviousRevision);
 
-    public bool IsFor(WatchFilter filter) => Key.IsEmpty ? filter.TellsTransactions : filter.Matches(Key.Span);
+    public bool IsFor(WatchFilter filter) =>
+        Key.IsEmpty ? filter.TellsTransactions : filter.Matches(Key.Span) && (filter.OnlyDeletes || !IsDeleteOfAbsentKey);
 
     public WatchEvent ToEvent() => new(Key, Value is { } value ? new(Key, value, CreateRevision, Revision, Version, Lease) : null, PreviousRevision);
 }

@@ -30,6 +30,9 @@ internal sealed partial class ChangeHistory
     // Parts of transactions are known after this revision.
     private Revision transactionsAfter;
 
+    // The changes that come with a snapshot do not tell which deletes were requested.
+    private Revision deletesAfter;
+
     public ChangeHistory(ChangeHistoryOptions? options = null, HistoryBudget? budget = null, ReplicaMetrics? metrics = null)
     {
         this.options = options ?? new();
@@ -91,6 +94,7 @@ internal sealed partial class ChangeHistory
             Remove(count);
             upTo = compactedTo = recent?.After ?? new(applied.Value);
             transactionsAfter = recent is { TellsTransactions: true } ? recent.After : new(applied.Value);
+            deletesAfter = new(applied.Value);
             if (recent is not null)
             {
                 var changes = new List<Change>();
@@ -130,7 +134,8 @@ internal sealed partial class ChangeHistory
 
             var after = from > 0 ? At(from - 1).Revision : compactedTo;
             from = IndexAfter(after);
-            return new(after, Group([.. Enumerable.Range(from, end - from).Select(index => At(index))], tellsTransactions: true))
+            var recent = Enumerable.Range(from, end - from).Select(index => At(index)).Where(static one => !one.IsDeleteOfAbsentKey);
+            return new(after, Group([.. recent], tellsTransactions: true))
             {
                 TellsTransactions = after.Value >= transactionsAfter.Value,
             };
@@ -138,8 +143,14 @@ internal sealed partial class ChangeHistory
     }
 
     /// <summary>Adds the changes of all entries up to the index.</summary>
-    public void Add(IReadOnlyList<Change> changes, LogIndex applied)
+    public void Add(IReadOnlyList<Change> changes, LogIndex applied, IReadOnlyList<Change>? deletesOfAbsentKeys = null)
     {
+        if (deletesOfAbsentKeys is { Count: > 0 } && options.KeepsDeletesOfAbsentKeys)
+        {
+            // The sort is stable, so the change that names a transaction stays the last one of its revision.
+            changes = [.. deletesOfAbsentKeys.Concat(changes).OrderBy(static change => change.Revision.Value)];
+        }
+
         lock (gate)
         {
             AppendAll(changes, applied);
@@ -184,6 +195,7 @@ internal sealed partial class ChangeHistory
         lock (gate)
         {
             var oldest = Math.Max(compactedTo.Value, filter.TellsTransactions ? transactionsAfter.Value : 0);
+            oldest = Math.Max(oldest, filter.OnlyDeletes ? deletesAfter.Value : 0);
             if (after.Value < oldest)
             {
                 return new([], after, true, new(oldest));
@@ -204,7 +216,7 @@ internal sealed partial class ChangeHistory
                     break;
                 }
 
-                if (change.IsFor(filter))
+                if (change.IsFor(filter) && (change.IsRequestedDelete || !filter.OnlyDeletes))
                 {
                     (found ??= []).Add(change);
                     foundBytes += change.ToldBytes;
@@ -212,6 +224,12 @@ internal sealed partial class ChangeHistory
             }
 
             page = at == count ? new([], upTo, true, null) : new([], At(at - 1).Revision, false, null);
+        }
+
+        if (filter.OnlyDeletes && page.IsLast && found?[^1].Revision != page.UpTo)
+        {
+            // A restore waits until its watch has passed its own writes. Clients return a revision without events immediately.
+            return page with { Revisions = [.. Group(found ?? [], tellsTransactions: false), new(page.UpTo, [])] };
         }
 
         return found is null ? page : page with { Revisions = Group(found, filter.TellsTransactions) };
@@ -392,6 +410,9 @@ internal sealed record ChangeHistoryOptions
 
     /// <summary>The greatest number of waiting watchers. Further ones are rejected as overloaded. Default: 10,000.</summary>
     public int MaxWaiting { get; init; } = 10_000;
+
+    /// <summary>False only in the simulator, whose recorded seeds depend on when the history is full.</summary>
+    public bool KeepsDeletesOfAbsentKeys { get; init; } = true;
 
     /// <summary>
     /// Breaks watches on purpose: a watch that continues at another replica misses the changes since it stopped. Only for tests that must

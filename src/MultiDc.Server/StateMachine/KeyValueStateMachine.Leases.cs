@@ -138,7 +138,7 @@ internal sealed partial class KeyValueStateMachine
             var key = StateRows.BoundKeyOfRow(row).Key;
             var entry = StateRows.EntryKey(key.Span);
             var known = changed.ContainsKey(entry) ? null : Expiring.Find(entry);
-            NoteWritten(key, known ?? await HeadAsync(entry), null, default);
+            NoteWritten(key, known ?? await HeadAsync(entry), null, default, hasExpired: true);
             changed[row] = null;
             changed[entry] = null;
         }

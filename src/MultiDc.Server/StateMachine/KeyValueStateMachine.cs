@@ -89,6 +89,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         var results = new ApplyResult[entries.Count];
         changed.Clear();
         changes.Clear();
+        deletesOfAbsentKeys.Clear();
         rows.FreedBytes = 0;
         rows.ShortLived.Clear();
         var rowsBefore = RowsRead;

@@ -147,7 +147,7 @@ internal sealed class MemoryShard : IDisposable
         var entry = new LogEntry(new(new(1), new(state.Applied.Value + 1)), EntryKind.Command, KeyValueCommandCodec.Encode(command));
         var result = ResultOf(machine.ApplyAsync([entry]))[0];
         leases.Take(false, machine.TakeLeaseChanges().Changes, time.GetTimestamp());
-        History.Add(machine.Changes, state.Applied);
+        History.Add(machine.Changes, state.Applied, machine.DeletesOfAbsentKeys);
         return result;
     }
 }

@@ -58,6 +58,9 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
     /// <summary>True if a watch returns nothing after it has begun.</summary>
     public bool IsSilent { get; set; }
 
+    /// <summary>What a client needs to list registers.</summary>
+    public Routing.Links.IDatacenterLinks MemoryLinks => system;
+
     public ulong RingVersion { get; set; } = 5;
 
     public IReadOnlyList<DatacenterId> Datacenters { get => system.Datacenters; set => system.Datacenters = value; }

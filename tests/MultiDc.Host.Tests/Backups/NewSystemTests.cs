@@ -84,7 +84,7 @@ public sealed class NewSystemTests : IDisposable
             var (exitCode, refusal) = await RunAsync("shop", "backup", "restore", PathOf("backups"));
             Assert.Equal(3, exitCode);
             Assert.Matches("accessDenied.*give --allow-lower-revisions", refusal);
-            Assert.Contains("So it was dropped, and created again", await RestoreAsync("admin"));
+            Assert.Contains("so it gets new shards", await RestoreAsync("admin"));
 
             // The ring of this system is older than the one that the application knows.
             await AssertGoesOnAsync(client, locks, last, stale);

@@ -68,12 +68,58 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [InlineData(null)]
-    [InlineData("changed", "--overwrite")]
-    public async Task All_keys_are_compared_after_a_deletion_and_for_overwriting(string? value, params string[] options)
+    [InlineData("changed")]
+    public async Task All_keys_are_compared_for_overwriting(string? value)
     {
         await InterruptAsync();
         system.Put("orders", "k10", value);
-        await run.DoAsync("restore", options);
+        await run.DoAsync("restore", "--overwrite");
+        Assert.Equal(saved, system.StateOf("orders"));
+    }
+
+    [Theory]
+    [InlineData("k10")]
+    [InlineData("k48")]
+    public async Task A_key_that_was_deleted_during_the_interruption_stays_deleted_and_is_named(string key)
+    {
+        await InterruptAsync();
+        system.Put("orders", key, null);
+        var (exitCode, _, error) = await run.RunAsync("restore");
+
+        Assert.Equal(saved.Keys.Except([key]), system.StateOf("orders").Keys);
+        Assert.Contains($"key '{key}' was deleted during the restore, and stays deleted", error);
+        Assert.Equal(3, exitCode);
+    }
+
+    [Fact]
+    public async Task A_key_that_the_first_run_brought_back_just_before_it_failed_is_named()
+    {
+        client.OnBatch = async (batch, send) =>
+        {
+            if (!batch.Then[0].Key.Span.SequenceEqual("k48"u8))
+            {
+                return await send();
+            }
+
+            system.Put("orders", "k48", null);
+            await send();
+            throw new IOException("cut");
+        };
+        Assert.Contains("To continue, rerun the command. ", (await run.RunAsync("restore")).Error);
+        client.OnBatch = static (_, send) => send();
+        var (exitCode, _, error) = await run.RunAsync("restore");
+
+        Assert.Contains("key 'k48' was deleted during the restore, which may have brought it back", error);
+        Assert.Equal(3, exitCode);
+    }
+
+    [Fact]
+    public async Task If_the_silos_have_forgotten_the_deletes_the_restore_says_so_and_writes_all_missing_keys()
+    {
+        await InterruptAsync();
+        system.Put("orders", "k10", null);
+        system.ForgetChanges();
+        Assert.Contains("orders: the restore cannot check for all concurrent deletes", await run.DoAsync("restore"));
         Assert.Equal(saved, system.StateOf("orders"));
     }
 
@@ -192,7 +238,9 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
         client.OnCall = name => name == nameof(IMultiDcClient.ScanPageAsync) && pages++ == 0
             ? Task.FromResult(new ScanPage([], null, new(RejectionReason.Overloaded, "busy")))
             : null;
-        Enumerable.Repeat(RejectionReason.Overloaded, 6).ToList().ForEach(system.Failures.Enqueue);
+
+        // Both shards are read at once, so they share the refusals.
+        Enumerable.Repeat(RejectionReason.Overloaded, 10).ToList().ForEach(system.Failures.Enqueue);
         Assert.Contains("A read is being repeated", await run.DoAsync("restore"));
         Assert.Equal(saved, system.StateOf("orders"));
     }
@@ -204,17 +252,23 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
         Assert.Contains("No checkpoint can be kept", await run.DoAsync("restore"));
     }
 
-    [Fact]
-    public void The_checkpoint_keeps_its_format_and_a_damaged_one_is_none()
+    [Theory]
+    [InlineData("restore-checkpoint.txt", false)]
+    [InlineData("restore-checkpoint-2.txt", true)]
+    public void The_checkpoint_keeps_its_format_and_a_damaged_one_is_none(string golden, bool hasPosition)
     {
         var work = new BackupWork(system, run.Folder, default, new(null, time), new(null, Assert.Fail, time), time, new());
         var checkpoints = new RestoreCheckpoints(work, state.Path, "restore");
         var keyspace = new KeyspaceDescriptor("orders", 8, default) { FirstIndex = 7 };
-        checkpoints.Save(keyspace, new(true, false, 12, 3456, 78));
-        Assert.Equal(new(true, false, 12, 3456, 78), checkpoints.Read(keyspace));
+        var checkpoint = new RestoreCheckpoint(true, false, 12, 3456, 78)
+        {
+            Position = hasPosition ? WatchToken.OfAllShards("orders", [new(9), new(10)]).ToString() : null,
+        };
+        checkpoints.Save(keyspace, checkpoint);
+        Assert.Equal(checkpoint, checkpoints.Read(keyspace));
         var path = Assert.Single(Checkpoints);
         Assert.Equal(
-            File.ReadAllText(Repository.PathOf("tests", "MultiDc.Host.Tests", "Loading", "Golden", "restore-checkpoint.txt")),
+            File.ReadAllText(Repository.PathOf("tests", "MultiDc.Host.Tests", "Loading", "Golden", golden)),
             $"{Path.GetFileName(path)}\n{File.ReadAllText(path)}");
 
         var (bytes, random) = (File.ReadAllBytes(path), new Random(1));

@@ -329,7 +329,11 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
                     world.Checks.Memory.Heard(Replica, message, termAtMatch);
                     Seated?.Hear(message, termAtMatch);
                 },
-                History = new(new() { MaxBytes = world.Plan.Coordination?.HistoryBytes ?? new ChangeHistoryOptions().MaxBytes }),
+                History = new(new()
+                {
+                    MaxBytes = world.Plan.Coordination?.HistoryBytes ?? new ChangeHistoryOptions().MaxBytes,
+                    KeepsDeletesOfAbsentKeys = false,
+                }),
                 AskAboutLeases = AskAboutLeasesAsync,
             });
             Pump.Start(scheduler, this);

@@ -1,0 +1,45 @@
+using MultiDc.Client;
+using MultiDc.Grains;
+using MultiDc.Ring;
+
+namespace MultiDc.Host.Tests.Backups;
+
+/// <summary>The client of a restore. It lets a test act as another client at chosen moments.</summary>
+internal sealed class RacingClient(IMultiDcClient inner, RacingClient.Moments moments) : DelegatingMultiDcClient(inner)
+{
+    public override Routing.Links.IDatacenterLinks? Links => moments.Links ?? Inner.Links;
+
+    public override Task<WriteResult> WriteAsync(
+        string keyspace, WriteOperation operation, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
+        moments.OnWrite(keyspace, operation, () => Inner.WriteAsync(keyspace, operation, timeout, cancellationToken));
+
+    public override async Task<RingSnapshot?> GetRingAsync(CancellationToken cancellationToken = default)
+    {
+        await moments.BeforeRing();
+        return await Inner.GetRingAsync(cancellationToken);
+    }
+
+    protected override IMultiDcClient Wrap(IMultiDcClient inner) => new RacingClient(inner, moments);
+
+    internal sealed class Moments
+    {
+        public Func<string, WriteOperation, Func<Task<WriteResult>>, Task<WriteResult>> OnWrite { get; set; } =
+            static (_, _, send) => send();
+
+        /// <summary>If set, it replaces the links of the inner client.</summary>
+        public Routing.Links.IDatacenterLinks? Links { get; set; }
+
+        public Func<Task> BeforeRing { get; set; } = static () => Task.CompletedTask;
+
+        /// <summary>Holds back all writes to a keyspace until the action has run once.</summary>
+        public void BeforeFirstWrite(string keyspace, Func<Task> act)
+        {
+            var once = new Lazy<Task>(act);
+            OnWrite = async (target, _, send) =>
+            {
+                await (target == keyspace ? once.Value : Task.CompletedTask);
+                return await send();
+            };
+        }
+    }
+}

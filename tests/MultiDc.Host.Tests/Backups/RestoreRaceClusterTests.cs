@@ -1,0 +1,53 @@
+using MultiDc.Client;
+using MultiDc.Ring;
+
+namespace MultiDc.Host.Tests.Backups;
+
+/// <summary>A client writes while a restore replaces an empty keyspace that has lower revisions than the backup.</summary>
+[Collection(Alone.Name)]
+[Trait("Tier", "cluster")]
+public sealed class RestoreRaceClusterTests
+{
+    [Fact]
+    public async Task Writes_and_deletes_just_before_and_after_the_replacement_are_kept_and_named()
+    {
+        await using var cluster = await MultiDcTestCluster.StartAsync(new() { ShardCount = 1 });
+        var moments = new RacingClient.Moments();
+        using var run = new BackupRun(new RacingClient(cluster.ClientIn("dc2"), moments));
+        await CreateAsync(new("older", 2, default));
+        await CreateAsync(new("orders", 2, default));
+        await CreateAsync(KeyspaceDescriptor.OfRegisters("older-flags"));
+        var orders = cluster.Client.Keyspace("orders").WithTimeout(MultiDcTestCluster.Patience);
+        var older = cluster.Client.Keyspace("older").WithTimeout(MultiDcTestCluster.Patience);
+        string[] keys = ["deleted-after", "deleted-before", "plain", "written"];
+        await Task.WhenAll(keys.Select(key => orders.PutAsync(key, "saved")));
+        var saved = (await orders.GetEntryAsync("plain"))!.ModifyRevision;
+        await run.DoAsync("create", "--keyspace", "orders", "--timeout", "60");
+
+        // The restore reads the ring after its last look at the keys, and just before the replacement.
+        var early = new Lazy<Task>(() => Task.WhenAll(older.PutAsync("written", "paid"), older.DeleteAsync("deleted-before")));
+        moments.BeforeRing = () => early.Value;
+        moments.BeforeFirstWrite("older", () => older.DeleteAsync("deleted-after"));
+        var (exitCode, _, error) = await run.RunAsync("restore", "--as", "older", "--timeout", "60");
+
+        var found = await cluster.Client.ScanAsync("older", "").ToArrayAsync();
+        Assert.Equal(["plain=saved", "written=paid"], found.Select(static entry => $"{entry.KeyText()}={entry.ValueText()}"));
+        Assert.True(found[0].ModifyRevision.Value > saved.Value, "violation: a revision went back");
+        Assert.All(keys.Except(["plain"]), key => Assert.Contains($"older: key '{key}' was ", error));
+        Assert.Equal(3, exitCode);
+
+        // Registers cannot get new shards, so the restore must look at them once more before it drops them.
+        var flags = cluster.Client.Keyspace("older-flags").WithTimeout(MultiDcTestCluster.Patience);
+        await CreateAsync(KeyspaceDescriptor.OfRegisters("flags"));
+        await cluster.Client.Keyspace("flags").WithTimeout(MultiDcTestCluster.Patience).PutAsync("flag", "saved");
+        using var ofFlags = new BackupRun(new RacingClient(cluster.ClientIn("dc2"), moments));
+        await ofFlags.DoAsync("create", "--keyspace", "flags", "--timeout", "60");
+        moments.BeforeRing = () => flags.PutAsync("flag", "set");
+        Assert.Equal(3, (await ofFlags.RunAsync("restore", "--as", "older-flags", "--timeout", "60")).ExitCode);
+        Assert.Equal("set", await flags.GetStringAsync("flag"));
+
+        async Task CreateAsync(KeyspaceDescriptor keyspace) => await Testing.Cluster.Poll.UntilAsync(
+            $"keyspace {keyspace.Name}", () => cluster.Client.CreateKeyspaceAsync(keyspace), static result => result is Applied,
+            static result => $"{result}", MultiDcTestCluster.Patience);
+    }
+}
