@@ -7,9 +7,9 @@ namespace MultiDc.Upgrade.Tests;
 internal static class ChainSteps
 {
     /// <summary>Waits for a restore point that contains everything written to the keyspace so far, and returns its time.</summary>
-    public static async Task<DateTimeOffset> NextPointAsync(ThreeDatacenters system, string keyspace)
+    public static async Task<DateTimeOffset> NextPointAsync(ThreeDatacenters system, string keyspace, string datacenter = "dc2")
     {
-        var client = await system.ClientAsync("dc2");
+        var client = await system.ClientAsync(datacenter);
         var now = DateTimeOffset.UtcNow;
 
         // A point is named after its end, so the first one may have begun too early.

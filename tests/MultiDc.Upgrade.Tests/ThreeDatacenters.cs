@@ -21,6 +21,12 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
     /// <summary>Whether the silos back up continuously to <see cref="BackupFolder"/>, which releases before 0.4.0 cannot do.</summary>
     public bool WritesBackups { get; init; }
 
+    /// <summary>The datacenters that may write those backups.</summary>
+    public string[] BackupWriters { get; init; } = ["dc1", "dc2", "dc3"];
+
+    /// <summary>False gives dc3 the same store as the others.</summary>
+    public bool UsesPostgres { get; init; } = true;
+
     public string BackupFolder => File("continuous");
 
     public string BackupKeyFile => File("backup.key");
@@ -34,21 +40,20 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
             (await release.Command("backup", "key", BackupKeyFile).RunAsync()).EnsureSuccess();
         }
 
-        var server = await PostgresServer.SharedAsync();
-        var postgres = server.ConnectionString(await server.CreateDatabaseAsync());
+        var postgres = UsesPostgres ? await CreateDatabaseAsync() : null;
         silos.Configure(
             ["default"],
             4,
             (silo, json) =>
             {
                 json["MultiDc"]!["DataFolder"] = $"{silo.DataFolder}-{Guid.NewGuid():n}";
-                if (silo.Datacenter == "dc3")
+                if (silo.Datacenter == "dc3" && postgres is not null)
                 {
                     json["Silo"]!["Store"] = "Postgres";
                     json["Silo"]!["Postgres"] = postgres;
                 }
 
-                if (WritesBackups)
+                if (WritesBackups && BackupWriters.Contains(silo.Datacenter))
                 {
                     json["MultiDc"]!["Backup"] = new JsonObject
                     {
@@ -134,6 +139,12 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
             await Task.WhenAll(clients.Values.Select(static client => client.DisposeAsync().AsTask()));
             clients.Clear();
         }
+    }
+
+    private static async Task<string> CreateDatabaseAsync()
+    {
+        var server = await PostgresServer.SharedAsync();
+        return server.ConnectionString(await server.CreateDatabaseAsync());
     }
 
     private Task<string> StartAsync(SiloProcess silo, Release release)
