@@ -120,7 +120,11 @@ public sealed class KeyspaceTests(SharedCluster shared)
         await RequireFullAsync(cluster.Clients[new("dc3")], "k2");
 
         Assert.IsType<Applied>(await cluster.Client.DeleteAsync("bounded", "k1", MultiDcTestCluster.Patience));
-        Assert.IsType<Applied>(await cluster.Client.PutAsync("bounded", "k2", new string('v', 98), MultiDcTestCluster.Patience));
+
+        // If the answer is late, the retry finds the shard filled by the first attempt, and so the outcome is unknown.
+        var filling = await cluster.Client.PutAsync("bounded", "k2", new string('v', 98), MultiDcTestCluster.Patience);
+        Assert.True(filling is Applied or Unknown, $"{filling}");
+        Assert.Equal(98, Assert.IsType<ReadServed>(await cluster.Client.GetAsync("bounded", "k2")).Entry!.Value.Length);
         await RequireFullAsync(cluster.Client, "k3");
 
         await AlterAsync("bounded", new() { MaxShardBytes = 0 });
