@@ -71,7 +71,9 @@ public sealed record SplitReport([property: Id(0)] WriteResult? Failure)
     [Id(4)]
     public long CopiedBytes { get; init; }
 
-    /// <summary>What the split waits for. Null: nothing unusual.</summary>
+    /// <summary>
+    /// What the split waits for. Null: nothing unusual. A <see cref="Failure"/> has an obstacle if it is enough to wait and try again.
+    /// </summary>
     [Id(5)]
     public string? Obstacle { get; init; }
 

@@ -10,6 +10,8 @@ namespace MultiDc.CommandLine.Commands;
 /// <summary><c>multidc keyspace split</c></summary>
 internal static class SplitCommand
 {
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
+
     public static Command Create(Surroundings surroundings)
     {
         var name = new Argument<string>("NAME") { Description = "The keyspace." };
@@ -82,7 +84,8 @@ internal static class SplitCommand
         Surroundings surroundings, IMultiDcClient client, string name, SplitOrder order, bool isConfirmed,
         CancellationToken cancellationToken)
     {
-        var plan = Require(await client.PlanSplitAsync(name, order, cancellationToken).ConfigureAwait(false));
+        var plan = Require(await AskWhenReadyAsync(
+            surroundings, () => client.PlanSplitAsync(name, order, cancellationToken), cancellationToken).ConfigureAwait(false));
         if (plan.IsUnderWay || plan.Keyspace is not { } keyspace || plan.ShardCount == keyspace.ShardCount)
         {
             return plan;
@@ -113,7 +116,29 @@ internal static class SplitCommand
             }
         }
 
-        return await client.SplitKeyspaceAsync(name, order, cancellationToken).ConfigureAwait(false);
+        return await AskWhenReadyAsync(surroundings, () => client.SplitKeyspaceAsync(name, order, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    // After a restart, the silos reject a split until the shards have counted their rows.
+    private static async Task<SplitReport> AskWhenReadyAsync(
+        Surroundings surroundings, Func<Task<SplitReport>> ask, CancellationToken cancellationToken)
+    {
+        var report = await ask().ConfigureAwait(false);
+        if (MustWait(report))
+        {
+            surroundings.Error.WriteLine($"waiting, because {report.Obstacle}");
+        }
+
+        while (MustWait(report))
+        {
+            await Task.Delay(RetryPause, surroundings.Time, cancellationToken).ConfigureAwait(false);
+            report = await ask().ConfigureAwait(false);
+        }
+
+        return report;
+
+        static bool MustWait(SplitReport report) => report is { Failure: Rejected, Obstacle: not null };
     }
 
     private static async Task<SplitReport> WaitAsync(

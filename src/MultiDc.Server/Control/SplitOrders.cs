@@ -10,6 +10,8 @@ namespace MultiDc.Server.Control;
 /// <summary>Plans, begins and cancels splits, and tells how far they are. <see cref="SplitKeeper"/> does the work.</summary>
 internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, TimeProvider time)
 {
+    private const string Counting = "the shards are still counting their rows";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
     private static readonly Unknown NotConfirmed = new("the ring has not confirmed it. Retry the request");
 
@@ -48,11 +50,26 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
         var refusal = await FindConsulAsync(keyspace) ?? SplitAdmission.FindObstacle(ring, keyspace, children, order!);
         var parents = refusal is null ? await calls.LookAsync(keyspace) : [];
         var plan = Report(keyspace) with { ShardCount = children.ShardCount, Bytes = parents.Sum(static one => one?.RowBytes ?? 0) };
-        refusal ??= await FindObstacleAsync(keyspace, plan.Bytes) ?? (parents.All(static one => one?.Bytes is not null) ? null
-            : SplitAdmission.Refuse(name, RejectionReason.Unavailable, "some shards do not answer, or still count their rows. Try again"));
-        if (refusal is not null || onlyPlans)
+        refusal ??= await FindObstacleAsync(keyspace, plan.Bytes);
+        if (refusal is not null)
         {
-            return refusal is null ? plan : new(refusal);
+            return new(refusal);
+        }
+
+        if (parents.Contains(null))
+        {
+            return new(SplitAdmission.Refuse(name, RejectionReason.Unavailable, "some shards do not answer. Try again"));
+        }
+
+        if (parents.Any(static one => one!.Bytes is null))
+        {
+            // Shards count after a restart. The obstacle tells callers that this ends without anybody's help.
+            return new(SplitAdmission.Refuse(name, RejectionReason.Unavailable, $"{Counting}. Try again")) { Obstacle = Counting };
+        }
+
+        if (onlyPlans)
+        {
+            return plan;
         }
 
         // The parents go on counting until they are sealed.
