@@ -53,6 +53,8 @@ internal sealed class SizedSystem : IAsyncDisposable
         line.Contains($"Replica {Keyspace}/", StringComparison.Ordinal) && line.Contains(" sends ", StringComparison.Ordinal)
         && line.Contains("a snapshot up to", StringComparison.Ordinal));
 
+    public string ClientConfigurationOf(string datacenter) => launcher.ClientConfigurationOf(datacenter);
+
     public void Tell(string what) => output.WriteLine($"[{Stopwatch.GetElapsedTime(startedAt).TotalSeconds,7:0.0} s] {what}");
 
     public async Task FoundAsync(params string[] clientSettings)
