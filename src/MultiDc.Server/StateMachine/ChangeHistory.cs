@@ -145,7 +145,7 @@ internal sealed partial class ChangeHistory
     /// <summary>Adds the changes of all entries up to the index.</summary>
     public void Add(IReadOnlyList<Change> changes, LogIndex applied, IReadOnlyList<Change>? deletesOfAbsentKeys = null)
     {
-        if (deletesOfAbsentKeys is { Count: > 0 } && options.KeepsDeletesOfAbsentKeys)
+        if (deletesOfAbsentKeys is { Count: > 0 })
         {
             // The sort is stable, so the change that names a transaction stays the last one of its revision.
             changes = [.. deletesOfAbsentKeys.Concat(changes).OrderBy(static change => change.Revision.Value)];
@@ -410,9 +410,6 @@ internal sealed record ChangeHistoryOptions
 
     /// <summary>The greatest number of waiting watchers. Further ones are rejected as overloaded. Default: 10,000.</summary>
     public int MaxWaiting { get; init; } = 10_000;
-
-    /// <summary>False only in the simulator, whose recorded seeds depend on when the history is full.</summary>
-    public bool KeepsDeletesOfAbsentKeys { get; init; } = true;
 
     /// <summary>
     /// Breaks watches on purpose: a watch that continues at another replica misses the changes since it stopped. Only for tests that must

@@ -329,11 +329,7 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
                     world.Checks.Memory.Heard(Replica, message, termAtMatch);
                     Seated?.Hear(message, termAtMatch);
                 },
-                History = new(new()
-                {
-                    MaxBytes = world.Plan.Coordination?.HistoryBytes ?? new ChangeHistoryOptions().MaxBytes,
-                    KeepsDeletesOfAbsentKeys = false,
-                }),
+                History = new(new() { MaxBytes = world.Plan.Coordination?.HistoryBytes ?? new ChangeHistoryOptions().MaxBytes }),
                 AskAboutLeases = AskAboutLeasesAsync,
             });
             Pump.Start(scheduler, this);
