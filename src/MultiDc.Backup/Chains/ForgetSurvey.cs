@@ -10,10 +10,13 @@ internal static class ForgetSurvey
         var now = bucket.Time.GetUtcNow();
         var activity = new List<ChainActivity>();
         var entries = new List<CatalogEntry>();
+        var others = new List<ChainName>();
         foreach (var keyspace in await bucket.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false))
         {
-            var chains = await (await bucket.ListLogsAsync(keyspace, cancellationToken).ConfigureAwait(false)).ToAsyncEnumerable()
-                .Where(chain => chain.Name.System == system).Where(HasObjectsAsync).ToArrayAsync(cancellationToken).ConfigureAwait(false);
+            var all = await (await bucket.ListLogsAsync(keyspace, cancellationToken).ConfigureAwait(false)).ToAsyncEnumerable()
+                .Where(HasObjectsAsync).ToArrayAsync(cancellationToken).ConfigureAwait(false);
+            others.AddRange(all.Select(static chain => chain.Name).Where(chain => chain.System != system));
+            var chains = Array.FindAll(all, chain => chain.Name.System == system);
             if (chains.Length > 0)
             {
                 activity.AddRange(chains.Select(ChainActivity.Of));
@@ -22,7 +25,8 @@ internal static class ForgetSurvey
         }
 
         var existing = await NewestPoints.TryReadKeyspacesAsync(bucket, entries, cancellationToken).ConfigureAwait(false);
-        return new(activity, existing, now) { Roster = await ReadRosterAsync(bucket, system, cancellationToken).ConfigureAwait(false) };
+        var roster = await ReadRosterAsync(bucket, system, cancellationToken).ConfigureAwait(false);
+        return new(activity, existing, now) { Roster = roster, OtherSystems = others };
 
         // Some services go on listing an empty folder.
         async ValueTask<bool> HasObjectsAsync(ListedChain chain, CancellationToken stop) =>

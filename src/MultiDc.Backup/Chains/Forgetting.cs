@@ -24,6 +24,9 @@ internal sealed class Forgetting(IReadOnlyList<ChainActivity> chains, IReadOnlyL
     /// <summary>From the system's last claim. Null if it has made none, because only commands or silos of 0.4.0 have written.</summary>
     public KeyspaceRoster? Roster { get; init; }
 
+    /// <summary>The chains of all other systems at the address.</summary>
+    public IReadOnlyList<ChainName> OtherSystems { get; init; } = [];
+
     /// <summary>Plans to forget the named keyspaces, or the whole system if <paramref name="keyspaces"/> is null.</summary>
     public ForgetPlan[] Plan(IReadOnlyCollection<string>? keyspaces, bool isForced)
     {
@@ -45,6 +48,12 @@ internal sealed class Forgetting(IReadOnlyList<ChainActivity> chains, IReadOnlyL
                 return null;
             }
 
+            if (FindLaterCopy(life) is { } copy)
+            {
+                return $"system {copy} has the same keyspace, because one system is a clone of the other, and these backups can hold its "
+                    + "history from before the copy";
+            }
+
             if (keyspaces is null)
             {
                 return lives.Any(one => now < one.OverdueAt) ? "the system was backed up recently, so it may still be running" : null;
@@ -61,6 +70,14 @@ internal sealed class Forgetting(IReadOnlyList<ChainActivity> chains, IReadOnlyL
         var interval = sorted.Zip(sorted.Skip(1), static (one, next) => next.WrittenAt - one.WrittenAt).Append(UsualInterval).Max();
         var silence = last.Name.Kind == ChainKind.Continuous ? Timeline.MaxDistance : 2 * interval;
         return new(last.Name.Keyspace, [.. sorted.Select(static one => one.Name)], last.WrittenAt + silence);
+    }
+
+    // A clone that starts first keeps the id, so the earlier chains under that id belong to the original too.
+    private string? FindLaterCopy(Life life)
+    {
+        var begunAt = life.Chains.Min(static chain => chain.BegunAt);
+        return OtherSystems.Where(chain => chain.Origin == life.Chains[0].Origin).GroupBy(static chain => chain.System)
+            .FirstOrDefault(copy => copy.All(chain => chain.BegunAt > begunAt))?.Key;
     }
 
     private string? FindSignOfLife(Life life)

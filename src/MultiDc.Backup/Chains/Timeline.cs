@@ -43,7 +43,7 @@ internal sealed class Timeline(IReadOnlyList<ListedChain> chains, DateTimeOffset
         // People type whole seconds.
         return before is not { IsContinuous: true } || at - before.Last < (mayRun ? MaxDistance : TimeSpan.FromSeconds(1)) ? null
             : $"its previous restore point is from {BackupManifest.Precisely(before.Last)}, and "
-                + (next is null ? "none follows" : $"the next of {BackupManifest.Precisely(next.First)}");
+                + (next is null ? "none follows" : $"the next is from {BackupManifest.Precisely(next.First)}");
     }
 
     private IEnumerable<PointSpan> SpansOf(ListedChain chain)

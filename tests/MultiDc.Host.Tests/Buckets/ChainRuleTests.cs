@@ -79,6 +79,18 @@ public sealed class ChainRuleTests
         Assert.Equal(deleted, Assert.Single(forgetting.Plan(["shop"], isForced: false)).Deleted.Count);
     }
 
+    [Theory]
+    [InlineData(10, 0)]
+    [InlineData(-10, 1)]
+    public void Forgetting_a_clone_keeps_chains_from_before_the_other_system_had_its_id(int otherBegunAt, int deleted)
+    {
+        var name = Chain("prod", 0).Name;
+        var other = name with { System = "other", BegunAt = Time(otherBegunAt) };
+        var forgetting = new Forgetting([new(name, Time(20))], null, Time(99)) { OtherSystems = [other] };
+        Assert.Equal(deleted, Assert.Single(forgetting.Plan(null, isForced: false)).Deleted.Count);
+        Assert.Single(Assert.Single(forgetting.Plan(null, isForced: true)).Deleted);
+    }
+
     private static DateTimeOffset Time(int minutes) => DateTimeOffset.UnixEpoch.AddMinutes(minutes);
 
     // As in a copied bucket, the service's times say nothing about the order.

@@ -111,8 +111,8 @@ public sealed class ChainTests : IAsyncLifetime
         var spans = new Timeline(await Bench.ListAsync(), DateTimeOffset.UtcNow).Spans;
         var refusal = await Assert.ThrowsAsync<BackupException>(() => ChooseAsync(new(spans[^1].First.AddMilliseconds(-1))));
         Assert.EndsWith(
-            $"{BackupManifest.Precisely(spans[^2].Last)}, and the next of {BackupManifest.Precisely(spans[^1].First)}", refusal.Message,
-            StringComparison.Ordinal);
+            $"{BackupManifest.Precisely(spans[^2].Last)}, and the next is from {BackupManifest.Precisely(spans[^1].First)}",
+            refusal.Message, StringComparison.Ordinal);
         Assert.Equal(spans[^2].Last, (await ChooseAsync(new(spans[^2].Last))).Newest.To);
         await Assert.ThrowsAsync<BackupException>(() => ChooseAsync(new(spans[0].First.AddMilliseconds(-1))));
         await Assert.ThrowsAsync<BackupException>(() => ChooseAsync(new(spans[^1].Last.AddHours(1))));
