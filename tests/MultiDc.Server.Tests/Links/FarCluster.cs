@@ -45,6 +45,7 @@ internal sealed class FarCluster : IAsyncDisposable
                 orleans.Services.AddSingleton<IDatacenterLinks>(new FakeLinks(new(Id)));
                 orleans.Services.AddSingleton<ISiloTopology>(new NoSilos());
                 orleans.Services.AddSingleton<OpenPorts>();
+                orleans.Services.AddSingleton<IBackupIdentityStore, NoBackups>();
                 orleans.AddGrainDirectory(SiloLocalGrainDirectory.Name, static (_, _) => new SiloLocalGrainDirectory());
                 orleans.UseDevelopmentClustering(new IPEndPoint(IPAddress.Loopback, ports[0]));
                 orleans.Configure<ClusterOptions>(static options => (options.ClusterId, options.ServiceId) = (Id, Id));
@@ -79,6 +80,13 @@ internal sealed class FarCluster : IAsyncDisposable
     }
 
     private static int[] FreePorts(int count) => [.. Enumerable.Range(0, count).Select(static _ => Testing.TestPorts.Next())];
+
+    private sealed class NoBackups : IBackupIdentityStore
+    {
+        public Task<string?> ReadAsync() => Task.FromResult<string?>(null);
+
+        public Task<bool> TryReplaceAsync(string? expected, string value) => Task.FromResult(false);
+    }
 
     private sealed class NoSilos : ISiloTopology
     {

@@ -53,6 +53,11 @@ public sealed class SplitRuleTests
         }
 
         Assert.Equal(File.ReadAllLines(file), lines);
+
+        // Release 0.4.0 wrote the same messages without the field SplitOrder.Above.
+        var serializer = services.GetRequiredService<Serializer>();
+        var released = Testing.Tools.Repository.Read("tests", "MultiDc.Server.Tests", "Splits", "split-messages-0.4.0.txt").Trim();
+        Assert.Equal(stored[^1].ToArray(), serializer.SerializeToArray(serializer.Deserialize<object[]>(Convert.FromHexString(released))));
         Assert.All(lines[..2].Select(Encoding.UTF8.GetBytes), static json =>
             Assert.Equal(json, RingSnapshotJson.Serialize(RingSnapshotJson.Deserialize(json)!)));
         Assert.Equal(stored[3].ToArray(), StateRows.Encode(StateRows.DecodeSplit(stored[3])).ToArray());
