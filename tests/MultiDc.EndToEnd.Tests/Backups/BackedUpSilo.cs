@@ -28,7 +28,7 @@ internal sealed class BackedUpSilo(BucketServer server, ITestOutputHelper output
         var options = settings.SelectMany(static setting => new[] { "--set", setting });
         string[] run = [HostProcess.HostAssembly, "run", "--web", $"127.0.0.1:{webPort}", .. options];
         process = new TestProcess("dotnet", run) { Folder = folder.Path, Limit = TimeSpan.FromMinutes(20) }.Start();
-        await process.WaitForLineAsync("[7260]");
+        await process.WaitForLineAsync("serves on gateway");
     }
 
     public async Task StopAsync()
