@@ -16,6 +16,12 @@ public sealed class BackupTests(ITestOutputHelper output)
     [Trait("Tier", "cluster")]
     public Task More_fresh_seeds_find_no_violation() => SweepAsync(TestSeed.First + 4, 100);
 
+    [Theory]
+    [Trait("Tier", "cluster")]
+    [InlineData(10184452479241559)] // a damaged point from a clock that was behind lost to a former keyspace's point
+    [InlineData(10184452479243955)] // after two chains had begun with the same time, no further chain began
+    public Task Seeds_that_have_failed_find_no_violation(ulong seed) => SweepAsync(seed, 1);
+
     [Fact]
     [Trait("Tier", "long")]
     public async Task Five_thousand_fresh_seeds_find_no_violation_and_reach_every_kind_of_event()

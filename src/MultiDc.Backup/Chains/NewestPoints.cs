@@ -72,13 +72,26 @@ internal static class NewestPoints
             return entry;
         }
 
+        var unreadable = new List<ChosenPoint>();
         foreach (var rival in entry.Rivals)
         {
-            if (await TryReadAsync(bucket, rival, cancellationToken).ConfigureAwait(false) is { } point
-                && PointOrder.IsNewer(point, newest))
+            if (await TryReadAsync(bucket, rival, cancellationToken).ConfigureAwait(false) is not { } point)
+            {
+                unreadable.Add(rival);
+            }
+            else if (PointOrder.IsNewer(point, newest))
             {
                 chosen = rival;
                 newest = point;
+            }
+        }
+
+        // A damaged point that was stored later may be the newest. One with a retired key is old, even if it was copied last.
+        foreach (var rival in unreadable.Where(one => one.Segment.StoredAt > chosen.Segment.StoredAt))
+        {
+            if (!await bucket.HasOtherKeyAsync(rival.Chain.Name.Log + rival.Segment, cancellationToken).ConfigureAwait(false))
+            {
+                return entry with { Chosen = rival };
             }
         }
 

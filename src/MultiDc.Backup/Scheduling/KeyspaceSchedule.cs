@@ -125,8 +125,10 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
     private void Start(ChainWriter writer, string verb, CancellationToken cancellationToken)
     {
         work.Source.Progress.Notice($"{writer.Name} {verb}");
+
+        // In the order of the bucket's list, also if two writers have begun chains with the same time.
         running = [.. running.Append((Writer: writer, Task.Run(() => writer.RunAsync(cancellationToken), CancellationToken.None)))
-            .OrderBy(static one => one.Writer.Name.BegunAt)];
+            .OrderBy(static one => $"{one.Writer.Name}", StringComparer.Ordinal)];
     }
 
     private async Task EndAsync(ChainWriter writer, Task run, CancellationToken cancellationToken)
