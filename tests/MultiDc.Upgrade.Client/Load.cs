@@ -98,7 +98,8 @@ internal sealed class Load(IMultiDcClient client, int firstClient)
                     case 1 when await client.GetAsync(Keyspace, key, Timeout, CancellationToken.None) is ReadServed served:
                         var expected = served.Entry?.ValueText();
                         operation = operation with { Kind = OperationKind.Cas, Value = value, Expect = expected, Start = Now };
-                        isKnown = Add(operation, await client.CompareAndSetAsync(Keyspace, key, expected, value, Timeout, CancellationToken.None));
+                        isKnown = Add(
+                            operation, await client.CompareAndSetAsync(Keyspace, key, expected, value, Timeout, CancellationToken.None));
                         break;
                     default:
                         var read = await client.GetAsync(Keyspace, key, Timeout, CancellationToken.None);

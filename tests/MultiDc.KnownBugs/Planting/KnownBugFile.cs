@@ -14,7 +14,8 @@ internal sealed record Edit(string Path, string Find, string Put);
 /// bug: 04
 /// pitfall: the leader commits an entry of an earlier term by counting
 /// mistake: what somebody would write
-/// shown by: simulation            (or: registers, transactions, splits or backups; or: the path of a test project, and a filter for its tests)
+/// shown by: simulation            (or: registers, transactions, splits or backups;
+///                                  or: the path of a test project, and a filter for its tests)
 /// seeds from: 10001               (where the hunt begins, when it takes clients that earlier seeds do not have)
 /// seed: 3                         (the first seed that finds it; written by "sweep --record")
 /// check: CommitIsHeld             (what found it)
