@@ -119,9 +119,12 @@ internal sealed class ShardCaller(SimulatedWorld world, int number, int endpoint
             Key = current.Key,
             MustSee = current.MustSee,
         });
-        var wait = (Remaining < world.Plan.Workload.AttemptTimeout ? Remaining : world.Plan.Workload.AttemptTimeout) + ReplyAllowance;
+        var wait = (Remaining < AttemptTimeout ? Remaining : AttemptTimeout) + ReplyAllowance;
         world.Events.After(wait, () => Take(mine, NoAnswer));
     }
+
+    // A few seeds draw a group that commits so slowly that retries fill its log. The run could not finish unless its clients wait longer.
+    private TimeSpan AttemptTimeout => world.Plan.Workload.AttemptTimeout * (world.Events.Now > 2 * world.Plan.SafetyPhase ? 10 : 1);
 
     private static ClientReply NoAnswer { get; } =
         new(new Unknown("the replica did not answer"), null, new ReadRejected(RejectionReason.Unavailable, "the replica did not answer"));

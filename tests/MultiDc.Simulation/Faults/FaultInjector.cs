@@ -15,8 +15,6 @@ internal sealed record Fault(string What, Action? End)
 /// </summary>
 internal sealed partial class FaultInjector(SimulatedWorld world, RunRandom random)
 {
-    private static readonly TimeSpan ThinOutAfter = TimeSpan.FromMinutes(40);
-
     private readonly FaultPlan plan = world.Plan.Faults;
     private readonly long[] counts = new long[Enum.GetValues<FaultKind>().Length];
     private readonly List<Fault> active = [];
@@ -30,9 +28,6 @@ internal sealed partial class FaultInjector(SimulatedWorld world, RunRandom rand
     private IReadOnlyList<SimulatedReplica> Replicas => world.Replicas;
 
     private TimeSpan Length => random.Around(plan.Length);
-
-    // A few seeds draw faults so densely that the group almost never has a majority, and the clients could not finish in time.
-    private TimeSpan Pause => world.Events.Now > ThinOutAfter ? 4 * plan.Pause : plan.Pause;
 
     public void Begin() => world.Events.After(random.Around(plan.Pause), Strike);
 
@@ -53,7 +48,7 @@ internal sealed partial class FaultInjector(SimulatedWorld world, RunRandom rand
             return;
         }
 
-        world.Events.After(random.Around(Pause), Strike);
+        world.Events.After(random.Around(plan.Pause), Strike);
         Strike(DrawKind());
     }
 
