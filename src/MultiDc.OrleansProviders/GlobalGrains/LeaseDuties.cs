@@ -20,7 +20,12 @@ internal sealed partial class LeaseDuties(
     // New calls wait from the start of a switch. Those that run get this long for their calls to other grains.
     private static readonly TimeSpan SwitchGrace = TimeSpan.FromSeconds(1);
 
+    // A silo that has not seen a change yet can place a grain here after the move. So the move is repeated this long after the change.
+    private static readonly TimeSpan[] RepeatedMoves = [TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30)];
+
     private string? followed;
+    private long followedAt;
+    private int repeatedMoves;
     private string? objection;
     private string mode = "on";
     private SiloReport? reported;
@@ -62,6 +67,14 @@ internal sealed partial class LeaseDuties(
         {
             await (view.Settings.Next is null ? MoveAsync(view, ended) : SwitchAsync(view, ended));
             followed = situation;
+            followedAt = Stopwatch.GetTimestamp();
+            repeatedMoves = 0;
+        }
+        else if (view.Settings.Next is null && repeatedMoves < RepeatedMoves.Length
+            && Stopwatch.GetElapsedTime(followedAt) > RepeatedMoves[repeatedMoves])
+        {
+            repeatedMoves++;
+            await MoveAsync(view, ended);
         }
 
         var grains = isDrained ? activations.All.Count(static one => one.Claim is not null) : activations.Count;

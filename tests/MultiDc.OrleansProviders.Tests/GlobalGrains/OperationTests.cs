@@ -1,3 +1,5 @@
+using MultiDc.OrleansProviders.GlobalGrains.Relay;
+
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 
 [Trait("Tier", "cluster"), Collection(nameof(World))]
@@ -17,6 +19,24 @@ public sealed class OperationTests(World world) : WorldTests(world)
                 await World.Orders.OpenAsync("eu", default);
             }
         });
+    }
+
+    [Fact]
+    public async Task A_grain_returns_home_if_a_silo_with_outdated_settings_has_placed_it_elsewhere()
+    {
+        var grain = Tally("eu", $"eu/{Key}");
+        await grain.GoOnAsync();
+        await grain.WaitAsync(default);
+        await World.Orders.DrainAsync("eu", default);
+        await World.Orders.OpenAsync("eu", default);
+
+        // This is what a silo sends while it still takes the home for drained.
+        var target = (GrainReference)grain;
+        var call = new RelayedCall { Target = target.GrainId, Interface = target.InterfaceType, Request = World.LastWait! };
+        var attempt = await Service<CallReceiver>("us").ReceiveAsync(FrameKind.Call, call.Begin(TimeSpan.FromMinutes(1), default));
+        Assert.True(attempt.Response is { Exception: null }, attempt.Refusal);
+
+        await World.UntilAsync(async () => (await grain.DescribeAsync()).Silo.StartsWith("eu", StringComparison.Ordinal));
     }
 
     [Fact]
