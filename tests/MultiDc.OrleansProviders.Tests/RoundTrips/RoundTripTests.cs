@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.Tests.Moving;
+using MultiDc.Seeding;
 using Orleans.EventSourcing.LogStorage;
 using Orleans.EventSourcing.StateStorage;
 using Orleans.Serialization;
@@ -37,7 +38,7 @@ public sealed class RoundTripTests : ProviderTests
         var check = typeof(RoundTripTests).GetMethod(nameof(CheckGeneratedAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
         for (var seed = 0; seed < 60; seed++)
         {
-            var random = new Random(seed);
+            var random = new Random(unchecked((int)TestSeed.First + seed));
             await (Task)check.MakeGenericMethod(Generated.Class(random, depth: 2)).Invoke(this, [random])!;
         }
     }
@@ -121,6 +122,39 @@ public sealed class RoundTripTests : ProviderTests
         await AssertRejectedAsync(new Stack<int>([1, 2]), @"State\[0\] .*instead of Stack");
         await AssertRejectedAsync(new Dictionary<int, object> { [1] = Guid.Empty }, @"State\[0\]\.Value .*instead of object");
         Assert.Empty(await KeysAsync());
+    }
+
+    [Fact]
+    public async Task A_callback_may_change_members_but_does_not_hide_the_loss_of_others()
+    {
+        var secretive = new Secretive();
+        secretive.Add();
+        var read = await RoundTripAsync(new WithCallback<Secretive> { Value = secretive });
+        Assert.Equal((1, 2), (read.Loads, read.Value!.Add()));
+        Assert.False((await RoundTripAsync(new WithCallback<Guarded> { Value = new(), Mail = false })).Mail);
+        await AssertRejectedAsync(new WithCallback<Stack<int>> { Value = new([1, 2]) }, @"State\.Value\[0\] .*instead of Stack");
+    }
+
+    [Fact]
+    public Task A_callback_does_not_hide_the_loss_of_a_member_with_a_random_initial_value() =>
+        AssertRejectedAsync(new WithCallback<Unsettable> { Value = new() }, @"State\.Value\.Id ");
+
+    [Fact]
+    public async Task A_private_member_that_a_callback_rebuilds_is_never_doubled()
+    {
+        var state = new Summed();
+        state.Add(3, marksDirty: false);
+        Assert.Equal((3, false), (await RoundTripAsync(state)).Describe());
+        state.Add(4, marksDirty: true);
+        await AssertRejectedAsync(state, @"State\.total .*JsonIgnore");
+    }
+
+    [Fact]
+    public async Task A_stored_null_is_read_after_its_member_has_stopped_being_nullable()
+    {
+        await Keyspace.PutAsync(Key, """1: {"A":null,"Value":null}""");
+        Assert.Equal(0, (await ReadAsync<WithCallback<int>>()).Value);
+        Assert.Equal(new Positional<int, string?>(0, null), await ReadAsync<Positional<int, string?>>());
     }
 
     [Fact]

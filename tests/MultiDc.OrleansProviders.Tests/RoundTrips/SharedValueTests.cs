@@ -29,10 +29,18 @@ public sealed class SharedValueTests : ProviderTests
         CheckAsync(static () => new Wrapped { Tags = ["own"] }, static read => read.Tags);
 
     [Fact]
-    public async Task A_static_list_is_not_changed_if_only_the_older_format_can_store_the_state()
+    public async Task A_static_list_is_not_changed_if_a_setter_rejects_null()
     {
         defaults = ["default"];
-        await RoundTripAsync(new Picky(), reads: false);
+        Assert.Equal(["default"], (await RoundTripAsync(new Picky())).Tags);
+        Assert.Equal(["default"], defaults);
+    }
+
+    [Fact]
+    public async Task The_older_format_is_not_used_if_reading_it_would_append_to_a_static_list()
+    {
+        defaults = ["default"];
+        await Assert.ThrowsAsync<MultiDcRejectedException>(() => RoundTripAsync(new NonZero()));
         Assert.Equal(["default"], defaults);
     }
 
@@ -67,11 +75,11 @@ public sealed class SharedValueTests : ProviderTests
         }
     }
 
-    private async Task<T> RoundTripAsync<T>(T state, bool reads = true)
+    private async Task<T> RoundTripAsync<T>(T state)
     {
         await storage.WriteStateAsync($"{++writes}", Ada, new GrainState<T>(state));
         var read = new GrainState<T>();
-        await (reads ? storage.ReadStateAsync($"{writes}", Ada, read) : Task.CompletedTask);
+        await storage.ReadStateAsync($"{writes}", Ada, read);
         return read.State!;
     }
 
@@ -100,6 +108,13 @@ public sealed class SharedValueTests : ProviderTests
         public List<string> Tags { get; set; } = defaults;
 
         public Guarded Guarded { get; set; } = new();
+    }
+
+    internal sealed class NonZero
+    {
+        public List<string> Tags { get; set; } = defaults;
+
+        public int Size { get; set => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value)); }
     }
 
     internal sealed class Selected(string plan)

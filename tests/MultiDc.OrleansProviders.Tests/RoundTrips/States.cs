@@ -67,6 +67,47 @@ internal sealed class Unusual
 }
 
 [GenerateSerializer]
+internal sealed class WithCallback<T>
+{
+    [Id(0)]
+    public int Loads { get; set; }
+
+    [Id(1)]
+    public T? Value { get; set; }
+
+    [Id(2)]
+    public bool Mail { get; set; } = true;
+
+    [System.Runtime.Serialization.OnDeserialized]
+    private void CountLoad(System.Runtime.Serialization.StreamingContext context) => Loads++;
+}
+
+[GenerateSerializer]
+internal sealed class Summed
+{
+    [Id(0)]
+    private int total;
+
+    [Id(1)]
+    private bool isDirty;
+
+    [Id(2)]
+    public List<int> Items { get; set; } = [];
+
+    public (int Total, bool IsDirty) Describe() => (total, isDirty);
+
+    public void Add(int item, bool marksDirty)
+    {
+        Items.Add(item);
+        total += item;
+        isDirty = marksDirty;
+    }
+
+    [System.Runtime.Serialization.OnDeserialized]
+    private void Rebuild(System.Runtime.Serialization.StreamingContext context) => total += Items.Sum();
+}
+
+[GenerateSerializer]
 internal sealed class Guarded
 {
     [Id(0)]

@@ -22,8 +22,9 @@ internal sealed class CheckedJsonSerializer : IGrainStorageSerializer
 
     private readonly JsonSerializerSettings writing;
     private readonly JsonSerializerSettings writingHidden;
-    private readonly JsonSerializerSettings reading;
-    private readonly JsonSerializerSettings checkingOlder;
+    private readonly JsonSerializerSettings writingWithoutNulls;
+    private readonly Readers reading;
+    private readonly Readers checkingOlder;
 
     private CheckedJsonSerializer(IGrainStorageSerializer original, JsonSerializerSettings settings)
     {
@@ -35,8 +36,13 @@ internal sealed class CheckedJsonSerializer : IGrainStorageSerializer
             ContractResolver = new WritingResolver(settings, includesHidden: false),
         };
         writingHidden = new(writing) { ContractResolver = new WritingResolver(settings, includesHidden: true) };
-        checkingOlder = new(settings) { ContractResolver = new OlderReadingResolver() };
-        reading = new(writing) { ContractResolver = new ReadingResolver(settings) };
+        writingWithoutNulls = new(writing) { NullValueHandling = NullValueHandling.Ignore };
+        checkingOlder = new(
+            new(settings) { ContractResolver = new OlderReadingResolver(runsCallbacks: true) },
+            new(settings) { ContractResolver = new OlderReadingResolver(runsCallbacks: false) });
+        reading = new(
+            new(writing) { ContractResolver = new ReadingResolver(settings, runsCallbacks: true) },
+            new(writing) { ContractResolver = new ReadingResolver(settings, runsCallbacks: false) });
     }
 
     /// <summary>Orleans' serializer, which reads and writes format 1.</summary>
@@ -55,7 +61,13 @@ internal sealed class CheckedJsonSerializer : IGrainStorageSerializer
             return complete.Content;
         }
 
-        // Some states work only in format 1, for example because a setter rejects null, or because it is smaller.
+        // A setter may have rejected null.
+        if (complete.HasThrown && Attempt(input, writingWithoutNulls) is { Content: { } withoutNulls, IsTooLarge: false })
+        {
+            return withoutNulls;
+        }
+
+        // Some states work only in format 1, for example because a setter rejects zero, or because it is smaller.
         if (Attempt(input, null).Content is { } compact)
         {
             return compact;
@@ -74,7 +86,7 @@ internal sealed class CheckedJsonSerializer : IGrainStorageSerializer
     }
 
     public T? Deserialize<T>(BinaryData input) =>
-        input.ToMemory().Span is [(byte)CompleteMark, ..] ? Read<T>(input, reading) : Original.Deserialize<T>(input);
+        input.ToMemory().Span is [(byte)CompleteMark, ..] ? Read<T>(input, reading.Normal) : Original.Deserialize<T>(input);
 
     private static T? Read<T>(BinaryData input, JsonSerializerSettings settings)
     {
@@ -137,8 +149,7 @@ internal sealed class CheckedJsonSerializer : IGrainStorageSerializer
                 return outcome;
             }
 
-            var copy = Read<T>(outcome.Content!, settings is null ? checkingOlder : reading);
-            if (new StateComparer(writing).FindDifference(state, copy) is not { } path)
+            if (FindLoss(state, outcome.Content!, settings) is not { } path)
             {
                 return outcome;
             }
@@ -154,11 +165,48 @@ internal sealed class CheckedJsonSerializer : IGrainStorageSerializer
             return new(
                 null,
                 $"{exception.Message} {exception.InnerException?.Message}".TrimEnd()
-                + " Mark each class in the state with [GenerateSerializer], and give it a constructor that Newtonsoft.Json can call.");
+                + " Mark each class in the state with [GenerateSerializer], and give it a constructor that Newtonsoft.Json can call.",
+                HasThrown: true);
         }
     }
 
-    private sealed record Outcome(BinaryData? Content, string? Problem)
+    // Returns the path of the first value that would not read back.
+    private string? FindLoss<T>(T state, BinaryData content, JsonSerializerSettings? writtenWith)
+    {
+        var readers = writtenWith is null ? checkingOlder : reading;
+        var copy = Read<T>(content, readers.Normal);
+        var comparer = new StateComparer(writing) { SkipsObjectsWithCallbacks = true };
+        var path = comparer.FindDifference(state, copy);
+        if (path is not null || !comparer.HasSkippedCallback)
+        {
+            return path;
+        }
+
+        // An [OnDeserialized] method may change members on purpose. A copy for which it has not run shows which ones.
+        // If the getters or setters cannot work without the method, these objects remain unchecked.
+        return (string?)Contracts.TryGet(() =>
+        {
+            var untouched = Read<T>(content, readers.WithoutCallbacks);
+            var changed = StateComparer.FindDifferentMembers(writing, copy, untouched);
+            if (changed.Count > 0)
+            {
+                // These differ because of an initializer such as Guid.NewGuid().
+                changed.ExceptWith(StateComparer.FindDifferentMembers(writing, untouched, Read<T>(content, readers.WithoutCallbacks)));
+            }
+
+            if (writtenWith == writingHidden)
+            {
+                // The method does not expect stored values in these members, and may add to them.
+                changed.RemoveWhere(static member => member.IsHidden);
+            }
+
+            return new StateComparer(writing) { IgnoredMembers = changed }.FindDifference(state, copy);
+        });
+    }
+
+    private sealed record Readers(JsonSerializerSettings Normal, JsonSerializerSettings WithoutCallbacks);
+
+    private sealed record Outcome(BinaryData? Content, string? Problem, bool HasThrown = false)
     {
         // The caller rejects such a state and reports its size.
         public bool IsTooLarge => Content?.ToMemory().Length > LargeState.MaxBytes;

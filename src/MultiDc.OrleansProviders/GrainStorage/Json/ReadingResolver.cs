@@ -6,11 +6,16 @@ using Newtonsoft.Json.Serialization;
 namespace MultiDc.OrleansProviders.GrainStorage.Json;
 
 /// <summary>Makes stored values override the initial values of members.</summary>
-internal sealed class ReadingResolver(JsonSerializerSettings settings) : DefaultContractResolver
+internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runsCallbacks) : DefaultContractResolver
 {
     protected override JsonObjectContract CreateObjectContract(Type objectType)
     {
         var contract = base.CreateObjectContract(objectType);
+        if (!runsCallbacks)
+        {
+            contract.OnDeserializedCallbacks.Clear();
+        }
+
         HiddenMembers.AddTo(contract);
         var needsArguments = Contracts.NeedsArguments(contract);
         foreach (var property in contract.Properties.Where(static one => !one.Ignored))
@@ -32,7 +37,32 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings) : Default
             }
         }
 
+        foreach (var property in contract.Properties.Concat(contract.CreatorParameters))
+        {
+            TolerateNull(property, needsArguments);
+        }
+
         return contract;
+    }
+
+    // An earlier version of the class may have declared the member as nullable.
+    private void TolerateNull(JsonProperty property, bool needsArguments)
+    {
+        if (property is not { Ignored: false, PropertyType: { IsValueType: true, IsByRefLike: false } type }
+            || Nullable.GetUnderlyingType(type) is not null)
+        {
+            return;
+        }
+
+        property.NullValueHandling ??= NullValueHandling.Ignore;
+
+        // For such a class, Newtonsoft.Json converts each value before it applies that setting.
+        if (needsArguments && Contracts.Of(type) is JsonPrimitiveContract
+            && (property.Converter ?? Contracts.ConverterOf(type, settings)) is null)
+        {
+            property.DefaultValue ??= Activator.CreateInstance(type);
+            property.PropertyType = typeof(Nullable<>).MakeGenericType(type);
+        }
     }
 
     private static bool HasIdAndSetter(JsonProperty property) =>

@@ -17,6 +17,24 @@ internal sealed class StateComparer(JsonSerializerSettings settings)
     // Ends cycles. The keys are objects of the copy.
     private readonly Dictionary<object, object> matched = new(ReferenceEqualityComparer.Instance);
 
+    // If set, a member that differs is added to it, and the comparison continues.
+    private HashSet<StateMember>? differentMembers;
+
+    /// <summary>If true, objects with an <c>[OnDeserialized]</c> method are not compared.</summary>
+    public bool SkipsObjectsWithCallbacks { get; init; }
+
+    public bool HasSkippedCallback { get; private set; }
+
+    public IReadOnlySet<StateMember>? IgnoredMembers { get; init; }
+
+    /// <summary>The innermost members whose values differ anywhere in the two states.</summary>
+    public static HashSet<StateMember> FindDifferentMembers(JsonSerializerSettings settings, object? first, object? second)
+    {
+        var comparer = new StateComparer(settings) { differentMembers = [] };
+        _ = comparer.FindDifference(first, second);
+        return comparer.differentMembers;
+    }
+
     /// <summary>The path of the first value that differs, such as <c>.Items[2].Name</c>. Null if there is none.</summary>
     public string? FindDifference(object? written, object? read)
     {
@@ -113,10 +131,15 @@ internal sealed class StateComparer(JsonSerializerSettings settings)
             return true;
         }
 
+        if (SkipsObjectsWithCallbacks && contract is JsonObjectContract { OnDeserializedCallbacks.Count: > 0 })
+        {
+            HasSkippedCallback = true;
+            return true;
+        }
+
         if (!isOpaque.TryGetValue(type, out var answer))
         {
-            answer = contract is JsonObjectContract { OnDeserializedCallbacks.Count: > 0 }
-                || Contracts.ConverterOf(type, settings) is not null;
+            answer = Contracts.ConverterOf(type, settings) is not null;
             isOpaque.Add(type, answer);
         }
 
@@ -149,11 +172,21 @@ internal sealed class StateComparer(JsonSerializerSettings settings)
     {
         foreach (var member in StateMember.Of(written.GetType()))
         {
+            if (IgnoredMembers?.Contains(member) == true)
+            {
+                continue;
+            }
+
             // A getter whose result changes by itself, such as an age, computes its value.
             var value = member.Get(written);
             if (FindDifference(value, member.Get(read)) is { } path && !HasChanged(value, member.Get(written)))
             {
-                return $".{member.Name}{path}";
+                if (differentMembers is null)
+                {
+                    return $".{member.Name}{path}";
+                }
+
+                differentMembers.Add(member);
             }
         }
 

@@ -5,7 +5,7 @@ using Newtonsoft.Json.Serialization;
 namespace MultiDc.OrleansProviders.GrainStorage.Json;
 
 /// <summary>A field or property that must read back. Computed properties, caches and ignored members need not.</summary>
-internal sealed record StateMember(string Name, Func<object, object?> Get)
+internal sealed record StateMember(string Name, bool IsHidden, Func<object, object?> Get)
 {
     private static readonly ConcurrentDictionary<Type, StateMember[]> Known = new();
 
@@ -19,7 +19,7 @@ internal sealed record StateMember(string Name, Func<object, object?> Get)
             var property = contract?.Properties.FirstOrDefault(one => one.UnderlyingName == member.Name);
             if (property is null ? HiddenMembers.IsState(member) : MustReadBack(contract!, property, member))
             {
-                yield return new(member.Name, (property?.ValueProvider ?? new ReflectionValueProvider(member)).GetValue);
+                yield return new(member.Name, property is null, (property?.ValueProvider ?? new ReflectionValueProvider(member)).GetValue);
             }
         }
     }
