@@ -119,7 +119,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
     }
 
     /// <summary>Writes the keys. If the keyspace has keys, only those that differ. Overwriting deletes all others.</summary>
-    /// <remarks>Held locks, and keys that clients have changed since the restore began, are neither written nor deleted.</remarks>
+    /// <remarks>Held locks are left alone. So are keys that clients have changed since the restore began, unless it overwrites.</remarks>
     /// <exception cref="BackupDamagedException">A part is damaged. All parts before it are restored.</exception>
     /// <exception cref="BackupException">A write failed.</exception>
     public async Task<RestoredKeyspace> RunAsync(
@@ -136,7 +136,8 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
         checkpoints.Save(keyspace, into.Checkpoint is { } begun ? begun with { Position = changes.Position } : null);
         var kept = new KeptKeys(work, keyspace, changes);
-        var counts = new Counts(kept, changes) { Same = into.Checkpoint?.Keys ?? 0, Expired = into.Checkpoint?.Expired ?? 0 };
+        var overwritten = new OverwrittenKeys(work, keyspace, changes);
+        var counts = new Counts(kept, overwritten, changes) { Same = into.Checkpoint?.Keys ?? 0, Expired = into.Checkpoint?.Expired ?? 0 };
         if (into.HasKeys && options.Overwrite && keyspace.MaxShardBytes is not null)
         {
             // A full shard accepts only deletions.
@@ -144,6 +145,12 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         }
 
         await PassAsync(backup, into, onlyDeletes: false, counts, cancellationToken).ConfigureAwait(false);
+        if (overwritten.Count > 0)
+        {
+            work.Progress.Notice(
+                $"{keyspace.Name}: the restore has overwritten concurrent changes to {Counted.Of(overwritten.Count, "key")}. An "
+                + "application still uses this keyspace, and may hold data that no longer exists. Restart it");
+        }
 
         // Only a write notices a drop, and the last parts may have needed none.
         return (await ListAsync(keyspace.Name, cancellationToken).ConfigureAwait(false))?.Origin == keyspace.Origin
@@ -186,7 +193,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         await using var writes = new BulkWriter(bound, keyspace.Name, keyspace, timeout, null, cancellationToken)
         {
             OnDelay = work.Progress.Notice,
-            Conflicts = counts.Kept,
+            Conflicts = options.Overwrite ? counts.Overwritten : counts.Kept,
         };
 
         // A checkpoint holds as soon as the rows before it are written.
@@ -277,13 +284,25 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
             }
         }
 
-        bool MayDiscard(KeyValueEntry present) => options.Overwrite && !counts.Changes.IsNew(present);
+        // Reports the key if a client has written it since the restore began.
+        bool TryDiscard(KeyValueEntry present)
+        {
+            if (!options.Overwrite)
+            {
+                counts.Kept.AddWritten(present.Key);
+            }
+            else if (counts.Changes.IsNew(present))
+            {
+                counts.Overwritten.AddWritten(present.Key);
+            }
+
+            return options.Overwrite;
+        }
 
         async ValueTask DeleteAsync(KeyValueEntry present)
         {
-            if (!MayDiscard(present))
+            if (!TryDiscard(present))
             {
-                counts.Kept.AddWritten(present.Key);
                 return;
             }
 
@@ -316,7 +335,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
             }
 
             var wasDeleted = counts.Changes.WasDeleted(entry.Key, present);
-            if (isSame && wasDeleted)
+            if (isSame && wasDeleted && !options.Overwrite)
             {
                 // An earlier run may have ended before it could undo its write.
                 counts.Kept.AddDoubtful(entry.Key);
@@ -330,13 +349,12 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
                 return;
             }
 
-            if (present is not null && !MayDiscard(present))
+            if (present is not null && !TryDiscard(present))
             {
-                counts.Kept.AddWritten(entry.Key);
                 return;
             }
 
-            if (wasDeleted)
+            if (wasDeleted && !options.Overwrite)
             {
                 counts.Kept.AddDeleted(entry.Key);
                 return;
@@ -376,9 +394,11 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         };
     }
 
-    private sealed class Counts(KeptKeys kept, IClientChanges changes)
+    private sealed class Counts(KeptKeys kept, OverwrittenKeys overwritten, IClientChanges changes)
     {
         public KeptKeys Kept => kept;
+
+        public OverwrittenKeys Overwritten => overwritten;
 
         public IClientChanges Changes => changes;
 

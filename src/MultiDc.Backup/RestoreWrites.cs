@@ -44,4 +44,12 @@ internal static class RestoreWrites
             throw BackupProblem.Of(name, result);
         }
     }
+
+    /// <summary>True if the key has what the operation would write.</summary>
+    public static bool IsResultOf(WriteOperation operation, KeyValueEntry entry) => operation switch
+    {
+        ExpiringPutOperation put => !entry.Lease.IsNone && entry.Value.Span.SequenceEqual(put.Value.Span),
+        PutOperation put => entry.Lease.IsNone && entry.Value.Span.SequenceEqual(put.Value.Span),
+        _ => false,
+    };
 }

@@ -24,14 +24,17 @@ internal readonly record struct BulkRow(WriteOperation Operation, long Line = 0,
     {
         // A batch is atomic, so one key tells of all. But a key that is absent afterwards tells nothing, unless it was known to exist.
         var row = rows[conflicts % rows.Length];
-        return RequestOf(
-            rows,
-            conflicts == 0 && row.Present != default ? [Compare.ModifyRevision(row.Operation.Key, CompareRelation.Equal, row.Present)]
-            : row.Operation is PutOperation ? [NotWrittenSince(row)]
-            : Array.ConvertAll(rows, NotWrittenSince));
+        if (conflicts == 0 && row.Present != default)
+        {
+            return RequestOf(rows, [Compare.ModifyRevision(row.Operation.Key, CompareRelation.Equal, row.Present)]);
+        }
 
-        Compare NotWrittenSince(BulkRow one) => Compare.ModifyRevision(one.Operation.Key, CompareRelation.Less, new(seen.Value + 1));
+        return row.Operation is PutOperation ? RequestOf(rows, [row.NotWrittenSince(seen)]) : IfNotWrittenSince(rows, seen);
     }
+
+    /// <summary>The request that writes rows of one shard only if none of their keys has a later revision.</summary>
+    public static WriteOperation IfNotWrittenSince(BulkRow[] rows, Revision seen) =>
+        RequestOf(rows, Array.ConvertAll(rows, row => row.NotWrittenSince(seen)));
 
     /// <summary>The request that writes rows of one shard only if each key still has the revision <see cref="Present"/>.</summary>
     public static WriteOperation IfUnchanged(BulkRow[] rows) => RequestOf(
@@ -41,4 +44,6 @@ internal readonly record struct BulkRow(WriteOperation Operation, long Line = 0,
     public static WriteOperation RequestOf(BulkRow[] rows, Compare[] conditions) => rows is [{ Operation: ExpiringPutOperation put }]
         ? put with { If = conditions.FirstOrDefault() }
         : BatchOperation.Of(conditions, rows.Select(static row => row.Operation));
+
+    private Compare NotWrittenSince(Revision seen) => Compare.ModifyRevision(Operation.Key, CompareRelation.Less, new(seen.Value + 1));
 }

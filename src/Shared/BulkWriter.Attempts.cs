@@ -35,7 +35,7 @@ internal sealed partial class BulkWriter
     /// <summary>Is told now and then why a batch has waited for longer than its time limit. Calls do not overlap.</summary>
     public Action<string>? OnDelay { get; init; }
 
-    /// <summary>If set, a row is written only if its key is unchanged. Otherwise it replaces whatever the key has.</summary>
+    /// <summary>If set, it decides about rows whose keys have changed. Otherwise a row replaces whatever its key has.</summary>
     public IBulkConflicts? Conflicts { get; init; }
 
     private static bool IsFinal(WriteResult result) => result is Rejected rejected && !Outcomes.IsUnavailable(rejected.Reason);
@@ -130,7 +130,7 @@ internal sealed partial class BulkWriter
                     Rejected { Reason: RejectionReason.PreconditionFailed } failed => failed.Revision,
                     _ => null,
                 };
-                if (conflictAt is not null && Conflicts is not null)
+                if (conflictAt is not null && !await MayWriteAgainAsync(rows, conflicts).ConfigureAwait(false))
                 {
                     return new Rejected(RejectionReason.PreconditionFailed, "a key has changed");
                 }
@@ -190,11 +190,32 @@ internal sealed partial class BulkWriter
         }
     }
 
-    private WriteOperation RequestFor(BulkRow[] rows, Revision seen, int conflicts) =>
-        conflicts >= MaxConflicts ? BulkRow.RequestOf(rows, [])
-        : keyspace is { HasRegisters: true }
-            ? BulkRow.RequestOf(rows, [Compare.ModifyRevision(rows[0].Operation.Key, CompareRelation.Equal, seen)])
-            : BulkRow.Fenced(rows, seen, conflicts);
+    private async Task<bool> MayWriteAgainAsync(BulkRow[] rows, int earlierConflicts)
+    {
+        if (Conflicts is null)
+        {
+            return true;
+        }
+
+        // A batch without a condition could overwrite a change that has not been reported, so its rows are written one by one instead.
+        return await Conflicts.MayOverwriteAsync(rows, cancellationToken).ConfigureAwait(false)
+            && (rows.Length == 1 || earlierConflicts + 1 < MaxConflicts);
+    }
+
+    private WriteOperation RequestFor(BulkRow[] rows, Revision seen, int conflicts)
+    {
+        if (conflicts >= MaxConflicts)
+        {
+            return BulkRow.RequestOf(rows, []);
+        }
+
+        if (keyspace is { HasRegisters: true })
+        {
+            return BulkRow.RequestOf(rows, [Compare.ModifyRevision(rows[0].Operation.Key, CompareRelation.Equal, seen)]);
+        }
+
+        return Conflicts is null ? BulkRow.Fenced(rows, seen, conflicts) : BulkRow.IfNotWrittenSince(rows, seen);
+    }
 
     private async Task<WriteResult> AttemptAsync(Batch batch, WriteOperation request, Shard shard, IMultiDcClient through)
     {

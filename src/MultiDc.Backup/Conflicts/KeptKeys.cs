@@ -7,16 +7,13 @@ namespace MultiDc.Backup.Conflicts;
 /// <summary>Finds, counts and reports the keys that clients write or delete while a restore runs. Their changes win.</summary>
 internal sealed class KeptKeys(SystemWork work, KeyspaceDescriptor keyspace, IClientChanges changes) : IBulkConflicts
 {
-    private const int MaxNamed = 1000;
-
-    private readonly HashSet<string> named = [];
-    private long count;
+    private readonly NamedKeys named = new(work, keyspace);
     private long deletedByClients;
     private long doubtful;
     private long refusedPuts;
     private long refusedDeletes;
 
-    public long Count => Interlocked.Read(ref count);
+    public long Count => named.Count;
 
     public long WrittenByClients => Count - DeletedByClients - Doubtful;
 
@@ -31,21 +28,23 @@ internal sealed class KeptKeys(SystemWork work, KeyspaceDescriptor keyspace, ICl
     public long RefusedDeletes => Interlocked.Read(ref refusedDeletes);
 
     /// <summary>The first key, quoted for a message.</summary>
-    public string? First { get; private set; }
+    public string? First => named.First;
 
-    public void AddWritten(ReadOnlyMemory<byte> key) => Add(key, "was written during the restore, and is left unchanged");
+    public void AddWritten(ReadOnlyMemory<byte> key) => named.Add(key, "was written during the restore, and is left unchanged");
 
     public void AddDeleted(ReadOnlyMemory<byte> key)
     {
         Interlocked.Increment(ref deletedByClients);
-        Add(key, "was deleted during the restore, and stays deleted");
+        named.Add(key, "was deleted during the restore, and stays deleted");
     }
 
     public void AddDoubtful(ReadOnlyMemory<byte> key)
     {
         Interlocked.Increment(ref doubtful);
-        Add(key, "was deleted during the restore, which may have brought it back. Check its value");
+        named.Add(key, "was deleted during the restore, which may have brought it back. Check its value");
     }
+
+    public Task<bool> MayOverwriteAsync(BulkRow[] rows, CancellationToken cancellationToken) => Task.FromResult(false);
 
     public async Task<BulkRow[]> SelectRetriesAsync(BulkRow[] rows, ShardId shard, CancellationToken cancellationToken)
     {
@@ -98,16 +97,9 @@ internal sealed class KeptKeys(SystemWork work, KeyspaceDescriptor keyspace, ICl
         }
     }
 
-    private static bool IsResultOf(WriteOperation operation, KeyValueEntry entry) => operation switch
-    {
-        ExpiringPutOperation put => !entry.Lease.IsNone && entry.Value.Span.SequenceEqual(put.Value.Span),
-        PutOperation put => entry.Lease.IsNone && entry.Value.Span.SequenceEqual(put.Value.Span),
-        _ => false,
-    };
-
     private async Task CompareAsync(BulkRow row, KeyValueEntry entry, ShardId shard, CancellationToken cancellationToken)
     {
-        if (!IsResultOf(row.Operation, entry))
+        if (!RestoreWrites.IsResultOf(row.Operation, entry))
         {
             Interlocked.Increment(ref row.Operation is DeleteOperation ? ref refusedDeletes : ref refusedPuts);
             AddWritten(entry.Key);
@@ -119,26 +111,6 @@ internal sealed class KeptKeys(SystemWork work, KeyspaceDescriptor keyspace, ICl
         if (await changes.FindRevivedAsync([row], shard, entry.ModifyRevision, cancellationToken).ConfigureAwait(false) is not [])
         {
             AddDoubtful(entry.Key);
-        }
-    }
-
-    private void Add(ReadOnlyMemory<byte> key, string outcome)
-    {
-        lock (named)
-        {
-            // A restore into a keyspace with a quota visits each key twice.
-            if (named.Count < MaxNamed && !named.Add(Convert.ToHexString(key.Span)))
-            {
-                return;
-            }
-
-            First ??= Shown.Quoted(key.Span);
-            var number = Interlocked.Increment(ref count);
-            if (number <= MaxNamed)
-            {
-                var more = number == MaxNamed ? ". Further keys are only counted" : "";
-                work.Progress.Notice($"{keyspace.Name}: key {Shown.Quoted(key.Span)} {outcome}{more}");
-            }
         }
     }
 }

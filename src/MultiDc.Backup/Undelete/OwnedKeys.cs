@@ -27,7 +27,7 @@ internal static class OwnedKeys
     private static bool IsOfOrleans(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         value.StartsWith("1:"u8) && Encoding.UTF8.GetString(key).Split('/') switch
         {
-            [_, "owners" or "uploads" or "clusters", ['{', ..], ..] => true,
+            [_, "owners" or "ticks" or "uploads" or "clusters", ['{', ..], ..] => true,
             [_, "global", ['{', ..], "status", _] => true,
             [_, "directory", _, _, ..] => value.StartsWith("1:{"u8),
             [_, "searched"] => true,

@@ -119,6 +119,7 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
         Put(
             "1:{}", "multidc.lock/{a}", "multidc.semaphore/{a}/0", "shop/owners/{cart/ada}", $"{State}/holder", $"{Parts}open",
             "shop/uploads/{cart/ada}/cart/1", "shop/clusters/{one}/table", "shop/directory/one/cart/ada", "shop/global/{shop}/status/1");
+        Put("1:{}", "shop/ticks/{cart/ada}/bill");
         Put("""{"format":1,"name":"a"}""", "session/8", "lock/leader");
         system.Put("live", "leader", "me", system.Grant("live", "leader", TimeSpan.FromHours(1)));
         string[] keys = [.. Live.Keys, "kv/leader"];
@@ -127,7 +128,7 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
         await run.DoAsync("create");
         Put(null, keys);
 
-        Assert.Contains("13 skipped", await RestoreAsync(""));
+        Assert.Contains("14 skipped", await RestoreAsync(""));
         Assert.Equal(data, Live);
     }
 

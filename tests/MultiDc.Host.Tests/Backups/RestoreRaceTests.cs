@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Client;
@@ -42,6 +43,7 @@ public sealed class RestoreRaceTests : IDisposable
     public static IEnumerable<object[]> Deletes =>
         from kind in Enum.GetValues<Kind>()
         from target in Enum.GetValues<Target>()
+        where target != Target.Overwritten
         from writesFirst in Enumerable.Range(0, 2)
         select new object[] { kind, target, writesFirst == 1 };
 
@@ -69,13 +71,11 @@ public sealed class RestoreRaceTests : IDisposable
     }
 
     [Theory]
-    [InlineData(Kind.Plain, Target.Emptied)]
-    [InlineData(Kind.Plain, Target.Overwritten)]
-    [InlineData(Kind.Registers, Target.Emptied)]
-    [InlineData(Kind.Registers, Target.Overwritten)]
-    public async Task A_delete_wins_while_an_earlier_keyspace_is_restored(Kind kind, Target target)
+    [InlineData(Kind.Plain)]
+    [InlineData(Kind.Registers)]
+    public async Task A_delete_wins_while_an_earlier_keyspace_is_restored(Kind kind)
     {
-        var options = await PrepareAsync(kind, target);
+        var options = await PrepareAsync(kind, Target.Emptied);
         moments.BeforeFirstWrite("carts", () => Orders.DeleteAsync(Raced));
         var (exitCode, _, error) = await run.RunAsync("restore", options);
 
@@ -90,7 +90,7 @@ public sealed class RestoreRaceTests : IDisposable
     [InlineData(Kind.Expiring, "orders")]
     [InlineData(Kind.Registers, "carts")]
     [InlineData(Kind.Registers, "orders")]
-    public async Task Overwriting_discards_only_what_was_written_before_the_restore(Kind kind, string whileRestoring)
+    public async Task Overwriting_discards_concurrent_writes_and_names_them(Kind kind, string whileRestoring)
     {
         var options = await PrepareAsync(kind, Target.Overwritten);
         await Orders.PutAsync("k11/old", "wrong");
@@ -103,11 +103,30 @@ public sealed class RestoreRaceTests : IDisposable
 
         var (exitCode, output, error) = await run.RunAsync("restore", options);
 
-        await RequireRestoredExceptAsync("paid");
-        Assert.Equal((null, "paid"), (await Orders.GetStringAsync("k11/old"), await Orders.GetStringAsync("k11/renewed")));
-        Assert.Contains($"key '{Raced}' was written during the restore", error);
-        Assert.Contains("except for 2 keys that others wrote: 19 keys written, 1 deleted", output);
-        Assert.Equal(3, exitCode);
+        await RequireRestoredExceptAsync("saved");
+        Assert.Equal((null, null), (await Orders.GetStringAsync("k11/old"), await Orders.GetStringAsync("k11/renewed")));
+        Assert.Contains($"key '{Raced}' was written during the restore, which overwrites that change", error);
+        Assert.Contains("has overwritten concurrent changes to 2 keys", error);
+        Assert.Contains(": 20 keys written, 2 deleted", output);
+        Assert.Equal(0, exitCode);
+    }
+
+    [Theory]
+    [InlineData(Kind.Plain, "carts")]
+    [InlineData(Kind.Plain, "orders")]
+    [InlineData(Kind.Expiring, "orders")]
+    [InlineData(Kind.Registers, "carts")]
+    [InlineData(Kind.Registers, "orders")]
+    public async Task Overwriting_undoes_a_concurrent_delete_and_names_it(Kind kind, string whileRestoring)
+    {
+        var options = await PrepareAsync(kind, Target.Overwritten);
+        moments.BeforeFirstWrite(whileRestoring, () => Orders.DeleteAsync(Raced));
+
+        var (exitCode, _, error) = await run.RunAsync("restore", options);
+
+        await RequireRestoredExceptAsync("saved");
+        Assert.Contains($"key '{Raced}' was deleted during the restore, which brings it back", error);
+        Assert.Equal(0, exitCode);
     }
 
     [Theory]
@@ -123,8 +142,11 @@ public sealed class RestoreRaceTests : IDisposable
             Assert.Null(await Orders.GetStringAsync(Raced));
         });
 
-        await run.DoAsync("restore", options);
+        var (exitCode, _, error) = await run.RunAsync("restore", options);
+
         await RequireRestoredExceptAsync("saved");
+        Assert.DoesNotContain("during the restore", error);
+        Assert.Equal(0, exitCode);
     }
 
     [Theory]
@@ -171,6 +193,43 @@ public sealed class RestoreRaceTests : IDisposable
         await RequireRestoredExceptAsync(losesResponse ? "saved" : "based on saved");
         Assert.Contains($"key '{Raced}' was deleted during the restore, which may have brought it back", error);
         Assert.Equal(3, exitCode);
+    }
+
+    [Fact]
+    public async Task Overwriting_names_every_key_that_is_written_between_the_retries_of_a_batch()
+    {
+        var options = await PrepareAsync(Kind.Plain, Target.Overwritten);
+        var written = new ConcurrentDictionary<string, bool>();
+        moments.OnWrite = async (keyspace, operation, send) =>
+        {
+            if (keyspace == "orders" && operation is BatchOperation batch)
+            {
+                var keys = batch.Then.Select(static one => Encoding.UTF8.GetString(one.Key.Span)).Reverse().ToArray();
+                await Orders.PutAsync(Array.Find(keys, key => written.TryAdd(key, true)) ?? keys[0], "paid");
+            }
+
+            return await send();
+        };
+
+        var output = await run.DoAsync("restore", options);
+
+        await RequireRestoredExceptAsync("saved");
+        Assert.NotEmpty(written);
+        Assert.All(written.Keys, key => Assert.Contains($"key '{key}' was written during the restore", output));
+    }
+
+    [Fact]
+    public async Task Overwriting_does_not_take_its_own_retry_for_a_concurrent_change()
+    {
+        await PrepareAsync(Kind.Registers, Target.Emptied);
+        AroundRacedWrite(async send =>
+        {
+            await send();
+            return await send();
+        });
+
+        Assert.DoesNotContain("during the restore", await run.DoAsync("restore", "--overwrite"));
+        await RequireRestoredExceptAsync("saved");
     }
 
     // Returns the options of the restore.
