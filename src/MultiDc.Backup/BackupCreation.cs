@@ -52,7 +52,8 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
                     + $"all shards are as they were at {BackupManifest.Precisely(cutAt)}, so no transaction is torn");
             }
 
-            var manifest = new BackupManifest(NewId(moment.To), clusterId, startedAt, moment.From, moment.To, moment.IsExact, completed)
+            var id = BackupIds.Next(work.Folder.List(), moment.To);
+            var manifest = new BackupManifest(id, clusterId, startedAt, moment.From, moment.To, moment.IsExact, completed)
             {
                 Access = Roles,
             };
@@ -329,14 +330,6 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
         }
 
         return ends;
-    }
-
-    // Two backups can belong to the same second.
-    private string NewId(DateTimeOffset moment)
-    {
-        var id = moment.ToString("yyyy-MM-dd'T'HH-mm-ss'Z'", CultureInfo.InvariantCulture);
-        return Enumerable.Range(1, int.MaxValue).Select(number => number == 1 ? id : $"{id}-{number}")
-            .First(candidate => !File.Exists(work.Folder.ManifestOf(candidate)));
     }
 
     private static string Shown(DateTimeOffset moment) => moment.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);

@@ -90,6 +90,7 @@ public sealed class BackupRepository
             async () =>
             {
                 var (manifest, chosen) = Choose(wanted);
+                await CheckSystemAsync(work, wanted, manifest, cancellationToken).ConfigureAwait(false);
                 var restored = await new RestoreRun(work, manifest, wanted, chosen).RunAsync(cancellationToken).ConfigureAwait(false);
                 return new RestoredBackup(manifest.ToInfo(), restored, work.Progress.Notices);
             },
@@ -109,6 +110,7 @@ public sealed class BackupRepository
         }
 
         var (work, manifest) = (WorkOf(client, options ?? new()), Read(options?.BackupId));
+        await CheckSystemAsync(work, options ?? new(), manifest, cancellationToken).ConfigureAwait(false);
         await new BackupRights(work).RestoreAsync(manifest, cancellationToken).ConfigureAwait(false);
         return new(manifest.ToInfo(), [], work.Progress.Notices);
     }
@@ -122,6 +124,11 @@ public sealed class BackupRepository
             return new MissingKeysRun(WorkOf(client, options), manifest.Id, request).RunAsync(chosen, cancellationToken);
         },
         CancellationToken.None);
+
+    /// <summary>For a caller that has used <see cref="Choose"/>, and then restores that backup by its id.</summary>
+    internal Task CheckSystemAsync(
+        IMultiDcClient client, RestoreOptions options, BackupManifest chosen, CancellationToken cancellationToken) =>
+        CheckSystemAsync(WorkOf(client, options), options, chosen, cancellationToken);
 
     /// <summary>The backup and the keyspaces that the options mean.</summary>
     internal (BackupManifest Manifest, IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> Chosen) Choose(RestoreOptions options)
@@ -141,6 +148,14 @@ public sealed class BackupRepository
                 BackupError.InvalidArgument,
                 $"{Words.NewName} requires exactly one keyspace, not {chosen.Length}: choose it with {Words.Keyspaces}")
             : (manifest, chosen.Select(keyspace => (keyspace, options.NewName ?? keyspace.Settings.Name)).ToArray());
+    }
+
+    private async Task CheckSystemAsync(BackupWork work, RestoreOptions options, BackupManifest chosen, CancellationToken cancellationToken)
+    {
+        if (options.BackupId is null)
+        {
+            await SharedFolderCheck.RequireAsync(work, chosen, AssumedClusterId, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     private BackupManifest Read(string? id)

@@ -3,6 +3,12 @@ namespace MultiDc.Backup.Chains;
 /// <summary>What a bucket has of one system for one name of a keyspace.</summary>
 internal sealed record CatalogEntry(string System, string Keyspace, IReadOnlyList<PointSpan> Spans, ChosenPoint? Chosen, string? Gap)
 {
+    // The chains of several keyspaces do not begin at exactly the same time.
+    private static readonly TimeSpan ChainStartDelay = TimeSpan.FromSeconds(10);
+
+    /// <summary>True if none of the chains had begun at the time of the query.</summary>
+    public bool BeginsLater { get; private init; }
+
     /// <summary>Other points that may be newer than the chosen one. Only their contents can tell.</summary>
     public IReadOnlyList<ChosenPoint> Rivals { get; private init; } = [];
 
@@ -17,9 +23,18 @@ internal sealed record CatalogEntry(string System, string Keyspace, IReadOnlyLis
         var entry = new CatalogEntry(name.System, name.Keyspace, timeline.Spans, null, null) { Warnings = [.. WarnOf(chains, timeline)] };
         if (query.At is { } at)
         {
-            return query.MayBeInGap
-                ? entry with { Chosen = WithoutList(timeline.FindExactly(at) ?? timeline.FindLast(at)) }
-                : entry with { Chosen = WithoutList(timeline.FindLast(at)), Gap = timeline.DescribeGap(at) };
+            if (query.MayBeInGap && timeline.FindExactly(at) is { } exact)
+            {
+                return entry with { Chosen = WithoutList(exact) };
+            }
+
+            entry = entry with
+            {
+                Chosen = WithoutList(timeline.FindLast(at)),
+                Rivals = [.. timeline.FindRivals(at).Select(static rival => WithoutList(rival)!)],
+                BeginsLater = chains.All(chain => chain.Name.BegunAt - at > ChainStartDelay),
+            };
+            return query.MayBeInGap ? entry : entry with { Gap = timeline.DescribeGap(at) };
         }
 
         var newest = PointOrder.FindNewest(chains);

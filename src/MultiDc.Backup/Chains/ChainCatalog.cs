@@ -76,7 +76,9 @@ internal static class ChainCatalog
         var (points, names) = (new List<ChosenPoint>(), query.Keyspaces ?? newest.Keyspaces);
         foreach (var name in names.Distinct().Order(StringComparer.Ordinal))
         {
-            switch (entries.Find(entry => entry.Keyspace == name))
+            var found = entries.Find(entry => entry.Keyspace == name);
+            var lack = $"keyspace {Shown.Quoted(name)} has no restore point{DescribeFirst(found?.Spans ?? [])}";
+            switch (found)
             {
                 case { Gap: { } gap }:
                     throw Wrong($"{BackupManifest.Precisely(query.At!.Value)} is in a gap of keyspace {Shown.Quoted(name)}: {gap}");
@@ -84,14 +86,14 @@ internal static class ChainCatalog
                     points.Add(point);
                     progress.Notice($"{name}: taking its restore point of {BackupManifest.Precisely(point.Segment.At)}");
                     break;
-                case null when expectsAll && !query.IsForRights:
+                case null or { BeginsLater: true } when expectsAll && !query.IsForRights
+                    && !await WasDroppedLaterAsync(bucket, query, entries[0].System, name, cancellationToken).ConfigureAwait(false):
                 case { Spans: [] } when expectsAll && query.MustBeComplete:
                     throw new BackupDamagedException(
-                        $"keyspace {Shown.Quoted(name)} has no restore point. Its backups were deleted, or the first one has not finished. "
+                        $"{lack}. Its backups were deleted or have expired, or the first one has not finished. "
                         + "To continue without it, name the other keyspaces with --keyspace. "
                         + "In a new system, then restore the remaining permissions with --only-rights");
-                case var entry:
-                    var lack = $"keyspace {Shown.Quoted(name)} has no restore point{DescribeFirst(entry?.Spans ?? [])}";
+                default:
                     progress.Notice(query.Keyspaces is null ? $"Left out: {lack}" : throw Wrong(lack));
                     break;
             }
@@ -152,6 +154,20 @@ internal static class ChainCatalog
         var system = SystemChoice.Choose(all, query)
             ?? throw await AskForSystemAsync(bucket, all, query.Target, cancellationToken).ConfigureAwait(false);
         return await NewestPoints.SettleAsync(bucket, all.Where(entry => entry.System == system), cancellationToken).ConfigureAwait(false);
+    }
+
+    // The backups of such a keyspace were probably deleted on purpose, with 'backup forget'.
+    private static async Task<bool> WasDroppedLaterAsync(
+        Bucket bucket, PointQuery query, string system, string keyspace, CancellationToken cancellationToken)
+    {
+        if (query.At is null)
+        {
+            return false;
+        }
+
+        var newest = await ListAsync(bucket, new(System: system), cancellationToken).ConfigureAwait(false);
+        return await NewestPoints.TryReadKeyspacesAsync(bucket, newest, cancellationToken).ConfigureAwait(false) is { } existing
+            && !existing.Contains(keyspace);
     }
 
     private static string DescribeFirst(IReadOnlyList<PointSpan> spans) =>

@@ -43,6 +43,12 @@ internal sealed record SystemIdentity(string System, int Candidates, string? Dou
         }
 
         var claim = record is null ? WriterClaim.Unclaimed(firstId) : WriterClaim.ParseRecord(record);
+        if (published.Length == 0 && WriterClaim.IsFirstId(claim.System) && known.Where(WriterClaim.IsFirstId).ToArray() is [var only])
+        {
+            // Release 0.4.0 chose an id for each address, so one that only 'backup create' writes to can have another id.
+            return new(only, known.Length);
+        }
+
         return new(claim.Resolve(published).System, known.Length);
     }
 

@@ -19,11 +19,18 @@ internal sealed class Timeline(IReadOnlyList<ListedChain> chains, DateTimeOffset
         .Where(point => point.At - now > PointOrder.Tolerance).Max(static point => (DateTimeOffset?)point.At);
 
     /// <summary>The last point that has ended by then. Null if there is none.</summary>
-    public ChosenPoint? FindLast(DateTimeOffset at) => chains
-        .SelectMany(
-            chain => PointOrder.WithReliableTimes(chain, now).Where(point => point.At <= at).TakeLast(1),
-            static (chain, last) => new ChosenPoint(chain, last))
-        .MaxBy(static one => one.Segment.At);
+    public ChosenPoint? FindLast(DateTimeOffset at) => LastOfEachChain(at).MaxBy(static one => one.Segment.At);
+
+    /// <summary>If that point is from a clock that was ahead: the points that the service stored between it and that time.</summary>
+    public IEnumerable<ChosenPoint> FindRivals(DateTimeOffset at)
+    {
+        if (FindLast(at)?.Segment is not { } last || last.At - last.StoredAt <= PointOrder.Tolerance)
+        {
+            return [];
+        }
+
+        return LastOfEachChain(at).Where(one => one.Segment.StoredAt > last.StoredAt && one.Segment.StoredAt - at < PointOrder.Tolerance);
+    }
 
     /// <summary>The point with exactly this time, as a command has printed it, even if the clock was wrong.</summary>
     public ChosenPoint? FindExactly(DateTimeOffset at) => chains
@@ -45,6 +52,10 @@ internal sealed class Timeline(IReadOnlyList<ListedChain> chains, DateTimeOffset
             : $"its previous restore point is from {BackupManifest.Precisely(before.Last)}, and "
                 + (next is null ? "none follows" : $"the next is from {BackupManifest.Precisely(next.First)}");
     }
+
+    private IEnumerable<ChosenPoint> LastOfEachChain(DateTimeOffset at) => chains.SelectMany(
+        chain => PointOrder.WithReliableTimes(chain, now).Where(point => point.At <= at).TakeLast(1),
+        static (chain, last) => new ChosenPoint(chain, last));
 
     private IEnumerable<PointSpan> SpansOf(ListedChain chain)
     {

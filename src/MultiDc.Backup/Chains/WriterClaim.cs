@@ -13,6 +13,7 @@ namespace MultiDc.Backup.Chains;
 internal sealed record WriterClaim(string System, long Number, string Token)
 {
     private const string RecordFormat = "1 ";
+    private const char ReplacementMark = 'r';
 
     /// <summary>As the ring stores it.</summary>
     public string Record => $"{RecordFormat}{this}";
@@ -20,6 +21,9 @@ internal sealed record WriterClaim(string System, long Number, string Token)
     public string ObjectName => $"{Bucket.ClaimsName}/{this}";
 
     public static WriterClaim Unclaimed(string system) => new(system, 0, "");
+
+    /// <summary>False if a system took this id because it had found a copy of itself.</summary>
+    public static bool IsFirstId(string system) => !system.StartsWith(ReplacementMark);
 
     /// <summary>Null if it is not the name of a claim.</summary>
     public static WriterClaim? Parse(string name)
@@ -48,7 +52,7 @@ internal sealed record WriterClaim(string System, long Number, string Token)
         var own = this;
         while (published.Any(own.IsRivaledBy))
         {
-            own = Unclaimed(ChainName.HashOf($"{own}"));
+            own = Unclaimed(ReplacementMark + ChainName.HashOf($"{own}")[1..]);
         }
 
         return own;

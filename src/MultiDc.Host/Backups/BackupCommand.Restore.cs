@@ -95,9 +95,14 @@ internal static partial class BackupCommand
 
             if (!bucket.IsAddress(parsed, place))
             {
-                var local = Open(surroundings, place);
-                var newest = local.Choose(wanted).Manifest.Id;
-                return (work, cancellationToken) => RestoreAsync(local, newest, work, cancellationToken);
+                var local = Open(surroundings, place, connecting.TopologyOf(parsed).ClusterId);
+                var chosen = local.Choose(wanted).Manifest;
+                return async (work, cancellationToken) =>
+                {
+                    var options = wanted with { RequestTimeout = work.Timeout, OnNotice = new ProgressLine(surroundings).Notice };
+                    await local.CheckSystemAsync(work.Client, options, chosen, cancellationToken).ConfigureAwait(false);
+                    return await RestoreAsync(local, chosen.Id, work, cancellationToken).ConfigureAwait(false);
+                };
             }
 
             var (address, query) = (bucket.Open(parsed, place), bucket.QueryOf(parsed, parsed.GetValue(keyspaces), wanted.BackupId));

@@ -188,6 +188,42 @@ public sealed class ChainCommandTests : IAsyncLifetime, IDisposable
         await run.DoAsync("restore", "-k", "shop", "--as", "copy");
     }
 
+    [Theory]
+    [InlineData("verify")]
+    [InlineData("restore")]
+    public async Task A_replacement_chain_does_not_hide_that_earlier_backups_are_missing(string verb)
+    {
+        await BackUpOrdersAndDeleteTheirChainAsync();
+        await BackUpAsync(system);
+        Bench.CopyTo(run.Path);
+        var ended = await run.RunAsync(verb, "--at", "5 minutes ago");
+        Assert.Equal(7, ended.ExitCode);
+        Assert.Contains("'orders' has no restore point", ended.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_keyspace_that_was_dropped_and_forgotten_is_no_damage()
+    {
+        await BackUpOrdersAndDeleteTheirChainAsync();
+        await system.DropKeyspaceAsync("orders");
+        await BackUpAsync(system);
+        Bench.CopyTo(run.Path);
+        Assert.Contains("Left out: keyspace 'orders'", await run.DoAsync("verify", "--at", "5 minutes ago"), StringComparison.Ordinal);
+    }
+
+    private async Task BackUpOrdersAndDeleteTheirChainAsync()
+    {
+        await system.CreateKeyspaceAsync("orders", 1);
+        Bench.Clock.Shift = TimeSpan.FromMinutes(-10);
+        await BackUpAsync(system);
+        Bench.Clock.Shift = default;
+        system.Put("shop", "key", "later");
+        foreach (var name in Bench.Objects.Keys.Where(static name => name.StartsWith("chains/orders/", StringComparison.Ordinal)))
+        {
+            Bench.Objects.TryRemove(name, out _);
+        }
+    }
+
     // Waits for a new point of each keyspace without consulting a clock.
     private async Task BackUpAsync(BusySystem source)
     {

@@ -5,7 +5,7 @@ using static MultiDc.Host.Tests.Buckets.ChainBench;
 
 namespace MultiDc.Host.Tests.Buckets;
 
-/// <summary>Which point a restore without a time takes, if clocks, drops or rollbacks make that hard to tell.</summary>
+/// <summary>Which point a restore takes, if clocks, drops or rollbacks make that hard to tell.</summary>
 public sealed class NewestPointTests
 {
     private readonly BusySystem system = new(TimeProvider.System);
@@ -62,6 +62,42 @@ public sealed class NewestPointTests
         var question = await Assert.ThrowsAsync<BackupException>(() => ChooseAsync(query));
         Assert.Contains($"--system {identity.System}", question.Message, StringComparison.Ordinal);
         Assert.Single((await ChooseAsync(query with { System = identity.System })).Points);
+    }
+
+    [Fact]
+    public async Task A_time_does_not_select_an_earlier_chain_that_ended_while_the_clock_was_ahead()
+    {
+        var now = DateTimeOffset.UtcNow;
+        await CreateAsync("shop", "early");
+        bench.Now = now.AddHours(-1);
+        bench.Clock.Shift = TimeSpan.FromMinutes(-5);
+        await BackUpAsync();
+
+        system.Put("shop", "key", "late");
+        system.ForgetChanges();
+        bench.Now = now.AddMinutes(-10);
+        bench.Clock.Shift = TimeSpan.FromMinutes(-10);
+        await using (bench.Start(system))
+        {
+            await UntilAsync("a second chain", () => bench.CountChainsWithPoints() == 2);
+        }
+
+        Assert.Equal("late", (await FetchAsync(bench.Bucket, (await ChooseAsync(new(now))).Points.Single())).Keys["key"]);
+    }
+
+    [Fact]
+    public async Task A_second_address_keeps_the_id_that_0_4_0_gave_it_except_for_a_clone()
+    {
+        await CreateAsync("shop", "1");
+        await BackUpAsync();
+        var original = new WriterClaim("ffffffffffff", 1, "aaaaaaaaaaaaaaaa");
+        var clone = original.Resolve([original.Next("bbbbbbbbbbbbbbbb")]).Next("cccccccccccccccc");
+        Assert.Equal(bench.SystemId, await FindIdAsync(original));
+        Assert.Equal(clone.System, await FindIdAsync(clone));
+
+        async Task<string> FindIdAsync(WriterClaim claim) => (await SystemIdentity.FindAsync(
+            bench.Bucket, bench.ClusterId, (await system.ListKeyspacesAsync())!, _ => Task.FromResult<string?>(claim.Record),
+            default)).System;
     }
 
     private Task<PointChoice> ChooseAsync(PointQuery? query = null) =>
