@@ -223,7 +223,9 @@ public sealed class ChainTests : IAsyncLifetime
     {
         await system.AlterKeyspaceAsync("shop", new() { TurnsTransactionsOn = true });
         await using var writer = Bench.Start(system);
-        await writer.CatchUpAsync();
+
+        // This system's watches do not report transactions, so the second point comes only after five minutes.
+        await UntilAsync("a point", () => writer.Status.Keyspaces is [{ HasPoint: true }]);
         var (work, keyspace) = (writer.Work, writer.Work.View.Keyspaces.Single());
         var now = await CommonMoment.ReadRevisionsAsync(system, keyspace, work.Source.Timeout, default);
         using var log = new ChainLog(work, (await Bench.ListAsync())[0].Name, null, now, new(work.Source, keyspace, null), true);
