@@ -49,7 +49,7 @@ internal sealed class ChainAuditor(ChainWork work, BackupPlan plan, KeyspaceDesc
         {
             verified = newest.Name;
             verifiedAt = work.Time.GetTimestamp();
-            verifying = VerifyAsync(cancellationToken);
+            verifying = VerifyAsync(newest, cancellationToken);
         }
 
         return null;
@@ -64,9 +64,10 @@ internal sealed class ChainAuditor(ChainWork work, BackupPlan plan, KeyspaceDesc
         }
     }
 
-    private async Task<ChosenPoint> VerifyAsync(CancellationToken cancellationToken)
+    private async Task<ChosenPoint> VerifyAsync(StoredChain due, CancellationToken cancellationToken)
     {
         ChosenPoint? point = null;
+        var isRetry = false;
         string? lastRefusal = null;
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         await work.RepeatAsync(AttemptAsync, cancellationToken).ConfigureAwait(false);
@@ -92,10 +93,13 @@ internal sealed class ChainAuditor(ChainWork work, BackupPlan plan, KeyspaceDesc
             }
         }
 
-        // Each attempt takes the newest chain, so that one which cannot be read does not hold back its successor.
+        // The chain is read even if it was replaced while it waited for its turn, because damage may have been the reason.
+        // A retry takes the newest chain, so that one which cannot be read does not hold back its successor.
         async Task<ChosenPoint> ChooseAsync()
         {
-            var stored = wanted!;
+            var newest = wanted!;
+            var stored = isRetry || newest.Name == due.Name ? newest : due;
+            isRetry = true;
             verified = stored.Name;
             return ChainAudit.NewestPointOf(await ChainAudit.CountAsync(work, stored, cancellationToken).ConfigureAwait(false));
         }

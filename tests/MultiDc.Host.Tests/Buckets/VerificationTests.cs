@@ -62,6 +62,27 @@ public sealed class VerificationTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Damage_is_reported_even_if_the_chain_is_replaced_while_its_verification_waits()
+    {
+        await using (var first = Bench.Start(system))
+        {
+            await first.CatchUpAsync();
+        }
+
+        Damage("-point", isChanged: true);
+        await using var second = Bench.Start(system);
+        await second.Work.ReadBackAsync(OccupyUntilReplacedAsync, default);
+        await UntilAsync("a verified replacement", () => second.Status is { Damage: [_], Keyspaces: [{ IsVerified: true }] });
+
+        async Task<ChosenPoint> OccupyUntilReplacedAsync()
+        {
+            await second.CatchUpAsync();
+            await second.CatchUpAsync();
+            return ChainAudit.NewestPointOf((await Bench.ListAsync())[^1]);
+        }
+    }
+
+    [Fact]
     public async Task An_archived_object_is_damage()
     {
         await using var writer = Bench.Start(system, new() { VerifyEvery = "50ms" });
