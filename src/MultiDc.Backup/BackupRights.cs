@@ -79,6 +79,13 @@ internal sealed class BackupRights(SystemWork work)
     {
         var roles = manifest.Access ?? throw new BackupException(BackupError.Rejected,
             $"backup {manifest.Id} has no users and permissions");
+        if (roles.Count == 0)
+        {
+            // Where permissions are off, nobody may ask for the present roles.
+            await GrantAsync(roles, work.Words.GoesOn, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
         var report = await GetAsync(cancellationToken).ConfigureAwait(false);
         await (report.Failure is { } failure
             ? throw new BackupException(BackupProblem.ErrorOf(failure), Outcomes.Describe(failure))
@@ -120,7 +127,7 @@ internal sealed class BackupRights(SystemWork work)
         return caller.IsAdministrator || caller.Roles.Any(IsAdministrator)
             ? await grain.GetRolesAsync().ConfigureAwait(false)
             : new(
-                new Rejected(RejectionReason.AccessDenied, "only a user with 'admin' on all keyspaces may see them"),
+                new Rejected(RejectionReason.AccessDenied, "only a user with 'admin' on all keyspaces may see the roles"),
                 caller.Mode, [], []);
     }
 

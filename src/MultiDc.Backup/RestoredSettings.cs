@@ -15,7 +15,8 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
         var keyspace = existing.Keyspace;
         if ((keyspace.Changed with { Name = backup.Name }).DescribeOther(backup) is { } other)
         {
-            progress.Notice($"{keyspace.Name}: it keeps its shards and replicas, which are not those of the backup: {other}");
+            progress.Notice(
+                $"{keyspace.Name}: it keeps its number of shards and its replicas, which are not those of the backup: {other}");
         }
 
         // The keyspace may have other replicas. What these cannot do must not keep it from getting the rest.

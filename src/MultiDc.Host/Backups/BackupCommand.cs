@@ -119,11 +119,12 @@ internal static partial class BackupCommand
 
             var backups = Open(surroundings, parsed.GetRequiredValue(folder));
             var (report, exitCode) = (ReportOf(surroundings, parsed.GetValue(json)), ExitCode.Done);
+            var readable = new List<BackupInfo>();
             foreach (var id in backups.ListIds())
             {
                 try
                 {
-                    report.Listed(backups.GetInfo(id));
+                    readable.Add(backups.GetInfo(id));
                 }
                 catch (BackupException exception)
                 {
@@ -132,6 +133,8 @@ internal static partial class BackupCommand
                 }
             }
 
+            var isShared = readable.Exists(backup => backup.ClusterId != readable[0].ClusterId);
+            readable.ForEach(backup => report.Listed(backup, namesSystem: isShared));
             return (int)exitCode;
         });
         return command;

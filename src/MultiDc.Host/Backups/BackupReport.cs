@@ -35,7 +35,7 @@ internal sealed class BackupReport(TextWriter output, bool json)
                 + $"{Math.Ceiling((backup.To - backup.From).TotalMilliseconds):0} ms later");
     }
 
-    public void Listed(BackupInfo backup)
+    public void Listed(BackupInfo backup, bool namesSystem = false)
     {
         if (json)
         {
@@ -51,7 +51,8 @@ internal sealed class BackupReport(TextWriter output, bool json)
         }
         else
         {
-            output.WriteLine($"{backup.Id}\t{Describe(backup)}: {string.Join(", ", backup.Keyspaces)}");
+            var system = namesSystem ? $"\tClusterId {Shown.Quoted(backup.ClusterId)}" : "";
+            output.WriteLine($"{backup.Id}\t{Describe(backup)}: {string.Join(", ", backup.Keyspaces)}{system}");
         }
     }
 

@@ -38,6 +38,7 @@ public sealed class NewestBackupTests : IAsyncLifetime, IDisposable
         Assert.Equal(2, exitCode);
         Assert.Contains($"--backup {own} ", error, StringComparison.Ordinal);
         Assert.Contains("ClusterId 'staging'", error, StringComparison.Ordinal);
+        Assert.Contains("\tClusterId 'staging'", await run.DoAsync("list"), StringComparison.Ordinal);
         await run.DoAsync("restore", "--overwrite", "--backup", run.Newest.Id);
         Assert.Equal(["test"], system.StateOf("orders").Keys);
     }

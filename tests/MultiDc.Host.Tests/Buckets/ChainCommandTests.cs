@@ -211,6 +211,14 @@ public sealed class ChainCommandTests : IAsyncLifetime, IDisposable
         Assert.Contains("Left out: keyspace 'orders'", await run.DoAsync("verify", "--at", "5 minutes ago"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Restoring_permissions_succeeds_if_the_system_had_none()
+    {
+        await BackUpAsync(system);
+        Bench.CopyTo(run.Path);
+        Assert.Contains("0 roles of users restored", await run.DoAsync("restore", "--only-rights"), StringComparison.Ordinal);
+    }
+
     private async Task BackUpOrdersAndDeleteTheirChainAsync()
     {
         await system.CreateKeyspaceAsync("orders", 1);
