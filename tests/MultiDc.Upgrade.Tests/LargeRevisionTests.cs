@@ -15,7 +15,15 @@ public sealed class LargeRevisionTests : IAsyncLifetime
     private const int MaxObjectBytes = 32 * 1024 * 1024;
     private const int Damaged = 7;
 
-    private readonly ThreeDatacenters system = new() { WritesBackups = true, BackupWriters = ["dc1", "dc2"], UsesPostgres = false };
+    private readonly ThreeDatacenters system = new()
+    {
+        WritesBackups = true,
+        BackupWriters = ["dc1", "dc2"],
+        UsesPostgres = false,
+
+        // In a smaller history, the batch can push out an earlier write before the writer has read it, and then a new chain begins.
+        WatchHistoryBytesPerReplica = 96 * 1024 * 1024,
+    };
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -91,7 +99,6 @@ public sealed class LargeRevisionTests : IAsyncLifetime
         return SegmentsOf(keyspace)[before.Length..];
     }
 
-    // Any further write would push the revision out of the watch history, and the writer would start a new chain.
     private Task<FileInfo[]> WaitForLargeRevisionAsync(string keyspace, long bytesBefore) => Until.SeenAsync(
         () => Task.FromResult(SegmentsOf(keyspace)),
         all => BytesOf(all) - bytesBefore >= Values * ValueBytes && all[^1].Name.EndsWith("-point", StringComparison.Ordinal));

@@ -27,6 +27,9 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
     /// <summary>False gives dc3 the same store as the others.</summary>
     public bool UsesPostgres { get; init; } = true;
 
+    /// <summary>How many bytes of changes each replica keeps for watches. Null keeps the default.</summary>
+    public long? WatchHistoryBytesPerReplica { get; init; }
+
     public string BackupFolder => File("continuous");
 
     public string BackupKeyFile => File("backup.key");
@@ -51,6 +54,12 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
                 {
                     json["Silo"]!["Store"] = "Postgres";
                     json["Silo"]!["Postgres"] = postgres;
+                }
+
+                if (WatchHistoryBytesPerReplica is { } bytes)
+                {
+                    json["MultiDc"]!["WatchHistoryBytesPerReplica"] = bytes;
+                    json["MultiDc"]!["WatchHistoryBytes"] = 8 * bytes;
                 }
 
                 if (WritesBackups && BackupWriters.Contains(silo.Datacenter))
