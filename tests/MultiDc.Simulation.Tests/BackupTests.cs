@@ -20,6 +20,7 @@ public sealed class BackupTests(ITestOutputHelper output)
     [Trait("Tier", "cluster")]
     [InlineData(10184452479241559)] // a damaged point from a clock that was behind lost to a former keyspace's point
     [InlineData(10184452479243955)] // after two chains had begun with the same time, no further chain began
+    [InlineData(83311231000485)] // damage went unnoticed in the branch that an overlapping writer had left
     public Task Seeds_that_have_failed_find_no_violation(ulong seed) => SweepAsync(seed, 1);
 
     [Fact]

@@ -17,7 +17,10 @@ internal static class ChainAudit
 
         // A list can miss a segment that is uploaded meanwhile, and still show the next one.
         var expected = stored.Segments ?? (listed.Segments is [.., var last] ? last.Number + 1 : 1);
-        var chain = new ListedChain(stored.Name, [.. listed.Segments.Where(one => one.Number < expected)]);
+        var chain = new ListedChain(stored.Name, [.. listed.Segments.Where(one => one.Number < expected)])
+        {
+            LaterPoints = [.. listed.Points.Where(one => one.Number >= expected)],
+        };
         if (Enumerable.Range(0, expected).Except(chain.Segments.Select(static one => one.Number)).ToArray() is [var lost, ..])
         {
             throw new BackupDamagedException($"{stored.Name} has lost segment {lost}");
@@ -36,6 +39,38 @@ internal static class ChainAudit
         }
 
         return chain;
+    }
+
+    /// <summary>
+    /// Reads what the other points of a chain need besides the verified segments. Two writers that overlap leave a branch, whose points
+    /// are listed too, and a restore may even choose one as the newest.
+    /// </summary>
+    /// <exception cref="BackupDamagedException">An object is missing or changed.</exception>
+    public static async Task VerifyBranchesAsync(
+        ChainWork work, ListedChain chain, HashSet<string> verified, CancellationToken cancellationToken)
+    {
+        foreach (var point in chain.Points.Concat(chain.LaterPoints))
+        {
+            var next = $"{point}";
+            while (next is not null && verified.Add(chain.Name.Log + next))
+            {
+                var name = chain.Name.Log + next;
+                var segment = Segment.Decode(name, await ReadAsync(name).ConfigureAwait(false));
+                foreach (var part in segment.Parts)
+                {
+                    await ReadAsync(chain.Name.Parts + part.Name).ConfigureAwait(false);
+                }
+
+                next = segment.Previous?.Name;
+            }
+        }
+
+        async Task<byte[]> ReadAsync(string name)
+        {
+            var content = await work.Bucket.ReadAsync(name, cancellationToken).ConfigureAwait(false);
+            await work.ReadBackRate.SpendAsync(content.Length, cancellationToken).ConfigureAwait(false);
+            return content;
+        }
     }
 
     /// <summary>For a chain that has had a point.</summary>

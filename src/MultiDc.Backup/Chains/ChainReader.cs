@@ -9,6 +9,9 @@ internal sealed record ListedChain(ChainName Name, IReadOnlyList<SegmentName> Se
     /// <summary>In sequence, whatever the writer's clock said.</summary>
     public SegmentName[] Points { get; } = [.. Segments.Where(static one => one.HasPoint)];
 
+    /// <summary>Listed points beyond what this process has stored. They were just uploaded, or belong to another writer.</summary>
+    public IReadOnlyList<SegmentName> LaterPoints { get; init; } = [];
+
     /// <summary>False if it has no segment, or a number is missing.</summary>
     public bool IsWhole => Segments is [.., var last] && Segments.DistinctBy(static one => one.Number).Count() == last.Number + 1;
 }
@@ -115,17 +118,28 @@ internal static class ChainReader
     }
 
     /// <summary>Reads all that a point needs. Returns the bytes of its keys, values and changes.</summary>
+    public static Task<long> VerifyAsync(
+        this Bucket bucket, ListedChain chain, SegmentName point, RateLimit rate, CancellationToken cancellationToken) =>
+        bucket.VerifyAsync(chain, point, [], rate, cancellationToken);
+
+    /// <summary>Also adds the names of the segments that it has read to <paramref name="verified"/>.</summary>
     public static async Task<long> VerifyAsync(
-        this Bucket bucket, ListedChain chain, SegmentName point, RateLimit rate, CancellationToken cancellationToken)
+        this Bucket bucket, ListedChain chain, SegmentName point, HashSet<string> verified, RateLimit rate,
+        CancellationToken cancellationToken)
     {
         var bytes = 0L;
-        var parts = bucket.ReadPointAsync(chain, point, (name, segment) => CountAsync(segment.ReadChanges(name)), cancellationToken);
-        await foreach (var entries in parts.ConfigureAwait(false))
+        await foreach (var entries in bucket.ReadPointAsync(chain, point, NoteAsync, cancellationToken).ConfigureAwait(false))
         {
             await CountAsync(entries).ConfigureAwait(false);
         }
 
         return bytes;
+
+        ValueTask NoteAsync(string name, Segment segment)
+        {
+            verified.Add(name);
+            return CountAsync(segment.ReadChanges(name));
+        }
 
         ValueTask CountAsync(IEnumerable<BackupEntry> entries)
         {

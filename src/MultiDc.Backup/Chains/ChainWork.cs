@@ -135,13 +135,23 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
 
     /// <summary>Reads all that a point needs, at a bounded rate. The point is chosen when its turn comes, which can take hours.</summary>
     /// <exception cref="BackupDamagedException">An object is missing, changed or foreign, or needs another key.</exception>
-    public async Task<ChosenPoint> ReadBackAsync(Func<Task<ChosenPoint>> choose, CancellationToken cancellationToken)
+    public Task<ChosenPoint> ReadBackAsync(Func<Task<ChosenPoint>> choose, CancellationToken cancellationToken) =>
+        ReadBackAsync(choose, readsOtherPoints: false, cancellationToken);
+
+    /// <summary>Optionally also reads what the other points of the chosen chain need.</summary>
+    public async Task<ChosenPoint> ReadBackAsync(Func<Task<ChosenPoint>> choose, bool readsOtherPoints, CancellationToken cancellationToken)
     {
         await readBacks.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             var point = await choose().ConfigureAwait(false);
-            await bucket.VerifyAsync(point.Chain, point.Segment, ReadBackRate, cancellationToken).ConfigureAwait(false);
+            var verified = new HashSet<string>();
+            await bucket.VerifyAsync(point.Chain, point.Segment, verified, ReadBackRate, cancellationToken).ConfigureAwait(false);
+            if (readsOtherPoints)
+            {
+                await ChainAudit.VerifyBranchesAsync(this, point.Chain, verified, cancellationToken).ConfigureAwait(false);
+            }
+
             return point;
         }
         finally

@@ -77,7 +77,7 @@ internal sealed class ChainAuditor(ChainWork work, BackupPlan plan, KeyspaceDesc
         {
             try
             {
-                point = await work.ReadBackAsync(ChooseAsync, cancellationToken).ConfigureAwait(false);
+                point = await work.ReadBackAsync(ChooseAsync, readsOtherPoints: true, cancellationToken).ConfigureAwait(false);
             }
             catch (BackupException refusal) when (refusal.Error == BackupError.FolderUnusable)
             {
