@@ -83,9 +83,11 @@ internal sealed class GrainsCommand(Surroundings surroundings)
             throw new CommandException(ExitCode.KeyNotFound, NoSilo);
         }
 
+        var warnings = DeployedClasses.FindAllWarnings(view);
         if (isJson)
         {
-            JsonLine.Write(surroundings.Out, new { settings.Off, Switching = settings.Next is not null, Clusters = clusters });
+            JsonLine.Write(
+                surroundings.Out, new { settings.Off, Switching = settings.Next is not null, Clusters = clusters, Warnings = warnings });
             return ExitCode.Done;
         }
 
@@ -95,6 +97,12 @@ internal sealed class GrainsCommand(Surroundings surroundings)
             TextTable.Write(
                 surroundings.Out, surroundings.OutWidth, ["CLUSTER", "STATE", "SILOS", "GRAINS"],
                 [.. clusters.Select(static one => new[] { Safe(one.Cluster), one.State, $"{one.Silos}", $"{one.Grains}" })]);
+        }
+
+        // Standard output keeps only the table, which scripts may parse.
+        foreach (var warning in warnings)
+        {
+            surroundings.Error.WriteLine($"warning: {Safe(warning)}");
         }
 
         return ExitCode.Done;

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -37,14 +38,37 @@ internal sealed class GlobalGrainRules(IServiceProvider services)
             yield return $"Orleans' ClusterId is too long. Use at most {MaxClusterBytes} letters and digits of ASCII.";
         }
 
-        var all = manifests.LocalGrainManifest.Grains;
-        foreach (var (type, properties) in all.Values.Any(GlobalTypes.IsGlobal) ? all : [])
+        foreach (var problem in FindClassProblems(stopsStart: true))
         {
-            if (FindProblem(ClassOf(type), properties) is { } problem)
+            yield return problem;
+        }
+    }
+
+    /// <summary>Why the classes that release 0.4.0 skipped cannot be global. The silo started with them then, so it still does.</summary>
+    public IEnumerable<string> FindProblemsOfSkippedClasses() => FindClassProblems(stopsStart: false);
+
+    /// <summary>What this silo tells the others about its classes.</summary>
+    public SiloClasses DescribeClasses()
+    {
+        var manifest = manifests.LocalGrainManifest;
+        var versions = new SortedDictionary<string, ushort>(StringComparer.Ordinal);
+        foreach (var (type, properties) in manifest.Interfaces)
+        {
+            var text = properties.Properties.GetValueOrDefault(WellKnownGrainInterfaceProperties.Version);
+            if (ushort.TryParse(text, CultureInfo.InvariantCulture, out var version) && version > 0)
             {
-                yield return $"The grain class {ClassOf(type)} {problem}";
+                versions[$"{type}"] = version;
             }
         }
+
+        var global = NamesOf(GlobalTypes.IsGlobal);
+        return new(global, NamesOf(static one => !GlobalTypes.IsGlobal(one)), NamesOf(GlobalTypes.WasSkipped), versions);
+
+        string[] NamesOf(Func<GrainProperties, bool> isWanted) =>
+        [
+            .. manifest.Grains.Where(one => isWanted(one.Value) && GlobalTypes.IsOfApplication(ClassOf(one.Key)))
+                .Select(static one => $"{one.Key}").Order(StringComparer.Ordinal),
+        ];
     }
 
     /// <summary>Why the switch in a view must not happen, as far as this silo can see. Null if it may.</summary>
@@ -69,8 +93,16 @@ internal sealed class GlobalGrainRules(IServiceProvider services)
             return $"silo {old.SiloAddress} of cluster '{cluster}' has no lease. Give all silos UseMultiDcGlobalGrains() first";
         }
 
+        if (FindProblemsOfSkippedClasses().FirstOrDefault() is { } problem)
+        {
+            return problem.TrimEnd('.');
+        }
+
+        // A silo of release 0.4.0 reports no classes, so it may still have a type that was turned off as global.
+        var hasOlderSilo = view.Silos.Keys.Any(id => view.Statuses.GetValueOrDefault(id) is { Classes: null });
         var types = services.GetRequiredService<GlobalTypes>();
-        return local.Where(one => !GlobalTypes.IsGlobal(one.Value) && (types.Contains(one.Key) || settings.Off.Contains($"{one.Key}")))
+        return local.Where(static one => !GlobalTypes.IsGlobal(one.Value))
+            .Where(one => types.Contains(one.Key) || (hasOlderSilo && settings.Off.Contains($"{one.Key}")))
             .Select(one => $"'{one.Key}' is not global in a silo of cluster '{cluster}'. Finish the rollout first")
             .FirstOrDefault();
     }
@@ -81,6 +113,20 @@ internal sealed class GlobalGrainRules(IServiceProvider services)
     private static bool HasTransactions(Type grain) => ParametersOf(grain).Any(OrleansTypes.IsOfTransactions);
 
     private Type ClassOf(GrainType type) => states.AllClasses[type];
+
+    private IEnumerable<string> FindClassProblems(bool stopsStart)
+    {
+        var all = manifests.LocalGrainManifest.Grains;
+        var hasOtherGlobalClasses = all.Values.Any(static one => GlobalTypes.IsGlobal(one) && !GlobalTypes.WasSkipped(one));
+        foreach (var (type, properties) in all.Values.Any(GlobalTypes.IsGlobal) ? all : [])
+        {
+            var isFatal = hasOtherGlobalClasses && !GlobalTypes.WasSkipped(properties);
+            if (isFatal == stopsStart && FindProblem(ClassOf(type), properties) is { } problem)
+            {
+                yield return $"The grain class {ClassOf(type)} {problem}";
+            }
+        }
+    }
 
     private string? FindProblem(Type grain, GrainProperties properties)
     {

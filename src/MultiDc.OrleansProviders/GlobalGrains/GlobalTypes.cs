@@ -10,9 +10,23 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
 {
     private const string Property = "multidc.global";
 
+    // Silos and clients of release 0.4.0 must not take the classes that they skipped for global. See Records.SkippedClasses.
+    private const string SkippedProperty = "multidc.global.2";
+
     private volatile Cache? cache;
 
-    public static bool IsGlobal(GrainProperties properties) => properties.Properties.ContainsKey(Property);
+    public static bool IsGlobal(GrainProperties properties) => properties.Properties.ContainsKey(Property) || WasSkipped(properties);
+
+    /// <summary>True for a global class that release 0.4.0 took for one of Orleans.</summary>
+    public static bool WasSkipped(GrainProperties properties) => properties.Properties.ContainsKey(SkippedProperty);
+
+    /// <summary>False for the classes of Orleans and MultiDc.</summary>
+    public static bool IsOfApplication(Type grainClass)
+    {
+        var isOfOrleans = HasOrleansPrefix(grainClass) && grainClass.Assembly.IsDefined(typeof(FrameworkPartAttribute), inherit: false);
+        return !isOfOrleans
+            && grainClass.Assembly.GetName().Name is not ("MultiDc.Server" or "MultiDc.OrleansProviders" or "MultiDc.TestingHost");
+    }
 
     /// <summary>The type without its generic arguments, as operators name it.</summary>
     public static string NameOf(GrainType type) =>
@@ -32,21 +46,38 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
     // A client that reloads its manifest while the last silo stops gets an empty one. It must go on relaying when the silos are back.
     private static bool HasGrains(ClusterManifest cluster) => cluster.AllGrainManifests.Any(static silo => !silo.Grains.IsEmpty);
 
-    private bool Find(GrainType type, ClusterManifest cluster) => cluster.AllGrainManifests.Append(manifests.LocalGrainManifest)
-        .Any(silo => silo.Grains.TryGetValue(GrainType.Create(NameOf(type)), out var properties) && IsGlobal(properties));
+    private static bool HasOrleansPrefix(Type type) => type.Assembly.GetName().Name!.StartsWith("Orleans.", StringComparison.Ordinal);
+
+    private bool Find(GrainType type, ClusterManifest cluster)
+    {
+        var name = GrainType.Create(NameOf(type));
+        if (manifests.LocalGrainManifest.Grains.TryGetValue(name, out var own) && IsGlobal(own))
+        {
+            return true;
+        }
+
+        // A gateway of release 0.4.0 would refuse to relay a call to a class that it has skipped.
+        var deployed = cluster.AllGrainManifests.Select(silo => silo.Grains.GetValueOrDefault(name)).OfType<GrainProperties>().ToList();
+        return deployed.Exists(static one => one.Properties.ContainsKey(Property)) || (deployed.Count > 0 && deployed.TrueForAll(IsGlobal));
+    }
 
     /// <summary>Marks this silo's global classes.</summary>
     internal sealed class Publisher(IOptions<MultiDcGlobalGrainOptions> options) : IGrainPropertiesProvider
     {
         public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties)
         {
-            var assembly = grainClass.Assembly.GetName().Name!;
-            var isOfApplication = !assembly.StartsWith("Orleans.", StringComparison.Ordinal)
-                && assembly is not ("MultiDc.Server" or "MultiDc.OrleansProviders") && !Has<StatelessWorkerAttribute>();
-            if ((Has<GlobalGrainAttribute>() || (options.Value.AllApplicationGrains && isOfApplication))
-                && !Has<ClusterGrainAttribute>() && !options.Value.ClusterGrains.Contains(grainClass))
+            if (Has<ClusterGrainAttribute>() || options.Value.ClusterGrains.Contains(grainClass))
+            {
+                return;
+            }
+
+            if (Has<GlobalGrainAttribute>())
             {
                 properties[Property] = "1";
+            }
+            else if (options.Value.AllApplicationGrains && IsOfApplication(grainClass) && !Has<StatelessWorkerAttribute>())
+            {
+                properties[HasOrleansPrefix(grainClass) ? SkippedProperty : Property] = "1";
             }
 
             bool Has<T>() => grainClass.IsDefined(typeof(T), inherit: true);

@@ -1,35 +1,34 @@
-using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.GlobalGrains;
 
-/// <summary>What a silo does during one lease: it carries out the settings, sends grains home, reports, and sweeps.</summary>
+/// <summary>During one lease, carries out the duties that <see cref="SiloState"/> names, reports, and sweeps.</summary>
 internal sealed partial class LeaseDuties(
-    SiloLease lease, IServiceProvider services, LocalSilo silo, ApplicationWatch watch, ApplicationRecords records,
-    GlobalActivations activations, Claims claims, OwnerHints hints, ILogger<LeaseDuties> logger)
+    SiloLease lease, GlobalGrainRules rules, LocalSilo silo, ApplicationWatch watch, ApplicationRecords records,
+    GlobalActivations activations, Claims claims, OwnerHints hints, SiloWarnings warnings, ILogger<LeaseDuties> logger)
 {
     private const DeactivationReasonCode Requested = DeactivationReasonCode.RuntimeRequested;
 
     private static readonly TimeSpan LookPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportPeriod = TimeSpan.FromSeconds(10);
 
-    // New calls wait from the start of a switch. Those that run get this long for their calls to other grains.
+    // New calls wait from the start of a switch. Running transactions get this long to commit, and other silos to object.
     private static readonly TimeSpan SwitchGrace = TimeSpan.FromSeconds(1);
 
-    // A silo that has not seen a change yet can place a grain here after the move. So the move is repeated this long after the change.
-    private static readonly TimeSpan[] RepeatedMoves = [TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30)];
-
-    private string? followed;
-    private long followedAt;
-    private int repeatedMoves;
-    private string? objection;
+    private readonly SiloClasses classes = rules.DescribeClasses();
+    private readonly long beganAt = silo.Time.GetTimestamp();
+    private string[] loggedWarnings = [];
     private string mode = "on";
     private SiloReport? reported;
     private long reportedAt;
+    private ulong reportRevision;
+
+    private TimeSpan Now => silo.Time.GetElapsedTime(beganAt);
 
     public async Task RunAsync(CancellationToken ended)
     {
@@ -42,8 +41,8 @@ internal sealed partial class LeaseDuties(
                 return;
             }
 
-            await TryAsync(() => FollowAsync(view, ended), ended);
-            await next.WaitAsync(LookPause, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await TryAsync(() => FollowAsync(ended), ended);
+            await next.WaitAsync(LookPause, silo.Time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -58,75 +57,105 @@ internal sealed partial class LeaseDuties(
         }
     }
 
-    private async Task FollowAsync(ApplicationView view, CancellationToken ended)
+    private async Task FollowAsync(CancellationToken ended)
     {
-        // Grains need another place only if the settings or the clusters change.
-        var situation = $"{view.Revision} {string.Join(' ', view.Clusters.Select(static one => one.Key).Order(StringComparer.Ordinal))}";
-        var isDrained = !view.IsOpen(silo.Cluster);
-        if (situation != followed || (isDrained && view.Settings.Next is null && reported?.Grains > 0))
+        var state = silo.State;
+        var view = state.View;
+        LogChanges(view);
+        switch (state.NextDuty(Now, hasGrains: reported is not { Grains: 0 }))
         {
-            await (view.Settings.Next is null ? MoveAsync(view, ended) : SwitchAsync(view, ended));
-            followed = situation;
-            followedAt = Stopwatch.GetTimestamp();
-            repeatedMoves = 0;
-        }
-        else if (view.Settings.Next is null && repeatedMoves < RepeatedMoves.Length
-            && Stopwatch.GetElapsedTime(followedAt) > RepeatedMoves[repeatedMoves])
-        {
-            repeatedMoves++;
-            await MoveAsync(view, ended);
+            case Duty.MoveGrains:
+                await activations.DeactivateAsync(MustLeave, "The grain moves to another cluster.", Requested, ended);
+                silo.Change(current => current.AfterMove(view, Now));
+                break;
+            case Duty.CheckSwitch when rules.FindObjection(view) is { } objection:
+                silo.Change(current => current.AfterObjection(view.Revision, objection));
+                break;
+            case Duty.CheckSwitch:
+                await Task.Delay(SwitchGrace, silo.Time, ended);
+                silo.Change(current => current.BeginSwitch(view.Revision));
+                break;
+            case Duty.RunRound:
+                silo.Change(static current => current.BeginRound());
+                var count = await EndSwitchedGrainsAsync(view, ended);
+                silo.Change(current => current.EndRound(hadActivations: count > 0));
+                break;
+            case Duty.Close:
+                silo.Change(current => current.Close(view.Revision));
+                await EndSwitchedGrainsAsync(view, ended);
+                silo.Change(current => current.ConfirmSwitch(view.Revision));
+                break;
         }
 
-        var grains = isDrained ? activations.All.Count(static one => one.Claim is not null) : activations.Count;
-        var status = new SiloReport(view.Revision, grains, objection);
-        if (status != reported && (status.Seen != reported?.Seen || isDrained || Stopwatch.GetElapsedTime(reportedAt) > ReportPeriod))
-        {
-            // The condition keeps a late write from undoing a newer answer.
-            await records.Keyspace.BatchAsync(
-                [Conditions.Is(records.Keys.GlobalSettings, view.Revision)],
-                [Do.PutBytes(records.Keys.SiloStatus(lease.Record.Id), StoredValue.OfJson(status))], ended);
-            (reported, reportedAt) = (status, Stopwatch.GetTimestamp());
-        }
-
+        await ReportAsync(silo.State, ended);
         await records.ConcludeSwitchAsync(view, ended);
     }
 
-    private async Task MoveAsync(ApplicationView view, CancellationToken ended)
+    private bool MustLeave(Ownership one) => (one.Claim is not null || one.IsOff) && ClaimRules.MustLeave(silo.State, one.Grain, one.IsOff);
+
+    private async Task<int> EndSwitchedGrainsAsync(ApplicationView view, CancellationToken ended)
     {
-        objection = null;
-        if (view.Settings.DescribeMode() is var now && now != mode)
+        // Another silo may have objected, or the switch may have ended without a silo whose lease is newer.
+        var switched = await activations.DeactivateAsync(
+            one => watch.View.Revision == view.Revision && view.Settings.IsSwitching(one.Grain.Type), "Global grains are switched.",
+            Requested, ended);
+        Array.ForEach(switched, activations.Remove);
+        return switched.Length;
+    }
+
+    private async Task ReportAsync(SiloState state, CancellationToken ended)
+    {
+        var grains = state.IsDrained ? activations.All.Count(static one => one.Claim is not null) : activations.Count;
+        var report = new SiloReport(state.Seen, grains, state.Objection)
+        {
+            Classes = classes, Warnings = warnings.Reported, Switch = state.Switch,
+        };
+        var isOnlyCount = reported is not null && reported with { Grains = grains } == report;
+        if (report == reported || (isOnlyCount && !state.IsDrained && silo.Time.GetElapsedTime(reportedAt) < ReportPeriod))
+        {
+            return;
+        }
+
+        // After a write with an unknown outcome, the stored report is unknown too.
+        reported = null;
+
+        // The conditions keep a late write from undoing a newer report.
+        var key = records.Keys.SiloStatus(lease.Record.Id);
+        var result = await records.Keyspace.BatchAsync(
+            [Conditions.Is(records.Keys.GlobalSettings, state.View.Revision), Conditions.Is(key, reportRevision)],
+            [Do.PutBytes(key, StoredValue.OfJson(report))], [Do.Get(key)], ended);
+        if (result.Succeeded)
+        {
+            reported = report;
+            reportedAt = silo.Time.GetTimestamp();
+            reportRevision = result.Revision.Value;
+        }
+        else
+        {
+            reportRevision = result.Results[0].Entry?.ModifyRevision.Value ?? 0;
+        }
+    }
+
+    private void LogChanges(ApplicationView view)
+    {
+        if (view.Settings.Next is null && view.Settings.DescribeMode() is var now && now != mode)
         {
             mode = now;
             LogMode(logger, now == "on" ? LogLevel.Information : LogLevel.Warning, now);
         }
 
-        // Deleted or restored settings turn a type on without a switch.
-        await activations.DeactivateAsync(
-            one => one.IsOff ? !watch.View.Settings.IsOff(one.Grain.Type) : one.Claim is not null && IsAway(one.Grain),
-            "The grain moves to another cluster.", Requested, ended);
-
-        bool IsAway(GrainId grain) => silo.Place(view, grain) != silo.Cluster;
-    }
-
-    private async Task SwitchAsync(ApplicationView view, CancellationToken ended)
-    {
-        objection = new GlobalGrainRules(services).FindObjection(view);
-        if (objection is null)
+        string[] found = [.. DeployedClasses.FindWarnings(view)];
+        foreach (var warning in found.Except(loggedWarnings))
         {
-            await Task.Delay(SwitchGrace, ended);
-            silo.Close(view);
-
-            // Another silo may have objected, or this silo's earlier answer may have ended the switch.
-            var closed = await activations.DeactivateAsync(
-                one => watch.View.Revision == view.Revision && view.Settings.IsSwitching(one.Grain.Type), "Global grains are switched.",
-                Requested, ended);
-            Array.ForEach(closed, activations.Remove);
+            LogDeployment(logger, warning);
         }
+
+        loggedWarnings = found;
     }
 
     private async Task TidyAsync(CancellationToken ended)
     {
-        using var timer = new PeriodicTimer(OwnerHints.GenerationLength);
+        using var timer = new PeriodicTimer(OwnerHints.GenerationLength, silo.Time);
         while (await timer.WaitForNextTickAsync(ended))
         {
             hints.Age();
@@ -151,4 +180,7 @@ internal sealed partial class LeaseDuties(
 
     [LoggerMessage(EventId = 6356, Message = "The upkeep of global grains has failed, and is repeated: {Reason}")]
     private static partial void LogFailed(ILogger logger, LogLevel level, string reason);
+
+    [LoggerMessage(6363, LogLevel.Warning, "The deployment of global grains is incomplete: {Warning}")]
+    private static partial void LogDeployment(ILogger logger, string warning);
 }

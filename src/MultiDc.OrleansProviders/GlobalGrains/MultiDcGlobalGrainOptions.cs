@@ -36,6 +36,11 @@ public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
     /// </summary>
     public bool AllowUnfencedState { get; set; }
 
+    /// <summary>It is not the application's own TimeProvider, which may be a fake one that stands still.</summary>
+    internal TimeProvider Time { get; set; } = TimeProvider.System;
+
+    internal Random Random { get; set; } = Random.Shared;
+
     /// <summary>Lets tests cut the links to a cluster.</summary>
     internal Func<string, bool> Reaches { get; set; } = static _ => true;
 

@@ -12,7 +12,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains;
 /// <summary>Holds one lease after the other while the silo runs. The silo's start does not wait for MultiDc.</summary>
 internal sealed partial class SiloUpkeep(
     IServiceProvider services, LocalSilo silo, ApplicationWatch watch, GlobalActivations activations, RelayListener listener,
-    GlobalGrainMetrics metrics, ILogger<SiloUpkeep> logger) : IDisposable
+    GlobalGrainRules rules, SiloWarnings warnings, GlobalGrainMetrics metrics, ILogger<SiloUpkeep> logger) : IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan AcquirePatience = TimeSpan.FromSeconds(10);
@@ -23,6 +23,7 @@ internal sealed partial class SiloUpkeep(
 
     public Task StartAsync()
     {
+        AnnounceClasses();
         listener.Start();
         running = Task.Run(() => Task.WhenAll(watch.RunAsync(stopping.Token), RunAsync(stopping.Token)));
         return Task.CompletedTask;
@@ -31,7 +32,7 @@ internal sealed partial class SiloUpkeep(
     /// <summary>Runs while the silo is still active. So the guard refuses the calls that wait, and they find the next owner.</summary>
     public async Task HandOverAsync(CancellationToken cancellationToken)
     {
-        silo.IsStopping = true;
+        silo.Change(static state => state with { IsStopping = true });
         Task ended = activations.DeactivateAsync(
             static one => one.Claim is not null, "This process is terminating.", DeactivationReasonCode.ShuttingDown, cancellationToken);
         await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -41,11 +42,38 @@ internal sealed partial class SiloUpkeep(
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         await stopping.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(running, listener.StopAsync()).WaitAsync(StopPatience, cancellationToken)
+        await Task.WhenAll(running, listener.StopAsync()).WaitAsync(StopPatience, silo.Time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public void Dispose() => stopping.Cancel();
+
+    private void AnnounceClasses()
+    {
+        if (rules.DescribeClasses().Global is [_, ..] global)
+        {
+            LogClasses(logger, global);
+        }
+        else
+        {
+            LogNoClasses(logger);
+        }
+
+        foreach (var problem in rules.FindProblemsOfSkippedClasses())
+        {
+            warnings.Add(problem);
+        }
+    }
+
+    private async Task AdoptSkippedClassesAsync(CancellationToken stop)
+    {
+        var records = services.GetRequiredService<ApplicationRecords>();
+        var canBeGlobal = !rules.FindProblemsOfSkippedClasses().Any();
+        while (!await SkippedClasses.TryAdoptAsync(records, rules.DescribeClasses().Skipped, canBeGlobal, stop))
+        {
+            await Task.Delay(RetryPause, silo.Time, stop);
+        }
+    }
 
     private async Task RunAsync(CancellationToken stop)
     {
@@ -57,19 +85,20 @@ internal sealed partial class SiloUpkeep(
             }
             catch (Exception exception) when (!stop.IsCancellationRequested)
             {
-                if (silo.LeaseFailure is null)
+                if (silo.State.LeaseFailure is null)
                 {
                     LogNoLease(logger, exception.Message);
                 }
 
-                silo.LeaseFailure = exception;
-                await Task.Delay(RetryPause, stop);
+                silo.Change(state => state with { LeaseFailure = exception });
+                await Task.Delay(RetryPause, silo.Time, stop);
             }
         }
     }
 
     private async Task HoldAsync(CancellationToken stop)
     {
+        await AdoptSkippedClassesAsync(stop);
         var place = services.GetRequiredService<OwnershipOptions>();
         var connection = new ProviderConnection(services, place);
         var record = listener.Describe($"{Guid.NewGuid():N}");
@@ -83,10 +112,8 @@ internal sealed partial class SiloUpkeep(
             await connection.Locks.With(options).TryAcquireAsync(connection.Keys.SiloLock(record.Id), AcquirePatience, stop)
             ?? throw new TimeoutException("MultiDc has not granted a lease in time");
 
-        // A switch that has not seen this lease began before this read. It may end without this silo, which so must admit nothing.
-        silo.Close(await watch.RefreshAsync(stop));
         var lease = new SiloLease(record, held);
-        (silo.Lease, silo.LeaseFailure) = (lease, null);
+        silo.BeginLease(lease, await watch.RefreshAsync(stop));
         LogLease(logger, record.Cluster, record.Relay);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stop);
         try
@@ -102,7 +129,7 @@ internal sealed partial class SiloUpkeep(
 
     private void Drop(bool isLoss)
     {
-        silo.Lease = null;
+        silo.EndLease();
         var all = activations.All;
         foreach (var one in all)
         {
@@ -125,4 +152,10 @@ internal sealed partial class SiloUpkeep(
 
     [LoggerMessage(6354, LogLevel.Warning, "This silo gets no lease, so it can neither run nor call global grains: {Reason}")]
     private static partial void LogNoLease(ILogger logger, string reason);
+
+    [LoggerMessage(6361, LogLevel.Information, "The global grain types of this silo are: {Types}")]
+    private static partial void LogClasses(ILogger logger, string[] types);
+
+    [LoggerMessage(6362, LogLevel.Warning, "This silo has no global grain class. Mark a class [GlobalGrain], or set AllApplicationGrains")]
+    private static partial void LogNoClasses(ILogger logger);
 }

@@ -41,6 +41,22 @@ internal static class OrleansTypes
     /// <summary>Ends the waits of a deactivation that has begun, as its timeout would. A second <c>Deactivate</c> does not.</summary>
     public static void CancelDeactivationWaits(IGrainContext grain) => Call(grain, "CancelPendingOperations");
 
+    /// <summary>True if Orleans has found no silo for a call, as when its cluster stops. Only the message says so.</summary>
+    public static bool IsUnplaced(Exception exception, GrainId grain) => exception is SiloUnavailableException
+        ? exception.Message.EndsWith("' is shutting down.", StringComparison.Ordinal)
+        : exception is OrleansException
+            && exception.Message.StartsWith($"No active nodes are compatible with grain {grain.Type} ", StringComparison.Ordinal);
+
+    /// <summary>True if the activation was asked to migrate. Orleans looks for a target only after its lifecycle has stopped.</summary>
+    public static bool IsMigrating(IGrainContext grain) => Get(grain, "DehydrationContext") is not null;
+
+    /// <summary>The silo's current compatibility strategy for an interface, which operators can change at run time.</summary>
+    public static Orleans.Versions.Compatibility.ICompatibilityDirector CompatibilityOf(IServiceProvider services, GrainInterfaceType type)
+    {
+        var manager = typeof(Silo).Assembly.GetType("Orleans.Runtime.Versions.Compatibility.CompatibilityDirectorManager", true)!;
+        return (Orleans.Versions.Compatibility.ICompatibilityDirector)Call(services.GetService(manager), "GetDirector", type)!;
+    }
+
     /// <summary>The value of a property or field. Null if there is none.</summary>
     public static object? Get(object? owner, string name) =>
         owner?.GetType().GetProperty(name, Members)?.GetValue(owner) ?? owner?.GetType().GetField(name)?.GetValue(owner);

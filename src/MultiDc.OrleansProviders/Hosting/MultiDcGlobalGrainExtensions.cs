@@ -42,9 +42,11 @@ public static class MultiDcGlobalGrainExtensions
             .AddSingleton(static provider =>
             {
                 var connection = new ProviderConnection(provider, provider.GetRequiredService<OwnershipOptions>()) { HasPriority = true };
-                return new ApplicationRecords(connection.Keyspace, connection.Keys);
+                var time = provider.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value.Time;
+                return new ApplicationRecords(connection.Keyspace, connection.Keys) { Time = time };
             })
             .AddSingleton<ApplicationWatch>().AddSingleton<GlobalGrainMetrics>().AddSingleton<SiloUpkeep>()
+            .AddSingleton<GlobalGrainRules>().AddSingleton<SiloWarnings>()
             .AddSingleton<LocalSilo>().AddSingleton<GlobalActivations>().AddSingleton<OwnerHints>().AddSingleton<Claims>()
             .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>()
             .AddSingleton<RelayIdentity>().AddSingleton<RelayLinks>().AddSingleton<RelayListener>();
@@ -85,12 +87,9 @@ public static class MultiDcGlobalGrainExtensions
 
     private static IGrainReferenceRuntime CreateRuntime(IServiceProvider services, MessagingOptions messaging)
     {
-        var (delivery, relay) = (services.GetRequiredService<ClusterDelivery>(), new OutgoingFilter(services, messaging));
-        IOutgoingGrainCallFilter[] filters = [.. services.GetServices<IOutgoingGrainCallFilter>(), relay];
-        var filtered = delivery.CreateRuntime(filters);
-        return filters is [_] && messaging is SiloMessagingOptions
-            ? new ShortcutRuntime(relay, filtered, delivery.CreateRuntime([]))
-            : filtered;
+        // Orleans casts the runtime to its own class, so it must not be wrapped.
+        IOutgoingGrainCallFilter[] filters = [.. services.GetServices<IOutgoingGrainCallFilter>(), new OutgoingFilter(services, messaging)];
+        return services.GetRequiredService<ClusterDelivery>().CreateRuntime(filters);
     }
 
     private sealed class FrequentPings<TOptions> : IConfigureOptions<TOptions>

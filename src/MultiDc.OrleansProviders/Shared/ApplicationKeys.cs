@@ -35,6 +35,8 @@ internal sealed class ApplicationKeys(string application)
 
     public string GlobalSettings => $"{AllGlobal}settings";
 
+    public string AdoptedTypes => $"{AllGlobal}adopted";
+
     /// <summary>Exists for a day after a silo began to search for unused parts.</summary>
     public string LastSearch => $"{application}/searched";
 

@@ -51,7 +51,7 @@ internal sealed class ApplicationSilo(MultiDcTestCluster cluster, string applica
 
     public Task WaitForLeaseAsync() => cluster.WaitAsync(
         $"{application} has a lease in {datacenter}", () => Task.FromResult(Services.GetRequiredService<LocalSilo>()),
-        static silo => silo.Lease is not null, static silo => silo.DescribeLackOfLease());
+        static silo => silo.Lease is not null, static silo => silo.State.DescribeLackOfLease());
 
     public Task RefreshAsync() => Services.GetRequiredService<ApplicationWatch>().RefreshAsync(CancellationToken.None);
 

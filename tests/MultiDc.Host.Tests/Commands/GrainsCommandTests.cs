@@ -13,7 +13,7 @@ public sealed class GrainsCommandTests
             "multidc.lock/mart/global/{mart}/silos/7",
             """x 1:{"id":"7","cluster":"eu\u001b","address":"a","relay":"r","certificate":"c"}""");
         await keyspace.PutAsync("mart/global/{mart}/settings", """1:{"off":[],"next":null,"drained":["us"],"objection":null}""");
-        await keyspace.PutAsync("mart/global/{mart}/status/7", """1:{"seen":0,"grains":3,"objection":null}""");
+        await keyspace.PutAsync("mart/global/{mart}/status/7", """1:{"seen":0,"grains":3,"objection":null,"warnings":["'cart' differs"]}""");
         await keyspace.PutAsync("mart/owners/{cart/ann}", $$"""1:{"silo":"7","activation":"{{Guid.Empty}}"}""");
     }
 
@@ -21,6 +21,8 @@ public sealed class GrainsCommandTests
     [InlineData("list mart", 0, @"are on\n.*\n\$'eu\\x1b' +open +1 +3\nus +drained +0 +0")]
     [InlineData(
         "list mart --json", 0, """{"off":\[],"switching":false,"clusters":\[.*{"cluster":"us","state":"drained","silos":0,"grains":0}""")]
+    [InlineData("list mart", 0, "warning: 'cart' differs")]
+    [InlineData("list mart --json", 0, """],"warnings":\[".+cart.+ differs"]}""")]
     [InlineData("locate mart cart/ann --json", 0, """{"cluster":"eu.*","silo":"a","relay":"r"}""")]
     [InlineData("locate mart cart/bob", 1, "no cluster owns 'cart/bob'")]
     [InlineData("locate mart ann", 2, "TYPE/KEY")]

@@ -23,6 +23,12 @@ public interface ITallyGrain : IGrainWithStringKey
 
     Task AddWhenDeactivatedAsync();
 
+    /// <summary>Before it adds, it tells the first of these grains to do the same with the rest, through a cluster grain.</summary>
+    Task CallAndAddWhenDeactivatedAsync(string[] keys);
+
+    /// <summary>Notes "waits", and calls the other grain two seconds after the gate has opened.</summary>
+    Task<int> AddToLaterAsync(ITallyGrain other);
+
     Task<(string Silo, Guid Memory)> DescribeAsync();
 
     Task<T> EchoAsync<T>(T value);
@@ -72,6 +78,8 @@ public interface IBoxGrain<T> : IGrainWithStringKey
 public interface INearGrain : IGrainWithStringKey
 {
     Task<string> ClusterAsync();
+
+    Task PassOnAsync(string[] keys);
 }
 
 /// <summary>What grains and filters of all silos have done.</summary>
@@ -94,6 +102,7 @@ public sealed class TallyGrain([PersistentState("tally")] IPersistentState<int> 
 {
     private Guid memory = Guid.NewGuid();
     private bool addsWhenDeactivated;
+    private string[] calledWhenDeactivated = [];
 
     private string Key => this.GetPrimaryKeyString();
 
@@ -103,8 +112,31 @@ public sealed class TallyGrain([PersistentState("tally")] IPersistentState<int> 
         return Task.CompletedTask;
     }
 
-    public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken) =>
-        addsWhenDeactivated ? AddAsync() : Task.CompletedTask;
+    public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
+    {
+        if (calledWhenDeactivated.Length > 0)
+        {
+            await GrainFactory.GetGrain<INearGrain>(Key).PassOnAsync(calledWhenDeactivated);
+        }
+
+        if (addsWhenDeactivated)
+        {
+            await AddAsync();
+        }
+    }
+
+    public Task CallAndAddWhenDeactivatedAsync(string[] keys)
+    {
+        calledWhenDeactivated = keys;
+        return AddWhenDeactivatedAsync();
+    }
+
+    public async Task<int> AddToLaterAsync(ITallyGrain other)
+    {
+        await WaitAsync(default);
+        await Task.Delay(TimeSpan.FromSeconds(2));
+        return await other.AddAsync();
+    }
 
     public Task<int> GetAsync() => Task.FromResult(tally.State);
 
@@ -215,4 +247,6 @@ public sealed class BoxGrain<T> : Grain, IBoxGrain<T>
 public sealed class NearGrain(ILocalSiloDetails silo) : Grain, INearGrain
 {
     public Task<string> ClusterAsync() => Task.FromResult(silo.ClusterId);
+
+    public Task PassOnAsync(string[] keys) => GrainFactory.GetGrain<ITallyGrain>(keys[0]).CallAndAddWhenDeactivatedAsync(keys[1..]);
 }

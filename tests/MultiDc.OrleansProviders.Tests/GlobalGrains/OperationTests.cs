@@ -1,3 +1,4 @@
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
@@ -123,6 +124,46 @@ public sealed class OperationTests(World world) : WorldTests(world)
         await World.Keyspace.DeleteAsync("app/global/{app}/settings");
         await World.UntilAsync(async () => await Tally("eu").GetAsync() == 1);
         await World.Orders.OpenAsync("eu", default);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_switch_keeps_the_last_writes_of_grains_that_call_others_first(bool turnsOn)
+    {
+        string[] homes = ["eu", "us", "asia", "eu", "us"];
+        var chains = Enumerable.Range(0, 10).Select(chain => homes.Select((home, at) => $"{home}/{Key}-{chain}-{at}").ToArray()).ToArray();
+        if (turnsOn)
+        {
+            await World.Orders.TurnOffAsync([], default);
+        }
+
+        await Task.WhenAll(chains.Select(keys => Tally("eu", keys[0]).CallAndAddWhenDeactivatedAsync(keys[1..])));
+        await World.Orders.TurnOffAsync([], default);
+        await World.Orders.TurnOnAsync(["eu"], default);
+
+        var stored = await Task.WhenAll(chains.SelectMany(static keys => keys).Select(key => Tally("us", key).GetAsync()));
+        Assert.Equal(50, stored.Count(static value => value == 1));
+    }
+
+    [Fact]
+    public async Task A_switch_lets_a_running_method_call_another_grain()
+    {
+        var call = Tally("us").AddToLaterAsync(Tally("us", $"asia/{Key}"));
+        await UntilNotedAsync("waits");
+        var switching = World.Orders.TurnOffAsync(["tally"], default);
+        await World.UntilAsync(() => Service<LocalSilo>("us").View.Settings.Next is not null);
+        World.Notes.GateOf(Key).SetResult();
+        await switching;
+        await World.Orders.TurnOnAsync(["us"], default);
+        Assert.Equal(1, await call);
+    }
+
+    [Fact]
+    public async Task A_migration_that_stays_on_its_silo_releases_the_claim()
+    {
+        await Tally("us").AddAsync();
+        await Tally("us").MigrateAsync(World["us"].Address);
+        await World.UntilAsync(async () => await OwnerAsync() is null);
+        Assert.Equal(2, await Tally("asia").AddAsync());
     }
 
     // Each call must succeed, and count once.

@@ -83,7 +83,7 @@ public sealed class RuleTests : ProviderTests
         var call = new RelayedCall
         {
             Target = Given.Ada, Interface = new("cart"), Options = InvokeMethodOptions.ReadOnly, Request = new Envelope(),
-            Context = [new("user", "ada")],
+            Context = [new("user", "ada")], Version = 2, Successor = "us",
         };
         new Frame(FrameKind.CallByClaim, 5, 30_000, [1, 2]).WriteHeader(header);
         string[] lines =
@@ -94,14 +94,28 @@ public sealed class RuleTests : ProviderTests
             Line(keys.Owner(Given.Ada), new Claim("7", Guid.Empty)),
             $"relay {Frame.Version} {string.Join(' ', Enum.GetValues<FrameKind>())} {Convert.ToHexString(header)}",
             Convert.ToHexString(serializer.SerializeToArray(new ClientRequest { Call = call, Timeout = TimeSpan.FromSeconds(30) })),
+            Line(keys.Owner(Given.Ada), Claim.ReservedFor("us")),
+            Line<string[]>(keys.AdoptedTypes, ["cart"]),
+            Line(keys.SiloStatus("7"), new SiloReport(12, 3, null)
+            {
+                Classes = new(["cart"], ["near"], ["cart"], new Dictionary<string, ushort> { ["Shop.ICart"] = 2 }),
+                Warnings = ["text"],
+                Switch = new(13, 2, 1),
+            }),
         ];
-        var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/global-grains-1.txt");
+        var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/global-grains-1-extended.txt");
         if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")
         {
             File.WriteAllLines(file, lines);
         }
 
         Assert.Equal(File.ReadAllLines(file), lines);
+
+        // Release 0.4.0 wrote the same without the optional fields.
+        var earlier = File.ReadAllLines(file.Replace("-extended.txt", ".txt"));
+        Assert.Equal(earlier[..5], lines[..5]);
+        var earlierCall = serializer.Deserialize<ClientRequest>(Convert.FromHexString(earlier[5]))!.Call;
+        Assert.True(earlierCall is { Version: 0, Successor: null, Context: [{ Key: "user" }] });
 
         static string Line<T>(string key, T value) => $"{key} {Encoding.UTF8.GetString(StoredValue.OfJson(value))}";
     }

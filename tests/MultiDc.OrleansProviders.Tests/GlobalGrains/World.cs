@@ -101,7 +101,7 @@ public sealed class World : IAsyncLifetime
         await host.StopAsync();
     }
 
-    public async Task StartAsync(string name, bool hasLine = true)
+    public async Task StartAsync(string name, bool hasLine = true, Action<ISiloBuilder>? configure = null)
     {
         var time = new JumpingTime();
         var host = await AppHost.StartAsync(builder => builder.UseOrleans(silo =>
@@ -124,6 +124,7 @@ public sealed class World : IAsyncLifetime
                 options.Home = grain => $"{grain.Key}".Split('/')[0] is not "abroad" and var home ? home : name == "us" ? "asia" : "us";
             });
             _ = name == "asia" ? silo : silo.AddOutgoingGrainCallFilter(call => Note(call, "leaves"));
+            configure?.Invoke(silo);
         }));
         silos[name] = (host, time);
     }

@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GrainStorage;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
@@ -22,11 +22,11 @@ internal sealed partial class ActivationGuard(
 
     public void Configure(IGrainContext context)
     {
-        var ownership = new Ownership(context);
+        var ownership = new Ownership(context, silo.Time);
         context.SetComponent(ownership);
         context.ObservableLifecycle.AddMigrationParticipant(ownership);
         context.ObservableLifecycle.Subscribe(
-            nameof(ActivationGuard), GrainLifecycleStage.First, stop => AdmitAsync(ownership, stop), stop => ReleaseAsync(ownership, stop));
+            nameof(ActivationGuard), GrainLifecycleStage.First, stop => AdmitAsync(ownership, stop), stop => EndAsync(ownership, stop));
         RemoveAfterEndAsync(ownership).Ignore();
     }
 
@@ -61,7 +61,7 @@ internal sealed partial class ActivationGuard(
         {
             throw Withhold(ownership);
         }
-        catch (Exception nested) when (IsOfPlacement(nested, ownership.Grain)
+        catch (Exception nested) when (OrleansTypes.IsUnplaced(nested, ownership.Grain)
             || (nested is GlobalGrainException refusal and not GlobalGrainOutcomeUnknownException && refusal.Grain == ownership.Grain))
         {
             // The caller would take it for a refusal of this call, and repeat that.
@@ -74,14 +74,6 @@ internal sealed partial class ActivationGuard(
         }
     }
 
-    /// <summary>True if Orleans has found no silo for a call, as when its cluster stops. Only the message says so.</summary>
-    public static bool IsOfPlacement(Exception exception, GrainId grain) => exception is SiloUnavailableException
-        ? exception.Message.EndsWith("' is shutting down.", StringComparison.Ordinal)
-        : exception is OrleansException
-            && exception.Message.StartsWith($"No active nodes are compatible with grain {grain.Type} ", StringComparison.Ordinal);
-
-    private static bool IsMigrating(Ownership ownership) => OrleansTypes.Get(ownership.Context, "DehydrationContext") is not null;
-
     // The answer, or the exception, may come from outdated memory.
     private GlobalGrainOutcomeUnknownException Withhold(Ownership ownership, string why = Ended)
     {
@@ -92,11 +84,11 @@ internal sealed partial class ActivationGuard(
 
     private async Task AdmitAsync(Ownership ownership, CancellationToken cancellationToken)
     {
-        var beganAt = Stopwatch.GetTimestamp();
-        while ((silo.Lease is null || silo.IsClosed(silo.View, ownership.Grain.Type)) && !silo.IsStopping
-            && Stopwatch.GetElapsedTime(beganAt) < OpeningPatience)
+        var beganAt = silo.Time.GetTimestamp();
+        while (ClaimRules.Admit(silo.State, ownership.Grain, isInvited: true) is Admission.Refused { IsWorthWaiting: true }
+            && silo.Time.GetElapsedTime(beganAt) < OpeningPatience)
         {
-            await Task.Delay(LookPause, cancellationToken);
+            await Task.Delay(LookPause, silo.Time, cancellationToken);
         }
 
         string? refusal;
@@ -124,57 +116,72 @@ internal sealed partial class ActivationGuard(
         // It is listed before the checks. So whoever changes their outcome afterwards finds it.
         cancellationToken.ThrowIfCancellationRequested();
         activations.Add(ownership);
-        var (lease, view, grain) = (ownership.Lease = silo.Lease, silo.View, ownership.Grain);
-        if (lease is null || silo.IsClosed(view, grain.Type))
+        var grain = ownership.Grain;
+        if ((ownership.Lease = silo.Lease) is not { } lease)
         {
-            return lease is null ? silo.DescribeLackOfLease() : "global grains are being switched";
+            return silo.State.DescribeLackOfLease();
         }
 
-        if (view.Settings.IsOff(grain.Type))
-        {
-            ownership.IsOff = true;
-            await claims.DropFormerAsync(ownership, cancellationToken);
-            return null;
-        }
-
+        // A drain looks for activations with a claim, so this too comes before the checks.
         ownership.Claim = new(lease.Record.Id, ownership.Id);
-        return silo.IsStopping ? "the silo stops"
-            : !view.IsOpen(silo.Cluster) ? $"cluster '{silo.Cluster}' is drained"
-            : silo.Place(view, grain) is var home && home != silo.Cluster && !grain.Equals(RequestContext.Get(InvitationKey))
-                ? $"its home is cluster '{home}'"
-            : await claims.TakeAsync(ownership, cancellationToken);
+        var state = silo.Change(current => current.AfterAdmission(grain.Type));
+        switch (ClaimRules.Admit(state, grain, grain.Equals(RequestContext.Get(InvitationKey))))
+        {
+            case Admission.Refused refused:
+                return refused.Reason;
+            case Admission.WithoutClaim:
+                ownership.IsOff = true;
+                ownership.Claim = null;
+                await claims.DropFormerAsync(ownership, cancellationToken);
+                return null;
+            default:
+                return await claims.TakeAsync(ownership, cancellationToken);
+        }
     }
 
     // A grain that migrates leaves its claim to its successor, which does not read its state again.
-    private async Task ReleaseAsync(Ownership ownership, CancellationToken cancellationToken)
+    private async Task EndAsync(Ownership ownership, CancellationToken cancellationToken)
     {
         ownership.End();
         hints.Forget(ownership.Grain);
+        if (!OrleansTypes.IsMigrating(ownership.Context))
+        {
+            await ReleaseAsync(ownership, cancellationToken);
+        }
+    }
+
+    private async Task ReleaseAsync(Ownership ownership, CancellationToken cancellationToken)
+    {
         try
         {
-            if (ownership is { Revision: > 0, Lease.IsHeld: true } && !IsMigrating(ownership))
+            if (ownership is { Revision: > 0, Lease.IsHeld: true })
             {
                 await claims.ReleaseAsync(ownership, cancellationToken);
-                ownership.Revision = 0;
             }
         }
         catch (Exception exception) when (exception is MultiDcException or OperationCanceledException)
         {
-            ownership.Revision = 0;
             LogNotReleased(logger, ownership.Grain, exception.Message);
         }
+
+        ownership.Revision = 0;
     }
 
     // Orleans skips the lifecycle if a deactivation hangs, or is out of time.
     private async Task RemoveAfterEndAsync(Ownership ownership)
     {
         await ownership.Context.Deactivated.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!ownership.End() && ownership is { Revision: > 0, Lease.IsHeld: true })
+        ownership.End();
+        if (ownership is { IsDehydrated: true, Revision: > 0, Lease.IsHeld: true })
         {
-            await Task.Delay(MigrationPatience).ConfigureAwait(false);
+            await Task.Delay(MigrationPatience, silo.Time).ConfigureAwait(false);
         }
 
         activations.Remove(ownership);
+        if (!ownership.IsDehydrated)
+        {
+            await ReleaseAsync(ownership, CancellationToken.None).ConfigureAwait(false);
+        }
     }
 
     [LoggerMessage(6351, LogLevel.Debug, "The claim on {Grain} was not released, and goes with the next call: {Reason}")]

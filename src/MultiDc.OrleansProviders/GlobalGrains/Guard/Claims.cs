@@ -1,4 +1,5 @@
 using MultiDc.Client;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Shared;
@@ -16,26 +17,34 @@ internal sealed class Claims(
     private const int SweptAtOnce = 16;
     private const int VoidClaimSlots = 65_536;
 
+    // Without a reservation, the callers in the former owner's cluster would always be first to claim the grain again.
+    private static readonly TimeSpan ReservationTime = TimeSpan.FromSeconds(5);
+
     private readonly ProviderConnection connection = new(services, options) { Reads = CallKind.Lookup };
 
     // A claim whose lease has ended stays void. Who knows its revision replaces it with one write instead of two.
     private readonly VoidClaim?[] voidClaims = new VoidClaim?[VoidClaimSlots];
 
-    /// <summary>The silo that owns a grain. Null if none does.</summary>
-    public async Task<SiloRecord?> LocateAsync(GrainId grain, CancellationToken cancellationToken)
+    public async Task<Location> LocateAsync(GrainId grain, CancellationToken cancellationToken)
     {
         if (await connection.Keyspace.GetEntryAsync(connection.Keys.Owner(grain), cancellationToken).ConfigureAwait(false) is not { } entry)
         {
-            return null;
+            return default;
         }
 
-        var owner = await watch.FindSiloAsync(StoredValue.JsonOf<Claim>(entry).Silo, cancellationToken).ConfigureAwait(false);
+        var claim = StoredValue.JsonOf<Claim>(entry);
+        if (claim.Successor is not null)
+        {
+            return new(null, false, claim.Successor);
+        }
+
+        var owner = await watch.FindSiloAsync(claim.Silo, cancellationToken).ConfigureAwait(false);
         if (owner is null)
         {
             SlotOf(grain) = new(grain, entry.ModifyRevision.Value);
         }
 
-        return owner;
+        return new(owner, owner is not null && silo.IsInCluster(owner), null);
     }
 
     /// <summary>Stores the activation's claim. Returns why it cannot, or null.</summary>
@@ -64,10 +73,9 @@ internal sealed class Claims(
             }
 
             var entry = result.Results[0].Entry;
-            if (entry is not null && StoredValue.JsonOf<Claim>(entry) is var other && !IsOrphan(ownership.Grain, other)
-                && await watch.FindSiloAsync(other.Silo, cancellationToken) is { } owner)
+            if (entry is not null && await FindObstacleAsync(ownership.Grain, entry, cancellationToken) is { } obstacle)
             {
-                return $"silo {owner.Address} of cluster '{owner.Cluster}' owns it";
+                return obstacle;
             }
 
             expected = entry?.ModifyRevision.Value ?? 0;
@@ -80,12 +88,21 @@ internal sealed class Claims(
     public Task DropFormerAsync(Ownership ownership, CancellationToken cancellationToken) =>
         DropAsync(connection.Keys.Owner(ownership.Grain), _ => ownership.IsValid, cancellationToken);
 
-    public Task ReleaseAsync(Ownership ownership, CancellationToken cancellationToken) =>
-        connection.Keyspace.TryDeleteAsync(connection.Keys.Owner(ownership.Grain), new(ownership.Revision), CancellationToken.None)
-            .WaitAsync(cancellationToken);
+    public Task ReleaseAsync(Ownership ownership, CancellationToken cancellationToken)
+    {
+        var key = connection.Keys.Owner(ownership.Grain);
+        if (ownership.Successor is not { } successor)
+        {
+            return connection.Keyspace.TryDeleteAsync(key, new(ownership.Revision), CancellationToken.None).WaitAsync(cancellationToken);
+        }
 
-    public Task DropOrphanAsync(GrainId grain, CancellationToken cancellationToken) =>
-        DropAsync(connection.Keys.Owner(grain), claim => IsOrphan(grain, claim), cancellationToken);
+        var reserve = Do.PutBytes(key, StoredValue.OfJson(Claim.ReservedFor(successor)), ReservationTime);
+        return connection.Keyspace.BatchAsync([Conditions.Is(key, ownership.Revision)], [reserve], CancellationToken.None)
+            .WaitAsync(cancellationToken);
+    }
+
+    public Task DropOrphanAsync(GrainId grain, CancellationToken cancellationToken) => DropAsync(
+        connection.Keys.Owner(grain), claim => ClaimRules.IsOrphan(silo.State, claim, activations.Find(grain)?.Id), cancellationToken);
 
     /// <summary>Deletes the claims of silos that are gone.</summary>
     public Task SweepAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
@@ -104,8 +121,17 @@ internal sealed class Claims(
     private ulong TakeVoidRevision(GrainId grain) =>
         Interlocked.Exchange(ref SlotOf(grain), null) is { } known && known.Grain == grain ? known.Revision : 0;
 
-    private bool IsOrphan(GrainId grain, Claim claim) =>
-        claim.Silo == silo.Lease?.Record.Id && activations.Find(grain)?.Id != claim.Activation;
+    private async Task<string?> FindObstacleAsync(GrainId grain, KeyValueEntry entry, CancellationToken cancellationToken)
+    {
+        var found = StoredValue.JsonOf<Claim>(entry);
+        var verdict = ClaimRules.Judge(silo.State, grain, found, activations.Find(grain)?.Id);
+        if (verdict == ClaimVerdict.CheckLease && await watch.FindSiloAsync(found.Silo, cancellationToken) is { } owner)
+        {
+            return $"silo {owner.Address} of cluster '{owner.Cluster}' owns it";
+        }
+
+        return verdict == ClaimVerdict.LeaveToSuccessor ? $"it is moving to cluster '{found.Successor}'" : null;
+    }
 
     private async Task DropAsync(string key, Func<Claim, bool> isVoid, CancellationToken cancellationToken)
     {

@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 
 /// <summary>The global activations of this silo. Each is here from before its claim until after its end.</summary>
-internal sealed class GlobalActivations(GlobalGrainMetrics metrics)
+internal sealed class GlobalActivations(LocalSilo silo, GlobalGrainMetrics metrics)
 {
     private const int DeactivationsAtOnce = 512;
     private static readonly TimeSpan DeactivationPatience = TimeSpan.FromSeconds(10);
@@ -15,6 +16,13 @@ internal sealed class GlobalActivations(GlobalGrainMetrics metrics)
     public int Count => all.Count;
 
     public Ownership? Find(GrainId grain) => all.GetValueOrDefault(grain);
+
+    public Presence PresenceOf(GrainId grain) => Find(grain) switch
+    {
+        null => Presence.Absent,
+        { TakesCalls: true } => Presence.Active,
+        _ => Presence.Leaving,
+    };
 
     public void Add(Ownership ownership)
     {
@@ -48,7 +56,8 @@ internal sealed class GlobalActivations(GlobalGrainMetrics metrics)
         await Parallel.ForEachAsync(leaving, paced, async (one, stop) =>
         {
             one.Deactivate(why, code);
-            await one.Context.Deactivated.WaitAsync(DeactivationPatience, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await one.Context.Deactivated.WaitAsync(DeactivationPatience, silo.Time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         });
         return leaving;
     }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Options;
 using MultiDc.Client.Locks;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using Orleans.Runtime.Placement;
 
@@ -27,43 +28,54 @@ internal sealed class SiloLease(SiloRecord record, IHeldLock held)
     }
 }
 
-/// <summary>What this silo may do with global grains now. <see cref="SiloUpkeep"/> changes it.</summary>
+/// <summary>Holds this silo's <see cref="SiloState"/>, and keeps it in step with the lease and the view.</summary>
 internal sealed class LocalSilo(
     ApplicationWatch watch, ILocalSiloDetails details, IClusterMembershipService membership, IOptions<MultiDcGlobalGrainOptions> options)
 {
-    private readonly Func<GrainId, string?>? home = options.Value.Home;
+    private readonly Lock gate = new();
+    private volatile SiloState state = new(details.ClusterId, $"{details.SiloAddress}", options.Value.Home);
     private volatile SiloLease? lease;
-    private volatile bool isStopping;
-    private ulong closedRevision;
 
-    public string Cluster { get; } = details.ClusterId;
+    public TimeProvider Time { get; } = options.Value.Time;
+
+    public Random Random { get; } = options.Value.Random;
+
+    public SiloState State
+    {
+        get
+        {
+            var known = state;
+            var isCurrent = known.View == watch.View && (known.Self is null || Lease is not null);
+            return isCurrent ? known : Change(static current => current);
+        }
+    }
 
     public ApplicationView View => watch.View;
 
     /// <summary>Null unless it is held.</summary>
-    public SiloLease? Lease { get => lease is { IsHeld: true } held ? held : null; set => lease = value; }
+    public SiloLease? Lease => lease is { IsHeld: true } held ? held : null;
 
-    /// <summary>Why the last attempt to get a lease has failed.</summary>
-    public Exception? LeaseFailure { get; set; }
+    public SiloState Change(Func<SiloState, SiloState> transition)
+    {
+        lock (gate)
+        {
+            var current = state with { View = watch.View };
+            return state = transition(Lease is null ? current.WithoutLease() : current);
+        }
+    }
 
-    public bool IsStopping { get => isStopping; set => isStopping = value; }
+    public void BeginLease(SiloLease granted, ApplicationView firstView) => Change(current =>
+    {
+        lease = granted;
+        return current.WithLease(granted.Record, firstView);
+    });
 
-    public string DescribeLackOfLease() =>
-        $"silo {details.SiloAddress} of cluster '{Cluster}' has no lease in MultiDc{(LeaseFailure is { } why ? $": {why.Message}" : "")}";
-
-    /// <summary>From now on, the types that these settings switch are not activated here.</summary>
-    public void Close(ApplicationView view) => Interlocked.Exchange(ref closedRevision, view.Revision);
-
-    public bool IsClosed(ApplicationView view, GrainType type) =>
-        view.Settings.IsSwitching(type) && Volatile.Read(ref closedRevision) == view.Revision;
-
-    /// <summary>The cluster for a grain without an owner. Null if there is none.</summary>
-    public string? Place(ApplicationView view, GrainId grain) =>
-        view.Place(grain, home?.Invoke(grain), Cluster, isStopping && view.Clusters[Cluster].Count() <= 1 ? Cluster : null);
+    public void EndLease() => lease = null;
 
     /// <summary>Orleans also places grains on members without a lease. While there is one, the current call asks for this silo.</summary>
-    public void AvoidMembersWithoutLease(ApplicationView view)
+    public void AvoidMembersWithoutLease()
     {
+        var view = View;
         if (RequestContext.Get(IPlacementDirector.PlacementHintKey) is null && membership.CurrentSnapshot.Members.Values
             .Any(member => member.Status == SiloStatus.Active && !view.Addresses.Contains(member.SiloAddress.ToParsableString())))
         {
@@ -72,7 +84,7 @@ internal sealed class LocalSilo(
     }
 
     /// <summary>Two clusters may have one ClusterId, so the membership decides.</summary>
-    public bool IsInCluster(SiloRecord silo) => silo.Cluster == Cluster
+    public bool IsInCluster(SiloRecord silo) => silo.Cluster == details.ClusterId
         && membership.CurrentSnapshot.GetSiloStatus(SiloAddress.FromParsableString(silo.Address))
             is not (SiloStatus.None or SiloStatus.Dead);
 }

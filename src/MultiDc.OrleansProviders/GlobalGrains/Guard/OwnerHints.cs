@@ -1,10 +1,7 @@
 using System.Collections.Concurrent;
-using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
-
-/// <summary>Where a call was last served. <paramref name="IsLocal"/>: Orleans finds the target in this cluster.</summary>
-internal readonly record struct OwnerHint(SiloRecord Silo, bool IsLocal);
 
 /// <summary>
 /// A cache of two generations. A wrong hint only costs a refusal. An unused hint goes before Orleans would deactivate its idle grain.

@@ -4,8 +4,8 @@ using MultiDc.OrleansProviders.GlobalGrains.Records;
 namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 
 /// <summary>The right of one activation to answer and to write. While its type is off, it has a lease and no claim.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "End cancels both sources, which frees their timers.")]
-internal sealed class Ownership(IGrainContext context) : IGrainMigrationParticipant
+[SuppressMessage("Design", "CA1001", Justification = "The sources have neither timers nor wait handles.")]
+internal sealed class Ownership(IGrainContext context, TimeProvider time) : IGrainMigrationParticipant
 {
     private const string MigrationKey = "multidc.claim";
 
@@ -39,6 +39,12 @@ internal sealed class Ownership(IGrainContext context) : IGrainMigrationParticip
     /// <summary>After a migration: the revision of the claim under which its memory was fresh.</summary>
     public ulong? InheritedRevision { get; private set; }
 
+    /// <summary>True once Orleans has found another silo for its migration. Without one, a migration is just a deactivation.</summary>
+    public bool IsDehydrated { get; private set; }
+
+    /// <summary>The cluster for which it reserves the grain when it ends.</summary>
+    public string? Successor { get; set; }
+
     public bool IsValid => !hasEnded && Lease is { IsHeld: true };
 
     public bool TakesCalls => !hasEnded && !isLeaving;
@@ -48,8 +54,8 @@ internal sealed class Ownership(IGrainContext context) : IGrainMigrationParticip
     {
         if (!Interlocked.Exchange(ref isLeaving, true))
         {
-            protocolCalls.CancelAfter(ProtocolPatience);
-            otherCalls.CancelAfter(CallPatience);
+            CancelLaterAsync(protocolCalls, ProtocolPatience).Ignore();
+            CancelLaterAsync(otherCalls, CallPatience).Ignore();
         }
 
         context.Deactivate(new(code, why));
@@ -67,8 +73,18 @@ internal sealed class Ownership(IGrainContext context) : IGrainMigrationParticip
     /// <summary>Cancelled when Orleans must no longer wait for a running call.</summary>
     public CancellationToken PatienceOf(bool isOfCommitProtocol) => (isOfCommitProtocol ? protocolCalls : otherCalls).Token;
 
-    public void OnDehydrate(IDehydrationContext dehydrationContext) => dehydrationContext.TryAddValue(MigrationKey, Revision);
+    public void OnDehydrate(IDehydrationContext dehydrationContext)
+    {
+        IsDehydrated = true;
+        dehydrationContext.TryAddValue(MigrationKey, Revision);
+    }
 
     public void OnRehydrate(IRehydrationContext rehydrationContext) =>
         InheritedRevision = rehydrationContext.TryGetValue(MigrationKey, out ulong revision) ? revision : 0;
+
+    private async Task CancelLaterAsync(CancellationTokenSource calls, TimeSpan patience)
+    {
+        await Task.Delay(patience, time, calls.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await calls.CancelAsync().ConfigureAwait(false);
+    }
 }

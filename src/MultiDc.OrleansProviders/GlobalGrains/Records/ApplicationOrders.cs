@@ -4,7 +4,7 @@ using MultiDc.OrleansProviders.Shared;
 namespace MultiDc.OrleansProviders.GlobalGrains.Records;
 
 /// <summary>What operators do with global grains. Each order waits for its end, and can be repeated.</summary>
-internal sealed class ApplicationOrders(MultiDcKeyspace keyspace, string application)
+internal sealed class ApplicationOrders(MultiDcKeyspace keyspace, string application, TimeProvider? time = null)
 {
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(100);
 
@@ -40,17 +40,34 @@ internal sealed class ApplicationOrders(MultiDcKeyspace keyspace, string applica
 
     /// <param name="types">Empty: all.</param>
     /// <param name="cancellationToken">Ends the wait, but not the switch.</param>
-    public Task TurnOffAsync(string[] types, CancellationToken cancellationToken) => SwitchAsync(
-        view => types is [] || view.Settings.Off.Concat(types).Contains(GlobalSettings.AllTypes)
-            ? [GlobalSettings.AllTypes]
-            : [.. view.Settings.Off.Union(types)],
-        cancellationToken);
+    public Task TurnOffAsync(string[] types, CancellationToken cancellationToken) =>
+        SwitchAsync(view => PlanOff(view, types), cancellationToken);
 
     /// <param name="clusters">All clusters of the application. One whose silos take no lease could not be seen otherwise.</param>
     /// <param name="cancellationToken">Ends the wait, but not the switch.</param>
-    public Task TurnOnAsync(string[] clusters, CancellationToken cancellationToken) => SwitchAsync(
-        view => clusters.FirstOrDefault(name => !view.Clusters.Contains(name)) is { } missing ? throw Unknown(view, missing) : [],
-        cancellationToken);
+    public Task TurnOnAsync(string[] clusters, CancellationToken cancellationToken) =>
+        SwitchAsync(view => PlanOn(view, clusters), cancellationToken);
+
+    private static string[] PlanOff(ApplicationView view, string[] types)
+    {
+        if (DeployedClasses.FindUnknownType(view, types) is { } unknown)
+        {
+            throw Refuse(unknown);
+        }
+
+        string[] off = [.. view.Settings.Off.Union(types)];
+        return types is [] || off.Contains(GlobalSettings.AllTypes) ? [GlobalSettings.AllTypes] : off;
+    }
+
+    private static string[] PlanOn(ApplicationView view, string[] clusters)
+    {
+        if (clusters.FirstOrDefault(name => !view.Clusters.Contains(name)) is { } missing)
+        {
+            throw Unknown(view, missing);
+        }
+
+        return DeployedClasses.FindObjection(view) is { } objection ? throw Refuse(objection) : [];
+    }
 
     private static bool IsOpen(ApplicationView view, string cluster) =>
         view.Clusters.Contains(cluster) || view.Settings.Drained.Contains(cluster) ? view.IsOpen(cluster) : throw Unknown(view, cluster);
@@ -95,7 +112,7 @@ internal sealed class ApplicationOrders(MultiDcKeyspace keyspace, string applica
             }
 
             await records.ConcludeSwitchAsync(view, cancellationToken);
-            await Task.Delay(LookPause, cancellationToken);
+            await Task.Delay(LookPause, time ?? TimeProvider.System, cancellationToken);
         }
     }
 }

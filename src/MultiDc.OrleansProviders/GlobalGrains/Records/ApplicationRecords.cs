@@ -11,6 +11,8 @@ internal sealed class ApplicationRecords(MultiDcKeyspace keyspace, ApplicationKe
 
     public ApplicationKeys Keys => keys;
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public static string AllSilos(ApplicationKeys keys) => MultiDcLocks.KeyOf(keys.SiloLock(""));
 
     /// <summary>The settings come first. So a silo that this view lacks has lost its lease, or will see these settings.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using MultiDc.OrleansProviders.Shared;
 
@@ -10,6 +11,8 @@ internal sealed record ClusterSummary(string Cluster, string State, int Silos, l
 internal sealed class ApplicationView(
     GlobalSettings settings, ulong revision, IReadOnlyCollection<SiloRecord> silos, IReadOnlyDictionary<string, SiloReport> statuses)
 {
+    private readonly ConcurrentDictionary<GrainType, ILookup<string, SiloRecord>> hosts = new();
+
     public static ApplicationView Empty { get; } = new(GlobalSettings.Default, 0, [], new Dictionary<string, SiloReport>());
 
     public GlobalSettings Settings => settings;
@@ -42,25 +45,33 @@ internal sealed class ApplicationView(
 
     public bool IsOpen(string cluster) => Clusters.Contains(cluster) && !settings.Drained.Contains(cluster);
 
-    /// <summary>The cluster for a grain without an owner. Null if there is none.</summary>
-    /// <param name="grain">The grain.</param>
-    /// <param name="home">Its home, if it has one.</param>
-    /// <param name="caller">The caller's cluster.</param>
-    /// <param name="leaving">A cluster whose last silo stops.</param>
-    public string? Place(GrainId grain, string? home, string caller, string? leaving) =>
-        home is not null && home != leaving && IsOpen(home) ? home
-        : caller != leaving && IsOpen(caller) ? caller
-        : Spread(grain, leaving);
+    /// <summary>Null until the silo has reported, and for a silo of release 0.4.0.</summary>
+    public SiloClasses? ClassesOf(SiloRecord silo) => statuses.GetValueOrDefault(silo.Id)?.Classes;
+
+    /// <summary>The silos that have a type as global, or may have it, by cluster.</summary>
+    public ILookup<string, SiloRecord> HostsOf(GrainType type) => hosts.GetOrAdd(type, static (type, view) => view.FindHosts(type), this);
 
     /// <summary>The settings that end the switch. Null while a silo has yet to answer, or if there is no switch.</summary>
     public GlobalSettings? ConcludeSwitch()
     {
+        if (settings.Next is not { } next)
+        {
+            return null;
+        }
+
         var answers = Silos.Values.Select(AnswerOf).ToArray();
-        return settings.Next is not { } next ? null
-            : answers.FirstOrDefault(static one => one?.Objection is not null) is { } no
-                ? settings with { Next = null, Objection = no.Objection }
-            : answers.Contains(null) ? null
-            : settings with { Off = next, Next = null };
+        var objection = answers.FirstOrDefault(static one => one?.Objection is not null)?.Objection;
+        if (next is [])
+        {
+            objection ??= DeployedClasses.FindObjection(this);
+        }
+
+        if (objection is not null)
+        {
+            return settings with { Next = null, Objection = objection };
+        }
+
+        return answers.Contains(null) ? null : settings with { Off = next, Next = null };
     }
 
     public ClusterSummary[] Summarize() =>
@@ -80,12 +91,9 @@ internal sealed class ApplicationView(
     private static SiloRecord SiloOf(KeyValueEntry entry) =>
         StoredValue.JsonOf<SiloRecord>(entry with { Value = entry.Value[(entry.Value.Span.IndexOf((byte)' ') + 1)..] });
 
-    // All callers of a drained cluster choose alike, so they do not race for the claim.
-    private string? Spread(GrainId grain, string? leaving)
+    private ILookup<string, SiloRecord> FindHosts(GrainType type)
     {
-        string[] open =
-            [.. Clusters.Select(static cluster => cluster.Key).Where(name => name != leaving && IsOpen(name))
-                .Order(StringComparer.Ordinal)];
-        return open.Length == 0 ? null : open[grain.GetUniformHashCode() % open.Length];
+        var name = GlobalTypes.NameOf(type);
+        return Silos.Values.Where(silo => ClassesOf(silo)?.Global.Contains(name) ?? true).ToLookup(static silo => silo.Cluster);
     }
 }

@@ -79,7 +79,7 @@ internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogg
         var statuses = records.Keys.SiloStatus("");
 
         // The pause does not grow, because a takeover waits for this watch.
-        var retry = new Retry(TimeProvider.System, RetryPause, RetryPause);
+        var retry = new Retry(records.Time, RetryPause, RetryPause);
         var loop = new WatchLoop(retry)
         {
             Open = () => Task.FromResult(records.Keyspace.WatchPrefixAsync(prefix, stop)),
@@ -101,8 +101,10 @@ internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogg
         };
         return loop.RunAsync(stop);
 
+        // A silo's first report names its classes. Later ones matter only during a switch.
         bool Matters(WatchEvent change) => view.Settings.Next is not null || change.Entry is null
-            || !StoredValue.KeyOf(change.Entry).StartsWith(statuses, StringComparison.Ordinal);
+            || !StoredValue.KeyOf(change.Entry).StartsWith(statuses, StringComparison.Ordinal)
+            || !view.Statuses.ContainsKey(StoredValue.KeyOf(change.Entry)[statuses.Length..]);
     }
 
     private async Task KeepFreshAsync(CancellationToken stop)
@@ -113,14 +115,14 @@ internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogg
             {
                 var next = changed = NewSignal();
                 await RefreshAsync(stop);
-                await next.Task.WaitAsync(RefreshPeriod, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await next.Task.WaitAsync(RefreshPeriod, records.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception exception) when (!stop.IsCancellationRequested)
             {
                 // If MultiDc is away for long, the loss of the lease says so.
                 var isUsual = exception is MultiDcException;
                 LogNotRead(logger, isUsual ? LogLevel.Debug : LogLevel.Warning, exception.Message);
-                await Task.Delay(isUsual ? RetryPause : RefreshPeriod, stop);
+                await Task.Delay(isUsual ? RetryPause : RefreshPeriod, records.Time, stop);
             }
         }
     }

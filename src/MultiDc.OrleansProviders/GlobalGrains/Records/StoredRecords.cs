@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace MultiDc.OrleansProviders.GlobalGrains.Records;
 
 /// <summary>A silo with a lease. It is stored as the holder of a lock.</summary>
@@ -12,10 +14,42 @@ internal sealed record SiloRecord(string Id, string Cluster, string Address, str
 /// <param name="Seen">The revision of the settings that it has carried out.</param>
 /// <param name="Grains">How many global grains it has.</param>
 /// <param name="Objection">Why the switch in these settings must not happen.</param>
-internal sealed record SiloReport(ulong Seen, int Grains, string? Objection);
+internal sealed record SiloReport(ulong Seen, int Grains, string? Objection)
+{
+    /// <summary>Null for a silo of release 0.4.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SiloClasses? Classes { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string[]? Warnings { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SwitchProgress? Switch { get; init; }
+}
+
+/// <summary>The application's grain types that are deployed to a silo.</summary>
+/// <param name="Global">The global types.</param>
+/// <param name="Cluster">The other types.</param>
+/// <param name="Skipped">The global types that release 0.4.0 did not make global. See <see cref="SkippedClasses"/>.</param>
+/// <param name="Versions">The grain interfaces whose version is not zero.</param>
+internal sealed record SiloClasses(string[] Global, string[] Cluster, string[] Skipped, IReadOnlyDictionary<string, ushort> Versions);
+
+/// <summary>How far a silo has come in a switch.</summary>
+/// <param name="Revision">The revision of the settings that ordered the switch.</param>
+/// <param name="Round">The number of rounds of deactivations that the silo has completed.</param>
+/// <param name="LastBusyRound">The last round in which it had any activation.</param>
+internal sealed record SwitchProgress(ulong Revision, int Round, int LastBusyRound);
 
 /// <summary>Names the activation that owns a grain. It is void once that silo's lease is gone.</summary>
-internal sealed record Claim(string Silo, Guid Activation);
+internal sealed record Claim(string Silo, Guid Activation)
+{
+    /// <summary>The cluster for which a grain without an owner is reserved.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Successor { get; init; }
+
+    /// <summary>No lease has this id, so silos of release 0.4.0 see an ordinary void claim.</summary>
+    public static Claim ReservedFor(string cluster) => new("none", Guid.Empty) { Successor = cluster };
+}
 
 /// <summary>What operators have ordered. Without this record, all is on.</summary>
 /// <param name="Off">The grain types that still have an activation in each cluster, or <see cref="AllTypes"/>.</param>

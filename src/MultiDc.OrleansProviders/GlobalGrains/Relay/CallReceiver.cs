@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
@@ -15,50 +17,50 @@ internal sealed class CallReceiver(
 
     public async Task<Attempt> ReceiveAsync(FrameKind kind, RelayedCall call)
     {
-        var (lease, view, grain) = (silo.Lease, silo.View, call.Target);
-        if (lease is null || status.CurrentStatus != SiloStatus.Active)
+        var grain = call.Target;
+        if (status.CurrentStatus != SiloStatus.Active)
         {
-            return Attempt.Refused(lease is null ? silo.DescribeLackOfLease() : "its silo starts or stops");
+            return Attempt.Refused("its silo starts or stops");
         }
 
-        if (RelayedCall.IsToObserver(grain, call.Request))
-        {
-            return await delivery.DeliverAsync(call, isPlain: true);
-        }
-
-        if (!types.Contains(grain.Type))
+        if (!RelayedCall.IsToObserver(grain, call.Request) && !types.Contains(grain.Type))
         {
             throw NotRelayed(grain);
         }
 
-        if (view.Settings.IsOff(grain.Type) || silo.IsClosed(view, grain.Type))
-        {
-            return Attempt.Refused("global grains are being switched");
-        }
+        return await FollowAsync(CallRules.Receive(silo.State, grain, kind, activations.PresenceOf(grain), call.Successor), call);
+    }
 
-        if (activations.Find(grain) is { } active)
+    /// <summary>Carries out a step that stays in this cluster.</summary>
+    public async Task<Attempt> FollowAsync(Route route, RelayedCall call)
+    {
+        switch (route)
         {
-            return active.TakesCalls ? await delivery.DeliverAsync(call) : Attempt.Refused("it is being deactivated");
-        }
+            case Route.Deliver deliver:
+                return await delivery.DeliverAsync(call, deliver.IsPlain);
+            case Route.Activate activate:
+                if (activate.IsInvited)
+                {
+                    RequestContext.Set(ActivationGuard.InvitationKey, call.Target);
+                }
 
-        if (kind != FrameKind.Call)
-        {
-            return Attempt.Refused((kind == FrameKind.CallByClaim ? await DropOrphanAsync(call) : null) ?? "it has left its silo");
-        }
+                silo.AvoidMembersWithoutLease();
+                return await delivery.DeliverAsync(call);
+            case Route.HandOver handOver:
+                if (activations.Find(call.Target) is { } outdated)
+                {
+                    outdated.Successor = handOver.Successor;
+                    outdated.Deactivate("A caller needs another version of its interface.", DeactivationReasonCode.IncompatibleRequest);
+                }
 
-        if (silo.IsStopping || !view.IsOpen(silo.Cluster))
-        {
-            return Attempt.Refused($"cluster '{silo.Cluster}' is drained, or its silo stops");
+                return Attempt.Refused($"it is moving to cluster '{handOver.Successor}', which has a compatible version");
+            case Route.DropOrphan:
+                return Attempt.Refused(await DropOrphanAsync(call) ?? "it has left its silo");
+            case Route.Hold hold:
+                return Attempt.Refused(hold.Reason);
+            default:
+                throw new UnreachableException($"Only a caller can follow {route}.");
         }
-
-        // During a rollout, two clusters could each take the other for the grain's home.
-        if (silo.Place(view, grain) != silo.Cluster)
-        {
-            RequestContext.Set(ActivationGuard.InvitationKey, grain);
-        }
-
-        silo.AvoidMembersWithoutLease(view);
-        return await delivery.DeliverAsync(call);
     }
 
     private async Task<string?> DropOrphanAsync(RelayedCall call)

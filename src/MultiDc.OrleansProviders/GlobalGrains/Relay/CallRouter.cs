@@ -1,44 +1,42 @@
 using MultiDc.Client;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using Orleans.Serialization.Invocation;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
-/// <summary>Finds the owner of a call's target. It repeats a call only after a refusal, which says that the call has not begun.</summary>
+/// <summary>
+/// Carries out what <see cref="CallRules"/> decides in the caller's silo. It retries a call only after a refusal, which says that the call
+/// has not begun.
+/// </summary>
 internal sealed class CallRouter(
     LocalSilo silo, GlobalActivations activations, Claims claims, OwnerHints hints, ClusterDelivery delivery, CallReceiver receiver,
     RelayLinks links, GlobalGrainMetrics metrics)
 {
     public const int MaxOpenCalls = 200_000;
 
-    private const int PauseStepMilliseconds = 20;
-    private const int MaxPauseMilliseconds = 250;
-
     // Callers of a silo that has died wait for the end of its lease. They need not read its claims all the time.
     private const int AttemptsPerLookup = 16;
 
     private int openCalls;
 
-    /// <summary>True if the grain's type is off, so that Orleans alone routes its calls.</summary>
-    public bool IsOff(GrainId grain) => silo.View.Settings is var settings && settings.IsOff(grain.Type) && settings.WillBeOff(grain.Type);
-
     /// <summary>A silo that has just started does not know the settings yet.</summary>
     public async ValueTask<bool> IsOffAfterStartAsync(RelayedCall call)
     {
-        for (var number = 1; silo.View == ApplicationView.Empty; number++)
+        for (var number = 1; !silo.State.HasHadLease; number++)
         {
-            await PauseAsync(call, number, silo.DescribeLackOfLease());
+            await PauseAsync(call, number, silo.State.DescribeLackOfLease());
         }
 
-        return IsOff(call.Target);
+        return silo.State.StaysOff(call.Target.Type);
     }
 
-    public bool IsSwitching(GrainId grain) => silo.View.Settings.IsSwitching(grain.Type);
-
-    /// <summary>True if the grain is probably active in this cluster.</summary>
-    public bool IsLocal(GrainId grain) => silo.View is var view && !view.Settings.IsSwitching(grain.Type)
-        && (activations.Find(grain) is { TakesCalls: true } || (FindHint(view, grain) is { IsLocal: true } && silo.Lease is not null));
+    public bool IsDirect(GrainId grain, bool canRetry)
+    {
+        var presence = activations.PresenceOf(grain);
+        return CallRules.IsDirect(silo.State, grain, canRetry, presence, presence == Presence.Active ? null : hints.Find(grain));
+    }
 
     public bool IsLocalObserver(GrainId observer) => silo.View.Silos.Count == 1 || hints.Find(observer) is { IsLocal: true };
 
@@ -61,99 +59,74 @@ internal sealed class CallRouter(
 
     private async Task<Response> CallGrainAsync(RelayedCall call)
     {
+        var grain = call.Target;
+        var facts = new CallFacts(grain, call.Source, delivery.NeedOf(call));
         SiloRecord? unreachable = null;
         for (var number = 0; ; number++)
         {
             call.Cancellation.ThrowIfCancellationRequested();
-            var (attempt, owner) = await TryAsync(call, number > 0, number % AttemptsPerLookup == 0 ? null : unreachable);
+            var route = CallRules.Begin(silo.State, facts, activations.PresenceOf(grain), hints.Find(grain), unreachable);
+            if (route is Route.LookUp)
+            {
+                route = await LookUpAsync(call, facts, isRetry: number > 0);
+            }
+
+            var attempt = await FollowAsync(route, call);
             if (attempt.Response is { } response)
             {
+                // An activation in this silo needs no hint, and one could outlast it.
+                if (route.Hint is { } hint && activations.Find(grain) is null)
+                {
+                    hints.Add(grain, hint);
+                }
+
                 return response;
             }
 
-            hints.Forget(call.Target);
-            unreachable = attempt.IsUnreachable ? owner : null;
+            hints.Forget(grain);
+            var owner = route is Route.Relay sent && (sent.Kind == FrameKind.CallByClaim || sent.Silo == unreachable) ? sent.Silo : null;
+            unreachable = attempt.IsUnreachable && (number + 1) % AttemptsPerLookup != 0 ? owner : null;
             await PauseAsync(call, number, attempt.Refusal);
         }
     }
 
-    private async Task<(Attempt, SiloRecord?)> TryAsync(RelayedCall call, bool wasRefused, SiloRecord? unreachable)
+    private async Task<Route> LookUpAsync(RelayedCall call, CallFacts facts, bool isRetry)
     {
-        var (self, view, grain) = (silo.Lease?.Record, silo.View, call.Target);
-        if (self is null || (call.IsNested ? silo.IsClosed(view, grain.Type) : view.Settings.IsSwitching(grain.Type)))
-        {
-            return (Attempt.Refused(self is null ? silo.DescribeLackOfLease() : "global grains are being switched"), null);
-        }
-
-        if (view.Settings.IsOff(grain.Type) || activations.Find(grain) is { TakesCalls: true })
-        {
-            return (await delivery.DeliverAsync(call, isPlain: view.Settings.IsOff(grain.Type)), null);
-        }
-
-        if (unreachable is not null && view.Silos.ContainsKey(unreachable.Id) && view.IsOpen(unreachable.Cluster))
-        {
-            return (await links.SendAsync(unreachable, FrameKind.CallByHint, call), unreachable);
-        }
-
-        if (FindHint(view, grain) is { } hint)
-        {
-            return (await (hint.IsLocal ? delivery.DeliverAsync(call) : links.SendAsync(hint.Silo, FrameKind.CallByHint, call)), null);
-        }
-
-        SiloRecord? owner;
         try
         {
-            owner = await claims.LocateAsync(grain, call.Cancellation).WaitAsync(call.Remaining);
+            var location = await claims.LocateAsync(call.Target, call.Cancellation).WaitAsync(call.Remaining, silo.Time);
+            return CallRules.AfterLookUp(silo.State, facts, location, isRetry, silo.Random.Next());
         }
         catch (Exception exception) when (exception is MultiDcRejectedException { IsTransient: true } or TimeoutException)
         {
-            return (Attempt.Refused($"MultiDc has not named its owner: {exception.Message}"), null);
+            return new Route.Hold($"MultiDc has not named its owner: {exception.Message}");
         }
-
-        return (await (owner is null ? PlaceAsync(call, self) : CallOwnerAsync(call, owner, self, wasRefused)), owner);
     }
 
-    // After a refusal, the call goes to the owner's silo itself. Only that one knows whether the claim still has an activation.
-    private Task<Attempt> CallOwnerAsync(RelayedCall call, SiloRecord owner, SiloRecord self, bool wasRefused)
+    private Task<Attempt> FollowAsync(Route route, RelayedCall call) => route switch
     {
-        var isLocal = silo.IsInCluster(owner) && silo.Place(silo.View, call.Target) == silo.Cluster;
-        return owner.Id == self.Id ? receiver.ReceiveAsync(FrameKind.CallByClaim, call) : RememberAsync(
-            call, new(owner, isLocal),
-            isLocal && !wasRefused ? delivery.DeliverAsync(call) : links.SendAsync(owner, FrameKind.CallByClaim, call));
-    }
+        Route.Relay relay => SendAsync(relay.Silo, relay.Kind, call),
+        Route.HandOver handOver => RequestHandOverAsync(handOver, call),
+        Route.Refuse refusal => throw Refuse(call, refusal.Reason),
+        _ => receiver.FollowAsync(route, call),
+    };
 
-    private Task<Attempt> PlaceAsync(RelayedCall call, SiloRecord self)
+    private Task<Attempt> SendAsync(SiloRecord peer, FrameKind kind, RelayedCall call) =>
+        peer.Id == silo.Lease?.Record.Id ? receiver.ReceiveAsync(kind, call) : links.SendAsync(peer, kind, call);
+
+    private async Task<Attempt> RequestHandOverAsync(Route.HandOver handOver, RelayedCall call)
     {
-        var view = silo.View;
-        var cluster = silo.Place(view, call.Target);
-        if (cluster is null)
+        var request = new RelayedCall { Target = call.Target, Interface = call.Interface, Successor = handOver.Successor };
+        try
         {
-            return Task.FromResult(Attempt.Refused(silo.IsStopping ? throw Refuse(call, "the last silo stops") : "no cluster is open"));
+            return await SendAsync(handOver.Owner, FrameKind.CallByClaim, request.Begin(call.Remaining, silo.Time, call.Cancellation));
         }
-
-        silo.AvoidMembersWithoutLease(view);
-        SiloRecord[] others = cluster == silo.Cluster && !silo.IsStopping ? [] : [.. view.Clusters[cluster].Except([self])];
-        return others.Shuffle().FirstOrDefault() is { } chosen
-            ? RememberAsync(call, new(chosen, false), links.SendAsync(chosen, FrameKind.Call, call))
-            : RememberAsync(call, new(self, true), delivery.DeliverAsync(call));
-    }
-
-    private async Task<Attempt> RememberAsync(RelayedCall call, OwnerHint hint, Task<Attempt> sent)
-    {
-        // An activation in this silo needs no hint, and one could outlast it.
-        var attempt = await sent;
-        if (attempt.Response is not null && activations.Find(call.Target) is null)
+        catch (Exception exception) when (exception is GlobalGrainOutcomeUnknownException or TimeoutException)
         {
-            hints.Add(call.Target, hint);
+            // The call itself was not sent.
+            return Attempt.Refused($"cluster '{handOver.Owner.Cluster}' has an incompatible version, and does not answer");
         }
-
-        return attempt;
     }
-
-    private OwnerHint? FindHint(ApplicationView view, GrainId grain) =>
-        hints.Find(grain) is { } hint && view.Silos.ContainsKey(hint.Silo.Id) && (!hint.IsLocal || silo.Place(view, grain) == silo.Cluster)
-            ? hint
-            : null;
 
     // No record says where a client is connected. Each cluster is asked at most once, and only one has that client.
     private async Task<Response> CallObserverAsync(RelayedCall call)
@@ -192,14 +165,8 @@ internal sealed class CallRouter(
 
     private Task PauseAsync(RelayedCall call, int number, string refusal)
     {
-        var pauseMilliseconds = Math.Min(number, MaxPauseMilliseconds / PauseStepMilliseconds) * PauseStepMilliseconds;
-        var isFinal = silo.Lease is null && (silo.IsStopping || silo.LeaseFailure is MultiDcUnavailableException
-        {
-            Reason: RejectionReason.AccessDenied or RejectionReason.LoginRequired or RejectionReason.InvalidArgument,
-        });
-        return isFinal || call.RemainingMilliseconds <= 2 * pauseMilliseconds
-            ? throw Refuse(call, refusal)
-            : Task.Delay(pauseMilliseconds, call.Cancellation);
+        var pause = CallRules.PauseAfter(silo.State, number, call.Remaining) ?? throw Refuse(call, refusal);
+        return Task.Delay(pause, silo.Time, call.Cancellation);
     }
 
     private GlobalGrainUnavailableException Refuse(RelayedCall call, string why)

@@ -1,7 +1,10 @@
 using Microsoft.Extensions.DependencyInjection;
-using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
+using MultiDc.OrleansProviders.GrainStorage;
 using Orleans.CodeGeneration;
+using Orleans.Serialization.Cloning;
 using Orleans.Serialization.Invocation;
+using Orleans.Serialization.Serializers;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
@@ -21,6 +24,19 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     public IGrainReferenceRuntime CreateRuntime(IEnumerable<IOutgoingGrainCallFilter> filters) =>
         (IGrainReferenceRuntime)ActivatorUtilities.CreateInstance(services, runtimeType, filters);
 
+    /// <summary>Null if any version of the interface can serve the call.</summary>
+    public VersionNeed? NeedOf(RelayedCall call)
+    {
+        if (call.Version == 0)
+        {
+            return null;
+        }
+
+        var strategy = OrleansTypes.CompatibilityOf(services, call.Interface);
+        var type = GenericGrainInterfaceType.TryParse(call.Interface, out var named) ? named.GetGenericGrainType().Value : call.Interface;
+        return new($"{type}", call.Version, current => strategy.IsCompatible(call.Version, current));
+    }
+
     /// <param name="call">The call.</param>
     /// <param name="isPlain">True if the receiver may not know an <see cref="Envelope"/>.</param>
     public async Task<Attempt> DeliverAsync(RelayedCall call, bool isPlain = false)
@@ -30,7 +46,7 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
         {
             // The sender of a one-way call must learn of a refusal too.
             var options = call.Options & ~InvokeMethodOptions.OneWay;
-            var target = (GrainReference)Grains.GetGrain(call.Target, call.Interface);
+            var target = ReferenceTo(call);
             if (isPlain && call.Request is not IOutgoingGrainCallFilter)
             {
                 var result = await Runtime.InvokeMethodAsync<object>(target, call.Request, options).ConfigureAwait(false);
@@ -45,7 +61,7 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
         {
             return Attempt.Refused(refusal.Reason);
         }
-        catch (OrleansException unplaced) when (!isPlain && ActivationGuard.IsOfPlacement(unplaced, call.Target))
+        catch (OrleansException unplaced) when (!isPlain && OrleansTypes.IsUnplaced(unplaced, call.Target))
         {
             return Attempt.Refused(unplaced.Message);
         }
@@ -69,4 +85,21 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
         var key = GrainIdKeyExtensions.CreateIntegerKey(target.GetUniformHashCode() % RelayGrains);
         return (GrainReference)Grains.GetGrain<IRelayGrain>(GrainId.Create(GrainType.Create(RelayGrain.TypeName), key));
     }
+
+    // With the caller's version, Orleans chooses among the silos of this cluster as it does for a local caller.
+    private GrainReference ReferenceTo(RelayedCall call)
+    {
+        var local = (GrainReference)Grains.GetGrain(call.Target, call.Interface);
+        if (call.Version == 0 || call.Version == local.InterfaceVersion)
+        {
+            return local;
+        }
+
+        var shared = new GrainReferenceShared(
+            call.Target.Type, call.Interface, call.Version, Runtime, InvokeMethodOptions.None, services.GetRequiredService<CodecProvider>(),
+            services.GetRequiredService<CopyContextPool>(), services);
+        return new VersionedReference(shared, call.Target.Key);
+    }
+
+    private sealed class VersionedReference(GrainReferenceShared shared, IdSpan key) : GrainReference(shared, key);
 }

@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GrainStorage;
 using Orleans.CodeGeneration;
@@ -12,19 +13,20 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// <summary>The last outgoing filter of silos and clients. It asks for other services late, because they need the filters.</summary>
 internal sealed partial class OutgoingFilter(IServiceProvider services, MessagingOptions messaging) : IOutgoingGrainCallFilter
 {
+    // In the request context: the revision of a switch that waits for this call chain.
+    private const string SwitchKey = "multidc.switch";
+
     private readonly bool isSilo = messaging is SiloMessagingOptions;
 
     private GlobalTypes Types => field ??= services.GetRequiredService<GlobalTypes>();
 
     private CallRouter Router => field ??= services.GetRequiredService<CallRouter>();
 
-    private GlobalActivations Activations => field ??= services.GetRequiredService<GlobalActivations>();
+    private LocalSilo Silo => field ??= services.GetRequiredService<LocalSilo>();
 
     private ClusterDelivery Delivery => field ??= services.GetRequiredService<ClusterDelivery>();
 
-    /// <summary>False if the call can go straight to a global grain of this silo, and be repeated after a refusal.</summary>
-    public bool IsNeededBy(GrainId target, IInvokable request) =>
-        !(Activations.Find(target) is { TakesCalls: true } && CanRepeat(request) && !Router.IsSwitching(target));
+    private TimeProvider Time => isSilo ? Silo.Time : TimeProvider.System;
 
     public Task Invoke(IOutgoingGrainCallContext context)
     {
@@ -36,6 +38,8 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
                 : context.Invoke();
         }
 
+        MarkIfSwitchWaits(context);
+
         // A cancellation names a message of this cluster.
         if (!Types.Contains(target.Type) || context.InterfaceName == "Orleans.Runtime.IGrainCallCancellationExtension")
         {
@@ -43,7 +47,7 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
             return context.Invoke();
         }
 
-        return isSilo && (Router.IsOff(target) || (CanRepeat(request) && Router.IsLocal(target)))
+        return isSilo && Router.IsDirect(target, CanRepeat(request))
             ? CallDirectlyAsync(context)
             : RelayAsync(context, Describe(context, request.GetCancellationToken()));
     }
@@ -53,6 +57,21 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
     private static bool IsOneWay(IInvokable request) => (OptionsOf(request) & InvokeMethodOptions.OneWay) != 0;
 
     private static bool CanRepeat(IInvokable request) => request is not IOutgoingGrainCallFilter && !IsOneWay(request);
+
+    private static CallSource SourceOf(IOutgoingGrainCallContext context) => new(
+        context.SourceId is { } source && !source.IsClient() && !source.IsSystemTarget() ? source.Type : null,
+        OrleansTypes.IsOfTransactions(context.Request.GetInterfaceType()),
+        RequestContext.Get(SwitchKey) as ulong?);
+
+    // The mark passes through grains that are not being switched, such as stateless workers.
+    private void MarkIfSwitchWaits(IOutgoingGrainCallContext context)
+    {
+        if (isSilo && context.SourceId is { } source && Types.Contains(source.Type) && Silo.View is var view
+            && view.Settings.IsSwitching(source.Type))
+        {
+            RequestContext.Set(SwitchKey, view.Revision);
+        }
+    }
 
     private void RefuseGlobalConsumer(IOutgoingGrainCallContext context)
     {
@@ -88,9 +107,9 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
         Options = OptionsOf(context.Request),
         Request = context.Request,
         Context = [.. RequestContext.Entries],
-        IsNested = (context.SourceId is { } source && Types.Contains(source.Type))
-            || OrleansTypes.IsOfTransactions(context.Request.GetInterfaceType()),
-    }.Begin(context.Request.GetDefaultResponseTimeout() ?? messaging.ResponseTimeout, cancellation);
+        Version = (context.Grain as GrainReference)?.InterfaceVersion ?? 0,
+        Source = SourceOf(context),
+    }.Begin(context.Request.GetDefaultResponseTimeout() ?? messaging.ResponseTimeout, Time, cancellation);
 
     private async Task RelayAsync(IOutgoingGrainCallContext context, RelayedCall call)
     {

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 using Orleans.CodeGeneration;
 using Orleans.Serialization.Invocation;
 
@@ -30,22 +30,32 @@ internal sealed class RelayedCall
     [Id(4)]
     public KeyValuePair<string, object>[] Context { get; init; } = [];
 
-    /// <summary>True if other calls wait for this one, so that a switch should let it pass.</summary>
+    /// <summary>The caller's version of the interface. Zero if it has none, or if the caller has release 0.4.0.</summary>
+    [Id(5)]
+    public ushort Version { get; init; }
+
+    /// <summary>If set, the owner must hand the grain over to this cluster. There is no request then, as it might be unreadable.</summary>
+    [Id(6)]
+    public string? Successor { get; init; }
+
     [field: NonSerialized]
-    public bool IsNested { get; init; }
+    public CallSource Source { get; init; }
 
     [field: NonSerialized]
     public CancellationToken Cancellation { get; private set; }
 
     public TimeSpan Remaining => TimeSpan.FromMilliseconds(RemainingMilliseconds);
 
-    public int RemainingMilliseconds => (int)Math.Clamp((Timeout - Stopwatch.GetElapsedTime(BeganAt)).TotalMilliseconds, 0, int.MaxValue);
+    public int RemainingMilliseconds => (int)Math.Clamp((Timeout - Time.GetElapsedTime(BeganAt)).TotalMilliseconds, 0, int.MaxValue);
 
     [field: NonSerialized]
     private TimeSpan Timeout { get; set; }
 
     [field: NonSerialized]
     private long BeganAt { get; set; }
+
+    [field: NonSerialized]
+    private TimeProvider Time { get => field ?? TimeProvider.System; set; }
 
     public static bool IsToObserver(GrainId target, IInvokable request) =>
         target.IsClient() && request.GetInterfaceType().IsAssignableTo(typeof(IGrainObserver));
@@ -63,9 +73,13 @@ internal sealed class RelayedCall
     }
 
     /// <summary>Starts the call's time in this process.</summary>
-    public RelayedCall Begin(TimeSpan timeout, CancellationToken cancellation)
+    public RelayedCall Begin(TimeSpan timeout, CancellationToken cancellation) => Begin(timeout, TimeProvider.System, cancellation);
+
+    /// <inheritdoc cref="Begin(TimeSpan, CancellationToken)"/>
+    public RelayedCall Begin(TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
-        (Timeout, BeganAt, Cancellation) = (timeout, Stopwatch.GetTimestamp(), cancellation);
+        Time = time;
+        (Timeout, BeganAt, Cancellation) = (timeout, time.GetTimestamp(), cancellation);
         return this;
     }
 }

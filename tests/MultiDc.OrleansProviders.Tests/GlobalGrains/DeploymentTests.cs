@@ -1,0 +1,215 @@
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
+using Orleans.Metadata;
+
+namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
+
+/// <summary>Adds the clusters east and west to the world, with a grain type that is named after the test's key.</summary>
+[Trait("Tier", "cluster"), Collection(nameof(World))]
+public sealed class DeploymentTests(World world) : WorldTests(world), IAsyncLifetime
+{
+    private const string OlderReportKey = "app/global/{app}/status/older";
+
+    private readonly List<string> running = [];
+
+    async Task IAsyncLifetime.DisposeAsync()
+    {
+        await Task.WhenAll(running.Select(World.StopAsync));
+        await World.Keyspace.DeleteAsync(OlderReportKey);
+        await World.Keyspace.DeleteAsync("app/global/{app}/settings");
+        await World.Orders.OpenAsync("eu", default);
+    }
+
+    [Fact]
+    public async Task A_project_whose_name_begins_with_Orleans_has_global_grains()
+    {
+        await StartBothAsync(ShopGrains.Define("Orleans.Shop.Grains", Key));
+        Assert.Equal("1 2 3 4 5 6", await CountByTurnsAsync());
+        Assert.Contains(Key, Assert.Single(World["east"].Log.Of(6361)));
+        Assert.False(World["east"].Log.Has(6362));
+    }
+
+    [Fact]
+    public async Task Classes_that_an_earlier_release_has_skipped_stay_off_until_they_are_turned_on()
+    {
+        await World.Keyspace.PutAsync(OlderReportKey, """1:{"seen":0,"grains":0,"objection":null}""");
+        var type = ShopGrains.Define("Orleans.Shop.Grains", Key);
+        await StartBothAsync(type);
+        Assert.Equal("1 1 2 2 3 3", await CountByTurnsAsync());
+        Assert.Matches($"own activations of {Key}.*grains on", World["east"].Log.Warnings());
+
+        await World.Orders.TurnOnAsync(["east", "west"], default);
+        await StartAsync("west", silo => silo.Deploy(type));
+        Assert.Equal("1 2 3 4 5 6", await CountByTurnsAsync());
+    }
+
+    [Fact]
+    public async Task A_skipped_class_that_cannot_be_global_does_not_stop_the_silo()
+    {
+        await StartAsync("east", silo => silo.Deploy(ShopGrains.Define("Orleans.Shop.Grains", Key, hasImplicitSubscription: true)));
+        Assert.Equal(1, await Visits("east").CountAsync());
+        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => World.Orders.TurnOnAsync(["east"], default));
+        Assert.Matches($"{Key}Grain.*implicit subscription", refusal.Message);
+        Assert.Matches($"{Key}Grain.*implicit subscription", await WarningsAsync());
+    }
+
+    [Fact]
+    public async Task A_silo_without_outgoing_filters_creates_observers_and_one_without_global_classes_warns()
+    {
+        await StartAsync("east", static silo =>
+        {
+            World.KeepClasses(silo);
+            foreach (var filter in silo.Services.Where(static one => one.ServiceType == typeof(IOutgoingGrainCallFilter)).ToArray())
+            {
+                silo.Services.Remove(filter);
+            }
+        });
+        var observer = new Observer();
+        Assert.Equal("here", await World["east"].Grains.CreateObjectReference<ITallyObserver>(observer).AskAsync());
+        GC.KeepAlive(observer);
+        Assert.Empty(World["east"].Log.Of(6361));
+        Assert.True(World["east"].Log.Has(6362));
+    }
+
+    [Fact]
+    public async Task Clusters_that_disagree_on_a_class_warn_and_cannot_be_turned_on_until_they_agree()
+    {
+        var type = ShopGrains.Define("Shop", Key);
+        await StartAsync("east", silo => silo.Deploy(type));
+        await StartAsync("west", silo => DeployAsClusterGrain(silo, type));
+        var disagreement = $"'{Key}' is global in a silo of cluster 'east', but not in a silo of 'west'";
+        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => World.Orders.TurnOnAsync(["east", "west"], default));
+        Assert.Contains(disagreement, refusal.Message);
+        Assert.Contains(disagreement, await WarningsAsync());
+        await World.UntilAsync(() => World["west"].Log.Warnings().Contains(disagreement));
+
+        await World.Orders.TurnOffAsync([], default);
+        Assert.DoesNotContain(disagreement, await WarningsAsync());
+        await Assert.ThrowsAsync<MultiDcRejectedException>(() => World.Orders.TurnOnAsync(["east", "west"], default));
+        await StartAsync("west", silo => silo.Deploy(type));
+        await World.Orders.TurnOnAsync(["east", "west"], default);
+        Assert.Equal("1 2 3 4 5 6", await CountByTurnsAsync());
+    }
+
+    [Fact]
+    public async Task A_class_can_stop_being_global()
+    {
+        var type = ShopGrains.Define("Shop", Key);
+        await StartAsync("east", silo => silo.Deploy(type));
+        await World.Orders.TurnOffAsync([Key], default);
+        await StartAsync("east", silo => DeployAsClusterGrain(silo, type));
+        await World.Orders.TurnOnAsync(["east"], default);
+        Assert.Empty((await World.Orders.ReadAsync(default)).Settings.Off);
+    }
+
+    [Fact]
+    public async Task An_unknown_type_cannot_be_turned_off()
+    {
+        await UntilAllHaveReportedAsync();
+        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => World.Orders.TurnOffAsync(["TallyGrain"], default));
+        Assert.Matches("no silo has the grain type 'TallyGrain'.*tally", refusal.Message);
+    }
+
+    [Fact]
+    public async Task A_grain_runs_elsewhere_until_its_class_is_deployed_to_its_home()
+    {
+        var type = ShopGrains.Define("Shop", Key);
+        await StartAsync("west", static _ => { });
+        await StartAsync("east", silo => silo.Deploy(type));
+        Assert.Equal("east", await Visits("east", "west/1").SiloAsync());
+        await StartAsync("west2", silo => silo.Deploy(type));
+        await World.UntilAsync(async () => await Visits("east", "west/1").SiloAsync() == "west2");
+    }
+
+    [Fact]
+    public async Task A_grain_moves_to_a_compatible_version_even_from_its_busy_home()
+    {
+        var type = ShopGrains.Define("Shop", Key);
+        await StartAsync("west", silo => DeployVersion(silo, type, 1));
+        await StartAsync("east", silo => DeployVersion(silo, type, 2));
+        foreach (var key in new[] { "1", "west/1" })
+        {
+            Assert.Equal("west", await Visits("west", key).SiloAsync());
+            var newer = Visits("east", key).SiloAsync();
+            while (!newer.IsCompleted)
+            {
+                await Visits("west", key).CountAsync();
+            }
+
+            Assert.Equal("east", await newer);
+        }
+
+        Assert.Equal("east", await Visits("west", "1").SiloAsync());
+
+        // Once its own cluster has the version, Orleans moves it there.
+        Assert.Equal("west", await Visits("west", "west/2").SiloAsync());
+        await StartAsync("west2", silo => DeployVersion(silo, type, 2));
+        Assert.Equal("west2", await Visits("east", "west/2").SiloAsync());
+    }
+
+    private static void DeployAsClusterGrain(ISiloBuilder silo, Type type) =>
+        silo.Deploy(type).UseMultiDcGlobalGrains(options => options.ClusterGrains.Add(type));
+
+    private static void DeployVersion(ISiloBuilder silo, Type type, int version) =>
+        silo.Deploy(type).Services.AddSingleton<IGrainInterfacePropertiesProvider>(new InterfaceVersion(version));
+
+    private IVisitGrain Visits(string silo, string key = "1") => World[silo].Grains.GetGrain<IVisitGrain>(GrainId.Create(Key, key));
+
+    private async Task<string> WarningsAsync() => string.Join('\n', DeployedClasses.FindAllWarnings(await World.Orders.ReadAsync(default)));
+
+    private async Task<string> CountByTurnsAsync()
+    {
+        var counts = new List<int>();
+        for (var turn = 0; turn < 6; turn++)
+        {
+            counts.Add(await Visits(turn % 2 == 0 ? "east" : "west").CountAsync());
+        }
+
+        return string.Join(' ', counts);
+    }
+
+    private async Task StartBothAsync(Type type)
+    {
+        await StartAsync("east", silo => silo.Deploy(type));
+        await StartAsync("west", silo => silo.Deploy(type));
+    }
+
+    // It replaces a running silo of that name.
+    private async Task StartAsync(string name, Action<ISiloBuilder> configure)
+    {
+        if (running.Remove(name))
+        {
+            await World.StopAsync(name);
+        }
+
+        await UntilAllHaveReportedAsync();
+        await World.StartAsync(name, configure: configure);
+        running.Add(name);
+        await UntilAllHaveReportedAsync();
+    }
+
+    private async Task UntilAllHaveReportedAsync()
+    {
+        await World.SettleAsync();
+        await World.UntilAsync(() => running.Append("eu").Select(silo => Service<LocalSilo>(silo).View)
+            .All(static view => view.Silos.Keys.All(view.Statuses.ContainsKey)));
+    }
+
+    private sealed class InterfaceVersion(int version) : IGrainInterfacePropertiesProvider
+    {
+        public void Populate(Type interfaceType, GrainInterfaceType grainInterfaceType, Dictionary<string, string> properties)
+        {
+            if (interfaceType == typeof(IVisitGrain))
+            {
+                properties[WellKnownGrainInterfaceProperties.Version] = $"{version}";
+            }
+        }
+    }
+
+    private sealed class Observer : ITallyObserver
+    {
+        public Task<string> AskAsync() => Task.FromResult("here");
+
+        public void Tell() => throw new NotSupportedException();
+    }
+}

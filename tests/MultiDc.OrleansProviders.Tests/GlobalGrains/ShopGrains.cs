@@ -1,0 +1,42 @@
+using System.Reflection;
+using System.Reflection.Emit;
+using Orleans.Configuration;
+using Orleans.Serialization.Configuration;
+
+namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
+
+public interface IVisitGrain : IGrainWithStringKey
+{
+    Task<int> CountAsync();
+
+    Task<string> SiloAsync();
+}
+
+public abstract class VisitGrainBase : Grain, IVisitGrain
+{
+    private int visits;
+
+    public Task<int> CountAsync() => Task.FromResult(++visits);
+
+    public Task<string> SiloAsync() => Task.FromResult(ServiceProvider.GetRequiredService<ILocalSiloDetails>().Name);
+}
+
+/// <summary>Makes grain classes in projects of any name. Only the silos to which a test deploys such a class have it.</summary>
+internal static class ShopGrains
+{
+    public static Type Define(string project, string grainType, bool hasImplicitSubscription = false)
+    {
+        var module = AssemblyBuilder.DefineDynamicAssembly(new(project), AssemblyBuilderAccess.Run).DefineDynamicModule(project);
+        var type = module.DefineType($"{project}.{grainType}Grain", TypeAttributes.Public, typeof(VisitGrainBase));
+        if (hasImplicitSubscription)
+        {
+            type.SetCustomAttribute(new(typeof(ImplicitStreamSubscriptionAttribute).GetConstructor(Type.EmptyTypes)!, []));
+        }
+
+        return type.CreateType();
+    }
+
+    public static ISiloBuilder Deploy(this ISiloBuilder silo, Type grainClass) => silo
+        .Configure<TypeManifestOptions>(static options => options.AllowAllTypes = true)
+        .Configure<GrainTypeOptions>(options => options.Classes.Add(grainClass));
+}
