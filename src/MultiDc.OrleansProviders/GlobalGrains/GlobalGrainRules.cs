@@ -101,7 +101,7 @@ internal sealed class GlobalGrainRules(IServiceProvider services)
         // A silo of release 0.4.0 reports no classes, so it may still have a type that was turned off as global.
         var hasOlderSilo = view.Silos.Keys.Any(id => view.Statuses.GetValueOrDefault(id) is { Classes: null });
         var types = services.GetRequiredService<GlobalTypes>();
-        return local.Where(static one => !GlobalTypes.IsGlobal(one.Value))
+        return local.Where(one => !GlobalTypes.IsGlobal(one.Value) && GlobalTypes.IsOfApplication(ClassOf(one.Key)))
             .Where(one => types.Contains(one.Key) || (hasOlderSilo && settings.Off.Contains($"{one.Key}")))
             .Select(one => $"'{one.Key}' is not global in a silo of cluster '{cluster}'. Finish the rollout first")
             .FirstOrDefault();

@@ -13,6 +13,10 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
     // Silos and clients of release 0.4.0 must not take the classes that they skipped for global. See Records.SkippedClasses.
     private const string SkippedProperty = "multidc.global.2";
 
+    // Orleans takes every class that implements a grain interface for a grain class, including the client's wrappers.
+    private static readonly string?[] OwnAssemblies =
+        ["MultiDc.Server", "MultiDc.Client", "MultiDc.OrleansProviders", "MultiDc.TestingHost"];
+
     private volatile Cache? cache;
 
     public static bool IsGlobal(GrainProperties properties) => properties.Properties.ContainsKey(Property) || WasSkipped(properties);
@@ -24,8 +28,7 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
     public static bool IsOfApplication(Type grainClass)
     {
         var isOfOrleans = HasOrleansPrefix(grainClass) && grainClass.Assembly.IsDefined(typeof(FrameworkPartAttribute), inherit: false);
-        return !isOfOrleans
-            && grainClass.Assembly.GetName().Name is not ("MultiDc.Server" or "MultiDc.OrleansProviders" or "MultiDc.TestingHost");
+        return !isOfOrleans && !OwnAssemblies.Contains(grainClass.Assembly.GetName().Name);
     }
 
     /// <summary>The type without its generic arguments, as operators name it.</summary>
