@@ -13,7 +13,7 @@ using Orleans.Storage;
 namespace MultiDc.OrleansProviders.GlobalGrains;
 
 /// <summary>Finds what cannot work with global grains, and names the class and the remedy.</summary>
-internal sealed class GlobalGrainRules(IServiceProvider services)
+internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrainRules
 {
     public const string StreamRemedy = "Streams do not cross clusters. Let a [ClusterGrain] consume the stream and call the global grain.";
 

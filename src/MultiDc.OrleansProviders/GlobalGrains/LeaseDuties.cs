@@ -9,7 +9,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains;
 
 /// <summary>During one lease, carries out the duties that <see cref="SiloState"/> names, reports, and sweeps.</summary>
 internal sealed partial class LeaseDuties(
-    SiloLease lease, GlobalGrainRules rules, LocalSilo silo, ApplicationWatch watch, ApplicationRecords records,
+    SiloLease lease, IGlobalGrainRules rules, LocalSilo silo, ApplicationWatch watch, ApplicationRecords records,
     GlobalActivations activations, Claims claims, OwnerHints hints, SiloWarnings warnings, ILogger<LeaseDuties> logger)
 {
     private const DeactivationReasonCode Requested = DeactivationReasonCode.RuntimeRequested;

@@ -41,6 +41,8 @@ public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
 
     internal Random Random { get; set; } = Random.Shared;
 
+    internal Func<Guid> NewId { get; set; } = Guid.NewGuid;
+
     /// <summary>Lets tests cut the links to a cluster.</summary>
     internal Func<string, bool> Reaches { get; set; } = static _ => true;
 

@@ -11,8 +11,8 @@ namespace MultiDc.OrleansProviders.GlobalGrains;
 
 /// <summary>Holds one lease after the other while the silo runs. The silo's start does not wait for MultiDc.</summary>
 internal sealed partial class SiloUpkeep(
-    IServiceProvider services, LocalSilo silo, ApplicationWatch watch, GlobalActivations activations, RelayListener listener,
-    GlobalGrainRules rules, SiloWarnings warnings, GlobalGrainMetrics metrics, ILogger<SiloUpkeep> logger) : IDisposable
+    IServiceProvider services, LocalSilo silo, ApplicationWatch watch, GlobalActivations activations, IRelayListener listener,
+    IGlobalGrainRules rules, SiloWarnings warnings, GlobalGrainMetrics metrics, ILogger<SiloUpkeep> logger) : IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan AcquirePatience = TimeSpan.FromSeconds(10);
@@ -101,7 +101,7 @@ internal sealed partial class SiloUpkeep(
         await AdoptSkippedClassesAsync(stop);
         var place = services.GetRequiredService<OwnershipOptions>();
         var connection = new ProviderConnection(services, place);
-        var record = listener.Describe($"{Guid.NewGuid():N}");
+        var record = listener.Describe($"{silo.NewId():N}");
         LockOptions options = new()
         {
             Keyspace = place.Keyspace,
@@ -130,7 +130,7 @@ internal sealed partial class SiloUpkeep(
     private void Drop(bool isLoss)
     {
         silo.EndLease();
-        var all = activations.All;
+        var all = activations.FindAll(static _ => true);
         foreach (var one in all)
         {
             activations.Remove(one);
@@ -140,7 +140,7 @@ internal sealed partial class SiloUpkeep(
         if (isLoss)
         {
             metrics.LostLeases.Add(1);
-            LogLost(logger, all.Count);
+            LogLost(logger, all.Length);
         }
     }
 

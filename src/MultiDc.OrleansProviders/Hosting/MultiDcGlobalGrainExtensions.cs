@@ -6,6 +6,7 @@ using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
+using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
@@ -49,7 +50,12 @@ public static class MultiDcGlobalGrainExtensions
             .AddSingleton<GlobalGrainRules>().AddSingleton<SiloWarnings>()
             .AddSingleton<LocalSilo>().AddSingleton<GlobalActivations>().AddSingleton<OwnerHints>().AddSingleton<Claims>()
             .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>()
-            .AddSingleton<RelayIdentity>().AddSingleton<RelayLinks>().AddSingleton<RelayListener>();
+            .AddSingleton<RelayIdentity>().AddSingleton<RelayLinks>().AddSingleton<RelayListener>()
+            .AddSingleton<IClusterDelivery>(static provider => provider.GetRequiredService<ClusterDelivery>())
+            .AddSingleton<IRelayLinks>(static provider => provider.GetRequiredService<RelayLinks>())
+            .AddSingleton<IRelayListener>(static provider => provider.GetRequiredService<RelayListener>())
+            .AddSingleton<IGlobalGrainRules>(static provider => provider.GetRequiredService<GlobalGrainRules>())
+            .AddSingleton<MigrationProbe>(OrleansTypes.IsMigrating);
 
         // It comes first, so that the application's own setting wins.
         if (Type.GetType("Orleans.Configuration.TransactionalStateOptions, Orleans.Transactions") is { } type)

@@ -7,7 +7,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 
 /// <summary>Claims a grain before its state is read, checks the lease around each call, and releases the claim at the end.</summary>
 internal sealed partial class ActivationGuard(
-    LocalSilo silo, GlobalActivations activations, Claims claims, OwnerHints hints, GlobalGrainMetrics metrics,
+    LocalSilo silo, GlobalActivations activations, Claims claims, OwnerHints hints, MigrationProbe isMigrating, GlobalGrainMetrics metrics,
     ILogger<ActivationGuard> logger) : IConfigureGrainContext
 {
     /// <summary>In the request context: a grain that another cluster has placed here, although this one knows another home.</summary>
@@ -22,7 +22,7 @@ internal sealed partial class ActivationGuard(
 
     public void Configure(IGrainContext context)
     {
-        var ownership = new Ownership(context, silo.Time);
+        var ownership = new Ownership(context, silo.NewId(), silo.Time);
         context.SetComponent(ownership);
         context.ObservableLifecycle.AddMigrationParticipant(ownership);
         context.ObservableLifecycle.Subscribe(
@@ -144,7 +144,7 @@ internal sealed partial class ActivationGuard(
     {
         ownership.End();
         hints.Forget(ownership.Grain);
-        if (!OrleansTypes.IsMigrating(ownership.Context))
+        if (!isMigrating(ownership.Context))
         {
             await ReleaseAsync(ownership, cancellationToken);
         }

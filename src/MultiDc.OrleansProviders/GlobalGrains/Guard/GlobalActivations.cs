@@ -17,6 +17,9 @@ internal sealed class GlobalActivations(LocalSilo silo, GlobalGrainMetrics metri
 
     public Ownership? Find(GrainId grain) => all.GetValueOrDefault(grain);
 
+    /// <summary>The order is the same in every process, so that a simulation can be repeated.</summary>
+    public Ownership[] FindAll(Func<Ownership, bool> chosen) => [.. All.Where(chosen).OrderBy(static one => one.Id)];
+
     public Presence PresenceOf(GrainId grain) => Find(grain) switch
     {
         null => Presence.Absent,
@@ -51,7 +54,7 @@ internal sealed class GlobalActivations(LocalSilo silo, GlobalGrainMetrics metri
     public async Task<Ownership[]> DeactivateAsync(
         Func<Ownership, bool> chosen, string why, DeactivationReasonCode code, CancellationToken cancellationToken)
     {
-        Ownership[] leaving = [.. All.Where(chosen)];
+        var leaving = FindAll(chosen);
         ParallelOptions paced = new() { MaxDegreeOfParallelism = DeactivationsAtOnce, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(leaving, paced, async (one, stop) =>
         {

@@ -40,6 +40,8 @@ internal sealed class LocalSilo(
 
     public Random Random { get; } = options.Value.Random;
 
+    public Func<Guid> NewId { get; } = options.Value.NewId;
+
     public SiloState State
     {
         get

@@ -5,7 +5,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 
 /// <summary>The right of one activation to answer and to write. While its type is off, it has a lease and no claim.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The sources have neither timers nor wait handles.")]
-internal sealed class Ownership(IGrainContext context, TimeProvider time) : IGrainMigrationParticipant
+internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider time) : IGrainMigrationParticipant
 {
     private const string MigrationKey = "multidc.claim";
 
@@ -23,7 +23,7 @@ internal sealed class Ownership(IGrainContext context, TimeProvider time) : IGra
 
     public GrainId Grain => context.GrainId;
 
-    public Guid Id { get; } = Guid.NewGuid();
+    public Guid Id => id;
 
     public SiloLease? Lease { get; set; }
 

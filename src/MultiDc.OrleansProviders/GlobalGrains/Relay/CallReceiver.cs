@@ -10,7 +10,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// for each activation that the guard refuses.
 /// </summary>
 internal sealed class CallReceiver(
-    LocalSilo silo, GlobalTypes types, GlobalActivations activations, Claims claims, ClusterDelivery delivery, ISiloStatusOracle status)
+    LocalSilo silo, GlobalTypes types, GlobalActivations activations, Claims claims, IClusterDelivery delivery, ISiloStatusOracle status)
 {
     public static UnauthorizedAccessException NotRelayed(GrainId target) =>
         new($"The relay reaches only global grains and observers. {target} is neither in this cluster.");

@@ -11,8 +11,8 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// has not begun.
 /// </summary>
 internal sealed class CallRouter(
-    LocalSilo silo, GlobalActivations activations, Claims claims, OwnerHints hints, ClusterDelivery delivery, CallReceiver receiver,
-    RelayLinks links, GlobalGrainMetrics metrics)
+    LocalSilo silo, GlobalActivations activations, Claims claims, OwnerHints hints, IClusterDelivery delivery, CallReceiver receiver,
+    IRelayLinks links, GlobalGrainMetrics metrics)
 {
     public const int MaxOpenCalls = 200_000;
 

@@ -9,7 +9,7 @@ using Orleans.Serialization.Serializers;
 namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
 /// <summary>Hands calls to Orleans in this cluster. It skips the outgoing filters, because those have run at the caller.</summary>
-internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeType)
+internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeType) : IClusterDelivery
 {
     // A client chooses its gateway by the target's id.
     private const int RelayGrains = 32;

@@ -12,7 +12,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// <summary>Sends calls to other silos. A link opens with its first call, and ends with the other silo's lease.</summary>
 internal sealed partial class RelayLinks(
     RelayIdentity identity, ApplicationWatch watch, Serializer serializer, IOptions<MultiDcGlobalGrainOptions> options,
-    GlobalGrainMetrics metrics, ILogger<RelayLinks> logger) : IDisposable
+    GlobalGrainMetrics metrics, ILogger<RelayLinks> logger) : IRelayLinks, IDisposable
 {
     private static readonly TimeSpan ReconnectPause = TimeSpan.FromMilliseconds(250);
 

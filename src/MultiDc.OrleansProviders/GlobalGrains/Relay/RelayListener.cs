@@ -17,7 +17,8 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// <summary>Serves the links of other silos. It reads no frame before it has found the certificate in a silo's record.</summary>
 internal sealed partial class RelayListener(
     RelayIdentity identity, ApplicationWatch watch, CallReceiver receiver, Serializer serializer, ILocalSiloDetails silo,
-    IOptions<EndpointOptions> endpoints, IOptions<MultiDcGlobalGrainOptions> options, ILogger<RelayListener> logger) : IDisposable
+    IOptions<EndpointOptions> endpoints, IOptions<MultiDcGlobalGrainOptions> options, ILogger<RelayListener> logger)
+    : IRelayListener, IDisposable
 {
     private const int MaxHandshakes = 256;
     private const int OverheadBytesOfCall = 1024;
