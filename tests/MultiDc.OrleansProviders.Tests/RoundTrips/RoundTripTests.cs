@@ -150,6 +150,13 @@ public sealed class RoundTripTests : ProviderTests
     }
 
     [Fact]
+    public async Task A_missing_number_that_is_populated_becomes_zero_in_a_class_with_constructor_arguments()
+    {
+        await Keyspace.PutAsync(Key, """1: {"Name":"a"}""");
+        Assert.Equal(0, (await ReadAsync<Populated>()).Count);
+    }
+
+    [Fact]
     public async Task A_stored_null_is_read_after_its_member_has_stopped_being_nullable()
     {
         await Keyspace.PutAsync(Key, """1: {"A":null,"Value":null}""");

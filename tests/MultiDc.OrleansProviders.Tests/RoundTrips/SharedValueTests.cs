@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using Newtonsoft.Json;
 using Orleans.Storage;
 using static MultiDc.OrleansProviders.Tests.Support.Given;
 
@@ -64,6 +65,10 @@ public sealed class SharedValueTests : ProviderTests
         Assert.True(reader.MoveNext());
     }
 
+    [Fact]
+    public Task The_older_format_is_used_if_reading_it_replaces_the_static_list() =>
+        CheckAsync(static () => new Replaced { Tags = ["own"] }, static read => read.Tags);
+
     private async Task CheckAsync<T>(Func<T> create, Func<T, IEnumerable<string>> tagsOf)
     {
         foreach (var name in new[] { "first", "second" })
@@ -112,6 +117,14 @@ public sealed class SharedValueTests : ProviderTests
 
     internal sealed class NonZero
     {
+        public List<string> Tags { get; set; } = defaults;
+
+        public int Size { get; set => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value)); }
+    }
+
+    internal sealed class Replaced
+    {
+        [JsonProperty(ObjectCreationHandling = ObjectCreationHandling.Replace)]
         public List<string> Tags { get; set; } = defaults;
 
         public int Size { get; set => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value)); }

@@ -82,6 +82,12 @@ internal sealed class WithCallback<T>
     private void CountLoad(System.Runtime.Serialization.StreamingContext context) => Loads++;
 }
 
+internal sealed record Populated(string Name)
+{
+    [Newtonsoft.Json.JsonProperty(DefaultValueHandling = Newtonsoft.Json.DefaultValueHandling.Populate)]
+    public int Count { get; set; } = 7;
+}
+
 [GenerateSerializer]
 internal sealed class Summed
 {
