@@ -76,6 +76,11 @@ internal sealed partial class LeaseDuties(
                 silo.Change(current => current.BeginSwitch(view.Revision));
                 break;
             case Duty.RunRound:
+                if (state.Switch is { Round: > 0 })
+                {
+                    await activations.WaitUntilIdleAsync(one => view.Settings.IsSwitching(one.Grain.Type), ended);
+                }
+
                 silo.Change(static current => current.BeginRound());
                 var count = await EndSwitchedGrainsAsync(view, ended);
                 silo.Change(current => current.EndRound(hadActivations: count > 0));
@@ -99,6 +104,12 @@ internal sealed partial class LeaseDuties(
         var switched = await activations.DeactivateAsync(
             one => watch.View.Revision == view.Revision && view.Settings.IsSwitching(one.Grain.Type), "Global grains are switched.",
             Requested, ended);
+        foreach (var unfinished in switched.Where(static one => one.IsValid))
+        {
+            warnings.Add($"A grain of type '{GlobalTypes.NameOf(unfinished.Grain.Type)}' did not finish deactivating during a switch, "
+                + "so its last write may be lost. Pause the callers of such grains before the next switch.");
+        }
+
         Array.ForEach(switched, activations.Remove);
         return switched.Length;
     }
@@ -155,7 +166,7 @@ internal sealed partial class LeaseDuties(
 
     private async Task TidyAsync(CancellationToken ended)
     {
-        using var timer = new PeriodicTimer(OwnerHints.GenerationLength, silo.Time);
+        using var timer = new PeriodicTimer(silo.TidyPeriod, silo.Time);
         while (await timer.WaitForNextTickAsync(ended))
         {
             hints.Age();

@@ -43,6 +43,9 @@ public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
 
     internal Func<Guid> NewId { get; set; } = Guid.NewGuid;
 
+    /// <summary>How often unused hints and the records of dead silos are deleted.</summary>
+    internal TimeSpan TidyPeriod { get; set; } = GlobalGrains.Guard.OwnerHints.GenerationLength;
+
     /// <summary>Lets tests cut the links to a cluster.</summary>
     internal Func<string, bool> Reaches { get; set; } = static _ => true;
 

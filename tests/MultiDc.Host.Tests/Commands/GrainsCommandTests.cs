@@ -13,7 +13,8 @@ public sealed class GrainsCommandTests
             "multidc.lock/mart/global/{mart}/silos/7",
             """x 1:{"id":"7","cluster":"eu\u001b","address":"a","relay":"r","certificate":"c"}""");
         await keyspace.PutAsync("mart/global/{mart}/settings", """1:{"off":[],"next":null,"drained":["us"],"objection":null}""");
-        await keyspace.PutAsync("mart/global/{mart}/status/7", """1:{"seen":0,"grains":3,"objection":null,"warnings":["'cart' differs"]}""");
+        await keyspace.PutAsync(
+            "mart/global/{mart}/status/7", """1:{"seen":0,"grains":3,"objection":null,"warnings":["'cart' differs"]}""");
         await keyspace.PutAsync("mart/owners/{cart/ann}", $$"""1:{"silo":"7","activation":"{{Guid.Empty}}"}""");
     }
 

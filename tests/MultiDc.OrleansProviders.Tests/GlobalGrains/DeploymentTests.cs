@@ -44,6 +44,20 @@ public sealed class DeploymentTests(World world) : WorldTests(world), IAsyncLife
     }
 
     [Fact]
+    public async Task A_class_that_an_earlier_release_has_claimed_stays_global_and_is_checked_like_any_other()
+    {
+        await World.Keyspace.PutAsync(OlderReportKey, """1:{"seen":0,"grains":0,"objection":null}""");
+        await World.Keyspace.PutAsync($"app/owners/{{{Key}/2}}", $$"""1:{"silo":"older","activation":"{{Guid.Empty}}"}""");
+        await StartAsync("east", silo => silo.Deploy(ShopGrains.Define("Orleans.Shop.Grains", Key)));
+        Assert.Empty((await World.Orders.ReadAsync(default)).Settings.Off);
+
+        var unsupported = ShopGrains.Define("Orleans.Shop.Grains", Key, hasImplicitSubscription: true);
+        await World.StartAsync("west", configure: silo => silo.Deploy(unsupported));
+        running.Add("west");
+        await World.UntilAsync(() => World["west"].Log.Of(6354).Any(static line => line.Contains("unsupported")));
+    }
+
+    [Fact]
     public async Task A_skipped_class_that_cannot_be_global_does_not_stop_the_silo()
     {
         await StartAsync("east", silo => silo.Deploy(ShopGrains.Define("Orleans.Shop.Grains", Key, hasImplicitSubscription: true)));

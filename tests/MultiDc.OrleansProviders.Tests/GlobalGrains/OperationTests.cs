@@ -158,6 +158,20 @@ public sealed class OperationTests(World world) : WorldTests(world)
     }
 
     [Fact]
+    public async Task A_switch_does_not_fail_the_calls_that_are_queued_at_a_grain()
+    {
+        await Tally("us").GetAsync();
+        var calls = Enumerable.Range(0, 4).Select(_ => Tally("us").AddToLaterAsync(Tally("us", $"us/{Key}"))).ToArray();
+        await UntilNotedAsync("waits");
+        var switching = World.Orders.TurnOffAsync(["tally"], default);
+        await World.UntilAsync(() => Service<GlobalActivations>("us").Find(GrainId.Create("tally", Key)) is not { TakesCalls: true });
+        World.Notes.GateOf(Key).SetResult();
+        await switching;
+        await World.Orders.TurnOnAsync(["us"], default);
+        Assert.Equal([1, 2, 3, 4], (await Task.WhenAll(calls)).Order());
+    }
+
+    [Fact]
     public async Task A_migration_that_stays_on_its_silo_releases_the_claim()
     {
         await Tally("us").AddAsync();

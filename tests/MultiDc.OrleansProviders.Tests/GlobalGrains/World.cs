@@ -121,6 +121,7 @@ public sealed class World : IAsyncLifetime
             _ = !hasLine ? silo : silo.UseMultiDcGlobalGrains(options =>
             {
                 (options.AllApplicationGrains, options.LeaseTime, options.Reaches) = (true, LeaseTime, other => other != Unreachable);
+                options.TidyPeriod = LeaseTime;
                 options.Home = grain => $"{grain.Key}".Split('/')[0] is not "abroad" and var home ? home : name == "us" ? "asia" : "us";
             });
             _ = name == "asia" ? silo : silo.AddOutgoingGrainCallFilter(call => Note(call, "leaves"));

@@ -28,12 +28,12 @@ internal static class CallRules
             return true;
         }
 
-        if (!canRetry || state.Self is null || state.View.Settings.IsSwitching(grain.Type))
+        if (!canRetry || state.View.Settings.IsSwitching(grain.Type))
         {
             return false;
         }
 
-        return presence == Presence.Active || (hint is { IsLocal: true } local && IsUsable(state, grain, local));
+        return presence == Presence.Active || (hint is { IsLocal: true } local && state.Self is not null && IsUsable(state, grain, local));
     }
 
     /// <summary>Begins an attempt with what the caller's silo has in memory.</summary>
@@ -210,7 +210,9 @@ internal static class CallRules
             if (others.Length > 0)
             {
                 var chosen = others[random % others.Length];
-                return new Route.Relay(chosen, FrameKind.Call) { Hint = new(chosen, IsLocal: false) };
+                return state.View.Statuses.ContainsKey(chosen.Id)
+                    ? new Route.Relay(chosen, FrameKind.Call) { Hint = new(chosen, IsLocal: false) }
+                    : new Route.Hold($"a silo of cluster '{cluster}' has not reported its classes yet");
             }
         }
 

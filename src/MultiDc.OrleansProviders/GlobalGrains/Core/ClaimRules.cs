@@ -79,6 +79,12 @@ internal static class ClaimRules
     public static bool MustLeave(SiloState state, GrainId grain, bool wasOff)
     {
         // Deleted or restored settings turn a type on without a switch.
-        return wasOff ? !state.View.Settings.IsOff(grain.Type) : !ClusterPlacement.BelongsHere(state, grain);
+        if (wasOff)
+        {
+            return !state.View.Settings.IsOff(grain.Type);
+        }
+
+        // A silo that has not reported yet may turn out to lack the class.
+        return (state.IsDrained || state.View.HasAllReports) && !ClusterPlacement.BelongsHere(state, grain);
     }
 }

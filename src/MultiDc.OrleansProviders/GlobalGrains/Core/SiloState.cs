@@ -140,7 +140,7 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
     // Grains need another place only if the settings, the silos or their classes change.
     private static string SituationOf(ApplicationView view)
     {
-        var silos = view.Silos.Values.Select(silo => $"{silo.Id}:{view.ClassesOf(silo) is null}").Order(StringComparer.Ordinal);
+        var silos = view.Silos.Values.Select(silo => $"{silo.Id}:{view.Statuses.ContainsKey(silo.Id)}").Order(StringComparer.Ordinal);
         return $"{view.Revision} {string.Join(' ', silos)}";
     }
 

@@ -39,6 +39,7 @@ internal sealed partial class ActivationGuard(
         }
 
         var running = call.Invoke();
+        ownership.NoteCall(running);
         var patience = running.IsCompleted ? default : ownership.PatienceOf(OrleansTypes.IsOfTransactions(call.Request.GetInterfaceType()));
         try
         {

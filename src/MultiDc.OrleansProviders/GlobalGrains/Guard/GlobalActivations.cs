@@ -8,6 +8,8 @@ internal sealed class GlobalActivations(LocalSilo silo, GlobalGrainMetrics metri
 {
     private const int DeactivationsAtOnce = 512;
     private static readonly TimeSpan DeactivationPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BacklogPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(50);
 
     private readonly ConcurrentDictionary<GrainId, Ownership> all = new();
 
@@ -47,6 +49,18 @@ internal sealed class GlobalActivations(LocalSilo silo, GlobalGrainMetrics metri
         if (all.TryRemove(new(ownership.Grain, ownership)))
         {
             metrics.Activations.Add(-1);
+        }
+    }
+
+    /// <summary>Each deactivation forwards a grain's queued calls, and Orleans rejects a call that it has forwarded twice.</summary>
+    public async Task WaitUntilIdleAsync(Func<Ownership, bool> chosen, CancellationToken cancellationToken)
+    {
+        var beganAt = silo.Time.GetTimestamp();
+        var busy = All.Where(one => one.IsBusy && chosen(one)).ToList();
+        while (busy.Count > 0 && silo.Time.GetElapsedTime(beganAt) < BacklogPatience)
+        {
+            await Task.Delay(LookPause, silo.Time, cancellationToken);
+            busy.RemoveAll(static one => !one.IsBusy);
         }
     }
 

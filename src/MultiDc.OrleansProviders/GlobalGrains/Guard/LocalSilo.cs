@@ -42,6 +42,8 @@ internal sealed class LocalSilo(
 
     public Func<Guid> NewId { get; } = options.Value.NewId;
 
+    public TimeSpan TidyPeriod { get; } = options.Value.TidyPeriod;
+
     public SiloState State
     {
         get

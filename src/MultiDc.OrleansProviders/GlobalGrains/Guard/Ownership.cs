@@ -16,6 +16,7 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
 
     private readonly CancellationTokenSource protocolCalls = new();
     private readonly CancellationTokenSource otherCalls = new();
+    private volatile Task? lastCall;
     private volatile bool isLeaving;
     private volatile bool hasEnded;
 
@@ -48,6 +49,11 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
     public bool IsValid => !hasEnded && Lease is { IsHeld: true };
 
     public bool TakesCalls => !hasEnded && !isLeaving;
+
+    /// <summary>True before its first call and during its latest one, when further calls may be queued.</summary>
+    public bool IsBusy => TakesCalls && lastCall is not { IsCompleted: true };
+
+    public void NoteCall(Task call) => lastCall = call;
 
     /// <summary>Running calls and <c>OnDeactivateAsync</c> may still answer and write.</summary>
     public void Deactivate(string why, DeactivationReasonCode code = DeactivationReasonCode.RuntimeRequested)

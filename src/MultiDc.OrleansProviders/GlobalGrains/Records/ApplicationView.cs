@@ -30,6 +30,8 @@ internal sealed class ApplicationView(
 
     public IReadOnlyDictionary<string, SiloReport> Statuses => statuses;
 
+    public bool HasAllReports => Silos.Keys.All(statuses.ContainsKey);
+
     public static ApplicationView Of(ApplicationKeys keys, IReadOnlyList<KeyValueEntry> records, IEnumerable<KeyValueEntry> locks)
     {
         var stored = records.FirstOrDefault(entry => StoredValue.KeyOf(entry) == keys.GlobalSettings);

@@ -14,7 +14,7 @@ internal static class SkippedClasses
     /// <param name="types">The skipped types of this silo.</param>
     /// <param name="canBeGlobal">False if one of them uses something that global grains do not support.</param>
     /// <param name="cancellationToken">Cancels the requests.</param>
-    /// <returns>False if the settings are changing, so that the silo must try again.</returns>
+    /// <returns>False if the settings are changing or a report is missing, so that the silo must try again.</returns>
     public static async Task<bool> TryAdoptAsync(
         ApplicationRecords records, string[] types, bool canBeGlobal, CancellationToken cancellationToken)
     {
@@ -26,20 +26,25 @@ internal static class SkippedClasses
         var key = records.Keys.AdoptedTypes;
         var entry = await records.Keyspace.GetEntryAsync(key, cancellationToken);
         var adopted = entry is null ? [] : StoredValue.JsonOf<string[]>(entry);
+        var view = await records.ReadAsync(cancellationToken);
         if (types.All(adopted.Contains))
         {
+            if (!canBeGlobal && !types.Any(type => view.Settings.IsOff(GrainType.Create(type))))
+            {
+                throw new OrleansConfigurationException("a global grain class uses something unsupported, which warning 6360 names");
+            }
+
             return true;
         }
 
-        var view = await records.ReadAsync(cancellationToken);
-        if (view.Settings.Next is not null)
+        if (view.Settings.Next is not null || !view.HasAllReports)
         {
             await records.ConcludeSwitchAsync(view, cancellationToken);
             return false;
         }
 
         var writes = new[] { Do.PutBytes(key, StoredValue.OfJson(adopted.Union(types))) };
-        if (Decide(view, types.Except(adopted), canBeGlobal) is { } settings)
+        if (Decide(view, await FindUnclaimedAsync(records, types.Except(adopted), cancellationToken), canBeGlobal) is { } settings)
         {
             writes = [.. writes, Do.PutBytes(records.Keys.GlobalSettings, StoredValue.OfJson(settings))];
         }
@@ -49,12 +54,27 @@ internal static class SkippedClasses
         return result.Succeeded;
     }
 
+    // A class with claims is global already, because it had [GlobalGrain] before the upgrade.
+    private static async Task<List<string>> FindUnclaimedAsync(
+        ApplicationRecords records, IEnumerable<string> types, CancellationToken cancellationToken)
+    {
+        var unclaimed = new List<string>();
+        foreach (var type in types)
+        {
+            if (!await records.Keyspace.ScanAsync(records.Keys.OwnersOf(type), cancellationToken).AnyAsync(cancellationToken))
+            {
+                unclaimed.Add(type);
+            }
+        }
+
+        return unclaimed;
+    }
+
     /// <summary>The settings that turn the types off. Null if the present ones stay.</summary>
     private static GlobalSettings? Decide(ApplicationView view, IEnumerable<string> types, bool canBeGlobal)
     {
         // A report outlives its silo, so this also recognizes an application that was stopped for the upgrade.
-        var isUpgrade = view.Statuses.Values.Any(static report => report.Classes is null)
-            || view.Silos.Values.Any(silo => view.ClassesOf(silo) is null);
+        var isUpgrade = view.Statuses.Values.Any(static report => report.Classes is null);
         if ((canBeGlobal && !isUpgrade) || view.Settings.Off is [GlobalSettings.AllTypes])
         {
             return null;
