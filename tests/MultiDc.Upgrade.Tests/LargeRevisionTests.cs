@@ -43,7 +43,9 @@ public sealed class LargeRevisionTests : IAsyncLifetime
 
         // The restart of dc1 makes dc2 the writer.
         await system.ReplaceAsync("dc2", Release.Today);
-        await system.ReplaceAsync("dc1", earlier);
+        await system.StopAsync("dc1");
+        await system.HearAsync("dc2", "This silo writes the backups");
+        await system.StartAsync("dc1", earlier);
         Assert.All(await WriteLargeRevisionAsync("spread"), static segment => Assert.InRange(segment.Length, 1, MaxObjectBytes));
         await WriteAnotherKeyAsync("spread", "by today's");
         (await VerifyAsync(earlier, "spread")).EnsureSuccess();
@@ -100,7 +102,13 @@ public sealed class LargeRevisionTests : IAsyncLifetime
     }
 
     private Task<FileInfo[]> WaitForLargeRevisionAsync(string keyspace, long bytesBefore) => Until.SeenAsync(
-        () => Task.FromResult(SegmentsOf(keyspace)),
+        async () =>
+        {
+            // An idle keyspace may get its next restore point only after ten minutes.
+            var client = await system.ClientAsync("dc3");
+            await Until.AppliedAsync(() => client.AddAsync(keyspace, "ticks", 1));
+            return SegmentsOf(keyspace);
+        },
         all => BytesOf(all) - bytesBefore >= Values * ValueBytes && all[^1].Name.EndsWith("-point", StringComparison.Ordinal));
 
     private async Task WriteAnotherKeyAsync(string keyspace, string value)
