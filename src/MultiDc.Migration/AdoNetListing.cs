@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Runtime.CompilerServices;
 using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Configuration;
 using Orleans.Storage;
 
@@ -23,7 +24,8 @@ internal sealed class AdoNetListing(Source source, Func<GrainId, string?>? spell
     public async IAsyncEnumerable<ListedState> ListAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var (classes, serviceId) = (FindClasses(), source.ServiceId);
-        await using var connection = options.DataSource?.CreateConnection() ?? CreateConnection();
+        await using var connection = options.DataSource?.CreateConnection()
+            ?? OrleansAdoNet.CreateConnection(options.Invariant, options.ConnectionString);
         await connection.OpenAsync(cancellationToken);
         await using var command = connection.CreateCommand();
         (command.CommandText, command.CommandTimeout) = (Query, 0);
@@ -40,13 +42,6 @@ internal sealed class AdoNetListing(Source source, Func<GrainId, string?>? spell
             }
         }
     }
-
-    // Orleans knows the drivers of all its invariants, but does not publish them.
-    private DbConnection CreateConnection() =>
-        typeof(AdoNetGrainStorage).Assembly.GetType("Orleans.Persistence.AdoNet.Storage.DbConnectionFactory")
-            ?.GetMethod("CreateConnection", [typeof(string), typeof(string)])
-            ?.Invoke(null, [options.Invariant, options.ConnectionString]) as DbConnection
-        ?? throw new InvalidOperationException($"Set the option DataSource of the storage '{source.Name}'.");
 
     private ILookup<string, (GrainType Type, Type Class)> FindClasses() =>
         (from one in declared.AllClasses

@@ -111,7 +111,8 @@ internal sealed class MigrationRun(IServiceProvider services, MigrationOptions o
 
     // A container cannot list the keys of its services, but named options have their names.
     private IEnumerable<string> NamesOf<TOptions>()
-        where TOptions : class => services.GetServices<IConfigureOptions<TOptions>>().Select(static one => OrleansTypes.Get(one, "Name"))
+        where TOptions : class => services.GetServices<IConfigureOptions<TOptions>>()
+            .Select(static one => one.GetType().GetProperty(nameof(ConfigureNamedOptions<>.Name))?.GetValue(one))
             .OfType<string>().Distinct().Where(name => services.GetKeyedService<IGrainStorage>(name) is not null);
 
     private string SourceOf(string storage) => sourceOfStorage.GetOrAdd(

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Reminders;
 using Orleans.Concurrency;
 using Orleans.Metadata;

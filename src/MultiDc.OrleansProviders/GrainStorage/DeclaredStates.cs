@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Providers;
@@ -17,10 +18,7 @@ namespace MultiDc.OrleansProviders.GrainStorage;
 /// <param name="IsJournal">True for that of a <c>JournaledGrain</c>.</param>
 internal sealed record DeclaredState(string Storage, string Name, Type Seen, Type Stored, bool IsJournal = false);
 
-/// <summary>
-/// Finds the states of grains from their classes. It knows Orleans' packages for journals, transactions and streams by the names of their
-/// types, so that applications need not have them.
-/// </summary>
+/// <summary>Finds the states of grains from their classes.</summary>
 internal sealed class DeclaredStates(IServiceProvider services)
 {
     private readonly GrainClassMap classes = services.GetRequiredService<GrainClassMap>();
@@ -30,8 +28,7 @@ internal sealed class DeclaredStates(IServiceProvider services)
     public DeclaredState[]? Of(GrainId grain) =>
         classes.TryGetGrainClass(grain.Type, out var type) ? Of(type, grain) : null;
 
-    public DeclaredState[] Of(Type type, GrainId grain) =>
-        type.FullName == "Orleans.Streams.PubSubRendezvousGrain" ? [OfStream(type, grain)] : Of(type);
+    public DeclaredState[] Of(Type type, GrainId grain) => OrleansStreams.PubSubGrain.Is(type) ? [OfStream(type, grain)] : Of(type);
 
     /// <summary>All classes of this silo. Orleans' own map throws for a generic type without its arguments.</summary>
     public IReadOnlyDictionary<GrainType, Type> AllClasses => field ??= services.GetRequiredService<IOptions<GrainTypeOptions>>()
@@ -42,14 +39,14 @@ internal sealed class DeclaredStates(IServiceProvider services)
     /// <summary>True if the class has a journal that no grain storage gets.</summary>
     public bool HasOwnStorage(Type grain) => (OrleansTypes.IsJournaled(grain) && !Of(grain).Any(static state => state.IsJournal))
         || grain.GetConstructors().SelectMany(static one => one.GetParameters()).Select(static parameter => parameter.ParameterType)
-            .Append(grain.BaseType).Any(static type => type?.Namespace == "Orleans.Journaling");
+            .Append(grain.BaseType).Any(OrleansTypes.IsOfDurableState);
 
     // A storage with the name of the stream provider comes first.
     private DeclaredState OfStream(Type type, GrainId grain)
     {
         var provider = $"{grain.Key}".Split('/')[0];
         var storage = services.GetKeyedService<IGrainStorage>(provider) is null ? ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME : provider;
-        var state = Beside(type, "Orleans.Streams.PubSubGrainState");
+        var state = OrleansStreams.PubSubState.Type;
         return new(storage, type.Name, state, state);
     }
 
@@ -69,14 +66,14 @@ internal sealed class DeclaredStates(IServiceProvider services)
             return new(OrDefault(plain.StorageName), string.IsNullOrEmpty(plain.StateName) ? parameter.Name! : plain.StateName, seen, seen);
         }
 
-        if (attribute.GetType().GetInterface("Orleans.Transactions.Abstractions.ITransactionalStateConfiguration") is not { } contract)
+        if (!attribute.GetType().GetInterfaces().Any(OrleansTransactions.Configuration.Is))
         {
             return null;
         }
 
-        string? Get(string property) => (string?)contract.GetProperty(property)!.GetValue(attribute);
-        var stored = Beside(contract, "Orleans.Transactions.TransactionalStateRecord`1").MakeGenericType(seen);
-        return new(OrDefault(Get("StorageName")), Get("StateName")!, seen, stored);
+        var storage = OrDefault(OrleansTransactions.StorageName.Get<string?>(attribute));
+        var stored = OrleansTransactions.Record.Type.MakeGenericType(seen);
+        return new(storage, OrleansTransactions.StateName.Get<string>(attribute), seen, stored);
     }
 
     private IEnumerable<DeclaredState> OfBaseClasses(Type type)
@@ -89,7 +86,7 @@ internal sealed class DeclaredStates(IServiceProvider services)
             {
                 yield return new(storage, "state", parent.GenericTypeArguments[0], parent.GenericTypeArguments[0]);
             }
-            else if (definition.FullName == "Orleans.EventSourcing.JournaledGrain`2" && JournalOf(type, parent) is { } stored)
+            else if (OrleansJournals.JournaledGrain.Is(parent) && JournalOf(type, parent) is { } stored)
             {
                 yield return new(storage, type.FullName!, parent.GenericTypeArguments[0], stored, IsJournal: true);
             }
@@ -99,22 +96,12 @@ internal sealed class DeclaredStates(IServiceProvider services)
     // Null if the grain or another provider stores the journal in a way of its own.
     private Type? JournalOf(Type type, Type journaled)
     {
-        var contract = Beside(journaled, "Orleans.EventSourcing.ILogViewAdaptorFactory");
+        var contract = OrleansJournals.Provider.Type;
         var provider = type.GetCustomAttributes<LogConsistencyProviderAttribute>().FirstOrDefault() is { } named
             ? services.GetRequiredKeyedService(contract, named.ProviderName)
             : services.GetService(contract);
-        return provider?.GetType().Namespace switch
-        {
-            null when provider is not null => null,
-            null or "Orleans.EventSourcing.StateStorage" => Beside(journaled, "Orleans.EventSourcing.StateStorage.GrainStateWithMetaData`1")
-                .MakeGenericType(journaled.GenericTypeArguments[0]),
-            "Orleans.EventSourcing.LogStorage" => Beside(journaled, "Orleans.EventSourcing.LogStorage.LogStateWithMetaData`1")
-                .MakeGenericType(journaled.GenericTypeArguments[1]),
-            _ => null,
-        };
+        return OrleansJournals.StoredTypeOf(journaled, provider);
     }
-
-    private static Type Beside(Type type, string name) => type.Assembly.GetType(name, throwOnError: true)!;
 
     private static string OrDefault(string? storage) =>
         string.IsNullOrWhiteSpace(storage) ? ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME : storage;

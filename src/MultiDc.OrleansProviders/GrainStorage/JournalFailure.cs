@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Storage;
 
 namespace MultiDc.OrleansProviders.GrainStorage;
@@ -38,14 +39,14 @@ internal sealed partial class JournalFailure(IGrainContext grain, ILogger logger
     }
 
     /// <summary>Notes a write that has certainly not landed. Orleans reads next, and then repeats it.</summary>
-    public void NoteFailed(StateETag etag, object written) => failedWrite = (etag, OrleansTypes.WriteBitOf(written, ClusterId));
+    public void NoteFailed(StateETag etag, object written) => failedWrite = (etag, OrleansJournals.WriteBitOf(written, ClusterId));
 
     /// <summary>False if Orleans would go wrong with the state that it has just read.</summary>
     public bool MayGoOn(StateETag etag, object read, bool mayMerge)
     {
         (var failed, failedWrite) = (failedWrite, null);
         return failed is not { } write || write.ETag == etag
-            || (write.Bit != OrleansTypes.WriteBitOf(read, ClusterId) && (mayMerge || MustMerge()));
+            || (write.Bit != OrleansJournals.WriteBitOf(read, ClusterId) && (mayMerge || MustMerge()));
     }
 
     /// <summary>Ends the activation. The task never completes: a result would confirm the events, and an exception repeat them.</summary>
@@ -59,14 +60,14 @@ internal sealed partial class JournalFailure(IGrainContext grain, ILogger logger
 
         // The token ends Orleans' wait for this task. On its own scheduler, a grain that is starting would deactivate without the token.
         await Task.Run(() => grain.Deactivate(reason, new(canceled: true)));
-        OrleansTypes.CancelDeactivationWaits(grain);
+        OrleansRuntime.CancelDeactivationWaits(grain);
         failure.TrySetException(exception);
         failure.Task.Ignore();
         await new TaskCompletionSource().Task;
     }
 
     // Orleans refuses conditional events itself. An event whose call has returned must not be dropped, because nobody would learn of it.
-    private bool MustMerge() => OrleansTypes.UnconditionalEventsOf(grain.GrainInstance) switch
+    private bool MustMerge() => OrleansJournals.UnconditionalEventsOf(grain.GrainInstance) switch
     {
         null => false,
         [] => true,

@@ -4,6 +4,7 @@ using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GrainStorage.Json;
+using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
@@ -297,7 +298,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     private bool IsBlank<T>(StoredState? stored) =>
         stored is null
         || (OrleansTypes.IsTransactionalState(typeof(T))
-            && OrleansTypes.IsNeverChanged(Serializer.Deserialize<T>(stored.Content)));
+            && OrleansTransactions.IsNeverChanged(Serializer.Deserialize<T>(stored.Content)));
 
     private T New<T>() => activators.GetActivator<T>().Create();
 }

@@ -1,5 +1,5 @@
 using MultiDc.Client;
-using static MultiDc.OrleansProviders.GrainStorage.OrleansTypes;
+using static MultiDc.OrleansProviders.OrleansInternals.OrleansTransactions;
 
 namespace MultiDc.OrleansProviders.GrainStorage;
 
@@ -18,21 +18,8 @@ internal sealed class RefusedPrepares
     {
         foreach (var prepare in PreparesOf(refused).ExceptBy(PreparesOf(stored).Select(IdOf), IdOf))
         {
-            if (Get(prepare, "TransactionManager") is not { } manager || Get(manager, "Reference") is not GrainReference reference)
-            {
-                continue;
-            }
-
-            var extension = manager.GetType().Assembly.GetType("Orleans.Transactions.Abstractions.ITransactionManagerExtension")!;
-            var vote = extension.GetMethods().Single(static one => one.Name == "Prepared" && one.GetParameters().Length == 5);
-            object?[] arguments =
-            [
-                Get(manager, "Name"), IdOf(prepare), Get(prepare, "TimeStamp"),
-                Activator.CreateInstance(manager.GetType(), stateName, participant, Get(manager, "SupportedRoles")),
-                Enum.Parse(vote.GetParameters()[^1].ParameterType, "CommitFailure"),
-            ];
             RequestContext.Set(KeyOf(IdOf(prepare)), reason);
-            (vote.Invoke(reference.AsReference(extension), arguments) as Task)?.Ignore();
+            VoteAgainst(prepare, participant, stateName);
             RequestContext.Remove(KeyOf(IdOf(prepare)));
         }
     }
@@ -40,7 +27,7 @@ internal sealed class RefusedPrepares
     /// <summary>Runs a manager's Prepared or PrepareAndCommit. They arrive in any order.</summary>
     public async Task InvokeAsync(IIncomingGrainCallContext call)
     {
-        var key = KeyOf((Guid)call.Request.GetArgument(1)!);
+        var key = KeyOf(TransactionOf(call));
         if (RequestContext.Get(key) is string received)
         {
             RequestContext.Remove(key);
@@ -52,13 +39,11 @@ internal sealed class RefusedPrepares
         }
 
         await call.Invoke();
-        if (call.MethodName is "PrepareAndCommit" && reasons.FirstOrDefault(one => one.Key == key).Text is { } reason)
+        if (call.MethodName is PrepareAndCommit && reasons.FirstOrDefault(one => one.Key == key).Text is { } reason)
         {
             throw new MultiDcRejectedException(RejectionReason.InvalidArgument, reason);
         }
     }
-
-    private static Guid IdOf(object prepare) => Guid.Parse((string)Get(prepare, "TransactionId")!);
 
     private static string KeyOf(Guid transaction) => $"MultiDc.Refused.1.{transaction:N}";
 }

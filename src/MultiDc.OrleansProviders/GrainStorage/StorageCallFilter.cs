@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Metadata;
 
 namespace MultiDc.OrleansProviders.GrainStorage;

@@ -1,3 +1,4 @@
+using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Storage;
 
 namespace MultiDc.OrleansProviders.GrainStorage;
@@ -41,15 +42,16 @@ internal sealed class TransactionFence(IGrainContext grain)
 
             await call.Invoke();
         }
-        else if (call.MethodName is "Prepared" or "PrepareAndCommit")
+        else if (call.MethodName is OrleansTransactions.Prepared or OrleansTransactions.PrepareAndCommit)
         {
             await refusals.InvokeAsync(call);
         }
-        else if (call.MethodName is not ("Ping" or "Confirm") || LoadOf((string)call.Request.GetArgument(0)!) is not { } load)
+        else if (call.MethodName is not (OrleansTransactions.Ping or OrleansTransactions.Confirm)
+            || LoadOf(OrleansTransactions.StateOf(call)) is not { } load)
         {
             await call.Invoke();
         }
-        else if (call.MethodName is "Ping")
+        else if (call.MethodName is OrleansTransactions.Ping)
         {
             await CheckAsync(call, load, load.Writes);
             await call.Invoke();

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using MultiDc.OrleansProviders.OrleansInternals;
 
 namespace MultiDc.OrleansProviders.Hosting;
 
@@ -8,8 +9,6 @@ namespace MultiDc.OrleansProviders.Hosting;
 /// </summary>
 internal sealed class DeferringLifecycle(ILogger<SiloLifecycleSubject> logger, ILocalSiloDetails silo) : SiloLifecycleSubject(logger, silo)
 {
-    private static readonly string StartupTaskName = $"{typeof(SiloBuilderStartupExtensions).FullName}+StartupTask";
-
     private readonly SiloLifecycleSubject tasks = new(logger);
     private readonly TaskCompletionSource<Task> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource waited = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -21,7 +20,7 @@ internal sealed class DeferringLifecycle(ILogger<SiloLifecycleSubject> logger, I
     public Task Waited => waited.Task;
 
     public override IDisposable Subscribe(string observerName, int stage, ILifecycleObserver observer) =>
-        observerName == StartupTaskName && stage >= ServiceLifecycleStage.Active
+        observerName == OrleansRuntime.StartupTask.FullName && stage >= ServiceLifecycleStage.Active
             ? tasks.Subscribe(observerName, stage, observer)
             : base.Subscribe(observerName, stage, observer);
 

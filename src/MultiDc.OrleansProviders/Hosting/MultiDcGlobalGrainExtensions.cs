@@ -6,8 +6,8 @@ using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
-using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
 using Orleans.Metadata;
@@ -32,6 +32,9 @@ public static class MultiDcGlobalGrainExtensions
             return builder;
         }
 
+        PlacementFailures.StartMarking();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
+            provider => new LocalStreams.Lifecycle(provider, OrleansStreams.ProviderNamesIn(services)));
         services.AddProvider<OwnershipOptions>(
             "global grains", Options.DefaultName,
             static options => options.Configure<IServiceProvider>(static (place, provider) => place.Fill(provider)));
@@ -55,10 +58,10 @@ public static class MultiDcGlobalGrainExtensions
             .AddSingleton<IRelayLinks>(static provider => provider.GetRequiredService<RelayLinks>())
             .AddSingleton<IRelayListener>(static provider => provider.GetRequiredService<RelayListener>())
             .AddSingleton<IGlobalGrainRules>(static provider => provider.GetRequiredService<GlobalGrainRules>())
-            .AddSingleton<MigrationProbe>(OrleansTypes.IsMigrating);
+            .AddSingleton<MigrationProbe>(OrleansRuntime.IsMigrating);
 
         // It comes first, so that the application's own setting wins.
-        if (Type.GetType("Orleans.Configuration.TransactionalStateOptions, Orleans.Transactions") is { } type)
+        if (OrleansTransactions.Options is { Exists: true, Type: var type })
         {
             services.Insert(0, ServiceDescriptor.Singleton(
                 typeof(IConfigureOptions<>).MakeGenericType(type), typeof(FrequentPings<>).MakeGenericType(type)));
@@ -83,6 +86,7 @@ public static class MultiDcGlobalGrainExtensions
             return false;
         }
 
+        OrleansCheck.Run(services);
         var runtime = services.Last(static service => service.ServiceType == typeof(IGrainReferenceRuntime)).ImplementationType
             ?? throw new InvalidOperationException("Call UseMultiDcGlobalGrains() before whatever replaces IGrainReferenceRuntime.");
         services.RemoveAll<IGrainReferenceRuntime>().AddSingleton<GlobalTypes>()
@@ -101,8 +105,7 @@ public static class MultiDcGlobalGrainExtensions
     private sealed class FrequentPings<TOptions> : IConfigureOptions<TOptions>
         where TOptions : class
     {
-        public void Configure(TOptions options) =>
-            typeof(TOptions).GetProperty("RemoteTransactionPingFrequency")!.SetValue(options, TransactionPingPeriod);
+        public void Configure(TOptions options) => OrleansTransactions.PingPeriod.Set(options, TransactionPingPeriod);
     }
 
     // Orleans creates it while it creates the silo, and the client of a silo with MultiDc needs that silo.

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using MultiDc.Client.Hosting;
 using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.OrleansInternals;
 
 namespace Orleans.Hosting;
 
@@ -16,6 +17,7 @@ public static class MultiDcStartupExtensions
     /// <param name="builder">The silo. If it hosts MultiDc, call <c>UseMultiDc</c> first.</param>
     public static ISiloBuilder WaitForMultiDc(this ISiloBuilder builder) => builder.ConfigureServices(static services =>
     {
+        OrleansCheck.Run(services);
         var isAfterHosting = services.HostsMultiDc();
         services.TryAddMultiDcClient().TryAddSingleton<DeferringLifecycle>();
         services.AddSingleton<SiloLifecycleSubject>(static provider => provider.GetRequiredService<DeferringLifecycle>());

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using MultiDc.Client.Hosting;
+using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Shared;
 
@@ -19,6 +20,7 @@ internal static class ProviderServices
         where TOptions : MultiDcProviderOptions, new()
     {
         ArgumentNullException.ThrowIfNull(configure);
+        OrleansCheck.Run(services);
         configure(services.AddOptions<TOptions>(name));
         services.TryAddMultiDcClient();
         services.AddMetrics().TryAddSingleton<ProviderMetrics>();

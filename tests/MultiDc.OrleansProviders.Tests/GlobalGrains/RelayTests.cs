@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
+using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Tests.SharedState;
 using Orleans.Serialization.Invocation;
 using Orleans.Transactions;
@@ -246,7 +247,11 @@ public sealed class RelayTests(World world) : WorldTests(world)
         var attempt = await Service<ClusterDelivery>("us").DeliverAsync(call);
         Assert.Null(attempt.Response);
 
-        var nested = new OrleansException(attempt.Refusal.Replace("nowhere", "tally"));
+        // The gateway's exception is recognized after it has been serialized.
+        Assert.Null((await Service<ClusterDelivery>("client").DeliverAsync(call)).Response);
+
+        var nested = new OrleansException("any text");
+        PlacementFailures.Mark(nested, Tally("us").GetGrainId());
         await Assert.ThrowsAsync<GlobalGrainOutcomeUnknownException>(() => Tally("eu").ThrowAsync(nested));
         Assert.Equal(1, World.Notes[Key, "throws"]);
     }

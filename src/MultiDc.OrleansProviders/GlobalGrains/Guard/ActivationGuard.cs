@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using MultiDc.Client;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
-using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.OrleansInternals;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 
@@ -62,7 +62,7 @@ internal sealed partial class ActivationGuard(
         {
             throw Withhold(ownership);
         }
-        catch (Exception nested) when (OrleansTypes.IsUnplaced(nested, ownership.Grain)
+        catch (Exception nested) when (PlacementFailures.CouldCauseRetry(nested, ownership.Grain)
             || (nested is GlobalGrainException refusal and not GlobalGrainOutcomeUnknownException && refusal.Grain == ownership.Grain))
         {
             // The caller would take it for a refusal of this call, and repeat that.

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
-using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.CodeGeneration;
 using Orleans.Serialization.Cloning;
 using Orleans.Serialization.Invocation;
@@ -32,7 +32,7 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
             return null;
         }
 
-        var strategy = OrleansTypes.CompatibilityOf(services, call.Interface);
+        var strategy = OrleansRuntime.CompatibilityOf(services, call.Interface);
         var type = GenericGrainInterfaceType.TryParse(call.Interface, out var named) ? named.GetGenericGrainType().Value : call.Interface;
         return new($"{type}", call.Version, current => strategy.IsCompatible(call.Version, current));
     }

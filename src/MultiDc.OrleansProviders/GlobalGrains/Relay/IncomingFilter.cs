@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Metadata;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
@@ -19,8 +20,7 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
 
     // A silo that hosts MultiDc keeps clients from Orleans' own interfaces. At the owner, the call comes from a silo.
     private IIncomingGrainCallFilter[] AccessFilters => field ??=
-        [.. services.GetServices<IIncomingGrainCallFilter>()
-            .Where(static one => one.GetType().Assembly.GetName().Name == "MultiDc.Server")];
+        [.. services.GetServices<IIncomingGrainCallFilter>().Where(HostedAccess.IsAccessFilter)];
 
     public Task Invoke(IIncomingGrainCallContext context) =>
         context.Request is ClientRequest request ? RouteAsync(context, request.Call, 0)

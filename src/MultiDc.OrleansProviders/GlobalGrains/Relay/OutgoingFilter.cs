@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
-using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.CodeGeneration;
 using Orleans.Configuration;
 using Orleans.Serialization.Invocation;
@@ -17,6 +17,7 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
     private const string SwitchKey = "multidc.switch";
 
     private readonly bool isSilo = messaging is SiloMessagingOptions;
+    private readonly LocalStreams streams = new(services);
 
     private GlobalTypes Types => field ??= services.GetRequiredService<GlobalTypes>();
 
@@ -38,12 +39,12 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
                 : context.Invoke();
         }
 
+        streams.Check(context);
         MarkIfSwitchWaits(context);
 
         // A cancellation names a message of this cluster.
-        if (!Types.Contains(target.Type) || context.InterfaceName == "Orleans.Runtime.IGrainCallCancellationExtension")
+        if (!Types.Contains(target.Type) || OrleansRuntime.IsCancellation(context))
         {
-            RefuseGlobalConsumer(context);
             return context.Invoke();
         }
 
@@ -70,16 +71,6 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
             && view.Settings.IsSwitching(source.Type))
         {
             RequestContext.Set(SwitchKey, view.Revision);
-        }
-    }
-
-    private void RefuseGlobalConsumer(IOutgoingGrainCallContext context)
-    {
-        if (context is { InterfaceName: "Orleans.Streams.IPubSubRendezvousGrain", MethodName: "RegisterConsumer" or "GetAllSubscriptions" }
-            && context.Request.GetArgument(context.MethodName == "RegisterConsumer" ? 2 : 1) is GrainId { IsDefault: false } consumer
-            && Types.Contains(consumer.Type))
-        {
-            throw new NotSupportedException($"The global grain {consumer} cannot consume a stream. {GlobalGrainRules.StreamRemedy}");
         }
     }
 

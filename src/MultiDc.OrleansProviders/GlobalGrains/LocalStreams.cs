@@ -1,0 +1,103 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.OrleansInternals;
+using Orleans.Metadata;
+
+namespace MultiDc.OrleansProviders.GlobalGrains;
+
+/// <summary>
+/// Streams and broadcast channels stay within a cluster, while a global grain may run in any. This refuses global consumers and warns of
+/// global publishers. It asks for other services late, because they need the call filters.
+/// </summary>
+internal sealed class LocalStreams(IServiceProvider services)
+{
+    private readonly ConcurrentDictionary<(GrainType Publisher, string Medium), bool> reported = new();
+
+    private GlobalTypes Types => field ??= services.GetRequiredService<GlobalTypes>();
+
+    // A client has none registered, and only logs its warnings.
+    private SiloWarnings Warnings => field ??= ActivatorUtilities.GetServiceOrCreateInstance<SiloWarnings>(services);
+
+    public void Check(IOutgoingGrainCallContext call)
+    {
+        if (OrleansStreams.IsBroadcast(call))
+        {
+            WarnOfGlobalPublisher(call.SourceId, "a broadcast channel");
+        }
+        else if (OrleansStreams.ConsumerOf(call) is { } consumer && Types.Contains(consumer.Type))
+        {
+            RefuseGlobalConsumer(consumer);
+        }
+    }
+
+    private void WarnOfGlobalPublisher(GrainId? publisher, string medium)
+    {
+        if (publisher is { Type: var type } && Types.Contains(type) && !reported.ContainsKey((type, medium)))
+        {
+            Warnings.Add($"The grain class {ClassOf(type)} publishes to {medium}. While the class is global, subscribers outside the "
+                + "cluster where a grain runs can miss its events. Notify them through grain observers or calls to global grains, "
+                + "which cross clusters, or run one stretched cluster.");
+            reported[(type, medium)] = true;
+        }
+    }
+
+    private void RefuseGlobalConsumer(GrainId consumer)
+    {
+        if (!WasSkipped(consumer.Type) || IsKnownToBeOn(consumer.Type))
+        {
+            throw new NotSupportedException($"The global grain {consumer} cannot consume a stream. {GlobalGrainRules.StreamRemedy}");
+        }
+
+        // It could subscribe in release 0.4.0, and an upgrade must not break that.
+        Warnings.Add($"The grain class {ClassOf(consumer.Type)} consumes a stream, which works only while its type is off. "
+            + GlobalGrainRules.StreamRemedy);
+    }
+
+    // A client never learns the settings, and a silo may lack them until its first lease.
+    private bool IsKnownToBeOn(GrainType type) =>
+        services.GetService<LocalSilo>()?.State is { HasHadLease: true } state && !state.View.Settings.IsOff(type);
+
+    private bool WasSkipped(GrainType type)
+    {
+        var name = GrainType.Create(GlobalTypes.NameOf(type));
+        var manifests = services.GetRequiredService<IClusterManifestProvider>();
+        return manifests.Current.AllGrainManifests.Append(manifests.LocalGrainManifest)
+            .Any(silo => silo.Grains.TryGetValue(name, out var properties) && GlobalTypes.WasSkipped(properties));
+    }
+
+    private string ClassOf(GrainType type)
+    {
+        if (services.GetService<GrainClassMap>() is { } classes && classes.TryGetGrainClass(type, out var found))
+        {
+            return $"{(found.IsGenericType ? found.GetGenericTypeDefinition() : found)}";
+        }
+
+        return $"'{GlobalTypes.NameOf(type)}'";
+    }
+
+    /// <summary>Observes the named stream providers of a silo.</summary>
+    internal sealed class Lifecycle(IServiceProvider services, string[] providers) : ILifecycleParticipant<ISiloLifecycle>
+    {
+        public void Participate(ISiloLifecycle lifecycle)
+        {
+            // Providers are initialized with the application's services, unless their options name a later stage.
+            lifecycle.Subscribe(nameof(LocalStreams), ServiceLifecycleStage.ApplicationServices + 1, ObserveAsync);
+            lifecycle.Subscribe(nameof(LocalStreams), ServiceLifecycleStage.Last, ObserveAsync);
+        }
+
+        private Task ObserveAsync(CancellationToken cancellationToken)
+        {
+            var streams = new LocalStreams(services);
+            foreach (var name in providers)
+            {
+                var current = services.GetRequiredService<IGrainContextAccessor>();
+                var medium = $"the stream provider '{name}'";
+                OrleansStreams.ObservePublishing(
+                    services, name, () => streams.WarnOfGlobalPublisher(current.GrainContext?.GrainId, medium));
+            }
+
+            return Task.CompletedTask;
+        }
+    }
+}

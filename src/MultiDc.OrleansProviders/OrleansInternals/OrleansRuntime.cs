@@ -1,0 +1,42 @@
+using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Versions.Compatibility;
+
+namespace MultiDc.OrleansProviders.OrleansInternals;
+
+/// <summary>The internals of Orleans' silos and clients.</summary>
+internal static class OrleansRuntime
+{
+    public static readonly NamedPackage Core = new(typeof(IClusterClient).Assembly.GetName().Name!);
+    public static readonly NamedPackage Package = new(typeof(Silo).Assembly.GetName().Name!);
+
+    /// <summary>Startup tasks subscribe to the silo's lifecycle under the name of this type.</summary>
+    public static readonly NamedType StartupTask = Package.Declare("Orleans.Hosting.SiloBuilderStartupExtensions+StartupTask");
+
+    public static readonly NamedMember MessageTarget = Core.Declare("Orleans.Runtime.Message").Value<GrainId>("TargetGrain");
+
+    /// <summary>The relay creates runtimes with its own lists of filters. The container supplies the other arguments.</summary>
+    public static readonly NamedMember ReferenceRuntimeConstructor = Core.Declare("Orleans.Runtime.GrainReferenceRuntime").Declare(
+        ConstructorInfo.ConstructorName,
+        static member => member is ConstructorInfo { IsPublic: true } constructor
+            && constructor.GetParameters().Any(static one => one.ParameterType == typeof(IEnumerable<IOutgoingGrainCallFilter>)));
+
+    private static readonly NamedType Cancellation = Core.Declare("Orleans.Runtime.IGrainCallCancellationExtension");
+    private static readonly NamedType Activation = Package.Declare("Orleans.Runtime.ActivationData");
+    private static readonly NamedMember CancelPendingOperations = Activation.Method("CancelPendingOperations");
+    private static readonly NamedMember DehydrationContext = Activation.Value<object>("DehydrationContext");
+    private static readonly NamedType Directors = Package.Declare("Orleans.Runtime.Versions.Compatibility.CompatibilityDirectorManager");
+    private static readonly NamedMember GetDirector = Directors.Method("GetDirector", typeof(GrainInterfaceType));
+
+    public static bool IsCancellation(IGrainCallContext call) => call.InterfaceName == Cancellation.FullName;
+
+    /// <summary>Ends the waits of a deactivation that has begun, as its timeout would. A second <c>Deactivate</c> does not.</summary>
+    public static void CancelDeactivationWaits(IGrainContext grain) => CancelPendingOperations.Invoke(grain);
+
+    /// <summary>True if the activation was asked to migrate. Orleans looks for a target only after its lifecycle has stopped.</summary>
+    public static bool IsMigrating(IGrainContext grain) => DehydrationContext.Get<object?>(grain) is not null;
+
+    /// <summary>The silo's current compatibility strategy for an interface, which operators can change at run time.</summary>
+    public static ICompatibilityDirector CompatibilityOf(IServiceProvider services, GrainInterfaceType type) =>
+        (ICompatibilityDirector)GetDirector.Invoke(services.GetRequiredService(Directors.Type), type)!;
+}

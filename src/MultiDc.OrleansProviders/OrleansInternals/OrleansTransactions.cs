@@ -1,0 +1,90 @@
+using System.Collections;
+using System.Reflection;
+
+namespace MultiDc.OrleansProviders.OrleansInternals;
+
+/// <summary>Orleans' optional package for transactions.</summary>
+internal static class OrleansTransactions
+{
+    public const string Prepared = "Prepared";
+    public const string PrepareAndCommit = "PrepareAndCommit";
+    public const string Ping = "Ping";
+    public const string Confirm = "Confirm";
+
+    public static readonly NamedPackage Package = new("Orleans.Transactions");
+    public static readonly NamedType Request = Package.Declare("Orleans.TransactionRequestBase");
+    public static readonly NamedType Record = Package.Declare("Orleans.Transactions.TransactionalStateRecord`1");
+    public static readonly NamedType Manager = Package.Declare($"{Abstractions}.ITransactionManagerExtension");
+    public static readonly NamedType Configuration = Package.Declare($"{Abstractions}.ITransactionalStateConfiguration");
+    public static readonly NamedMember StorageName = Configuration.Value<string>("StorageName");
+    public static readonly NamedMember StateName = Configuration.Value<string>("StateName");
+    public static readonly NamedType Options = Package.Declare("Orleans.Configuration.TransactionalStateOptions");
+    public static readonly NamedMember PingPeriod = Options.Value<TimeSpan>("RemoteTransactionPingFrequency");
+
+    private const string Abstractions = "Orleans.Transactions.Abstractions";
+    private const int StateArgument = 0;
+    private const int TransactionArgument = 1;
+
+    private static readonly NamedMember PendingStates = Record.Value<IEnumerable>("PendingStates");
+    private static readonly NamedMember CommittedSequence = Record.Value<long>("CommittedSequenceId");
+    private static readonly NamedMember RecordMetadata = Record.Value<object>("Metadata");
+    private static readonly NamedType Metadata = Package.Declare($"{Abstractions}.TransactionalStateMetaData");
+    private static readonly NamedMember CommitRecords = Metadata.Value<ICollection>("CommitRecords");
+    private static readonly NamedType Prepare = Package.Declare($"{Abstractions}.PendingTransactionState`1");
+    private static readonly NamedMember PrepareId = Prepare.Value<string>("TransactionId");
+    private static readonly NamedMember PrepareTime = Prepare.Value<DateTime>("TimeStamp");
+    private static readonly NamedMember PrepareManager = Prepare.Value<object>("TransactionManager");
+    private static readonly NamedType Participant = Package.Declare("Orleans.Transactions.ParticipantId");
+    private static readonly NamedMember ParticipantName = Participant.Value<string>("Name");
+    private static readonly NamedMember ParticipantGrain = Participant.Value<GrainReference>("Reference");
+    private static readonly NamedMember ParticipantRoles = Participant.Value<Enum>("SupportedRoles");
+    private static readonly NamedType Status = Package.Declare("Orleans.Transactions.TransactionalStatus");
+    private static readonly NamedMember CommitFailure = Status.Value<Enum>("CommitFailure");
+    private static readonly NamedMember Vote = Manager.Method(Prepared, typeof(string), typeof(Guid), typeof(DateTime), null, null);
+
+    private static readonly NamedMember NewParticipant =
+        Participant.Method(ConstructorInfo.ConstructorName, typeof(string), typeof(GrainReference), null);
+
+    // Filters only recognize these.
+    static OrleansTransactions()
+    {
+        Package.Declare($"{Abstractions}.ITransactionalState`1");
+        Package.Declare($"{Abstractions}.ITransactionalResourceExtension").Call<string>(Confirm, StateArgument);
+        Manager.Call<string>(Ping, StateArgument);
+        Manager.Call<Guid>(PrepareAndCommit, TransactionArgument);
+    }
+
+    /// <summary>The name of the state that a Ping or Confirm is for.</summary>
+    public static string StateOf(IGrainCallContext call) => (string)call.Request.GetArgument(StateArgument)!;
+
+    /// <summary>The transaction of a Prepared or PrepareAndCommit.</summary>
+    public static Guid TransactionOf(IGrainCallContext call) => (Guid)call.Request.GetArgument(TransactionArgument)!;
+
+    /// <summary>The prepared transactions in a transactional state.</summary>
+    public static IEnumerable<object> PreparesOf(object? state) =>
+        state is null ? [] : PendingStates.Get<IEnumerable?>(state)?.Cast<object>() ?? [];
+
+    public static Guid IdOf(object prepare) => Guid.Parse(PrepareId.Get<string>(prepare));
+
+    /// <summary>True if no transaction has committed or prepared a change of this transactional state.</summary>
+    public static bool IsNeverChanged(object? state) => state is not null && CommittedSequence.Get<long>(state) == 0
+        && !PreparesOf(state).Any()
+        && RecordMetadata.Get<object?>(state) is { } metadata && CommitRecords.Get<ICollection?>(metadata) is { Count: 0 };
+
+    /// <summary>Tells the manager of a prepared transaction, if it names one, that a participant has failed.</summary>
+    public static void VoteAgainst(object prepare, GrainReference participant, string stateName)
+    {
+        var manager = PrepareManager.Get<object>(prepare);
+        if (ParticipantGrain.Get<GrainReference?>(manager) is not { } reference)
+        {
+            return;
+        }
+
+        object?[] arguments =
+        [
+            ParticipantName.Get<string>(manager), IdOf(prepare), PrepareTime.Get<DateTime>(prepare),
+            NewParticipant.Construct(stateName, participant, ParticipantRoles.Get<Enum>(manager)), CommitFailure.Get<Enum>(null),
+        ];
+        (Vote.Invoke(reference.AsReference(Manager.Type), arguments) as Task)?.Ignore();
+    }
+}
