@@ -1,9 +1,12 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Reminders;
+using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
 
 namespace Orleans.Hosting;
@@ -48,6 +51,13 @@ public static class MultiDcReminderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
             static provider => provider.GetRequiredService<MultiDcReminderTable>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, TickFilter>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, TickFilter>());
+        services.TryAddSingleton(CreateClaims);
+        services.TryAddSingleton<RemindableClasses>();
+        services.TryAddSingleton<MissedTicks>();
+        services.TryAddSingleton<OpenTicks>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<OpenTicks>());
+        services.TryAddSingleton(static provider => ActivatorUtilities.CreateInstance<TickDelivery>(provider, TimeOf(provider)));
         services.AddOrderedDeactivation();
 
         // It comes first, so that the application's own setting wins.
@@ -60,5 +70,17 @@ public static class MultiDcReminderExtensions
                 }
             })));
         return services;
+    }
+
+    private static TimeProvider TimeOf(IServiceProvider services) => services.GetService<TimeProvider>() ?? TimeProvider.System;
+
+    private static TickClaims CreateClaims(IServiceProvider services)
+    {
+        var options = services.GetRequiredService<IOptions<MultiDcReminderTableOptions>>().Value;
+        var membership = services.GetRequiredService<IClusterMembershipService>();
+        return new(
+            new(services, options) { Reads = CallKind.Tick }, options.TakeoverDelay,
+            services.GetRequiredService<ILocalSiloDetails>().ClusterId, silo => membership.CurrentSnapshot.Members.ContainsKey(silo),
+            TimeOf(services), services.GetRequiredService<ProviderMetrics>(), services.GetRequiredService<ILogger<TickClaims>>());
     }
 }

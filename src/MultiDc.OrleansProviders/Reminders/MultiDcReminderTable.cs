@@ -14,8 +14,13 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
 
     // Null in a host that was not started, such as a tool. That belongs to no cluster.
     private ILocalSiloDetails? silo;
+    private MissedTicks? missedTicks;
 
-    public void Participate(ISiloLifecycle lifecycle) => silo = services.GetRequiredService<ILocalSiloDetails>();
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        silo = services.GetRequiredService<ILocalSiloDetails>();
+        missedTicks = options.Value.ClaimTicks ? services.GetRequiredService<MissedTicks>() : null;
+    }
 
     // It must not wait for MultiDc, whose replicas may need this very silo. Orleans repeats a first read that fails.
     public Task StartAsync(CancellationToken cancellationToken) =>
@@ -37,12 +42,11 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     public Task<ReminderTableData> ReadRows(GrainId grainId, CancellationToken cancellationToken) =>
         ReadAsync([KeyInterval.OfPrefix(connection.Keys.RemindersOf(grainId))], cancellationToken);
 
-    // Orleans' ranges leave out their beginning, include their end, and wrap around if they do not rise.
-    public Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken) => ReadAsync(
-        begin < end ? [Hashes(begin + 1, end)]
-        : begin == uint.MaxValue ? [Hashes(0, end)]
-        : [Hashes(begin + 1, uint.MaxValue), Hashes(0, end)],
-        cancellationToken);
+    public Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
+    {
+        var reading = ReadAsync(IntervalsOf(begin, end), cancellationToken);
+        return missedTicks?.ObserveAsync(reading) ?? reading;
+    }
 
     public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken)
     {
@@ -86,6 +90,17 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
         {
             await connection.Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix(prefix), cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    // Orleans' ranges leave out their beginning, include their end, and wrap around if they do not rise.
+    private KeyInterval[] IntervalsOf(uint begin, uint end)
+    {
+        if (begin < end)
+        {
+            return [Hashes(begin + 1, end)];
+        }
+
+        return begin == uint.MaxValue ? [Hashes(0, end)] : [Hashes(begin + 1, uint.MaxValue), Hashes(0, end)];
     }
 
     // A slash follows the hash in each key, and the digit 0 is the next character after the slash.

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.Reminders;
@@ -25,6 +26,15 @@ internal sealed record StoredReminder(byte[] GrainType, byte[] GrainKey, string 
 
 /// <summary>Who fired a reminder last. It has a key of its own, because a tick must not change the reminder's ETag.</summary>
 /// <param name="Due">The due time that was claimed. Null before the first tick.</param>
-/// <param name="Silo">The silo that claimed it, or that registered the reminder. Null if a tool did.</param>
+/// <param name="Silo">The silo that claimed it, or that registered the reminder. Null if no cluster goes first.</param>
 /// <param name="Cluster">That silo's <c>ClusterId</c>.</param>
-internal sealed record LastTick(DateTime? Due, SiloAddress? Silo, string? Cluster = null);
+internal sealed record LastTick(DateTime? Due, SiloAddress? Silo, string? Cluster = null)
+{
+    /// <summary>The due time of this tick if it has failed, or else of the same cluster's previous tick if that one has.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTime? Failed { get; init; }
+
+    /// <summary>A silo whose cluster lets the others go first at the next tick.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SiloAddress? Yielding { get; init; }
+}

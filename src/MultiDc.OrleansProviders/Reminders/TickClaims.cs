@@ -28,7 +28,7 @@ internal sealed partial class TickClaims(
     /// <param name="name">The reminder's name.</param>
     /// <param name="tick">The tick.</param>
     /// <param name="self">This silo.</param>
-    /// <param name="stopping">Ends only pauses. A host that drains its requests still has a running silo, which must fire.</param>
+    /// <param name="stopping">Ends only pauses, which would delay the shutdown of the silo.</param>
     /// <exception cref="MultiDcException">MultiDc refuses, or has not answered for a minute or the reminder's period.</exception>
     public async Task<bool> TryClaimAsync(GrainId grain, string name, TickStatus tick, SiloAddress self, CancellationToken stopping)
     {
@@ -46,18 +46,22 @@ internal sealed partial class TickClaims(
                 var isAhead = last?.Due - tick.CurrentTickTime > MaxClockDifference;
                 if (read[0] is not { } row || !IsOfSchedule(tick, StoredReminder.Read(row)) || (last?.Due >= claim.Due && !isAhead))
                 {
-                    return mayHaveClaimed && last == claim;
+                    return mayHaveClaimed && IsClaimOf(last, tick, self);
                 }
 
                 // An unknown silo with our ClusterId was one of ours, or is of a cluster that has the same id. So our turn is in between.
                 var isStranger = last?.Silo is { } owner && !isMember(owner);
                 var isTakeover = isStranger && last!.Cluster != clusterId;
-                if (isStranger && !hasWaited)
+                var yields = last?.Yielding is { } failing && isMember(failing);
+                if ((isStranger || yields) && !hasWaited)
                 {
-                    (hasWaited, pause) = (true, Min(takeoverDelay, tick.Period / 2) / (isTakeover ? 1 : 2));
+                    hasWaited = true;
+                    pause = Min(takeoverDelay, tick.Period / 2) / (isTakeover || yields ? 1 : 2);
                 }
                 else
                 {
+                    var followsOwnFailure = last?.Silo is not null && !isStranger && last.Failed == last.Due;
+                    claim = claim with { Failed = followsOwnFailure ? last!.Failed : null };
                     var result = await connection.Keyspace.BatchAsync(
                         [Conditions.Unchanged(rowKey, row), Conditions.Unchanged(tickKey, read[1])],
                         [Do.PutBytes(tickKey, StoredValue.OfJson(claim))], CancellationToken.None).ConfigureAwait(false);
@@ -68,7 +72,7 @@ internal sealed partial class TickClaims(
                             LogAhead(logger, rowKey, last!.Silo, last.Due, tick.CurrentTickTime);
                         }
 
-                        metrics.Takeovers.Add(isTakeover ? 1 : 0);
+                        metrics.Takeovers.Add(isTakeover || (last?.Yielding is not null && !yields) ? 1 : 0);
                         return true;
                     }
 
@@ -91,6 +95,45 @@ internal sealed partial class TickClaims(
         }
     }
 
+    /// <summary>False if the reminder was changed or removed since this silo's claim, or if a later tick was claimed.</summary>
+    public async Task<bool> HoldsAsync(GrainId grain, string name, TickStatus tick, SiloAddress self) =>
+        IsClaimOf(await ReadLastAsync(grain, name).ConfigureAwait(false), tick, self);
+
+    /// <summary>True if nobody has claimed the tick. Until a copied reminder is claimed, its former provider may have fired it.</summary>
+    public async Task<bool> IsMissedAsync(GrainId grain, string name, TickStatus tick) =>
+        await ReadLastAsync(grain, name).ConfigureAwait(false) switch
+        {
+            { Due: { } claimed } => claimed < DueTimeOf(tick),
+            { Silo: not null } => DueTimeOf(tick) == tick.FirstTickTime,
+            _ => false,
+        };
+
+    /// <summary>Records how this silo's tick has failed. The silo must not send that tick again without a new claim.</summary>
+    public async Task ReportAsync(GrainId grain, string name, TickStatus tick, SiloAddress self, TickFailure failure)
+    {
+        var key = connection.Keys.LastTick(grain, name);
+        var entry = await GetAsync(key).ConfigureAwait(false);
+        var last = entry is null ? null : StoredValue.JsonOf<LastTick>(entry);
+        if (last is null || !IsClaimOf(last, tick, self))
+        {
+            return;
+        }
+
+        // Any earlier time frees this tick, and this one frees no other.
+        var released = DueTimeOf(tick).AddTicks(-1);
+        var next = failure switch
+        {
+            TickFailure.Interrupted => last with { Due = released },
+            TickFailure.Undeliverable => new LastTick(released, null) { Yielding = self },
+
+            // One exception is no reason to activate the grain in a second cluster.
+            _ when last.Failed is null => last with { Failed = last.Due },
+            _ => new LastTick(last.Due, null) { Yielding = self },
+        };
+        await connection.Keyspace.BatchAsync(
+            [Conditions.Unchanged(key, entry)], [Do.PutBytes(key, StoredValue.OfJson(next))], CancellationToken.None).ConfigureAwait(false);
+    }
+
     [LoggerMessage(
         6303, LogLevel.Warning,
         "Reminder {Key} fires although silo {Silo} has claimed it for {Due:O}, because it is only {Now:O} here. Correct the wrong clock")]
@@ -101,7 +144,7 @@ internal sealed partial class TickClaims(
         failure is MultiDcRejectedException { Reason: RejectionReason.Overloaded } ? tick.Period : Min(MaxPatience, tick.Period);
 
     // Orleans tells when its timer fired, which is at the due time or later.
-    private static DateTime DueTimeOf(TickStatus tick)
+    public static DateTime DueTimeOf(TickStatus tick)
     {
         var periods = Math.Max(0, (tick.CurrentTickTime - tick.FirstTickTime).Ticks / tick.Period.Ticks);
         return StoredValue.Utc(tick.FirstTickTime).AddTicks(periods * tick.Period.Ticks);
@@ -109,7 +152,13 @@ internal sealed partial class TickClaims(
 
     private static bool IsOfSchedule(TickStatus tick, ReminderEntry row) => row.StartAt == tick.FirstTickTime && row.Period == tick.Period;
 
+    private static bool IsClaimOf(LastTick? last, TickStatus tick, SiloAddress self) =>
+        last is not null && last.Due == DueTimeOf(tick) && self.Equals(last.Silo);
+
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    private async Task<LastTick?> ReadLastAsync(GrainId grain, string name) =>
+        await GetAsync(connection.Keys.LastTick(grain, name)).ConfigureAwait(false) is { } last ? StoredValue.JsonOf<LastTick>(last) : null;
 
     private Task<KeyValueEntry?> GetAsync(string key) => connection.Keyspace.GetEntryAsync(key, CancellationToken.None);
 }

@@ -1,0 +1,111 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace MultiDc.OrleansProviders.Reminders;
+
+/// <summary>
+/// When a silo joins or leaves, a reminder has no timer until its new silo has read the table, and Orleans skips a tick that is due
+/// meanwhile. This class fires that tick. It runs on the reminder service's scheduler, so <see cref="TickFilter"/> claims its calls too.
+/// </summary>
+internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks open, ILogger<MissedTicks> logger)
+{
+    // For each of the silo's ranges, of which there are about 30.
+    private const int ChecksAtOnce = 8;
+
+    // One membership change causes many reads.
+    private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(5);
+
+    private MembershipVersion? version;
+    private long changedAt;
+
+    private TickClaims Claims => field ??= services.GetRequiredService<TickClaims>();
+
+    // The clock of Orleans' reminder timers.
+    private TimeProvider Time => field ??= services.GetKeyedService<TimeProvider>("Orleans.Reminders") ?? TimeProvider.System;
+
+    private bool IsInReminderService => services.GetRequiredService<IGrainContextAccessor>().GrainContext is IReminderService;
+
+    /// <summary>Passes the rows of a range on. After a membership change, it checks their latest ticks in the background.</summary>
+    public async Task<ReminderTableData> ObserveAsync(Task<ReminderTableData> reading)
+    {
+        if (!IsInReminderService || services.GetRequiredService<IReminderTable>() is not MultiDcReminderTable || !FollowsChange())
+        {
+            return await reading;
+        }
+
+        try
+        {
+            var rows = await reading;
+            CheckAsync([.. rows.Reminders], Time.GetUtcNow().UtcDateTime).Ignore();
+            return rows;
+        }
+        catch (Exception)
+        {
+            // The timers will start only with a later read.
+            version = null;
+            throw;
+        }
+    }
+
+    [LoggerMessage(6377, LogLevel.Warning, "Could not check for reminder ticks that were missed while a silo joined or left")]
+    private static partial void LogCheckFailed(ILogger logger, Exception exception);
+
+    [LoggerMessage(6378, LogLevel.Error, "Could not deliver a missed tick of reminder '{Name}' to {Grain}")]
+    private static partial void LogTickFailed(ILogger logger, string name, GrainId grain, Exception exception);
+
+    private bool FollowsChange()
+    {
+        var current = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Version;
+        if (version != current)
+        {
+            version = current;
+            changedAt = Time.GetTimestamp();
+        }
+
+        return Time.GetElapsedTime(changedAt) < SettlingTime;
+    }
+
+    private async Task CheckAsync(ReminderEntry[] rows, DateTime readAt)
+    {
+        // Orleans must start its timers first, because they cover only the time from then on.
+        await Task.Yield();
+        try
+        {
+            foreach (var chunk in rows.Where(row => row.StartAt <= readAt && row.Period > TimeSpan.Zero).Chunk(ChecksAtOnce))
+            {
+                await Task.WhenAll(chunk.Select(row => CheckAsync(row, new TickStatus(row.StartAt, row.Period, readAt))));
+            }
+        }
+        catch (Exception exception)
+        {
+            version = null;
+            LogCheckFailed(logger, exception);
+        }
+    }
+
+    private async Task CheckAsync(ReminderEntry row, TickStatus tick)
+    {
+        if (CanFire(tick) && await Claims.IsMissedAsync(row.GrainId, row.ReminderName, tick) && CanFire(tick))
+        {
+            FireAsync(row, tick).Ignore();
+        }
+    }
+
+    // Outside the reminder service, the call would need no claim.
+    private bool CanFire(TickStatus tick) =>
+        Time.GetUtcNow().UtcDateTime - TickClaims.DueTimeOf(tick) < TickDelivery.MaxDelay
+        && !open.Stopping.IsCancellationRequested && IsInReminderService;
+
+    private async Task FireAsync(ReminderEntry row, TickStatus tick)
+    {
+        try
+        {
+            var grain = services.GetRequiredService<IGrainFactory>().GetGrain<IRemindable>(row.GrainId);
+            await grain.ReceiveReminder(row.ReminderName, tick, CancellationToken.None);
+        }
+        catch (Exception exception)
+        {
+            LogTickFailed(logger, row.ReminderName, row.GrainId, exception);
+        }
+    }
+}
