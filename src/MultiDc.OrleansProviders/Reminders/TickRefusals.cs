@@ -1,5 +1,5 @@
 using System.Runtime.Serialization;
-using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.OrleansInternals;
 
 namespace MultiDc.OrleansProviders.Reminders;
 
