@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Reminders;
 using MultiDc.OrleansProviders.Shared;
@@ -46,6 +47,7 @@ public static class MultiDcReminderExtensions
         services.AddProvider("reminder service", Options.DefaultName, configureOptions);
         services.ConfigureFormatter<MultiDcReminderTableOptions>();
         services.AddReminders();
+        PlacementFailures.StartMarking();
         services.TryAddSingleton<MultiDcReminderTable>();
         services.AddSingleton<IReminderTable>(static provider => provider.GetRequiredService<MultiDcReminderTable>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
