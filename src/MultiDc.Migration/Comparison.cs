@@ -18,10 +18,13 @@ internal sealed class Comparison(IServiceProvider services, Action<string, strin
     private readonly ConcurrentDictionary<MultiDcProviderOptions, ProviderConnection> connections = new();
     private long equal;
     private long changed;
+    private long notCompared;
 
     public long Equal => equal;
 
     public long Changed => changed;
+
+    public long NotCompared => notCompared;
 
     public async ValueTask AddStateAsync(ListedState listed, CancellationToken cancellationToken)
     {
@@ -59,7 +62,7 @@ internal sealed class Comparison(IServiceProvider services, Action<string, strin
             else if ((await source.ReadAsync(state, grain, cancellationToken))?.ToArray().SequenceEqual(bytes) == false)
             {
                 // A member that was not stored gets a new id or time at each read.
-                Interlocked.Increment(ref changed);
+                Interlocked.Increment(ref notCompared);
             }
             else
             {

@@ -18,8 +18,11 @@ public sealed class MigrationReport
     /// <summary>States and reminders that the comparison has found equal on both sides.</summary>
     public long Equal { get; internal init; }
 
-    /// <summary>Those that cannot be compared: a grain has changed the copy, or each read of the source gives another value.</summary>
+    /// <summary>Those that cannot be compared, because a grain has changed the copy.</summary>
     public long Changed { get; internal init; }
+
+    /// <summary>Copied states that nobody has changed in MultiDc, but whose source yields a different value on every load.</summary>
+    public long NotCompared { get; internal init; }
 
     /// <summary>What would be lost without the former providers, each with its cause.</summary>
     public IReadOnlyList<string> Failures { get; internal init; } = [];
@@ -36,6 +39,7 @@ public sealed class MigrationReport
         [
             $"{States.Copied} states {(isDryRun ? "would be " : "")}copied, {States.Skipped} copied before, {States.NotInSource} cleared, "
                 + $"{Reminders} reminders, {(isDryRun ? "" : $"{Equal} equal, {Changed} changed since, ")}{Failures.Count} failed",
+            .. NotCompared == 0 ? [] : (string[])[$"not compared: {NotCompared} states that yield a different value on every load"],
             .. NotMoved.Select(static provider => $"not moved: {provider}"),
             .. Failures,
         ]);

@@ -80,6 +80,7 @@ internal sealed class MigrationRun(IServiceProvider services, MigrationOptions o
             Reminders = reminders.Count,
             Equal = comparison.Equal,
             Changed = comparison.Changed,
+            NotCompared = comparison.NotCompared,
             Failures = [.. failures.Select(static failure => $"{failure.Key}: {failure.Value}").Order(StringComparer.Ordinal)],
             NotMoved =
             [

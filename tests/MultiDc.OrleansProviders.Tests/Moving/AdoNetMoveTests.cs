@@ -72,6 +72,13 @@ public sealed class AdoNetMoveTests
             "^0 states copied, 5 copied before.*4 equal, 1 changed since, 1 failed\nnumbered/.*has changed it since", $"{again}");
         Assert.Equal((true, false), (report.IsComplete, again.IsComplete));
 
+        // A voucher that was stored without its code gets a new one at each load. Nobody has changed its copy.
+        await server.PsqlAsync(
+            database,
+            "UPDATE OrleansStorage SET PayloadBinary = convert_to(replace(convert_from(PayloadBinary, 'UTF8'), 'Code', 'Gone'), 'UTF8')");
+        Assert.Matches(
+            "3 equal, 1 changed since, 1 failed\nnot compared: 1 states", $"{await app.Services.MigrateToMultiDcAsync(options)}");
+
         Task<AppHost> StartAsync(string storage, Action<ISiloBuilder> more) => AppHost.StartAsync(builder => builder.UseOrleans(silo =>
         {
             var connection = ("Npgsql", server.ConnectionString(database));
