@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Access;
 using MultiDc.Grains;
 using MultiDc.Server.Hosting;
+using Orleans.Metadata;
 using Orleans.Services;
 
 namespace MultiDc.Server.Access;
@@ -42,10 +43,13 @@ internal sealed class ClientCallFilter(AccessGate gate, AuditLog audit, IOptions
     public static bool IsListed(AccessOptions settings, string name) => settings.OrleansInterfaces.Any(allowed =>
         allowed.EndsWith('*') ? name.StartsWith(allowed[..^1], StringComparison.Ordinal) : name == allowed);
 
+    /// <summary>The name alone does not tell, because an application's project may be named Orleans.Shop.</summary>
+    public static bool IsOfOrleans(Assembly assembly) => assembly.GetName().Name?.StartsWith("Orleans.", StringComparison.Ordinal) == true
+        && assembly.IsDefined(typeof(FrameworkPartAttribute), inherit: false);
+
     /// <summary>True if clients may not call an interface.</summary>
     private bool IsClosed(Type called) => typeof(IGrainService).IsAssignableFrom(called) || (
-        called.Assembly.GetName().Name is { } assembly && assembly.StartsWith("Orleans.", StringComparison.Ordinal)
-        && called.FullName is { } name && !NeededByClients.Contains(name) && !IsListed(settings, name));
+        IsOfOrleans(called.Assembly) && called.FullName is { } name && !NeededByClients.Contains(name) && !IsListed(settings, name));
 
     private async Task InvokeOwnAsync(IIncomingGrainCallContext context, MethodInfo method)
     {
