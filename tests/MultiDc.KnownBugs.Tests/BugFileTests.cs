@@ -3,7 +3,7 @@ namespace MultiDc.KnownBugs.Tests;
 /// <summary>The bug files as they are.</summary>
 public sealed class BugFileTests
 {
-    private const int Pitfalls = 85;
+    private const int Pitfalls = 98;
 
     private static readonly Repository Checkout = Repository.Find();
 

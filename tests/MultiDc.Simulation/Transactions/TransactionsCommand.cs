@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace MultiDc.Simulation.Transactions;
 
-/// <summary><c>transactions</c>, <c>splits</c> and <c>backups</c>: the commands of the worlds that have several shards.</summary>
+/// <summary>The commands of the worlds <c>transactions</c>, <c>splits</c>, <c>backups</c> and <c>grains</c>.</summary>
 internal sealed class TransactionsCommand(Func<ulong, TextWriter?, TransactionRunResult> run)
 {
     public Command Create(string name, string description) => new(name, description) { Run(), Sweep() };

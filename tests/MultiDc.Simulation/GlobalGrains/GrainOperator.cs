@@ -1,0 +1,74 @@
+using MultiDc.Client;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
+
+namespace MultiDc.Simulation.GlobalGrains;
+
+/// <summary>Drains clusters and switches types, with the code behind <c>multidc grains</c>.</summary>
+internal sealed class GrainOperator(GrainWorld world)
+{
+    private readonly ApplicationOrders orders =
+        new(new StoreConnection(world, world.Clock).Keyspace("default"), GrainWorld.Application, world.Clock);
+
+    private GlobalSettings Settings => world.Store.Settings;
+
+    /// <summary>At its end, all clusters are open and all types are on.</summary>
+    public async Task RunAsync()
+    {
+        var plan = world.Plan;
+        await world.Clock.SleepAsync(1, 5_000);
+        while (world.Now < plan.Length)
+        {
+            if (plan.HasDrains && (!plan.HasSwitches || world.Random.OneIn(2)))
+            {
+                await (Settings.Drained is [] ? DrainAsync() : OpenAsync());
+            }
+            else if (plan.HasSwitches)
+            {
+                await (Settings.Off is [] ? TurnOffAsync() : TurnOnAsync());
+            }
+
+            await world.Clock.SleepAsync(plan.IsCalm ? 1_000 : 1, 5_000);
+        }
+
+        while (Settings is not { Drained: [], Off: [] })
+        {
+            await (Settings.Drained is [] ? TurnOnAsync() : OpenAsync());
+            await world.Clock.SleepAsync(1_000, 2_000);
+        }
+    }
+
+    private async Task DrainAsync()
+    {
+        var cluster = world.Random.Pick(world.Clusters);
+        if (await TryAsync("Drained", orders.DrainAsync(cluster.Name, CancellationToken.None)))
+        {
+            world.Ledger.Drained = cluster;
+        }
+    }
+
+    private Task OpenAsync()
+    {
+        world.Ledger.Drained = null;
+        return TryAsync("Opened", orders.OpenAsync(Settings.Drained[0], CancellationToken.None));
+    }
+
+    private Task TurnOffAsync() =>
+        TryAsync("TurnedOff", orders.TurnOffAsync(world.Random.OneIn(2) ? [] : [world.Random.Pick(GrainWorld.Types)], default));
+
+    private Task TurnOnAsync() => TryAsync("TurnedOn", orders.TurnOnAsync([.. world.Clusters.Select(static one => one.Name)], default));
+
+    private async Task<bool> TryAsync(string outcome, Task order)
+    {
+        try
+        {
+            await order;
+            world.Note(outcome);
+            return true;
+        }
+        catch (MultiDcRejectedException refusal) when (!world.Plan.IsCalm)
+        {
+            world.Note("OrderRefused", refusal.Message);
+            return false;
+        }
+    }
+}

@@ -1,0 +1,151 @@
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using MultiDc.Client;
+using MultiDc.Grains;
+using MultiDc.Ring;
+
+namespace MultiDc.Simulation.GlobalGrains;
+
+/// <summary>How one process reaches the store. A request can land long after its caller has given up or died.</summary>
+internal sealed class StoreConnection(GrainWorld world, SiloClock clock) : IMultiDcClient
+{
+    private const string NoAnswer = "no answer in time";
+
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(3);
+    private static readonly WatchBatch EmptyBatch = new(new("default", 0), default, [], WatchToken.OfShard("default", 1, 0, new(1)));
+
+    public TimeSpan CutUntil { get; set; }
+
+    public TimeSpan SlowUntil { get; set; }
+
+    public TimeSpan LossyUntil { get; set; }
+
+    public TimeSpan WatchesLagUntil { get; set; }
+
+    public Task<ReadResult> GetAsync(
+        string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        AskAsync<ReadResult>(
+            () => new ReadServed(world.Store.Find(key), world.Store.Revision), new ReadRejected(RejectionReason.Unavailable, NoAnswer),
+            timeout, cancellationToken);
+
+    public Task<WriteResult> WriteAsync(
+        string keyspace, WriteOperation operation, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        AskAsync<WriteResult>(() => world.Store.Write(operation), new Unknown(NoAnswer), timeout, cancellationToken);
+
+    public async IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+        string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var found = await AskAsync<KeyValueEntry[]?>(() => world.Store.Scan(keys), null, timeout, cancellationToken);
+        foreach (var entry in found ?? throw new MultiDcUnavailableException(RejectionReason.Unavailable, NoAnswer))
+        {
+            yield return entry;
+        }
+    }
+
+    public IAsyncEnumerable<WatchBatch> WatchAsync(
+        string keyspace, WatchFilter filter, WatchStart start, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        var batches = Channel.CreateUnbounded<WatchBatch>();
+        batches.Writer.TryWrite(EmptyBatch);
+        world.Store.Changed += change =>
+        {
+            if (filter.Matches(change.Key.Span) && !clock.IsKilled)
+            {
+                var lag = new[] { world.Now, CutUntil, WatchesLagUntil }.Max() - world.Now;
+                clock.Post(lag + world.NextLatency(), () => batches.Writer.TryWrite(EmptyBatch with { Events = [change] }));
+            }
+        };
+        return batches.Reader.ReadAllAsync(cancellationToken);
+    }
+
+    public Task<RingSnapshot?> GetRingAsync(CancellationToken cancellationToken) => Task.FromResult<RingSnapshot?>(null);
+
+    public Task<IReadOnlyList<KeyspaceDescriptor>?> ListKeyspacesAsync(CancellationToken cancellationToken) => throw Unused();
+
+    public Task<ReadResult> GetAsync(string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        throw Unused();
+
+    public IMultiDcClient InSession(ReadSession session) => throw Unused();
+
+    public Task<WriteResult> PutAsync(
+        string keyspace, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        throw Unused();
+
+    public Task<WriteResult> DeleteAsync(
+        string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout, CancellationToken cancellationToken) => throw Unused();
+
+    public Task<WriteResult> CompareAndSetAsync(
+        string keyspace, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, TimeSpan? timeout,
+        CancellationToken cancellationToken) => throw Unused();
+
+    public Task<LeaseReply> GetLeaseAsync(
+        string keyspace, ReadOnlyMemory<byte> key, LeaseId lease, TimeSpan? timeout, CancellationToken cancellationToken) => throw Unused();
+
+    public IAsyncEnumerable<KeyValueEntry> ScanAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, TimeSpan? timeout, CancellationToken cancellationToken) => throw Unused();
+
+    public Task<ScanPage> ScanPageAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, int limit, ScanToken? token, TimeSpan? timeout,
+        CancellationToken cancellationToken) => throw Unused();
+
+    public Task<ScanPage> ScanPageAfterAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, int limit, ReadOnlyMemory<byte> after, TimeSpan? timeout,
+        CancellationToken cancellationToken) => throw Unused();
+
+    public Task<WriteResult> CreateKeyspaceAsync(string keyspace, int shardCount, CancellationToken cancellationToken) => throw Unused();
+
+    public Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken) => throw Unused();
+
+    public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken) =>
+        throw Unused();
+
+    public Task<WriteResult> DropKeyspaceAsync(string keyspace, CancellationToken cancellationToken) => throw Unused();
+
+    public Task<IReadOnlyList<ReplicaStatus>> GetStatusAsync(CancellationToken cancellationToken) => throw Unused();
+
+    private static NotSupportedException Unused() => new("global grains are not expected to make this call");
+
+    private Task<T> AskAsync<T>(Func<T> serve, T unanswered, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var answer = new TaskCompletionSource<T>();
+        clock.Post(timeout ?? DefaultTimeout, () => answer.TrySetResult(unanswered));
+        if (NextDelay() is { } there)
+        {
+            world.Events.After(there, Arrive);
+        }
+
+        return answer.Task.WaitAsync(cancellationToken);
+
+        void Arrive()
+        {
+            var result = serve();
+            if (answer.Task.IsCompleted && result is AppliedBatch late)
+            {
+                world.Note(late.Succeeded ? "LateWriteLanded" : "LateWriteRefused");
+            }
+
+            if (NextDelay() is { } back)
+            {
+                clock.Post(back, () => answer.TrySetResult(result));
+            }
+        }
+    }
+
+    // Null if the message is lost.
+    private TimeSpan? NextDelay()
+    {
+        var random = world.Random;
+        if (world.Now < CutUntil)
+        {
+            return random.OneIn(2) ? null : CutUntil - world.Now + random.BetweenMilliseconds(0, 1_000);
+        }
+
+        if (world.Now < LossyUntil && random.OneIn(5))
+        {
+            return random.OneIn(3) ? null : random.BetweenMilliseconds(1_000, 6_000);
+        }
+
+        return world.Now < SlowUntil && random.OneIn(2) ? random.BetweenMilliseconds(100, 1_600) : world.NextLatency();
+    }
+}
