@@ -68,8 +68,9 @@ internal sealed partial class SiloUpkeep(
     private async Task AdoptSkippedClassesAsync(CancellationToken stop)
     {
         var records = services.GetRequiredService<ApplicationRecords>();
+        var connection = new ProviderConnection(services, services.GetRequiredService<OwnershipOptions>());
         var canBeGlobal = !rules.FindProblemsOfSkippedClasses().Any();
-        while (!await SkippedClasses.TryAdoptAsync(records, rules.DescribeClasses().Skipped, canBeGlobal, stop))
+        while (!await SkippedClasses.TryAdoptAsync(records, connection, rules.DescribeClasses().Skipped, canBeGlobal, stop))
         {
             await Task.Delay(RetryPause, silo.Time, stop);
         }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using MultiDc.Client;
 
 namespace MultiDc.OrleansProviders.Reminders;
 
@@ -36,7 +37,7 @@ internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks o
         try
         {
             var rows = await reading;
-            CheckAsync([.. rows.Reminders], Time.GetUtcNow().UtcDateTime).Ignore();
+            CheckAsync([.. rows.Reminders], changedAt).Ignore();
             return rows;
         }
         catch (Exception)
@@ -65,20 +66,33 @@ internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks o
         return Time.GetElapsedTime(changedAt) < SettlingTime;
     }
 
-    private async Task CheckAsync(ReminderEntry[] rows, DateTime readAt)
+    private async Task CheckAsync(ReminderEntry[] rows, long change)
     {
         // Orleans must start its timers first, because they cover only the time from then on.
         await Task.Yield();
         try
         {
-            foreach (var chunk in rows.Where(row => row.StartAt <= readAt && row.Period > TimeSpan.Zero).Chunk(ChecksAtOnce))
+            foreach (var chunk in rows.Where(static row => row.Period > TimeSpan.Zero).Chunk(ChecksAtOnce))
             {
-                await Task.WhenAll(chunk.Select(row => CheckAsync(row, new TickStatus(row.StartAt, row.Period, readAt))));
+                // After a further change, all ranges are read and checked again.
+                if (change != changedAt)
+                {
+                    return;
+                }
+
+                var now = Time.GetUtcNow().UtcDateTime;
+                var started = chunk.Where(row => row.StartAt <= now);
+                await Task.WhenAll(started.Select(row => CheckAsync(row, new(row.StartAt, row.Period, now))));
             }
         }
         catch (Exception exception)
         {
-            version = null;
+            // Checking again with the next read would sustain an overload.
+            if (exception is not MultiDcRejectedException { Reason: RejectionReason.Overloaded })
+            {
+                version = null;
+            }
+
             LogCheckFailed(logger, exception);
         }
     }

@@ -104,7 +104,7 @@ internal sealed partial class TickClaims(
         await ReadLastAsync(grain, name).ConfigureAwait(false) switch
         {
             { Due: { } claimed } => claimed < DueTimeOf(tick),
-            { Silo: not null } => DueTimeOf(tick) == tick.FirstTickTime,
+            { Silo: not null } => true,
             _ => false,
         };
 

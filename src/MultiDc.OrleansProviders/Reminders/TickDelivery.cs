@@ -61,6 +61,12 @@ internal sealed partial class TickDelivery(TickClaims claims, OpenTicks open, Ti
 
     private async Task<bool> PrepareRetryAsync(Claim claim, Exception exception, TimeSpan pause)
     {
+        // A slow handler is still running here, so the reminder must not move to another cluster.
+        if (exception is TimeoutException)
+        {
+            return false;
+        }
+
         var failure = TickFailure.MayHaveRun;
         if (!open.HasArrived(claim.Grain, claim.Name, claim.Tick) && TickRefusals.IsRefusal(exception, claim.Grain))
         {

@@ -3,7 +3,7 @@ namespace MultiDc.OrleansProviders.Reminders;
 /// <summary>How a claimed tick has failed.</summary>
 internal enum TickFailure
 {
-    /// <summary>The grain has thrown, or has not answered. Nobody may send the tick again.</summary>
+    /// <summary>The grain has thrown, or its silo has died. Nobody may send the tick again.</summary>
     MayHaveRun,
 
     /// <summary>The tick has not run, and this silo is stopping.</summary>

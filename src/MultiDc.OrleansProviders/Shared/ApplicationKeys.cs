@@ -90,7 +90,8 @@ internal sealed class ApplicationKeys(string application)
     /// <summary>The claim on a global grain. It is in the shard of the grain's states.</summary>
     public string Owner(GrainId grain) => $"{AllOwners}{{{Part(grain)}}}";
 
-    public string OwnersOf(string grainType) => $"{AllOwners}{{{Part(grainType)}/";
+    /// <summary>The prefix of a type's claims. After the name of a generic type, its arguments follow.</summary>
+    public string OwnersOf(string grainType) => $"{AllOwners}{{{Part(grainType)}{(grainType.Contains('`') ? "" : "/")}";
 
     /// <summary>The name of a lock, not a key.</summary>
     public string SiloLock(string lease) => $"{AllGlobal}silos/{lease}";

@@ -26,8 +26,8 @@ public interface ITallyGrain : IGrainWithStringKey
     /// <summary>Before it adds, it tells the first of these grains to do the same with the rest, through a cluster grain.</summary>
     Task CallAndAddWhenDeactivatedAsync(string[] keys);
 
-    /// <summary>Notes "waits", and calls the other grain two seconds after the gate has opened.</summary>
-    Task<int> AddToLaterAsync(ITallyGrain other);
+    /// <summary>Notes "waits", and calls the other grain some time after the gate has opened.</summary>
+    Task<int> AddToLaterAsync(ITallyGrain other, int milliseconds);
 
     Task<(string Silo, Guid Memory)> DescribeAsync();
 
@@ -131,10 +131,10 @@ public sealed class TallyGrain([PersistentState("tally")] IPersistentState<int> 
         return AddWhenDeactivatedAsync();
     }
 
-    public async Task<int> AddToLaterAsync(ITallyGrain other)
+    public async Task<int> AddToLaterAsync(ITallyGrain other, int milliseconds)
     {
         await WaitAsync(default);
-        await Task.Delay(TimeSpan.FromSeconds(2));
+        await Task.Delay(milliseconds);
         return await other.AddAsync();
     }
 

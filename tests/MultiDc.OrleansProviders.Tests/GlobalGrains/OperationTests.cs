@@ -147,7 +147,7 @@ public sealed class OperationTests(World world) : WorldTests(world)
     [Fact]
     public async Task A_switch_lets_a_running_method_call_another_grain()
     {
-        var call = Tally("us").AddToLaterAsync(Tally("us", $"asia/{Key}"));
+        var call = Tally("us").AddToLaterAsync(Tally("us", $"asia/{Key}"), 2000);
         await UntilNotedAsync("waits");
         var switching = World.Orders.TurnOffAsync(["tally"], default);
         await World.UntilAsync(() => Service<LocalSilo>("us").View.Settings.Next is not null);
@@ -161,7 +161,7 @@ public sealed class OperationTests(World world) : WorldTests(world)
     public async Task A_switch_does_not_fail_the_calls_that_are_queued_at_a_grain()
     {
         await Tally("us").GetAsync();
-        var calls = Enumerable.Range(0, 4).Select(_ => Tally("us").AddToLaterAsync(Tally("us", $"us/{Key}"))).ToArray();
+        var calls = Enumerable.Range(0, 4).Select(_ => Tally("us").AddToLaterAsync(Tally("us", $"us/{Key}"), 300)).ToArray();
         await UntilNotedAsync("waits");
         var switching = World.Orders.TurnOffAsync(["tally"], default);
         await World.UntilAsync(() => Service<GlobalActivations>("us").Find(GrainId.Create("tally", Key)) is not { TakesCalls: true });

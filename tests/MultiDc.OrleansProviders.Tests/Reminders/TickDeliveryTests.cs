@@ -81,6 +81,23 @@ public sealed class TickDeliveryTests : ProviderTests, IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_cluster_with_a_slow_handler_keeps_the_reminder()
+    {
+        await FireAsync(0, new TimeoutException());
+        await FireAsync(1, new TimeoutException());
+        Assert.True(await ClaimAsync(1, 2));
+        Assert.Empty(time.Delays);
+    }
+
+    [Fact]
+    public async Task A_tick_is_missed_even_if_Orleans_has_skipped_the_first()
+    {
+        var key = new ApplicationKeys("default").LastTick(Ada, "remind");
+        await Keyspace.BatchAsync([Do.PutBytes(key, StoredValue.OfJson(new LastTick(null, Address(1))))]);
+        Assert.True(await ClaimsOf(1).IsMissedAsync(Ada, "remind", Tick(1)));
+    }
+
+    [Fact]
     public async Task Retries_end_when_the_reminder_is_removed()
     {
         time.Meanwhile = () => Table.RemoveRow(Ada, "remind", row.ETag!);

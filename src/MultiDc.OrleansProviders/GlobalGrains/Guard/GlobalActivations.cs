@@ -56,11 +56,13 @@ internal sealed class GlobalActivations(LocalSilo silo, GlobalGrainMetrics metri
     public async Task WaitUntilIdleAsync(Func<Ownership, bool> chosen, CancellationToken cancellationToken)
     {
         var beganAt = silo.Time.GetTimestamp();
-        var busy = All.Where(one => one.IsBusy && chosen(one)).ToList();
+        var busy = All.Where(chosen).ToList();
         while (busy.Count > 0 && silo.Time.GetElapsedTime(beganAt) < BacklogPatience)
         {
+            // A single look could fall between two queued calls.
+            var seemedIdle = busy.Where(static one => !one.IsBusy).ToHashSet();
             await Task.Delay(LookPause, silo.Time, cancellationToken);
-            busy.RemoveAll(static one => !one.IsBusy);
+            busy.RemoveAll(one => !one.IsBusy && seemedIdle.Contains(one));
         }
     }
 

@@ -11,12 +11,13 @@ internal static class SkippedClasses
 {
     /// <summary>Decides once for each type. A silo calls this before it takes a lease.</summary>
     /// <param name="records">The application's records.</param>
+    /// <param name="connection">Finds claims.</param>
     /// <param name="types">The skipped types of this silo.</param>
     /// <param name="canBeGlobal">False if one of them uses something that global grains do not support.</param>
     /// <param name="cancellationToken">Cancels the requests.</param>
     /// <returns>False if the settings are changing or a report is missing, so that the silo must try again.</returns>
     public static async Task<bool> TryAdoptAsync(
-        ApplicationRecords records, string[] types, bool canBeGlobal, CancellationToken cancellationToken)
+        ApplicationRecords records, ProviderConnection connection, string[] types, bool canBeGlobal, CancellationToken cancellationToken)
     {
         if (types is [])
         {
@@ -44,7 +45,7 @@ internal static class SkippedClasses
         }
 
         var writes = new[] { Do.PutBytes(key, StoredValue.OfJson(adopted.Union(types))) };
-        if (Decide(view, await FindUnclaimedAsync(records, types.Except(adopted), cancellationToken), canBeGlobal) is { } settings)
+        if (Decide(view, await FindUnclaimedAsync(connection, types.Except(adopted), cancellationToken), canBeGlobal) is { } settings)
         {
             writes = [.. writes, Do.PutBytes(records.Keys.GlobalSettings, StoredValue.OfJson(settings))];
         }
@@ -56,12 +57,12 @@ internal static class SkippedClasses
 
     // A class with claims is global already, because it had [GlobalGrain] before the upgrade.
     private static async Task<List<string>> FindUnclaimedAsync(
-        ApplicationRecords records, IEnumerable<string> types, CancellationToken cancellationToken)
+        ProviderConnection connection, IEnumerable<string> types, CancellationToken cancellationToken)
     {
         var unclaimed = new List<string>();
         foreach (var type in types)
         {
-            if (!await records.Keyspace.ScanAsync(records.Keys.OwnersOf(type), cancellationToken).AnyAsync(cancellationToken))
+            if (!await connection.ScanWithoutValuesAsync(connection.Keys.OwnersOf(type), cancellationToken).AnyAsync(cancellationToken))
             {
                 unclaimed.Add(type);
             }
