@@ -22,6 +22,8 @@ public sealed class BackupTests(ITestOutputHelper output)
     [InlineData(10184452479241559)] // a damaged point from a clock that was behind lost to a former keyspace's point
     [InlineData(10184452479243955)] // after two chains had begun with the same time, no further chain began
     [InlineData(83311231000485)] // damage went unnoticed in the branch that an overlapping writer had left
+    [InlineData(84311231000522)] // an old chain from a clock that was ahead needed a retired key, and hid all later chains
+    [InlineData(84311231001587)] // a dropped keyspace's damaged point from the future blocked the restore of all others
     public Task Seeds_that_have_failed_find_no_violation(ulong seed) => world.SweepAsync(seed, 1);
 
     [Fact]

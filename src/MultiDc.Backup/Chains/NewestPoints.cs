@@ -24,6 +24,14 @@ internal static class NewestPoints
         Bucket bucket, IEnumerable<CatalogEntry> system, CancellationToken cancellationToken)
     {
         var latestFirst = LatestFirst(system);
+
+        // The unreadable point of a dropped keyspace must not block every restore until its date has passed.
+        while (latestFirst.Any(other => PointOrder.IsOvertaken(latestFirst[0], other, bucket.Time.GetUtcNow()))
+            && await TryReadAsync(bucket, latestFirst[0], cancellationToken).ConfigureAwait(false) is null)
+        {
+            latestFirst = latestFirst[1..];
+        }
+
         var newest = await ReadAsync(bucket, latestFirst[0], cancellationToken).ConfigureAwait(false);
         foreach (var chosen in latestFirst.Skip(1))
         {
@@ -63,13 +71,20 @@ internal static class NewestPoints
         }
     }
 
-    // A chosen point that cannot be read stays chosen, so that a restore reports the damage instead of taking an older point.
+    // A chosen point that cannot be read gives way only to a later one, so that a restore reports damage instead of going back.
     private static async Task<CatalogEntry> SettleAsync(Bucket bucket, CatalogEntry entry, CancellationToken cancellationToken)
     {
-        if (entry is not { Chosen: { } chosen, Rivals.Count: > 0 }
-            || await TryReadAsync(bucket, chosen, cancellationToken).ConfigureAwait(false) is not { } newest)
+        if (entry is not { Chosen: { } chosen, Rivals.Count: > 0 })
         {
             return entry;
+        }
+
+        if (await TryReadAsync(bucket, chosen, cancellationToken).ConfigureAwait(false) is not { } newest)
+        {
+            var later = entry.Rivals.Where(rival => PointOrder.IsOvertaken(chosen, rival, bucket.Time.GetUtcNow()))
+                .MaxBy(static rival => rival.Segment.StoredAt);
+            return later is null ? entry
+                : await SettleAsync(bucket, entry with { Chosen = later }, cancellationToken).ConfigureAwait(false);
         }
 
         var unreadable = new List<ChosenPoint>();

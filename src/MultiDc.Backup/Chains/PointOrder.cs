@@ -30,6 +30,14 @@ internal static class PointOrder
     public static bool MayFollow(ChosenPoint point, ChosenPoint other, DateTimeOffset now) =>
         point.Segment.At >= other.Segment.At || point.Segment.StoredAt >= other.Segment.StoredAt || other.Segment.At - now > Tolerance;
 
+    /// <summary>True if a point seems new only because a clock was ahead: the other point was made after this one was stored.</summary>
+    public static bool IsOvertaken(ChosenPoint point, ChosenPoint other, DateTimeOffset now)
+    {
+        var isFromFuture = point.Chain.Name.BegunAt - now > Tolerance || point.Segment.At - now > Tolerance;
+        return isFromFuture && other.Segment.At - now <= Tolerance
+            && other.Segment.At - point.Segment.StoredAt > Tolerance && other.Segment.StoredAt > point.Segment.StoredAt;
+    }
+
     /// <summary>True if the revisions or the ring show that a point follows another point of the same system and keyspace name.</summary>
     public static bool IsNewer(ChainPoint point, ChainPoint other)
     {
