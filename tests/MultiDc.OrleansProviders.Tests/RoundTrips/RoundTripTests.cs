@@ -157,6 +157,13 @@ public sealed class RoundTripTests : ProviderTests
     }
 
     [Fact]
+    public async Task A_property_with_an_id_and_no_setter_keeps_its_value()
+    {
+        List<Chirp> chirps = [new("one"), new("two")];
+        Assert.Equal(chirps, await RoundTripAsync(chirps));
+    }
+
+    [Fact]
     public async Task A_stored_null_is_read_after_its_member_has_stopped_being_nullable()
     {
         await Keyspace.PutAsync(Key, """1: {"A":null,"Value":null}""");

@@ -132,8 +132,13 @@ internal sealed class Secretive
 }
 
 [GenerateSerializer]
+internal sealed record Chirp([property: Id(0)] string Text)
+{
+    [Id(1)]
+    public Guid Id { get; } = Guid.NewGuid();
+}
+
 internal sealed class Unsettable
 {
-    [Id(0)]
     public Guid Id { get; } = Guid.NewGuid();
 }

@@ -26,6 +26,11 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runs
             {
                 property.Writable = true;
             }
+            else if (FindReadOnlyField(property) is { } storage)
+            {
+                property.Writable = true;
+                property.ValueProvider = new ReflectionValueProvider(storage);
+            }
 
             if ((property.Converter ?? Contracts.ConverterOf(property.PropertyType!, settings)) is not { CanRead: true } converter)
             {
@@ -68,6 +73,17 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runs
     private static bool HasIdAndSetter(JsonProperty property) =>
         property.DeclaringType!.GetMember(property.UnderlyingName!, ObjectFields.Declared) is [PropertyInfo { CanWrite: true } member]
         && member.IsDefined(typeof(IdAttribute));
+
+    // Orleans' own serializer sets such a field too. Other types are filled in place.
+    private static FieldInfo? FindReadOnlyField(JsonProperty property)
+    {
+        var owner = property.DeclaringType!;
+        var isValue = property.PropertyType!.IsValueType || property.PropertyType == typeof(string);
+        return isValue && owner.GetMember(property.UnderlyingName!, ObjectFields.Declared) is [PropertyInfo { CanWrite: false } member]
+            && HiddenMembers.HasId(member)
+                ? owner.GetField($"<{member.Name}>k__BackingField", ObjectFields.Declared)
+                : null;
+    }
 
     /// <summary>While it reads, Newtonsoft.Json gets the value of a member only to fill it. For null, it creates a new value.</summary>
     private sealed class Member(JsonProperty property, IValueProvider inner) : IValueProvider
