@@ -88,6 +88,24 @@ public sealed class RelayTests(World world) : WorldTests(world)
     }
 
     [Fact]
+    public async Task A_call_to_an_observer_waits_for_the_link_to_its_cluster()
+    {
+        await Tally("us").AddAsync();
+        var observer = new Observer(static () => { });
+        var id = World["asia"].Grains.CreateObjectReference<ITallyObserver>(observer).GetGrainId();
+        var remote = World["us"].Grains.GetGrain<ITallyObserver>(id);
+        Assert.Equal("here", await remote.AskAsync());
+
+        var refusedBefore = World.CutAttempts;
+        World.Unreachable = "asia";
+        var asking = remote.AskAsync();
+        await World.UntilAsync(() => asking.IsCompleted || World.CutAttempts > refusedBefore);
+        World.Unreachable = null;
+        Assert.Equal("here", await asking);
+        GC.KeepAlive(observer);
+    }
+
+    [Fact]
     public async Task One_way_calls_and_reminders_follow_a_grain_that_has_moved()
     {
         // The silo eu2 then believes that the grain is in its own cluster.

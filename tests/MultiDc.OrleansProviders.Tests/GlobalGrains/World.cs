@@ -23,6 +23,7 @@ public sealed class World : IAsyncLifetime
 
     private readonly ConcurrentDictionary<string, (AppHost Host, JumpingTime Time)> silos = new();
     private readonly ConcurrentDictionary<(string Silo, string Key), WriteFault> faults = new();
+    private int cutAttempts;
     private IHost client = null!;
 
     public InMemoryMultiDc Store { get; } = new();
@@ -33,6 +34,9 @@ public sealed class World : IAsyncLifetime
 
     /// <summary>The cluster that no link reaches.</summary>
     public string? Unreachable { get; set; }
+
+    /// <summary>How often a link has found that cluster unreachable.</summary>
+    public int CutAttempts => Volatile.Read(ref cutAttempts);
 
     /// <summary>The keys that silos have read or written.</summary>
     public ConcurrentQueue<string> Requests { get; } = new();
@@ -120,7 +124,7 @@ public sealed class World : IAsyncLifetime
                 : silo.AddMultiDcGrainStorage("PubSubStore").AddMemoryStreams("events", static one => one.ConfigurePartitioning(1));
             _ = !hasLine ? silo : silo.UseMultiDcGlobalGrains(options =>
             {
-                (options.AllApplicationGrains, options.LeaseTime, options.Reaches) = (true, LeaseTime, other => other != Unreachable);
+                (options.AllApplicationGrains, options.LeaseTime, options.Reaches) = (true, LeaseTime, Reaches);
                 options.TidyPeriod = LeaseTime;
                 options.Home = grain => $"{grain.Key}".Split('/')[0] is not "abroad" and var home ? home : name == "us" ? "asia" : "us";
             });
@@ -128,6 +132,17 @@ public sealed class World : IAsyncLifetime
             configure?.Invoke(silo);
         }));
         silos[name] = (host, time);
+    }
+
+    private bool Reaches(string cluster)
+    {
+        if (cluster != Unreachable)
+        {
+            return true;
+        }
+
+        Interlocked.Increment(ref cutAttempts);
+        return false;
     }
 
     private Task Note(IGrainCallContext call, string what)

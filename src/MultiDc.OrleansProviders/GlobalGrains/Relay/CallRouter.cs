@@ -128,40 +128,52 @@ internal sealed class CallRouter(
         }
     }
 
-    // No record says where a client is connected. Each cluster is asked at most once, and only one has that client.
+    // No record says where a client is connected. Each cluster is asked until it has answered once, and only one has that client.
     private async Task<Response> CallObserverAsync(RelayedCall call)
     {
-        var (last, hint, self) = (default(Attempt), hints.Find(call.Target), silo.Lease?.Record);
-        var clusters = silo.View.Silos.Values.Where(other => !silo.IsInCluster(other)).GroupBy(static other => other.Cluster)
-            .Select(static cluster => cluster.ToArray<SiloRecord?>()).Prepend([null])
-            .OrderBy(cluster => cluster[0]?.Cluster != hint?.Silo.Cluster);
-        string? refusal = null;
-        foreach (var cluster in clusters)
+        var hint = hints.Find(call.Target);
+        var answered = new HashSet<string?>();
+        Response? notFound = null;
+        for (var number = 1; ; number++)
         {
-            foreach (var other in cluster.OrderBy(one => one != hint?.Silo))
+            var refusals = new List<(string? Cluster, string Reason)>();
+            foreach (var other in ListObserverHosts(hint).Where(one => !answered.Contains(one?.Cluster)))
             {
-                last = await (other is null ? delivery.DeliverAsync(call, isPlain: true) : links.SendAsync(other, FrameKind.Call, call));
-                if (last.Response is { Exception: not ClientNotAvailableException } response)
+                var sent = other is null ? delivery.DeliverAsync(call, isPlain: true) : links.SendAsync(other, FrameKind.Call, call);
+                var attempt = await sent;
+                if (attempt.Response is not { } response)
                 {
-                    if ((other ?? self) is { } at && at != hint?.Silo)
+                    refusals.Add((other?.Cluster, attempt.Refusal));
+                }
+                else if (response.Exception is ClientNotAvailableException)
+                {
+                    notFound = response;
+                    answered.Add(other?.Cluster);
+                }
+                else
+                {
+                    if ((other ?? silo.Lease?.Record) is { } at && at != hint?.Silo)
                     {
                         hints.Add(call.Target, new(at, other is null));
                     }
 
                     return response;
                 }
-
-                if (last.Response is not null)
-                {
-                    break;
-                }
             }
 
-            refusal ??= last.Response is null ? last.Refusal : null;
-        }
+            refusals.RemoveAll(refusal => answered.Contains(refusal.Cluster));
+            if (refusals.Count == 0)
+            {
+                return notFound!;
+            }
 
-        return refusal is null ? last.Response! : throw Refuse(call, refusal);
+            await PauseAsync(call, number, refusals[0].Reason);
+        }
     }
+
+    // Null stands for this cluster.
+    private IEnumerable<SiloRecord?> ListObserverHosts(OwnerHint? hint) => silo.View.Silos.Values.Where(other => !silo.IsInCluster(other))
+        .Prepend(null).OrderBy(one => one?.Cluster != hint?.Silo.Cluster).ThenBy(one => one != hint?.Silo);
 
     private Task PauseAsync(RelayedCall call, int number, string refusal)
     {
