@@ -94,7 +94,8 @@ internal static class NewestPoints
             {
                 unreadable.Add(rival);
             }
-            else if (PointOrder.IsNewer(point, newest))
+            else if (PointOrder.IsNewer(point, newest)
+                || (!PointOrder.IsNewer(newest, point) && PointOrder.IsOvertaken(chosen, rival, bucket.Time.GetUtcNow())))
             {
                 chosen = rival;
                 newest = point;
