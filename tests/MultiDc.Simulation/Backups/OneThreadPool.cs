@@ -8,19 +8,13 @@ internal static class OneThreadPool
 {
     public static void Run(Func<Task> work)
     {
-        ThreadPool.GetMinThreads(out var min, out var minPorts);
-        ThreadPool.GetMaxThreads(out var max, out var maxPorts);
+        ThreadPool.GetMinThreads(out _, out var minPorts);
+        ThreadPool.GetMaxThreads(out _, out var maxPorts);
         Invariant.Require(!Thread.CurrentThread.IsThreadPoolThread, "the pool's only thread must be free for the run");
         Invariant.Require(ThreadPool.SetMinThreads(1, minPorts) && ThreadPool.SetMaxThreads(1, maxPorts), "the pool can be limited");
-        try
-        {
-            Task.Run(work).GetAwaiter().GetResult();
-        }
-        finally
-        {
-            ThreadPool.SetMaxThreads(max, maxPorts);
-            ThreadPool.SetMinThreads(min, minPorts);
-        }
+
+        // The limit stays. A second thread that woke between two runs could take work from the next one.
+        Task.Run(work).GetAwaiter().GetResult();
     }
 
     /// <summary>Returns when all other work waits for virtual time.</summary>
