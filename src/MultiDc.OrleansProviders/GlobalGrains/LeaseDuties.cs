@@ -20,6 +20,9 @@ internal sealed partial class LeaseDuties(
     // New calls wait from the start of a switch. Running transactions get this long to commit, and other silos to object.
     private static readonly TimeSpan SwitchGrace = TimeSpan.FromSeconds(1);
 
+    // Orleans forwards the calls that were queued at a deactivated grain. No silo sees them until they activate the grain again.
+    private static readonly TimeSpan ForwardingTime = TimeSpan.FromMilliseconds(250);
+
     private readonly SiloClasses classes = rules.DescribeClasses();
     private readonly long beganAt = silo.Time.GetTimestamp();
     private string[] loggedWarnings = [];
@@ -78,6 +81,7 @@ internal sealed partial class LeaseDuties(
             case Duty.RunRound:
                 if (state.Switch is { Round: > 0 })
                 {
+                    await Task.Delay(ForwardingTime, silo.Time, ended);
                     await activations.WaitUntilIdleAsync(one => view.Settings.IsSwitching(one.Grain.Type), ended);
                 }
 

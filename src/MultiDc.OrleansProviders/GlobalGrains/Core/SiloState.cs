@@ -103,7 +103,7 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
             return Duty.CheckSwitch;
         }
 
-        return ClosedRevision == View.Revision ? Duty.Close : SwitchRounds.Next(View, Self, Switch);
+        return ClosedRevision == View.Revision ? Duty.Close : SwitchRounds.Next(View, Self, Switch, HasAdmittedSinceRound);
     }
 
     /// <summary>The grains were moved according to this view, which may be outdated by now.</summary>

@@ -11,7 +11,7 @@ internal static class SwitchRounds
     /// <summary>Grains that always activate each other must not keep the switch from ending.</summary>
     public const int MaxRounds = 8;
 
-    public static Duty Next(ApplicationView view, SiloRecord? self, SwitchProgress own)
+    public static Duty Next(ApplicationView view, SiloRecord? self, SwitchProgress own, bool hasNewActivations)
     {
         var lastBusyRound = own.LastBusyRound;
         foreach (var other in view.Silos.Values.Where(silo => silo.Id != self?.Id))
@@ -31,6 +31,7 @@ internal static class SwitchRounds
             lastBusyRound = Math.Max(lastBusyRound, progress.LastBusyRound);
         }
 
-        return lastBusyRound < own.Round || own.Round == MaxRounds ? Duty.Close : Duty.RunRound;
+        var isQuiet = lastBusyRound < own.Round && !hasNewActivations;
+        return isQuiet || own.Round == MaxRounds ? Duty.Close : Duty.RunRound;
     }
 }
