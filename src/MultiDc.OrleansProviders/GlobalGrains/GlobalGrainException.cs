@@ -26,4 +26,8 @@ internal sealed class NotOwnerException(GrainId grain, string reason) : GlobalGr
 {
     [Id(0)]
     public string Reason { get; } = reason;
+
+    /// <summary>True if the silo has refused an activation while it hands over its grains. Release 0.4.0 never sets it.</summary>
+    [Id(1)]
+    public bool IsSiloStopping { get; init; }
 }

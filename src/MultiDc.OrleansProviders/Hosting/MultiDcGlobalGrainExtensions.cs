@@ -50,9 +50,9 @@ public static class MultiDcGlobalGrainExtensions
                 return new ApplicationRecords(connection.Keyspace, connection.Keys) { Time = time };
             })
             .AddSingleton<ApplicationWatch>().AddSingleton<GlobalGrainMetrics>().AddSingleton<SiloUpkeep>()
-            .AddSingleton<GlobalGrainRules>().AddSingleton<SiloWarnings>()
+            .AddSingleton<GlobalGrainRules>().AddSingleton<SiloWarnings>().AddSingleton<DirectoryHandover>()
             .AddSingleton<LocalSilo>().AddSingleton<GlobalActivations>().AddSingleton<OwnerHints>().AddSingleton<Claims>()
-            .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>()
+            .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>().AddSingleton<StaleAddresses>()
             .AddSingleton<RelayIdentity>().AddSingleton<RelayLinks>().AddSingleton<RelayListener>()
             .AddSingleton<IClusterDelivery>(static provider => provider.GetRequiredService<ClusterDelivery>())
             .AddSingleton<IRelayLinks>(static provider => provider.GetRequiredService<RelayLinks>())
@@ -115,13 +115,29 @@ public static class MultiDcGlobalGrainExtensions
 
         public void Participate(ISiloLifecycle lifecycle)
         {
-            lifecycle.Subscribe(
-                nameof(SiloUpkeep), ServiceLifecycleStage.ApplicationServices, static _ => Task.CompletedTask,
-                stop => upkeep?.StopAsync(stop) ?? Task.CompletedTask);
+            lifecycle.Subscribe(nameof(SiloUpkeep), ServiceLifecycleStage.ApplicationServices, static _ => Task.CompletedTask, StopAsync);
             lifecycle.Subscribe(
                 nameof(SiloUpkeep), ServiceLifecycleStage.Active,
                 start => Task.Run(() => (upkeep = services.GetRequiredService<SiloUpkeep>()).StartAsync(), start),
-                stop => upkeep?.HandOverAsync(stop) ?? Task.CompletedTask);
+                HandOverAsync);
+        }
+
+        private async Task HandOverAsync(CancellationToken cancellationToken)
+        {
+            if (upkeep is not null)
+            {
+                await upkeep.HandOverAsync(cancellationToken).ConfigureAwait(false);
+                await services.GetRequiredService<DirectoryHandover>().AnnounceAsync(cancellationToken).ConfigureAwait(false);
+            }
+        }
+
+        private async Task StopAsync(CancellationToken cancellationToken)
+        {
+            if (upkeep is not null)
+            {
+                await ActivatorUtilities.CreateInstance<LastCalls>(services).WaitAsync(cancellationToken).ConfigureAwait(false);
+                await upkeep.StopAsync(cancellationToken).ConfigureAwait(false);
+            }
         }
     }
 }

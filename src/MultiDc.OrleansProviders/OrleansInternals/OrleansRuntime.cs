@@ -21,6 +21,11 @@ internal static class OrleansRuntime
         static member => member is ConstructorInfo { IsPublic: true } constructor
             && constructor.GetParameters().Any(static one => one.ParameterType == typeof(IEnumerable<IOutgoingGrainCallFilter>)));
 
+    private static readonly NamedType LocalDirectory = Package.Declare("Orleans.Runtime.GrainDirectory.LocalGrainDirectory");
+    private static readonly NamedMember PartitionOf = LocalDirectory.Method("CalculateGrainDirectoryPartition", typeof(GrainId));
+    private static readonly NamedType Locator = Package.Declare("Orleans.Runtime.GrainDirectory.GrainLocator");
+    private static readonly NamedMember LookUpInCache = Locator.Method("TryLookupInCache", typeof(GrainId), null);
+    private static readonly NamedMember InvalidateCache = Locator.Method("InvalidateCache", typeof(GrainId));
     private static readonly NamedType Cancellation = Core.Declare("Orleans.Runtime.IGrainCallCancellationExtension");
     private static readonly NamedType Activation = Package.Declare("Orleans.Runtime.ActivationData");
     private static readonly NamedMember CancelPendingOperations = Activation.Method("CancelPendingOperations");
@@ -39,4 +44,19 @@ internal static class OrleansRuntime
     /// <summary>The silo's current compatibility strategy for an interface, which operators can change at run time.</summary>
     public static ICompatibilityDirector CompatibilityOf(IServiceProvider services, GrainInterfaceType type) =>
         (ICompatibilityDirector)GetDirector.Invoke(services.GetRequiredService(Directors.Type), type)!;
+
+    /// <summary>The silo that holds a grain's entry in Orleans' default directory.</summary>
+    public static SiloAddress? FindDirectorySilo(IServiceProvider services, GrainId grain) =>
+        services.GetService(LocalDirectory.Type) is { } directory ? (SiloAddress?)PartitionOf.Invoke(directory, grain) : null;
+
+    /// <summary>Where this silo would send a call without asking the grain directory.</summary>
+    public static SiloAddress? FindCachedSilo(IServiceProvider services, GrainId grain)
+    {
+        object?[] arguments = [grain, null];
+        LookUpInCache.Invoke(services.GetService(Locator.Type), arguments);
+        return (arguments[1] as GrainAddress)?.SiloAddress;
+    }
+
+    public static void ForgetCachedSilo(IServiceProvider services, GrainId grain) =>
+        InvalidateCache.Invoke(services.GetService(Locator.Type), grain);
 }

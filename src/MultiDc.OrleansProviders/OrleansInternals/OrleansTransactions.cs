@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using Orleans.Serialization.Invocation;
 
 namespace MultiDc.OrleansProviders.OrleansInternals;
 
@@ -25,6 +26,10 @@ internal static class OrleansTransactions
     private const int StateArgument = 0;
     private const int TransactionArgument = 1;
 
+    private static readonly string[] LastMessages = [Confirm, "Cancel", "Abort", "CommitReadOnly"];
+    private static readonly NamedMember RequestInfo = Request.Value<object>("TransactionInfo");
+    private static readonly NamedMember NeedsTransaction = Request.Value<bool>("IsTransactionRequired");
+    private static readonly NamedMember InfoId = Package.Declare("Orleans.Transactions.TransactionInfo").Value<Guid>("TransactionId");
     private static readonly NamedMember PendingStates = Record.Value<IEnumerable>("PendingStates");
     private static readonly NamedMember CommittedSequence = Record.Value<long>("CommittedSequenceId");
     private static readonly NamedMember RecordMetadata = Record.Value<object>("Metadata");
@@ -49,7 +54,9 @@ internal static class OrleansTransactions
     static OrleansTransactions()
     {
         Package.Declare($"{Abstractions}.ITransactionalState`1");
-        Package.Declare($"{Abstractions}.ITransactionalResourceExtension").Call<string>(Confirm, StateArgument);
+        var resource = Package.Declare($"{Abstractions}.ITransactionalResourceExtension");
+        resource.Call<string>(Confirm, StateArgument);
+        Array.ForEach(LastMessages, name => resource.Call<Guid>(name, TransactionArgument));
         Manager.Call<string>(Ping, StateArgument);
         Manager.Call<Guid>(PrepareAndCommit, TransactionArgument);
     }
@@ -59,6 +66,29 @@ internal static class OrleansTransactions
 
     /// <summary>The transaction of a Prepared or PrepareAndCommit.</summary>
     public static Guid TransactionOf(IGrainCallContext call) => (Guid)call.Request.GetArgument(TransactionArgument)!;
+
+    /// <summary>Null if the request has no part in a transaction.</summary>
+    public static TransactionCall? Describe(IInvokable request)
+    {
+        // Only the first check is cheap enough for every call.
+        if (request is not IOutgoingGrainCallFilter || !OrleansTypes.IsTransactional(request))
+        {
+            return null;
+        }
+
+        if (OrleansTypes.IsOfTransactions(request.GetInterfaceType()) && request.GetArgument(TransactionArgument) is Guid id)
+        {
+            var isLast = request.GetMethodName() == PrepareAndCommit || LastMessages.Contains(request.GetMethodName());
+            return new(isLast ? TransactionStep.End : TransactionStep.Prepare, id);
+        }
+
+        if (RequestInfo.Get<object?>(request) is { } info)
+        {
+            return new(TransactionStep.Join, InfoId.Get<Guid>(info));
+        }
+
+        return NeedsTransaction.Get<bool>(request) ? new(TransactionStep.Begin, Guid.Empty) : null;
+    }
 
     /// <summary>The prepared transactions in a transactional state.</summary>
     public static IEnumerable<object> PreparesOf(object? state) =>

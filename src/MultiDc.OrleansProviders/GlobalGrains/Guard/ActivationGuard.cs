@@ -105,7 +105,7 @@ internal sealed partial class ActivationGuard(
         if (refusal is not null)
         {
             // Otherwise Orleans lets the callers of a failed activation wait for 5 s.
-            var exception = new NotOwnerException(ownership.Grain, refusal);
+            var exception = new NotOwnerException(ownership.Grain, refusal) { IsSiloStopping = silo.State.IsStopping };
             activations.Remove(ownership);
             ownership.Context.Deactivate(new(DeactivationReasonCode.ActivationFailed, exception, refusal), CancellationToken.None);
             throw exception;

@@ -8,6 +8,9 @@ internal sealed class GlobalActivations(LocalSilo silo, GlobalGrainMetrics metri
 {
     private const int DeactivationsAtOnce = 512;
     private static readonly TimeSpan DeactivationPatience = TimeSpan.FromSeconds(10);
+
+    // With many busy grains, the waits for transactions must not add up to the host's shutdown timeout.
+    private static readonly TimeSpan TransactionBudget = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan BacklogPatience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(50);
 
@@ -71,9 +74,15 @@ internal sealed class GlobalActivations(LocalSilo silo, GlobalGrainMetrics metri
         Func<Ownership, bool> chosen, string why, DeactivationReasonCode code, CancellationToken cancellationToken)
     {
         var leaving = FindAll(chosen);
+        var beganAt = silo.Time.GetTimestamp();
         ParallelOptions paced = new() { MaxDegreeOfParallelism = DeactivationsAtOnce, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(leaving, paced, async (one, stop) =>
         {
+            if (one.TakesCalls && silo.Time.GetElapsedTime(beganAt) < TransactionBudget)
+            {
+                await one.Transactions.CloseAsync(TimeSpan.MaxValue, stop);
+            }
+
             one.Deactivate(why, code);
             await one.Context.Deactivated.WaitAsync(DeactivationPatience, silo.Time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

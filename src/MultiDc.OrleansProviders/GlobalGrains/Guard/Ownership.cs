@@ -46,6 +46,9 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
     /// <summary>The cluster for which it reserves the grain when it ends.</summary>
     public string? Successor { get; set; }
 
+    /// <summary>Created on first use, because most grains have none.</summary>
+    public OpenTransactions Transactions => field ?? Interlocked.CompareExchange(ref field, new(time), null) ?? field;
+
     public bool IsValid => !hasEnded && Lease is { IsHeld: true };
 
     public bool TakesCalls => !hasEnded && !isLeaving;

@@ -21,6 +21,8 @@ internal sealed class CallRouter(
 
     private int openCalls;
 
+    public bool HasOpenCalls => Volatile.Read(ref openCalls) > 0;
+
     /// <summary>A silo that has just started does not know the settings yet.</summary>
     public async ValueTask<bool> IsOffAfterStartAsync(RelayedCall call)
     {

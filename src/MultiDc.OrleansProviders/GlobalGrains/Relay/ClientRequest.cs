@@ -25,11 +25,28 @@ internal sealed class ClientRequest : RequestBase, IOutgoingGrainCallFilter
     [NonSerialized]
     private CancellationTokenSource? cancellation;
 
+    [NonSerialized]
+    private TimeSpan timeout;
+
     [Id(0)]
     public RelayedCall Call { get; init; } = null!;
 
+    /// <summary>Only the serializer reads it. Orleans' own callbacks need a service, which a gateway without the relay lacks.</summary>
     [Id(1)]
-    public TimeSpan Timeout { get; init; }
+    public TimeSpan Timeout
+    {
+        get
+        {
+            WasSerialized = true;
+            return timeout;
+        }
+
+        set => timeout = value;
+    }
+
+    /// <summary>While this is false, the request has certainly not left the client.</summary>
+    [field: NonSerialized]
+    public bool WasSerialized { get; private set; }
 
     [field: NonSerialized]
     public Response? Response { get; private set; }
@@ -45,7 +62,7 @@ internal sealed class ClientRequest : RequestBase, IOutgoingGrainCallFilter
     public override void SetTarget(ITargetHolder holder)
     {
         cancellation = holder.GetTarget() is RelayGrain ? new() : throw new NotSupportedException("Only the relay takes this request.");
-        Call.Begin(Timeout, cancellation.Token);
+        Call.Begin(timeout, cancellation.Token);
     }
 
     public override ValueTask<Response> Invoke() => throw new GlobalGrainUnavailableException(
@@ -57,7 +74,7 @@ internal sealed class ClientRequest : RequestBase, IOutgoingGrainCallFilter
         return cancellation is not null;
     }
 
-    public override TimeSpan? GetDefaultResponseTimeout() => Timeout + ReturnTime;
+    public override TimeSpan? GetDefaultResponseTimeout() => timeout + ReturnTime;
 
     public override CancellationToken GetCancellationToken() => Call.Cancellation;
 

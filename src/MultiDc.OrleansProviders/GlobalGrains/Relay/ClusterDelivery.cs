@@ -1,7 +1,10 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.CodeGeneration;
+using Orleans.Runtime.Messaging;
+using Orleans.Runtime.Placement;
 using Orleans.Serialization.Cloning;
 using Orleans.Serialization.Invocation;
 using Orleans.Serialization.Serializers;
@@ -14,10 +17,21 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     // A client chooses its gateway by the target's id.
     private const int RelayGrains = 32;
 
+    // The share of a call's timeout in which a client looks for a gateway. It is small, so that calls to a lost cluster still fail early.
+    private const double GatewaySearchShare = 0.1;
+
+    private static readonly TimeSpan GatewayPause = TimeSpan.FromMilliseconds(100);
+
     // Orleans lets a one-way call wait at its grain without a limit.
     private static readonly TimeSpan OneWayPatience = TimeSpan.FromHours(2);
 
+    private int openCalls;
+
+    public bool HasOpenCalls => Volatile.Read(ref openCalls) > 0;
+
     private IGrainFactory Grains => field ??= services.GetRequiredService<IGrainFactory>();
+
+    private StaleAddresses Stale => field ??= services.GetRequiredService<StaleAddresses>();
 
     private IGrainReferenceRuntime Runtime => field ??= CreateRuntime([]);
 
@@ -42,6 +56,7 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     public async Task<Attempt> DeliverAsync(RelayedCall call, bool isPlain = false)
     {
         RelayedCall.RestoreToken(call.Request, call.Cancellation);
+        Interlocked.Increment(ref openCalls);
         try
         {
             // The sender of a one-way call must learn of a refusal too.
@@ -53,13 +68,16 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
                 return new(result is null ? Response.Completed : Response.FromResult(result));
             }
 
+            Stale.Forget(call.Target);
             var envelope = new Envelope { Inner = call.Request, Timeout = options == call.Options ? call.Remaining : OneWayPatience };
-            await Runtime.InvokeMethodAsync(target, envelope, options).ConfigureAwait(false);
+            await Runtime.InvokeMethodAsync(target, envelope, options);
             return new(envelope.Response);
         }
         catch (NotOwnerException refusal) when (refusal.Grain == call.Target)
         {
-            return Attempt.Refused(refusal.Reason);
+            return refusal.IsSiloStopping && TryAskForThisSilo()
+                ? await DeliverAsync(call, isPlain).ConfigureAwait(false)
+                : Attempt.Refused(refusal.Reason);
         }
         catch (OrleansException unplaced) when (!isPlain && OrleansTypes.IsUnplaced(unplaced, call.Target))
         {
@@ -69,14 +87,31 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
         {
             return new(Response.FromException(exception));
         }
+        finally
+        {
+            Interlocked.Decrement(ref openCalls);
+        }
     }
 
     /// <summary>In a client: lets a silo route the call.</summary>
     public async Task<Response> SendToSiloAsync(RelayedCall call)
     {
-        var request = new ClientRequest { Call = call, Timeout = call.Remaining };
-        await Runtime.InvokeMethodAsync(RelayFor(call.Target), request, InvokeMethodOptions.None).ConfigureAwait(false);
-        return request.Response!;
+        var reserve = call.Remaining * (1 - GatewaySearchShare);
+        while (true)
+        {
+            var request = new ClientRequest { Call = call, Timeout = call.Remaining };
+            try
+            {
+                await Runtime.InvokeMethodAsync(RelayFor(call.Target), request, InvokeMethodOptions.None).ConfigureAwait(false);
+                return request.Response!;
+            }
+            catch (OrleansException rejection) when (rejection is ConnectionFailedException or OrleansMessageRejectionException
+                && !request.WasSerialized && call.Remaining > reserve)
+            {
+                // Orleans has dropped the message. It reloads its list when the last gateway that it knows is gone, but does not wait.
+                await Task.Delay(GatewayPause, TimeProvider.System, call.Cancellation).ConfigureAwait(false);
+            }
+        }
     }
 
     /// <summary>Names the relay's type, because a client that reloads its manifest while the last silo stops cannot resolve it.</summary>
@@ -84,6 +119,20 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     {
         var key = GrainIdKeyExtensions.CreateIntegerKey(target.GetUniformHashCode() % RelayGrains);
         return (GrainReference)Grains.GetGrain<IRelayGrain>(GrainId.Create(GrainType.Create(RelayGrain.TypeName), key));
+    }
+
+    // A silo is still active while it hands over its grains. Orleans may choose it again and again, not least because it is getting empty.
+    private bool TryAskForThisSilo()
+    {
+        var self = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        var isStopping = services.GetRequiredService<LocalSilo>().State.IsStopping;
+        if (isStopping || self.Equals(RequestContext.Get(IPlacementDirector.PlacementHintKey)))
+        {
+            return false;
+        }
+
+        RequestContext.Set(IPlacementDirector.PlacementHintKey, self);
+        return true;
     }
 
     // With the caller's version, Orleans chooses among the silos of this cluster as it does for a local caller.

@@ -12,6 +12,10 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// </summary>
 internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrainCallFilter, IConfigureGrainContextProvider
 {
+    private const string Finishing = "it is finishing its transactions before it is deactivated";
+
+    private DirectoryHandover Handover => field ??= services.GetRequiredService<DirectoryHandover>();
+
     private ActivationGuard Guard => field ??= services.GetRequiredService<ActivationGuard>();
 
     private GlobalTypes Types => field ??= services.GetRequiredService<GlobalTypes>();
@@ -22,11 +26,23 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
     private IIncomingGrainCallFilter[] AccessFilters => field ??=
         [.. services.GetServices<IIncomingGrainCallFilter>().Where(HostedAccess.IsAccessFilter)];
 
-    public Task Invoke(IIncomingGrainCallContext context) =>
-        context.Request is ClientRequest request ? RouteAsync(context, request.Call, 0)
-        : Types.Contains(context.TargetId.Type) && context.TargetContext.GetComponent<Ownership>() is { } ownership
-            ? Guard.InvokeAsync(context, ownership)
-        : context.Invoke();
+    public Task Invoke(IIncomingGrainCallContext context)
+    {
+        if (context.Request is ClientRequest request)
+        {
+            return RouteAsync(context, request.Call, 0);
+        }
+
+        if (!Types.Contains(context.TargetId.Type) || context.TargetContext.GetComponent<Ownership>() is not { } ownership)
+        {
+            return context.Invoke();
+        }
+
+        // Only a transactional call in an envelope has a sender that can retry it.
+        return context.Request is Envelope envelope && OrleansTransactions.Describe(envelope.Inner) is { } call
+            ? InvokeInTransactionAsync(context, ownership, call)
+            : Guard.InvokeAsync(context, ownership);
+    }
 
     public bool TryGetConfigurator(
         GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator)
@@ -37,6 +53,32 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
             ? Guard
             : null;
         return configurator is not null;
+    }
+
+    private async Task InvokeInTransactionAsync(IIncomingGrainCallContext context, Ownership ownership, TransactionCall call)
+    {
+        // The first check keeps a refused call from counting as open in the group.
+        var group = Handover.TransactionsOf(ownership.Grain);
+        if (ownership.Transactions.Refuses(call) || !group.TryEnter(call))
+        {
+            throw new NotOwnerException(ownership.Grain, Finishing);
+        }
+
+        if (!ownership.Transactions.TryEnter(call))
+        {
+            group.Leave(call);
+            throw new NotOwnerException(ownership.Grain, Finishing);
+        }
+
+        try
+        {
+            await Guard.InvokeAsync(context, ownership);
+        }
+        finally
+        {
+            ownership.Transactions.Leave(call);
+            group.Leave(call);
+        }
     }
 
     private async Task RouteAsync(IIncomingGrainCallContext context, RelayedCall call, int passedFilters)

@@ -27,6 +27,9 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
 
     private ClusterDelivery Delivery => field ??= services.GetRequiredService<ClusterDelivery>();
 
+    // A simulated silo has no directory cache.
+    private StaleAddresses? Stale => field ??= services.GetService<StaleAddresses>();
+
     private TimeProvider Time => isSilo ? Silo.Time : TimeProvider.System;
 
     public Task Invoke(IOutgoingGrainCallContext context)
@@ -77,6 +80,7 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
     private async Task CallDirectlyAsync(IOutgoingGrainCallContext context)
     {
         var cancellation = context.Request.GetCancellationToken();
+        Stale?.Forget(context.TargetId);
         try
         {
             await context.Invoke();
