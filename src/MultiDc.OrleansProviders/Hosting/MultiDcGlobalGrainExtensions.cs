@@ -8,6 +8,7 @@ using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.OrleansInternals;
+using MultiDc.OrleansProviders.Reminders;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
 using Orleans.Metadata;
@@ -119,14 +120,20 @@ public static class MultiDcGlobalGrainExtensions
             lifecycle.Subscribe(
                 nameof(SiloUpkeep), ServiceLifecycleStage.Active,
                 start => Task.Run(() => (upkeep = services.GetRequiredService<SiloUpkeep>()).StartAsync(), start),
-                HandOverAsync);
+                AnnounceAsync);
+
+            // Orleans stops the silo's reminders in the stage Active, and no other silo takes them over until that stage has ended.
+            lifecycle.Subscribe(
+                nameof(SiloUpkeep), ServiceLifecycleStage.Active + 1, static _ => Task.CompletedTask,
+                stop => upkeep?.HandOverAsync(stop) ?? Task.CompletedTask);
         }
 
-        private async Task HandOverAsync(CancellationToken cancellationToken)
+        private async Task AnnounceAsync(CancellationToken cancellationToken)
         {
             if (upkeep is not null)
             {
-                await upkeep.HandOverAsync(cancellationToken).ConfigureAwait(false);
+                // The other silos pause their transactions only briefly, so the announcement must come last.
+                await (services.GetService<OpenTicks>()?.StopAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
                 await services.GetRequiredService<DirectoryHandover>().AnnounceAsync(cancellationToken).ConfigureAwait(false);
             }
         }

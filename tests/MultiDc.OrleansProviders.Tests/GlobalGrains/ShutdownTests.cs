@@ -1,58 +1,28 @@
-using Microsoft.Extensions.Hosting;
+using System.Reflection;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
-using MultiDc.OrleansProviders.OrleansInternals;
-using MultiDc.OrleansProviders.Tests.SharedState;
+using MultiDc.OrleansProviders.Reminders;
 using Orleans.Configuration;
 using Orleans.Messaging;
-using Orleans.Runtime.Messaging;
 using Orleans.Runtime.Placement;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 
-/// <summary>What is under way when a silo stops gracefully. The clock of the silo "moon" stands still, so its waits never expire.</summary>
 [Collection(nameof(World)), Trait("Tier", "cluster")]
-public sealed class ShutdownTests(World world) : WorldTests(world)
+public sealed class ShutdownTests(World world) : StoppingSiloTests(world)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-
-    // Gives a silo that does not wait the time to do harm.
-    private static readonly TimeSpan HarmTime = TimeSpan.FromSeconds(2);
-
-    private Task? stopped;
-
     [Fact]
-    public Task An_open_transaction_commits_before_its_grain_leaves_and_a_new_one_follows_the_grain() => WithMoonAsync(async () =>
-    {
-        var purse = Purse("us", "moon");
-        var fromMoon = Purse("moon", "moon");
-        var gate = World.Notes.GateOf(Key);
-        var open = Service<ITransactionClient>("us").RunTransaction(TransactionOption.Create, async () =>
-        {
-            await Purse("us", "us").AddAsync(-3);
-            await purse.AddAsync(1);
-            World.Notes.Add(Key, "has locked");
-            await gate.Task;
-            await purse.AddAsync(2);
-        });
-        await UntilNotedAsync("has locked");
-        await BeginStopAsync();
-        var late = fromMoon.AddAsync(10);
-        gate.SetResult();
-        await Task.WhenAll(open, late, stopped!).WaitAsync(Patience);
-        Assert.Equal(1013, await purse.GetAsync());
-    });
-
-    [Fact]
-    public Task A_transaction_that_a_grain_has_begun_commits_before_the_grain_leaves() => WithMoonAsync(async () =>
+    public Task A_silo_keeps_its_reminders_running_while_it_hands_over_its_grains() => WithMoonAsync(async () =>
     {
         var purse = Purse("us", "moon");
         await purse.WakeAsync();
         var write = Delay("moon", $"app/state/{{purse/moon%2F{Key}}}");
         var added = purse.AddAsync(1);
         var arrive = await write;
+        var remindersEnd = Service<OpenTicks>("moon").Stopping;
         await BeginStopAsync();
-        await Task.WhenAll(arrive(), added, stopped!);
-        Assert.Equal(1001, await purse.GetAsync());
+        var haveEnded = remindersEnd.IsCancellationRequested;
+        await Task.WhenAll(arrive(), added);
+        Assert.False(haveEnded);
     });
 
     [Fact]
@@ -63,7 +33,7 @@ public sealed class ShutdownTests(World world) : WorldTests(world)
         await Tally("moon").AddOneWayAsync();
         await BeginStopAsync();
         World.Unreachable = null;
-        await stopped!;
+        await Stopped!;
         Assert.Equal(1, await Tally("us").GetAsync());
     });
 
@@ -73,7 +43,10 @@ public sealed class ShutdownTests(World world) : WorldTests(world)
         var observer = new SlowObserver(World.Notes, Key);
         var told = Tally("us").TellAsync(Service<IGrainFactory>("moon").CreateObjectReference<ITallyObserver>(observer));
         await UntilNotedAsync("asked");
+        var status = Service<ISiloStatusOracle>("moon");
         await BeginStopAsync();
+        await World.UntilAsync(() => status.CurrentStatus.IsTerminating());
+        await Task.Delay(HarmTime);
         World.Notes.GateOf(Key).SetResult();
         Assert.Equal(Key, await told);
         GC.KeepAlive(observer);
@@ -126,34 +99,6 @@ public sealed class ShutdownTests(World world) : WorldTests(world)
     }
 
     [Fact]
-    public Task An_open_transaction_commits_before_the_silo_with_its_directory_entry_leaves() => WithMoonAsync(async () =>
-    {
-        await World.StartAsync("moon2", configure: static silo => MakePatient(silo));
-        try
-        {
-            await World.SettleAsync();
-            await World.UntilAsync(() => Service<IClusterManifestProvider>("moon").Current.Silos.Count == 2);
-            var key = Enumerable.Range(0, int.MaxValue).Select(number => $"{Key}-{number}").First(one =>
-                World["moon"].Address.Equals(OrleansRuntime.FindDirectorySilo(World.ServicesOf("moon2"), GrainId.Create("purse", one))));
-            var purse = Service<IGrainFactory>("moon2").GetGrain<IPurseGrain>(key);
-            var open = Service<ITransactionClient>("moon2").RunTransaction(TransactionOption.Create, async () =>
-            {
-                await purse.AddAsync(1);
-                World.Notes.Add(Key, "has locked");
-                await World.Notes.GateOf(Key).Task;
-            });
-            await UntilNotedAsync("has locked");
-            await BeginStopAsync();
-            World.Notes.GateOf(Key).SetResult();
-            await Task.WhenAll(open, stopped!);
-        }
-        finally
-        {
-            await World.StopAsync("moon2");
-        }
-    });
-
-    [Fact]
     public Task A_client_whose_last_gateway_has_stopped_waits_for_the_next() => WithMoonAsync(async () =>
     {
         var gateways = new Gateways { Port = World["moon"].GatewayPort };
@@ -175,42 +120,12 @@ public sealed class ShutdownTests(World world) : WorldTests(world)
     });
 
     [Fact]
-    public async Task A_client_does_not_retry_a_method_that_has_thrown_a_connection_failure()
+    public async Task A_client_does_not_retry_a_method_that_has_thrown_a_rejection()
     {
-        await Assert.ThrowsAsync<ConnectionFailedException>(() => Tally("client").ThrowAsync(new ConnectionFailedException("nested")));
+        var nested = (Exception)Activator.CreateInstance(
+            typeof(OrleansMessageRejectionException), BindingFlags.Instance | BindingFlags.NonPublic, null, ["Silo stopping"], null)!;
+        await Assert.ThrowsAsync<OrleansMessageRejectionException>(() => Tally("client").ThrowAsync(nested));
         Assert.Equal(1, World.Notes[Key, "throws"]);
-    }
-
-    private static ISiloBuilder MakePatient(ISiloBuilder silo) => silo
-        .Configure<MultiDcGlobalGrainOptions>(static options => options.Time = new StoppedClock())
-        .Configure<HostOptions>(static options => options.ShutdownTimeout = Patience);
-
-    private async Task WithMoonAsync(Func<Task> test)
-    {
-        await World.StartAsync("moon", configure: static silo => MakePatient(silo));
-        try
-        {
-            await World.SettleAsync();
-            await test();
-        }
-        finally
-        {
-            await (stopped ?? World.StopAsync("moon"));
-        }
-    }
-
-    private async Task BeginStopAsync()
-    {
-        var silo = Service<LocalSilo>("moon");
-        stopped = World.StopAsync("moon");
-        await World.UntilAsync(() => silo.State.IsStopping);
-        await Task.WhenAny(stopped, Task.Delay(HarmTime));
-    }
-
-    // Its timers still fire.
-    private sealed class StoppedClock : TimeProvider
-    {
-        public override long GetTimestamp() => 0;
     }
 
     private sealed class LastStage(Notes notes, string key) : ILifecycleParticipant<ISiloLifecycle>

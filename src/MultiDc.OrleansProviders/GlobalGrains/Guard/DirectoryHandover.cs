@@ -31,17 +31,31 @@ internal sealed class HandoverGrain : Grain, IHandoverGrain
 /// </summary>
 internal sealed partial class DirectoryHandover(
     IServiceProvider services, LocalSilo silo, ILocalSiloDetails details, IClusterMembershipService membership,
-    ILogger<DirectoryHandover> logger)
+    GlobalActivations activations, ILogger<DirectoryHandover> logger)
 {
+    private const string EntryLost = "The silo with its directory entry is shutting down.";
+
     // The stopping silo may hang, and so may the others.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ShutdownPatience = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(100);
     private static readonly GrainType HandoverType = GrainType.Create(HandoverGrain.TypeName);
 
     private readonly ConcurrentDictionary<SiloAddress, OpenTransactions> byDirectory = new();
 
     /// <summary>The transactions of all grains in this silo whose directory entries are in the same silo as this grain's.</summary>
-    public OpenTransactions TransactionsOf(GrainId grain) => Of(OrleansRuntime.FindDirectorySilo(services, grain) ?? details.SiloAddress);
+    public OpenTransactions GroupOf(Ownership ownership, TransactionCall call)
+    {
+        var group = Of(OrleansRuntime.FindDirectorySilo(services, ownership.Grain) ?? details.SiloAddress);
+        if (ownership.Group is { } former && former != group && former.Refuses(call))
+        {
+            // Orleans moves the entries first, and deactivates their grains a moment later.
+            ownership.Deactivate(EntryLost);
+            return former;
+        }
+
+        return ownership.Group = group;
+    }
 
     /// <summary>Runs in the stopping silo, while it is still active.</summary>
     public async Task AnnounceAsync(CancellationToken cancellationToken)
@@ -63,7 +77,29 @@ internal sealed partial class DirectoryHandover(
     }
 
     /// <summary>Runs in the other silos.</summary>
-    public Task PauseAsync(SiloAddress stopping) => Of(stopping).CloseAsync(Patience, CancellationToken.None);
+    public Task PauseAsync(SiloAddress stopping)
+    {
+        var group = Of(stopping);
+        Task.Run(() => FollowShutdownAsync(stopping, group)).Ignore();
+        return group.CloseAsync(Patience, CancellationToken.None);
+    }
+
+    // A commit that has outlasted the pause gets no more votes. Only a deactivation through its ownership cuts that wait short.
+    private async Task FollowShutdownAsync(SiloAddress stopping, OpenTransactions group)
+    {
+        var beganAt = silo.Time.GetTimestamp();
+        while (membership.CurrentSnapshot.GetSiloStatus(stopping) == SiloStatus.Active)
+        {
+            if (silo.State.IsStopping || silo.Time.GetElapsedTime(beganAt) >= ShutdownPatience)
+            {
+                return;
+            }
+
+            await Task.Delay(PollPause, silo.Time).ConfigureAwait(false);
+        }
+
+        Array.ForEach(activations.FindAll(one => one.Group == group), static one => one.Deactivate(EntryLost));
+    }
 
     private async Task TellAsync(SiloAddress other)
     {

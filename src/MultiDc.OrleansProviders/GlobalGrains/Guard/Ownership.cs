@@ -49,6 +49,9 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
     /// <summary>Created on first use, because most grains have none.</summary>
     public OpenTransactions Transactions => field ?? Interlocked.CompareExchange(ref field, new(time), null) ?? field;
 
+    /// <summary>The group of <see cref="DirectoryHandover"/> in which its last transactional call was counted.</summary>
+    public OpenTransactions? Group { get; set; }
+
     public bool IsValid => !hasEnded && Lease is { IsHeld: true };
 
     public bool TakesCalls => !hasEnded && !isLeaving;

@@ -58,7 +58,7 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
     private async Task InvokeInTransactionAsync(IIncomingGrainCallContext context, Ownership ownership, TransactionCall call)
     {
         // The first check keeps a refused call from counting as open in the group.
-        var group = Handover.TransactionsOf(ownership.Grain);
+        var group = Handover.GroupOf(ownership, call);
         if (ownership.Transactions.Refuses(call) || !group.TryEnter(call))
         {
             throw new NotOwnerException(ownership.Grain, Finishing);

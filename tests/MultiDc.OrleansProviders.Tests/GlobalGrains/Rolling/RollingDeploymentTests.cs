@@ -6,9 +6,9 @@ namespace MultiDc.OrleansProviders.Tests.GlobalGrains.Rolling;
 [Trait("Tier", "long")]
 public sealed class RollingDeploymentTests(ITestOutputHelper output)
 {
-    private const int Rounds = 3;
+    private const int Rounds = 4;
 
-    // Failures and lost ticks depend on timing, so they are only reported. ShutdownTests checks their known causes.
+    // Failures and lost ticks depend on timing, so they are only reported. The shutdown tests check their known causes.
     [Fact]
     public async Task A_rolling_deployment_repeats_no_call_and_loses_no_write_with_or_without_global_grains()
     {
