@@ -51,7 +51,7 @@ public static class MultiDcGlobalGrainExtensions
                 return new ApplicationRecords(connection.Keyspace, connection.Keys) { Time = time };
             })
             .AddSingleton<ApplicationWatch>().AddSingleton<GlobalGrainMetrics>().AddSingleton<SiloUpkeep>()
-            .AddSingleton<GlobalGrainRules>().AddSingleton<SiloWarnings>().AddSingleton<DirectoryHandover>()
+            .AddSingleton<GlobalGrainRules>().AddSingleton<SiloWarnings>().AddSingleton<DirectoryHandover>().AddSingleton<SiloPeers>()
             .AddSingleton<LocalSilo>().AddSingleton<GlobalActivations>().AddSingleton<OwnerHints>().AddSingleton<Claims>()
             .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>().AddSingleton<StaleAddresses>()
             .AddSingleton<RelayIdentity>().AddSingleton<RelayLinks>().AddSingleton<RelayListener>()
@@ -134,7 +134,7 @@ public static class MultiDcGlobalGrainExtensions
             {
                 // The other silos pause their transactions only briefly, so the announcement must come last.
                 await (services.GetService<OpenTicks>()?.StopAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
-                await services.GetRequiredService<DirectoryHandover>().AnnounceAsync(cancellationToken).ConfigureAwait(false);
+                await services.GetRequiredService<SiloPeers>().PauseTransactionsAsync(cancellationToken).ConfigureAwait(false);
             }
         }
 
@@ -142,7 +142,9 @@ public static class MultiDcGlobalGrainExtensions
         {
             if (upkeep is not null)
             {
-                await ActivatorUtilities.CreateInstance<LastCalls>(services).WaitAsync(cancellationToken).ConfigureAwait(false);
+                await Task.WhenAll(
+                    ActivatorUtilities.CreateInstance<LastCalls>(services).WaitAsync(cancellationToken),
+                    services.GetRequiredService<SiloPeers>().WaitForForwardedCallsAsync(cancellationToken)).ConfigureAwait(false);
                 await upkeep.StopAsync(cancellationToken).ConfigureAwait(false);
             }
         }

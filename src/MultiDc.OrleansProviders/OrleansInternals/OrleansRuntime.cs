@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Versions.Compatibility;
@@ -13,7 +14,8 @@ internal static class OrleansRuntime
     /// <summary>Startup tasks subscribe to the silo's lifecycle under the name of this type.</summary>
     public static readonly NamedType StartupTask = Package.Declare("Orleans.Hosting.SiloBuilderStartupExtensions+StartupTask");
 
-    public static readonly NamedMember MessageTarget = Core.Declare("Orleans.Runtime.Message").Value<GrainId>("TargetGrain");
+    public static readonly NamedType Message = Core.Declare("Orleans.Runtime.Message");
+    public static readonly NamedMember MessageTarget = Message.Value<GrainId>("TargetGrain");
 
     /// <summary>The relay creates runtimes with its own lists of filters. The container supplies the other arguments.</summary>
     public static readonly NamedMember ReferenceRuntimeConstructor = Core.Declare("Orleans.Runtime.GrainReferenceRuntime").Declare(
@@ -23,6 +25,10 @@ internal static class OrleansRuntime
 
     private static readonly NamedType LocalDirectory = Package.Declare("Orleans.Runtime.GrainDirectory.LocalGrainDirectory");
     private static readonly NamedMember PartitionOf = LocalDirectory.Method("CalculateGrainDirectoryPartition", typeof(GrainId));
+    private static readonly NamedType RuntimeClient = Package.Declare("Orleans.Runtime.InsideRuntimeClient");
+    private static readonly NamedMember Callbacks = RuntimeClient.Value<IDictionary>("callbacks");
+    private static readonly NamedMember CallbackMessage = Core.Declare("Orleans.Runtime.CallbackData").Value<object>("Message");
+    private static readonly NamedMember MessageSilo = Message.Value<SiloAddress>("TargetSilo");
     private static readonly NamedType Locator = Package.Declare("Orleans.Runtime.GrainDirectory.GrainLocator");
     private static readonly NamedMember LookUpInCache = Locator.Method("TryLookupInCache", typeof(GrainId), null);
     private static readonly NamedMember InvalidateCache = Locator.Method("InvalidateCache", typeof(GrainId));
@@ -48,6 +54,12 @@ internal static class OrleansRuntime
     /// <summary>The silo that holds a grain's entry in Orleans' default directory.</summary>
     public static SiloAddress? FindDirectorySilo(IServiceProvider services, GrainId grain) =>
         services.GetService(LocalDirectory.Type) is { } directory ? (SiloAddress?)PartitionOf.Invoke(directory, grain) : null;
+
+    /// <summary>True if this silo awaits the response to a grain call that it has sent to the other, wherever that call is now.</summary>
+    public static bool HasCallsTo(IServiceProvider services, SiloAddress other) =>
+        Callbacks.Get<IDictionary>(services.GetRequiredService(RuntimeClient.Type)).Values.Cast<object>()
+            .Select(CallbackMessage.Get<object>)
+            .Any(message => other.Equals(MessageSilo.Get<SiloAddress?>(message)) && !MessageTarget.Get<GrainId>(message).IsSystemTarget());
 
     /// <summary>Where this silo would send a call without asking the grain directory.</summary>
     public static SiloAddress? FindCachedSilo(IServiceProvider services, GrainId grain)

@@ -1,5 +1,6 @@
 using System.Reflection;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Reminders;
 using Orleans.Configuration;
 using Orleans.Messaging;
@@ -38,18 +39,40 @@ public sealed class ShutdownTests(World world) : StoppingSiloTests(world)
     });
 
     [Fact]
-    public Task A_silo_answers_the_calls_that_it_has_passed_on_before_it_stops() => WithMoonAsync(async () =>
+    public Task A_silo_outlives_the_calls_that_it_has_forwarded() => WithMoonAsync(async () =>
     {
-        var observer = new SlowObserver(World.Notes, Key);
-        var told = Tally("us").TellAsync(Service<IGrainFactory>("moon").CreateObjectReference<ITallyObserver>(observer));
-        await UntilNotedAsync("asked");
-        var status = Service<ISiloStatusOracle>("moon");
-        await BeginStopAsync();
-        await World.UntilAsync(() => status.CurrentStatus.IsTerminating());
-        await Task.Delay(HarmTime);
-        World.Notes.GateOf(Key).SetResult();
-        Assert.Equal(Key, await told);
-        GC.KeepAlive(observer);
+        await World.StartAsync("moon2", configure: static silo =>
+            MakePatient(silo).Configure<SiloMessagingOptions>(static options => options.ResponseTimeout = Patience));
+        try
+        {
+            await World.SettleAsync();
+            await World.UntilAsync(() => Service<IClusterManifestProvider>("moon").Current.Silos.Count == 2);
+
+            // The directory entry must stay, or Orleans would deactivate the successor too.
+            var survivor = World["moon2"].Address;
+            var key = Enumerable.Range(0, int.MaxValue).Select(number => $"{Key}-{number}")
+                .First(one => survivor.Equals(OrleansRuntime.FindDirectorySilo(World.ServicesOf("moon"), GrainId.Create("tally", one))));
+            await Tally("moon", key).AddWhenDeactivatedAsync();
+            await Tally("moon2", key).GetAsync();
+
+            // The call waits behind the grain's last write, and is then forwarded.
+            var write = Delay("moon", $"app/state/{{tally/{key}}}");
+            await BeginStopAsync();
+            var arrive = await write;
+            RequestContext.Set(IPlacementDirector.PlacementHintKey, survivor);
+            var call = Tally("moon2", key).WaitAsync(default);
+            RequestContext.Clear();
+            await Task.Delay(HarmTime / 2);
+            await arrive();
+            await World.UntilAsync(() => World.Notes[key, "waits"] == 1);
+            await Task.WhenAny(call, Task.Delay(2 * HarmTime));
+            World.Notes.GateOf(key).SetResult();
+            await Task.WhenAll(call, Stopped!);
+        }
+        finally
+        {
+            await World.StopAsync("moon2");
+        }
     });
 
     [Fact]
@@ -136,20 +159,6 @@ public sealed class ShutdownTests(World world) : StoppingSiloTests(world)
                 notes.Add(key, "rejects calls");
                 return notes.GateOf(key).Task;
             });
-    }
-
-    private sealed class SlowObserver(Notes notes, string key) : ITallyObserver
-    {
-        public async Task<string> AskAsync()
-        {
-            notes.Add(key, "asked");
-            await notes.GateOf(key).Task;
-            return key;
-        }
-
-        public void Tell()
-        {
-        }
     }
 
     private sealed class Gateways : IGatewayListProvider

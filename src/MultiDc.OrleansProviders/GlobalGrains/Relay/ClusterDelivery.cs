@@ -31,7 +31,7 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
 
     private IGrainFactory Grains => field ??= services.GetRequiredService<IGrainFactory>();
 
-    private StaleAddresses Stale => field ??= services.GetRequiredService<StaleAddresses>();
+    private StaleAddresses? Stale => field ??= services.GetService<StaleAddresses>();
 
     private IGrainReferenceRuntime Runtime => field ??= CreateRuntime([]);
 
@@ -68,7 +68,7 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
                 return new(result is null ? Response.Completed : Response.FromResult(result));
             }
 
-            Stale.Forget(call.Target);
+            Stale?.Forget(call.Target);
             var envelope = new Envelope { Inner = call.Request, Timeout = options == call.Options ? call.Remaining : OneWayPatience };
             await Runtime.InvokeMethodAsync(target, envelope, options);
             return new(envelope.Response);
