@@ -17,6 +17,11 @@ public sealed class GlobalGrainTests(ITestOutputHelper output)
     [Trait("Tier", "cluster")]
     public Task More_fresh_seeds_find_no_violation() => world.SweepAsync(TestSeed.First + 4, 100);
 
+    [Theory]
+    [Trait("Tier", "cluster")]
+    [InlineData(1412)] // the rounds of a switch ended while a call that it had let pass was on its way
+    public Task Seeds_that_have_failed_find_no_violation(ulong seed) => world.SweepAsync(seed, 1);
+
     [Fact]
     [Trait("Tier", "long")]
     public async Task Five_thousand_fresh_seeds_find_no_violation_and_reach_every_kind_of_event()
@@ -25,7 +30,7 @@ public sealed class GlobalGrainTests(ITestOutputHelper output)
         [
             .. Enum.GetNames<GrainFault>(),
             "ActivationFailed", "CallFromDeactivation", "Drained", "GlobalGrainOutcomeUnknownException", "GlobalGrainUnavailableException",
-            "InconsistentStateException", "LastWrite", "LateWriteLanded", "LateWriteRefused", "LeaseExpired", "Migrated",
+            "LastWrite", "LateWriteLanded", "LateWriteRefused", "LeaseExpired", "Migrated",
             "MigrationRefused", "MigrationStayed", "NestedCall", "NotOwnerException", "OffConflictException", "OneWaySent", "Opened",
             "OrderRefused", "Relayed", "RelayRefused", "Reserved", "Swept", "TimeoutException", "TurnedOff", "TurnedOn", "WrongTarget",
         ];

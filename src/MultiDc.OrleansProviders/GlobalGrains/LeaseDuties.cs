@@ -87,7 +87,8 @@ internal sealed partial class LeaseDuties(
 
                 silo.Change(static current => current.BeginRound());
                 var count = await EndSwitchedGrainsAsync(view, ended);
-                silo.Change(current => current.EndRound(hadActivations: count > 0));
+                var wasBusy = silo.PassedCalls.EndRound() || count > 0;
+                silo.Change(current => current.EndRound(wasBusy));
                 break;
             case Duty.Close:
                 silo.Change(current => current.Close(view.Revision));

@@ -44,6 +44,8 @@ internal sealed class LocalSilo(
 
     public TimeSpan TidyPeriod { get; } = options.Value.TidyPeriod;
 
+    public PassedCalls PassedCalls { get; } = new();
+
     public SiloState State
     {
         get

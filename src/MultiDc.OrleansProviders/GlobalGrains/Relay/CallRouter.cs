@@ -64,10 +64,12 @@ internal sealed class CallRouter(
         var grain = call.Target;
         var facts = new CallFacts(grain, call.Source, delivery.NeedOf(call));
         SiloRecord? unreachable = null;
+        using var ticket = new PassedCalls.Ticket(silo.PassedCalls);
         for (var number = 0; ; number++)
         {
             call.Cancellation.ThrowIfCancellationRequested();
             var route = CallRules.Begin(silo.State, facts, activations.PresenceOf(grain), hints.Find(grain), unreachable);
+            ticket.Set(hasPassed: route is not Route.Hold && silo.View.Settings.IsSwitching(grain.Type));
             if (route is Route.LookUp)
             {
                 route = await LookUpAsync(call, facts, isRetry: number > 0);
