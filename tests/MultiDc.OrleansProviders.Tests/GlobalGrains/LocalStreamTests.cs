@@ -1,4 +1,6 @@
 using MultiDc.OrleansProviders.GlobalGrains;
+using Orleans.BroadcastChannel;
+using Orleans.Configuration;
 using Orleans.Providers;
 using Orleans.Providers.Streams.Common;
 using Orleans.Streams;
@@ -54,6 +56,19 @@ public sealed class LocalStreamTests(World world) : WorldTests(world), IAsyncLif
 
         await World.Orders.TurnOnAsync(["east"], default);
         await Assert.ThrowsAsync<NotSupportedException>(() => VisitAsync(World.ServicesOf("east")));
+    }
+
+    [Fact]
+    public async Task A_global_publisher_to_a_broadcast_channel_causes_a_warning()
+    {
+        await StartAsync(
+            "Shop.Grains",
+            static services => services.GetRequiredKeyedService<IBroadcastChannelProvider>("radio")
+                .GetChannelWriter<int>(ChannelId.Create("radio", "news")).Publish(1),
+            static silo => silo.AddBroadcastChannel("radio")
+                .Services.PostConfigure<GrainTypeOptions>(static options => options.Classes.Add(typeof(RadioGrain))));
+        await VisitAsync(World.ServicesOf("east"));
+        Assert.Contains(Warnings, one => one.Contains($"{Key}Grain publishes to a broadcast channel"));
     }
 
     private static IAsyncStream<int> NewsOf(IServiceProvider services) =>
@@ -112,4 +127,10 @@ public sealed class LocalStreamTests(World world) : WorldTests(world), IAsyncLif
 
         public Task<IStreamFailureHandler> GetDeliveryFailureHandler(QueueId queueId) => throw new NotSupportedException();
     }
+}
+
+[ClusterGrain, ImplicitChannelSubscription("radio")]
+public sealed class RadioGrain : Grain, IGrainWithStringKey, IOnBroadcastChannelSubscribed
+{
+    public Task OnSubscribed(IBroadcastChannelSubscription streamSubscription) => Task.CompletedTask;
 }

@@ -18,7 +18,7 @@ public sealed class OrleansCheckTests
         var declared = typeof(OrleansCheck).Assembly.GetTypes().SelectMany(static type => type.GetFields())
             .Where(static one => one.IsStatic && one.FieldType == typeof(NamedPackage)).Select(static one => one.GetValue(null));
         Assert.Empty(declared.Except(OrleansCheck.AllPackages));
-        Assert.All(OrleansCheck.AllPackages.Except([OrleansStreams.Channels]), static package => Assert.NotNull(package.Assembly));
+        Assert.All(OrleansCheck.AllPackages, static package => Assert.NotNull(package.Assembly));
         Assert.Empty(OrleansCheck.AllPackages.SelectMany(static package => package.FindMissing()));
     }
 
