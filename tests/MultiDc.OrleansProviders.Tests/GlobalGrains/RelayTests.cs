@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using MultiDc.OrleansProviders.OrleansInternals;
@@ -104,6 +105,10 @@ public sealed class RelayTests(World world) : WorldTests(world)
         Assert.Equal("here", await asking);
         GC.KeepAlive(observer);
     }
+
+    [Fact]
+    public Task A_client_cannot_announce_the_shutdown_of_a_silo() => Assert.ThrowsAsync<UnauthorizedAccessException>(
+        () => Service<IGrainFactory>("client").GetGrain<IHandoverGrain>(Guid.NewGuid()).FinishCallsAsync(World["us"].Address));
 
     [Fact]
     public async Task One_way_calls_and_reminders_follow_a_grain_that_has_moved()

@@ -166,7 +166,10 @@ internal sealed class CallRouter(
             }
 
             refusals.RemoveAll(refusal => answered.Contains(refusal.Cluster));
-            if (refusals.Count == 0)
+
+            // A client never changes its cluster, so one that has left is not worth waiting for.
+            var hasLeft = hint is { } known && answered.Contains(known.IsLocal ? null : known.Silo.Cluster);
+            if (refusals.Count == 0 || hasLeft)
             {
                 return notFound!;
             }

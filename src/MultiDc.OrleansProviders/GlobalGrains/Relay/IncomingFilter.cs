@@ -33,6 +33,11 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
             return RouteAsync(context, request.Call, 0);
         }
 
+        if (context.Grain is HandoverGrain)
+        {
+            return ServePeerAsync(context);
+        }
+
         if (!Types.Contains(context.TargetId.Type) || context.TargetContext.GetComponent<Ownership>() is not { } ownership)
         {
             return context.Invoke();
@@ -53,6 +58,17 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
             ? Guard
             : null;
         return configurator is not null;
+    }
+
+    // The application's filters are skipped, because they may demand a user.
+    private static async Task ServePeerAsync(IIncomingGrainCallContext context)
+    {
+        if (context.SourceId is { } source && source.IsClient() && !$"{source.Key}".StartsWith("hosted-", StringComparison.Ordinal))
+        {
+            throw new UnauthorizedAccessException("Only a silo may announce its shutdown.");
+        }
+
+        context.Response = await context.Request.Invoke();
     }
 
     private async Task InvokeInTransactionAsync(IIncomingGrainCallContext context, Ownership ownership, TransactionCall call)
