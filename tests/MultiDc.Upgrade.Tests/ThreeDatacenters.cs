@@ -58,7 +58,7 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
 
                 if (WatchHistoryBytesPerReplica is { } bytes)
                 {
-                    json["MultiDc"]!["WatchHistoryBytesPerReplica"] = bytes;
+                    json["MultiDc"]![nameof(WatchHistoryBytesPerReplica)] = bytes;
                     json["MultiDc"]!["WatchHistoryBytes"] = 8 * bytes;
                 }
 
