@@ -10,8 +10,10 @@ namespace MultiDc.OrleansProviders.Reminders;
 /// </summary>
 internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks open, ILogger<MissedTicks> logger)
 {
-    // For each of the silo's ranges, of which there are about 30.
-    private const int ChecksAtOnce = 8;
+    // A silo has between one and 30 ranges. Each is checked in about this many round trips, however large it is.
+    private const int RoundTrips = 50;
+    private const int MinChecksAtOnce = 8;
+    private const int MaxChecksAtOnce = 1024;
 
     // One membership change causes many reads.
     private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(5);
@@ -72,7 +74,8 @@ internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks o
         await Task.Yield();
         try
         {
-            foreach (var chunk in rows.Where(static row => row.Period > TimeSpan.Zero).Chunk(ChecksAtOnce))
+            var checksAtOnce = Math.Clamp(rows.Length / RoundTrips, MinChecksAtOnce, MaxChecksAtOnce);
+            foreach (var chunk in rows.Where(static row => row.Period > TimeSpan.Zero).Chunk(checksAtOnce))
             {
                 // After a further change, all ranges are read and checked again.
                 if (change != changedAt)

@@ -12,14 +12,17 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
 {
     private readonly ProviderConnection connection = new(services, options.Value);
 
-    // Null in a host that was not started, such as a tool. That belongs to no cluster.
+    // Null in a host that was not started, such as a tool, and in a silo whose ticks would seem missed because it claims none.
     private ILocalSiloDetails? silo;
     private MissedTicks? missedTicks;
 
     public void Participate(ISiloLifecycle lifecycle)
     {
-        silo = services.GetRequiredService<ILocalSiloDetails>();
-        missedTicks = options.Value.ClaimTicks ? services.GetRequiredService<MissedTicks>() : null;
+        if (options.Value.ClaimTicks)
+        {
+            silo = services.GetRequiredService<ILocalSiloDetails>();
+            missedTicks = services.GetRequiredService<MissedTicks>();
+        }
     }
 
     // It must not wait for MultiDc, whose replicas may need this very silo. Orleans repeats a first read that fails.

@@ -43,7 +43,8 @@ internal sealed partial class TickClaims(
             {
                 var read = await Task.WhenAll(GetAsync(rowKey), GetAsync(tickKey)).ConfigureAwait(false);
                 var last = read[1] is { } entry ? StoredValue.JsonOf<LastTick>(entry) : null;
-                var isAhead = last?.Due - tick.CurrentTickTime > MaxClockDifference;
+                var now = tick.CurrentTickTime + time.GetElapsedTime(startedAt);
+                var isAhead = IsOfWrongClock(last?.Due, now);
                 if (read[0] is not { } row || !IsOfSchedule(tick, StoredReminder.Read(row)) || (last?.Due >= claim.Due && !isAhead))
                 {
                     return mayHaveClaimed && IsClaimOf(last, tick, self);
@@ -56,7 +57,7 @@ internal sealed partial class TickClaims(
                 if ((isStranger || yields) && !hasWaited)
                 {
                     hasWaited = true;
-                    pause = Min(takeoverDelay, tick.Period / 2) / (isTakeover || yields ? 1 : 2);
+                    pause = Min(takeoverDelay, TimeUntilNextTick(tick, now) / 2) / (isTakeover || yields ? 1 : 2);
                 }
                 else
                 {
@@ -69,7 +70,7 @@ internal sealed partial class TickClaims(
                     {
                         if (isAhead)
                         {
-                            LogAhead(logger, rowKey, last!.Silo, last.Due, tick.CurrentTickTime);
+                            LogAhead(logger, rowKey, last!.Silo, last.Due, now);
                         }
 
                         metrics.Takeovers.Add(isTakeover || (last?.Yielding is not null && !yields) ? 1 : 0);
@@ -90,7 +91,7 @@ internal sealed partial class TickClaims(
             await Task.Delay(pause, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stopping.IsCancellationRequested)
             {
-                return false;
+                return mayHaveClaimed && await HoldsAsync(grain, name, tick, self).ConfigureAwait(false);
             }
         }
     }
@@ -103,7 +104,7 @@ internal sealed partial class TickClaims(
     public async Task<bool> IsMissedAsync(GrainId grain, string name, TickStatus tick) =>
         await ReadLastAsync(grain, name).ConfigureAwait(false) switch
         {
-            { Due: { } claimed } => claimed < DueTimeOf(tick),
+            { Due: { } claimed } => claimed < DueTimeOf(tick) || IsOfWrongClock(claimed, tick.CurrentTickTime),
             { Silo: not null } => true,
             _ => false,
         };
@@ -149,6 +150,11 @@ internal sealed partial class TickClaims(
         var periods = Math.Max(0, (tick.CurrentTickTime - tick.FirstTickTime).Ticks / tick.Period.Ticks);
         return StoredValue.Utc(tick.FirstTickTime).AddTicks(periods * tick.Period.Ticks);
     }
+
+    private static bool IsOfWrongClock(DateTime? claimed, DateTime now) => claimed - now > MaxClockDifference;
+
+    private static TimeSpan TimeUntilNextTick(TickStatus tick, DateTime now) =>
+        tick.Period - TimeSpan.FromTicks(Math.Clamp((now - DueTimeOf(tick)).Ticks, 0, tick.Period.Ticks));
 
     private static bool IsOfSchedule(TickStatus tick, ReminderEntry row) => row.StartAt == tick.FirstTickTime && row.Period == tick.Period;
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.OrleansProviders.Reminders;
@@ -14,6 +15,7 @@ namespace MultiDc.OrleansProviders.Tests.Reminders;
 public sealed class ReminderHandoverTests : ProviderTests
 {
     private readonly ReminderEntry row = ReminderTableTests.Row(GrainId.Create("probe", "ada"));
+    private bool claimsTicks = true;
     private int attempts;
 
     [Fact]
@@ -37,6 +39,35 @@ public sealed class ReminderHandoverTests : ProviderTests
         Assert.Equal(2, attempts);
     }
 
+    [Fact]
+    public async Task A_silo_with_many_reminders_checks_many_at_once()
+    {
+        var keys = new ApplicationKeys("default");
+        foreach (var one in Enumerable.Range(0, 2000).Select(static number => ReminderTableTests.Row(GrainId.Create("probe", $"{number}"))))
+        {
+            var value = StoredValue.OfJson(StoredReminder.Of(one));
+            await Keyspace.BatchAsync([Do.PutBytes(keys.Reminder(one.GrainId, one.ReminderName), value)]);
+        }
+
+        // A check ends with its first failure, so only the reads that began together arrive.
+        var read = new ConcurrentDictionary<string, RejectionReason?>();
+        Faults.OnRead = (_, key) =>
+            key.Span.StartsWith("default/ticks/"u8) ? read.GetOrAdd(Convert.ToHexString(key.Span), RejectionReason.AccessDenied) : null;
+        await using var silo = await StartAsync("one", typeof(ProbeGrain));
+        await UntilAsync(() => silo.Log.Has(6377), silo.Log.Warnings);
+        Assert.Equal(40, read.Count);
+    }
+
+    [Fact]
+    public async Task A_silo_that_claims_no_ticks_leaves_none_to_catch_up()
+    {
+        claimsTicks = false;
+        await using var silo = await StartAsync("one");
+        await silo.Services.GetRequiredService<IReminderTable>().UpsertRow(row);
+        var tick = new TickStatus(row.StartAt, row.Period, row.StartAt);
+        Assert.False(await silo.Services.GetRequiredService<TickClaims>().IsMissedAsync(row.GrainId, row.ReminderName, tick));
+    }
+
     private static async Task FailLikeNestedCallAsync(IIncomingGrainCallContext call)
     {
         await call.Invoke();
@@ -53,9 +84,9 @@ public sealed class ReminderHandoverTests : ProviderTests
     {
         World.KeepClasses(silo, classes);
         silo.Configure<ClusterOptions>(options => options.ClusterId = cluster)
-            .UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService()
+            .UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService(options => options.ClaimTicks = claimsTicks)
             .AddOutgoingGrainCallFilter(RejectFirstAttemptAsync).AddIncomingGrainCallFilter(FailLikeNestedCallAsync);
-        silo.Services.AddSingleton(Store.CreateClient())
+        silo.Services.AddSingleton(Store.CreateClient(Faults))
             .AddKeyedSingleton<TimeProvider>("Orleans.Reminders", new FakeTimeProvider(row.StartAt.AddSeconds(1) + row.Period));
     }));
 }

@@ -60,6 +60,13 @@ public sealed class TickClaimTests : ProviderTests, IAsyncLifetime
         Assert.Equal([TimeSpan.FromSeconds(1)], time.Delays);
     }
 
+    [Fact]
+    public async Task The_takeover_of_a_late_tick_ends_before_the_next_one_is_due()
+    {
+        Assert.True(await ClaimAsync(10, 0) && await ClaimAsync(20, 1, lateSeconds: row.Period.TotalSeconds - 2));
+        Assert.Equal([TimeSpan.FromSeconds(1)], time.Delays);
+    }
+
     [Theory]
     [InlineData("removed", false)]
     [InlineData("removed", true)]
@@ -152,6 +159,26 @@ public sealed class TickClaimTests : ProviderTests, IAsyncLifetime
     {
         Assert.True(await ClaimAsync(11, 288) && await ClaimAsync(10, 0) && await ClaimAsync(10, 1));
         Assert.Contains("Correct the wrong clock", Assert.Single(Log.Of(6303)));
+    }
+
+    [Fact]
+    public async Task A_silo_that_was_paused_does_not_take_later_claims_for_a_wrong_clock()
+    {
+        await ClaimAsync(10, 0);
+        time.Meanwhile = async () =>
+        {
+            await ClaimAsync(10, 1);
+            await ClaimAsync(10, 5);
+            time.Advance(4 * row.Period);
+        };
+        Assert.False(await ClaimAsync(20, 1));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_silo_that_stops_fires_a_claim_without_an_answer_if_it_was_stored(bool isStored)
+    {
+        Faults.NextWrites(isStored ? WriteFault.AnswerLost : WriteFault.RequestLost);
+        Assert.Equal(isStored, await ClaimAsync(10, 0, stopping: new(canceled: true)));
     }
 
     [Fact]
