@@ -5,6 +5,14 @@ using Orleans.Metadata;
 
 namespace MultiDc.OrleansProviders.GlobalGrains;
 
+/// <summary>What this cluster's manifest says about a grain type.</summary>
+internal enum GrainKind
+{
+    NotDeployed,
+    Cluster,
+    Global,
+}
+
 /// <summary>Knows which grain types are global. Silos publish that in the cluster's manifest, so clients see it too.</summary>
 internal sealed class GlobalTypes(IClusterManifestProvider manifests)
 {
@@ -35,7 +43,9 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
     public static string NameOf(GrainType type) =>
         $"{(GenericGrainType.TryParse(type, out var generic) ? generic.GetUnconstructedGrainType().GrainType : type)}";
 
-    public bool Contains(GrainType type)
+    public bool Contains(GrainType type) => KindOf(type) == GrainKind.Global;
+
+    public GrainKind KindOf(GrainType type)
     {
         var (manifest, known) = (manifests.Current, cache);
         if (known is null || (known.Manifest != manifest && HasGrains(manifest)))
@@ -51,17 +61,23 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
 
     private static bool HasOrleansPrefix(Type type) => type.Assembly.GetName().Name!.StartsWith("Orleans.", StringComparison.Ordinal);
 
-    private bool Find(GrainType type, ClusterManifest cluster)
+    private GrainKind Find(GrainType type, ClusterManifest cluster)
     {
         var name = GrainType.Create(NameOf(type));
         if (manifests.LocalGrainManifest.Grains.TryGetValue(name, out var own) && IsGlobal(own))
         {
-            return true;
+            return GrainKind.Global;
+        }
+
+        var deployed = cluster.AllGrainManifests.Select(silo => silo.Grains.GetValueOrDefault(name)).OfType<GrainProperties>().ToList();
+        if (deployed.Count == 0)
+        {
+            return own is null ? GrainKind.NotDeployed : GrainKind.Cluster;
         }
 
         // A gateway of release 0.4.0 would refuse to relay a call to a class that it has skipped.
-        var deployed = cluster.AllGrainManifests.Select(silo => silo.Grains.GetValueOrDefault(name)).OfType<GrainProperties>().ToList();
-        return deployed.Exists(static one => one.Properties.ContainsKey(Property)) || (deployed.Count > 0 && deployed.TrueForAll(IsGlobal));
+        var isGlobal = deployed.Exists(static one => one.Properties.ContainsKey(Property)) || deployed.TrueForAll(IsGlobal);
+        return isGlobal ? GrainKind.Global : GrainKind.Cluster;
     }
 
     /// <summary>Marks this silo's global classes.</summary>
@@ -87,5 +103,5 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
         }
     }
 
-    private sealed record Cache(ClusterManifest Manifest, ConcurrentDictionary<GrainType, bool> Types);
+    private sealed record Cache(ClusterManifest Manifest, ConcurrentDictionary<GrainType, GrainKind> Types);
 }

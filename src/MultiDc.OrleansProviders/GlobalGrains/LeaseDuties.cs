@@ -126,6 +126,13 @@ internal sealed partial class LeaseDuties(
         {
             Classes = classes, Warnings = warnings.Reported, Switch = state.Switch,
         };
+
+        // A report that is still missing from the view was probably deleted.
+        if (!state.View.Statuses.ContainsKey(lease.Record.Id) && silo.Time.GetElapsedTime(reportedAt) > LookPause)
+        {
+            reported = null;
+        }
+
         var isOnlyCount = reported is not null && reported with { Grains = grains } == report;
         if (report == reported || (isOnlyCount && !state.IsDrained && silo.Time.GetElapsedTime(reportedAt) < ReportPeriod))
         {
@@ -139,7 +146,7 @@ internal sealed partial class LeaseDuties(
         var key = records.Keys.SiloStatus(lease.Record.Id);
         var result = await records.Keyspace.BatchAsync(
             [Conditions.Is(records.Keys.GlobalSettings, state.View.Revision), Conditions.Is(key, reportRevision)],
-            [Do.PutBytes(key, StoredValue.OfJson(report))], [Do.Get(key)], ended);
+            [Do.PutBytes(key, StoredValue.OfJson(report))], ended);
         if (result.Succeeded)
         {
             reported = report;
@@ -148,7 +155,8 @@ internal sealed partial class LeaseDuties(
         }
         else
         {
-            reportRevision = result.Results[0].Entry?.ModifyRevision.Value ?? 0;
+            // With thousands of classes, a report is too large for the result of a batch.
+            reportRevision = (await records.Keyspace.GetEntryAsync(key, ended))?.ModifyRevision.Value ?? 0;
         }
     }
 

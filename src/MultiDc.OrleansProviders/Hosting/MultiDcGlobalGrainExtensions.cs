@@ -41,6 +41,7 @@ public static class MultiDcGlobalGrainExtensions
             static options => options.Configure<IServiceProvider>(static (place, provider) => place.Fill(provider)));
         services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter, IncomingFilter>());
         services.AddSingleton<IConfigureGrainContextProvider, IncomingFilter>()
+            .AddSingleton<IConfigureGrainTypeComponents, CallingGrain>()
             .AddSingleton<IGrainPropertiesProvider, GlobalTypes.Publisher>()
             .AddSingleton<ILifecycleParticipant<ISiloLifecycle>, Lifecycle>()
             .AddSingleton(static provider => provider.OptionsOf<OwnershipOptions>(Options.DefaultName))

@@ -25,6 +25,8 @@ internal static class OrleansRuntime
 
     private static readonly NamedType LocalDirectory = Package.Declare("Orleans.Runtime.GrainDirectory.LocalGrainDirectory");
     private static readonly NamedMember PartitionOf = LocalDirectory.Method("CalculateGrainDirectoryPartition", typeof(GrainId));
+    private static readonly NamedType Directories = Package.Declare("Orleans.Runtime.GrainDirectory.GrainDirectoryResolver");
+    private static readonly NamedMember UsesDefaultDirectory = Directories.Method("IsUsingDefaultDirectory", typeof(GrainType));
     private static readonly NamedType RuntimeClient = Package.Declare("Orleans.Runtime.InsideRuntimeClient");
     private static readonly NamedMember Callbacks = RuntimeClient.Value<IDictionary>("callbacks");
     private static readonly NamedMember CallbackMessage = Core.Declare("Orleans.Runtime.CallbackData").Value<object>("Message");
@@ -51,9 +53,16 @@ internal static class OrleansRuntime
     public static ICompatibilityDirector CompatibilityOf(IServiceProvider services, GrainInterfaceType type) =>
         (ICompatibilityDirector)GetDirector.Invoke(services.GetRequiredService(Directors.Type), type)!;
 
-    /// <summary>The silo that holds a grain's entry in Orleans' default directory.</summary>
-    public static SiloAddress? FindDirectorySilo(IServiceProvider services, GrainId grain) =>
-        services.GetService(LocalDirectory.Type) is { } directory ? (SiloAddress?)PartitionOf.Invoke(directory, grain) : null;
+    /// <summary>The silo that holds a grain's entry in Orleans' default directory. Null if the grain uses another directory.</summary>
+    public static SiloAddress? FindDirectorySilo(IServiceProvider services, GrainId grain)
+    {
+        if (UsesDefaultDirectory.Invoke(services.GetRequiredService(Directories.Type), grain.Type) is false)
+        {
+            return null;
+        }
+
+        return services.GetService(LocalDirectory.Type) is { } directory ? (SiloAddress?)PartitionOf.Invoke(directory, grain) : null;
+    }
 
     /// <summary>True if this silo awaits the response to a grain call that it has sent to the other, wherever that call is now.</summary>
     public static bool HasCallsTo(IServiceProvider services, SiloAddress other) =>

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using Orleans.Metadata;
@@ -117,6 +119,27 @@ public sealed class DeploymentTests(World world) : WorldTests(world), IAsyncLife
     }
 
     [Fact]
+    public async Task A_client_that_still_takes_a_class_for_global_can_call_it()
+    {
+        var manifests = new OutdatedManifests(GrainType.Create("near"));
+        using var client = await World.ConnectAsync(
+            builder => builder.UseMultiDcGlobalGrains().Services.AddSingleton(new GlobalTypes(manifests)));
+        Assert.Equal("eu", await client.Services.GetRequiredService<IGrainFactory>().GetGrain<INearGrain>(Key).ClusterAsync());
+        await client.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_new_class_stays_off_with_the_skipped_classes_that_are_still_off()
+    {
+        await World.Keyspace.PutAsync(OlderReportKey, """1:{"seen":0,"grains":0,"objection":null}""");
+        var type = ShopGrains.Define("Orleans.Shop.Grains", Key);
+        await StartAsync("east", silo => silo.Deploy(type));
+        await World.Keyspace.DeleteAsync(OlderReportKey);
+        await StartAsync("east", silo => silo.Deploy(type).Deploy(ShopGrains.Define("Orleans.Shop.More", $"{Key}new")));
+        Assert.Equal([Key, $"{Key}new"], (await World.Orders.ReadAsync(default)).Settings.Off);
+    }
+
+    [Fact]
     public async Task An_unknown_type_cannot_be_turned_off()
     {
         await UntilAllHaveReportedAsync();
@@ -131,6 +154,7 @@ public sealed class DeploymentTests(World world) : WorldTests(world), IAsyncLife
         await StartAsync("west", static _ => { });
         await StartAsync("east", silo => silo.Deploy(type));
         Assert.Equal("east", await Visits("east", "west/1").SiloAsync());
+        Assert.Equal("east", await Visits("west", "west/2").SiloAsync());
         await StartAsync("west2", silo => silo.Deploy(type));
         await World.UntilAsync(async () => await Visits("east", "west/1").SiloAsync() == "west2");
     }
@@ -218,6 +242,18 @@ public sealed class DeploymentTests(World world) : WorldTests(world), IAsyncLife
                 properties[WellKnownGrainInterfaceProperties.Version] = $"{version}";
             }
         }
+    }
+
+    private sealed class OutdatedManifests(GrainType global) : IClusterManifestProvider
+    {
+        public ClusterManifest Current { get; } = new(default, ImmutableDictionary<SiloAddress, GrainManifest>.Empty);
+
+        public IAsyncEnumerable<ClusterManifest> Updates => throw new NotSupportedException();
+
+        public GrainManifest LocalGrainManifest { get; } = new(
+            ImmutableDictionary<GrainType, GrainProperties>.Empty.Add(
+                global, new(ImmutableDictionary.Create<string, string>(StringComparer.Ordinal).Add("multidc.global", "1"))),
+            ImmutableDictionary<GrainInterfaceType, GrainInterfaceProperties>.Empty);
     }
 
     private sealed class Observer : ITallyObserver

@@ -26,6 +26,8 @@ public interface ITallyGrain : IGrainWithStringKey
     /// <summary>Before it adds, it tells the first of these grains to do the same with the rest, through a cluster grain.</summary>
     Task CallAndAddWhenDeactivatedAsync(string[] keys);
 
+    Task CallFromThreadPoolAndAddWhenDeactivatedAsync(ITallyGrain other);
+
     /// <summary>Notes "waits", and calls the other grain some time after the gate has opened.</summary>
     Task<int> AddToLaterAsync(ITallyGrain other, int milliseconds);
 
@@ -103,6 +105,7 @@ public sealed class TallyGrain([PersistentState("tally")] IPersistentState<int> 
     private Guid memory = Guid.NewGuid();
     private bool addsWhenDeactivated;
     private string[] calledWhenDeactivated = [];
+    private ITallyGrain? calledFromThreadPool;
 
     private string Key => this.GetPrimaryKeyString();
 
@@ -119,6 +122,11 @@ public sealed class TallyGrain([PersistentState("tally")] IPersistentState<int> 
             await GrainFactory.GetGrain<INearGrain>(Key).PassOnAsync(calledWhenDeactivated);
         }
 
+        if (calledFromThreadPool is not null)
+        {
+            await Task.Run(calledFromThreadPool.AddAsync, CancellationToken.None);
+        }
+
         if (addsWhenDeactivated)
         {
             await AddAsync();
@@ -128,6 +136,12 @@ public sealed class TallyGrain([PersistentState("tally")] IPersistentState<int> 
     public Task CallAndAddWhenDeactivatedAsync(string[] keys)
     {
         calledWhenDeactivated = keys;
+        return AddWhenDeactivatedAsync();
+    }
+
+    public Task CallFromThreadPoolAndAddWhenDeactivatedAsync(ITallyGrain other)
+    {
+        calledFromThreadPool = other;
         return AddWhenDeactivatedAsync();
     }
 

@@ -25,10 +25,11 @@ public sealed class LocalStreamTests(World world) : WorldTests(world), IAsyncLif
         await World.Orders.OpenAsync("eu", default);
     }
 
-    [Fact]
-    public async Task A_global_publisher_causes_one_warning_with_any_stream_provider()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_global_publisher_causes_one_warning_with_any_stream_provider(bool usesThreadPool)
     {
-        await StartAsync("Shop.Grains", static services => NewsOf(services).OnNextAsync(1));
+        await StartAsync(
+            "Shop.Grains", services => usesThreadPool ? Task.Run(() => NewsOf(services).OnNextAsync(1)) : NewsOf(services).OnNextAsync(1));
         var services = World.ServicesOf("east");
         await NewsOf(services).OnNextAsync(1);
         await World["east"].Grains.GetGrain<INearGrain>(Key).ClusterAsync();

@@ -145,6 +145,15 @@ public sealed class OperationTests(World world) : WorldTests(world)
     }
 
     [Fact]
+    public async Task A_switch_keeps_the_last_write_of_a_grain_that_calls_from_the_thread_pool()
+    {
+        await Tally("us").CallFromThreadPoolAndAddWhenDeactivatedAsync(Tally("us", $"asia/{Key}"));
+        await World.Orders.TurnOffAsync(["tally"], default);
+        await World.Orders.TurnOnAsync(["us"], default);
+        Assert.Equal(1, await Tally("us").GetAsync());
+    }
+
+    [Fact]
     public async Task A_switch_lets_a_running_method_call_another_grain()
     {
         var call = Tally("us").AddToLaterAsync(Tally("us", $"asia/{Key}"), 2000);
@@ -178,6 +187,28 @@ public sealed class OperationTests(World world) : WorldTests(world)
         await Tally("us").MigrateAsync(World["us"].Address);
         await World.UntilAsync(async () => await OwnerAsync() is null);
         Assert.Equal(2, await Tally("asia").AddAsync());
+    }
+
+    [Fact]
+    public async Task A_grain_keeps_its_memory_when_it_migrates_within_a_cluster_that_is_not_its_home()
+    {
+        // A silo sends such grains home after each change, so an attempt can be spoiled.
+        var attempts = 0;
+        await World.UntilAsync(async () =>
+        {
+            Assert.InRange(++attempts, 1, 10);
+            var grain = Tally("eu", $"us/{Key}-{attempts}");
+            var target = (GrainReference)grain;
+            await Tally("eu").GoOnAsync();
+            await Tally("eu").WaitAsync(default);
+            World.Notes.GateOf(grain.GetPrimaryKeyString()).SetResult();
+            var call = new RelayedCall { Target = target.GrainId, Interface = target.InterfaceType, Request = World.LastWait! };
+            await Service<CallReceiver>("eu").ReceiveAsync(FrameKind.Call, call.Begin(TimeSpan.FromMinutes(1), default));
+
+            var before = await grain.DescribeAsync();
+            await grain.MigrateAsync(World["eu2"].Address);
+            return await grain.DescribeAsync() == ("eu2", before.Memory);
+        });
     }
 
     // Each call must succeed, and count once.

@@ -109,6 +109,7 @@ public sealed class ConnectedSiloTests : ProviderTests
         await directory.Register(
             new() { GrainId = id, SiloAddress = gone, ActivationId = ActivationId.NewId(), MembershipVersion = new(99) });
         Assert.Null(await directory.Lookup(id));
+        Assert.Null(OrleansProviders.OrleansInternals.OrleansRuntime.FindDirectorySilo(app.Services, id));
         Assert.Equal(app.Address, await app.Grain("ada").GetSiloAsync());
     }
 

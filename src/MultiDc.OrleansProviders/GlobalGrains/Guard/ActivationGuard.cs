@@ -126,7 +126,10 @@ internal sealed partial class ActivationGuard(
         // A drain looks for activations with a claim, so this too comes before the checks.
         ownership.Claim = new(lease.Record.Id, ownership.Id);
         var state = silo.Change(current => current.AfterAdmission(grain.Type));
-        switch (ClaimRules.Admit(state, grain, grain.Equals(RequestContext.Get(InvitationKey))))
+
+        // A grain that migrates was in this cluster already, wherever its home is.
+        var isInvited = ownership.InheritedRevision > 0 || grain.Equals(RequestContext.Get(InvitationKey));
+        switch (ClaimRules.Admit(state, grain, isInvited))
         {
             case Admission.Refused refused:
                 return refused.Reason;

@@ -53,6 +53,8 @@ internal sealed class ApplicationView(
     /// <summary>The silos that have a type as global, or may have it, by cluster.</summary>
     public ILookup<string, SiloRecord> HostsOf(GrainType type) => hosts.GetOrAdd(type, static (type, view) => view.FindHosts(type), this);
 
+    public bool IsReportedAsGlobal(GrainType type) => HostsOf(type).Any(cluster => cluster.Any(silo => ClassesOf(silo) is not null));
+
     /// <summary>The settings that end the switch. Null while a silo has yet to answer, or if there is no switch.</summary>
     public GlobalSettings? ConcludeSwitch()
     {

@@ -45,7 +45,10 @@ internal static class SkippedClasses
         }
 
         var writes = new[] { Do.PutBytes(key, StoredValue.OfJson(adopted.Union(types))) };
-        if (Decide(view, await FindUnclaimedAsync(connection, types.Except(adopted), cancellationToken), canBeGlobal) is { } settings)
+        var unclaimed = await FindUnclaimedAsync(connection, types.Except(adopted), cancellationToken);
+
+        // A new class may share transactions with those that are still off.
+        if (Decide(view, unclaimed, canBeGlobal && !adopted.Any(view.Settings.Off.Contains)) is { } settings)
         {
             writes = [.. writes, Do.PutBytes(records.Keys.GlobalSettings, StoredValue.OfJson(settings))];
         }

@@ -19,6 +19,8 @@ internal sealed class RelayGrain : Grain, IRelayGrain
 [GenerateSerializer, Alias("MultiDc.ClientRequest")]
 internal sealed class ClientRequest : RequestBase, IOutgoingGrainCallFilter
 {
+    private const string NotGlobalKey = "multidc.notglobal";
+
     // The silo's refusal must arrive before the client gives up.
     private static readonly TimeSpan ReturnTime = TimeSpan.FromSeconds(1);
 
@@ -52,6 +54,16 @@ internal sealed class ClientRequest : RequestBase, IOutgoingGrainCallFilter
     public Response? Response { get; private set; }
 
     public override bool IsCancellable => Call.Request.IsCancellable;
+
+    /// <summary>The mark is in the exception's data, because clients of release 0.4.0 would not know a new type.</summary>
+    public static UnauthorizedAccessException RefuseAsNotGlobal(GrainId target)
+    {
+        var refusal = CallReceiver.NotRelayed(target);
+        refusal.Data[NotGlobalKey] = $"{target}";
+        return refusal;
+    }
+
+    public static bool WasRefusedAsNotGlobal(Exception exception, GrainId target) => $"{target}".Equals(exception.Data[NotGlobalKey]);
 
     async Task IOutgoingGrainCallFilter.Invoke(IOutgoingGrainCallContext context)
     {

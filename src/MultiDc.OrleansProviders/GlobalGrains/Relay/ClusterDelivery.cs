@@ -61,16 +61,14 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
         {
             // The sender of a one-way call must learn of a refusal too.
             var options = call.Options & ~InvokeMethodOptions.OneWay;
-            var target = ReferenceTo(call);
             if (isPlain && call.Request is not IOutgoingGrainCallFilter)
             {
-                var result = await Runtime.InvokeMethodAsync<object>(target, call.Request, options).ConfigureAwait(false);
-                return new(result is null ? Response.Completed : Response.FromResult(result));
+                return new(await SendPlainAsync(call).ConfigureAwait(false));
             }
 
             Stale?.Forget(call.Target);
             var envelope = new Envelope { Inner = call.Request, Timeout = options == call.Options ? call.Remaining : OneWayPatience };
-            await Runtime.InvokeMethodAsync(target, envelope, options);
+            await Runtime.InvokeMethodAsync(ReferenceTo(call), envelope, options);
             return new(envelope.Response);
         }
         catch (NotOwnerException refusal) when (refusal.Grain == call.Target)
@@ -91,6 +89,14 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
         {
             Interlocked.Decrement(ref openCalls);
         }
+    }
+
+    /// <summary>Sends the request as Orleans would, but always waits for the response.</summary>
+    public async Task<Response> SendPlainAsync(RelayedCall call)
+    {
+        var options = call.Options & ~InvokeMethodOptions.OneWay;
+        var result = await Runtime.InvokeMethodAsync<object>(ReferenceTo(call), call.Request, options).ConfigureAwait(false);
+        return result is null ? Response.Completed : Response.FromResult(result);
     }
 
     /// <summary>In a client: lets a silo route the call.</summary>

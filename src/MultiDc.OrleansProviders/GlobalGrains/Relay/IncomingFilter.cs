@@ -101,7 +101,7 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
     {
         if (!Types.Contains(call.Target.Type))
         {
-            throw CallReceiver.NotRelayed(call.Target);
+            throw ClientRequest.RefuseAsNotGlobal(call.Target);
         }
 
         if (passedFilters < AccessFilters.Length)

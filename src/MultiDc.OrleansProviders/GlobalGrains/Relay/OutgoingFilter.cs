@@ -46,7 +46,7 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
         MarkIfSwitchWaits(context);
 
         // A cancellation names a message of this cluster.
-        if (!Types.Contains(target.Type) || OrleansRuntime.IsCancellation(context))
+        if (!IsGlobal(target.Type) || OrleansRuntime.IsCancellation(context))
         {
             return context.Invoke();
         }
@@ -63,14 +63,22 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
     private static bool CanRepeat(IInvokable request) => request is not IOutgoingGrainCallFilter && !IsOneWay(request);
 
     private static CallSource SourceOf(IOutgoingGrainCallContext context) => new(
-        context.SourceId is { } source && !source.IsClient() && !source.IsSystemTarget() ? source.Type : null,
+        (context.SourceId ?? CallingGrain.Id) is { } source && !source.IsClient() && !source.IsSystemTarget() ? source.Type : null,
         OrleansTypes.IsOfTransactions(context.Request.GetInterfaceType()),
         RequestContext.Get(SwitchKey) as ulong?);
+
+    // During a deployment, a class may exist only in other clusters.
+    private bool IsGlobal(GrainType type) => Types.KindOf(type) switch
+    {
+        GrainKind.Global => true,
+        GrainKind.NotDeployed => isSilo && Silo.View.IsReportedAsGlobal(type),
+        _ => false,
+    };
 
     // The mark passes through grains that are not being switched, such as stateless workers.
     private void MarkIfSwitchWaits(IOutgoingGrainCallContext context)
     {
-        if (isSilo && context.SourceId is { } source && Types.Contains(source.Type) && Silo.View is var view
+        if (isSilo && (context.SourceId ?? CallingGrain.Id) is { } source && Types.Contains(source.Type) && Silo.View is var view
             && view.Settings.IsSwitching(source.Type))
         {
             RequestContext.Set(SwitchKey, view.Revision);
@@ -92,6 +100,12 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
             await (context.Request is IOutgoingGrainCallFilter
                 ? throw new GlobalGrainUnavailableException(refusal.Grain, refusal.Reason)
                 : RelayAsync(context, Describe(context, cancellation)));
+        }
+        catch (OrleansException unplaced) when (OrleansTypes.IsUnplaced(unplaced, context.TargetId) && CanRepeat(context.Request)
+            && !Silo.State.StaysOff(context.TargetId.Type))
+        {
+            Router.Forget(context.TargetId);
+            await RelayAsync(context, Describe(context, cancellation));
         }
     }
 
@@ -138,13 +152,27 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
 
     private async Task<Response> SendAsync(RelayedCall call)
     {
-        var response = await (isSilo ? Router.RouteAsync(call) : Delivery.SendToSiloAsync(call));
+        var response = await (isSilo ? Router.RouteAsync(call) : SendFromClientAsync(call));
         if (response.Exception is { } exception)
         {
             ExceptionDispatchInfo.Throw(exception);
         }
 
         return response;
+    }
+
+    private async Task<Response> SendFromClientAsync(RelayedCall call)
+    {
+        try
+        {
+            return await Delivery.SendToSiloAsync(call);
+        }
+        catch (UnauthorizedAccessException refusal) when (ClientRequest.WasRefusedAsNotGlobal(refusal, call.Target)
+            && call.Request is not IOutgoingGrainCallFilter)
+        {
+            // A client reloads its manifest only once a minute, so it learns late that a class is no longer global.
+            return await Delivery.SendPlainAsync(call);
+        }
     }
 
     private async Task SendOneWayAsync(RelayedCall call, string method)
