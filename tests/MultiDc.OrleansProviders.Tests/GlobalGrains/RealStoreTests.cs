@@ -198,7 +198,8 @@ public sealed class RealStoreTests(ITestOutputHelper output)
                 var (tally, count) = (shop.GrainsIn(datacenter).GetGrain<ITallyGrain>($"{number}"), 0);
                 while (await Record.ExceptionAsync(async () => count = await call(tally)) is { } failure)
                 {
-                    Assert.True(Interlocked.Increment(ref failures) < 100_000, $"{failure}");
+                    // Formatting each stack trace would take a tenth of the processor time that is being measured.
+                    Assert.True(Interlocked.Increment(ref failures) < 100_000, failure.Message);
                     example = failure;
                 }
 
