@@ -13,6 +13,8 @@ internal sealed partial class LeaseDuties(
     GlobalActivations activations, Claims claims, OwnerHints hints, SiloWarnings warnings, ILogger<LeaseDuties> logger)
 {
     private const DeactivationReasonCode Requested = DeactivationReasonCode.RuntimeRequested;
+    private const string Unfinished = "did not finish deactivating during the last switch, so its last write may be lost. "
+        + "Pause the callers of such grains before the next switch.";
 
     private static readonly TimeSpan LookPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportPeriod = TimeSpan.FromSeconds(10);
@@ -75,6 +77,7 @@ internal sealed partial class LeaseDuties(
                 silo.Change(current => current.AfterObjection(view.Revision, objection));
                 break;
             case Duty.CheckSwitch:
+                warnings.RemoveAll(static warning => warning.EndsWith(Unfinished, StringComparison.Ordinal));
                 await Task.Delay(SwitchGrace, silo.Time, ended);
                 silo.Change(current => current.BeginSwitch(view.Revision));
                 break;
@@ -82,9 +85,9 @@ internal sealed partial class LeaseDuties(
                 if (state.Switch is { Round: > 0 })
                 {
                     await Task.Delay(ForwardingTime, silo.Time, ended);
-                    await activations.WaitUntilIdleAsync(one => view.Settings.IsSwitching(one.Grain.Type), ended);
                 }
 
+                await activations.WaitUntilIdleAsync(one => view.Settings.IsSwitching(one.Grain.Type), ended);
                 silo.Change(static current => current.BeginRound());
                 var count = await EndSwitchedGrainsAsync(view, ended);
                 var wasBusy = silo.PassedCalls.EndRound() || count > 0;
@@ -111,8 +114,7 @@ internal sealed partial class LeaseDuties(
             Requested, ended);
         foreach (var unfinished in switched.Where(static one => one.IsValid))
         {
-            warnings.Add($"A grain of type '{GlobalTypes.NameOf(unfinished.Grain.Type)}' did not finish deactivating during a switch, "
-                + "so its last write may be lost. Pause the callers of such grains before the next switch.");
+            warnings.Add($"A grain of type '{GlobalTypes.NameOf(unfinished.Grain.Type)}' {Unfinished}");
         }
 
         Array.ForEach(switched, activations.Remove);

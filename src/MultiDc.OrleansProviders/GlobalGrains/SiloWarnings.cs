@@ -11,7 +11,7 @@ internal sealed partial class SiloWarnings(ILogger<SiloWarnings> logger)
     private readonly Lock gate = new();
     private readonly HashSet<string> logged = [];
 
-    /// <summary>Null if there are none. It is the same array until a warning is added.</summary>
+    /// <summary>Null if there are none. It is the same array until a warning is added or removed.</summary>
     public string[]? Reported { get; private set; }
 
     /// <param name="warning">It names a class and not a grain, so that the number of warnings is bounded.</param>
@@ -31,6 +31,17 @@ internal sealed partial class SiloWarnings(ILogger<SiloWarnings> logger)
         }
 
         LogWarning(logger, warning);
+    }
+
+    public void RemoveAll(Predicate<string> isOutdated)
+    {
+        lock (gate)
+        {
+            if (logged.RemoveWhere(isOutdated) > 0)
+            {
+                Reported = logged.Count == 0 ? null : [.. logged.Take(MaxReported)];
+            }
+        }
     }
 
     [LoggerMessage(6360, LogLevel.Warning, "Global grains: {Warning}")]

@@ -54,6 +54,11 @@ public interface ITallyGrain : IGrainWithStringKey
 
     Task<int> CallBackThroughAsync(ITallyGrain other);
 
+    Task<int> WaitAndCallBackThroughAsync(ITallyGrain other);
+
+    [AlwaysInterleave]
+    Task InterleaveAsync();
+
     Task<string> TellAsync(ITallyObserver observer);
 
     Task RemindAsync();
@@ -208,6 +213,14 @@ public sealed class TallyGrain([PersistentState("tally")] IPersistentState<int> 
         using var scope = RequestContext.AllowCallChainReentrancy();
         return await other.AddToAsync(this.AsReference<ITallyGrain>());
     }
+
+    public async Task<int> WaitAndCallBackThroughAsync(ITallyGrain other)
+    {
+        await WaitAsync(default);
+        return await CallBackThroughAsync(other);
+    }
+
+    public Task InterleaveAsync() => Task.CompletedTask;
 
     public Task<string> TellAsync(ITallyObserver observer)
     {

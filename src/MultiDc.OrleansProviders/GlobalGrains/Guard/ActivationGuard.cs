@@ -39,7 +39,7 @@ internal sealed partial class ActivationGuard(
         }
 
         var running = call.Invoke();
-        ownership.NoteCall(running);
+        ownership.BeginCall();
         var patience = running.IsCompleted ? default : ownership.PatienceOf(OrleansTypes.IsOfTransactions(call.Request.GetInterfaceType()));
         try
         {
@@ -67,6 +67,10 @@ internal sealed partial class ActivationGuard(
         {
             // The caller would take it for a refusal of this call, and repeat that.
             throw new GlobalGrainOutcomeUnknownException(ownership.Grain, nested.Message);
+        }
+        finally
+        {
+            ownership.EndCall();
         }
 
         if (!ownership.IsValid)

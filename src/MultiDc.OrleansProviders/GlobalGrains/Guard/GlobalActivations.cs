@@ -55,18 +55,25 @@ internal sealed class GlobalActivations(LocalSilo silo, GlobalGrainMetrics metri
         }
     }
 
-    /// <summary>Each deactivation forwards a grain's queued calls, and Orleans rejects a call that it has forwarded twice.</summary>
+    /// <summary>
+    /// A grain that is deactivating receives no calls, so a running call that needs a callback would never end. Each deactivation also
+    /// forwards the grain's queued calls, and Orleans rejects a call that it has forwarded twice.
+    /// </summary>
     public async Task WaitUntilIdleAsync(Func<Ownership, bool> chosen, CancellationToken cancellationToken)
     {
         var beganAt = silo.Time.GetTimestamp();
-        var busy = All.Where(chosen).ToList();
-        while (busy.Count > 0 && silo.Time.GetElapsedTime(beganAt) < BacklogPatience)
+        while (All.Any(chosen) && silo.Time.GetElapsedTime(beganAt) < BacklogPatience)
         {
             // A single look could fall between two queued calls.
-            var seemedIdle = busy.Where(static one => !one.IsBusy).ToHashSet();
+            var seemedIdle = AreAllIdle();
             await Task.Delay(LookPause, silo.Time, cancellationToken);
-            busy.RemoveAll(one => !one.IsBusy && seemedIdle.Contains(one));
+            if (seemedIdle && AreAllIdle())
+            {
+                return;
+            }
         }
+
+        bool AreAllIdle() => !All.Any(one => one.IsBusy && chosen(one));
     }
 
     /// <summary>Deactivates some at a time, and returns them. One with a long call may still run afterwards.</summary>

@@ -16,7 +16,8 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
 
     private readonly CancellationTokenSource protocolCalls = new();
     private readonly CancellationTokenSource otherCalls = new();
-    private volatile Task? lastCall;
+    private volatile int runningCalls;
+    private volatile bool wasCalled;
     private volatile bool isLeaving;
     private volatile bool hasEnded;
 
@@ -56,10 +57,16 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
 
     public bool TakesCalls => !hasEnded && !isLeaving;
 
-    /// <summary>True before its first call and during its latest one, when further calls may be queued.</summary>
-    public bool IsBusy => TakesCalls && lastCall is not { IsCompleted: true };
+    /// <summary>True before its first call and while any call runs, when further calls may be queued.</summary>
+    public bool IsBusy => TakesCalls && (!wasCalled || runningCalls > 0);
 
-    public void NoteCall(Task call) => lastCall = call;
+    public void BeginCall()
+    {
+        Interlocked.Increment(ref runningCalls);
+        wasCalled = true;
+    }
+
+    public void EndCall() => Interlocked.Decrement(ref runningCalls);
 
     /// <summary>Running calls and <c>OnDeactivateAsync</c> may still answer and write.</summary>
     public void Deactivate(string why, DeactivationReasonCode code = DeactivationReasonCode.RuntimeRequested)

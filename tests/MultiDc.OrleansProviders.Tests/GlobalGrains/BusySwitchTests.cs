@@ -1,0 +1,38 @@
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
+
+namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
+
+[Collection(nameof(World)), Trait("Tier", "cluster")]
+public sealed class BusySwitchTests(World world) : StoppingSiloTests(world)
+{
+    [Fact]
+    public Task A_running_method_can_still_be_called_back() => WithMoonAsync(async () =>
+    {
+        var call = Tally("moon").WaitAndCallBackThroughAsync(Tally("moon", $"asia/{Key}"));
+        await UntilNotedAsync("waits");
+        await Tally("moon").InterleaveAsync();
+        var switching = World.Orders.TurnOffAsync(["tally"], default);
+        await World.UntilAsync(() => Service<LocalSilo>("moon").State.Switch is not null);
+        await Task.Delay(HarmTime);
+        World.Notes.GateOf(Key).SetResult();
+        await switching;
+        await World.Orders.TurnOnAsync(["moon"], default);
+        Assert.Equal(1, await call);
+    });
+
+    [Fact]
+    public async Task A_method_that_was_cut_off_is_reported_until_the_next_switch()
+    {
+        var call = Record.ExceptionAsync(() => Tally("us").WaitAsync(default));
+        await UntilNotedAsync("waits");
+        await World.Orders.TurnOffAsync(["tally"], default);
+        var afterFirstSwitch = await WarningsAsync();
+        await World.Orders.TurnOnAsync(["us"], default);
+        Assert.NotNull(await call);
+        Assert.Contains("'tally' did not finish", afterFirstSwitch);
+        Assert.DoesNotContain("did not finish", await WarningsAsync());
+    }
+
+    private async Task<string> WarningsAsync() => string.Join('\n', DeployedClasses.FindAllWarnings(await World.Orders.ReadAsync(default)));
+}
