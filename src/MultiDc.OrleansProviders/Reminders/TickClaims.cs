@@ -44,7 +44,7 @@ internal sealed partial class TickClaims(
                 var read = await Task.WhenAll(GetAsync(rowKey), GetAsync(tickKey)).ConfigureAwait(false);
                 var last = read[1] is { } entry ? StoredValue.JsonOf<LastTick>(entry) : null;
                 var now = tick.CurrentTickTime + time.GetElapsedTime(startedAt);
-                var isAhead = IsOfWrongClock(last?.Due, now);
+                var isAhead = last?.Due - now > MaxClockDifference;
                 if (read[0] is not { } row || !IsOfSchedule(tick, StoredReminder.Read(row)) || (last?.Due >= claim.Due && !isAhead))
                 {
                     return mayHaveClaimed && IsClaimOf(last, tick, self);
@@ -104,7 +104,7 @@ internal sealed partial class TickClaims(
     public async Task<bool> IsMissedAsync(GrainId grain, string name, TickStatus tick) =>
         await ReadLastAsync(grain, name).ConfigureAwait(false) switch
         {
-            { Due: { } claimed } => claimed < DueTimeOf(tick) || IsOfWrongClock(claimed, tick.CurrentTickTime),
+            { Due: { } claimed } => claimed < DueTimeOf(tick),
             { Silo: not null } => true,
             _ => false,
         };
@@ -150,8 +150,6 @@ internal sealed partial class TickClaims(
         var periods = Math.Max(0, (tick.CurrentTickTime - tick.FirstTickTime).Ticks / tick.Period.Ticks);
         return StoredValue.Utc(tick.FirstTickTime).AddTicks(periods * tick.Period.Ticks);
     }
-
-    private static bool IsOfWrongClock(DateTime? claimed, DateTime now) => claimed - now > MaxClockDifference;
 
     private static TimeSpan TimeUntilNextTick(TickStatus tick, DateTime now) =>
         tick.Period - TimeSpan.FromTicks(Math.Clamp((now - DueTimeOf(tick)).Ticks, 0, tick.Period.Ticks));

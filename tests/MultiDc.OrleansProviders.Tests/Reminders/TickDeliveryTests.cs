@@ -98,13 +98,6 @@ public sealed class TickDeliveryTests : ProviderTests, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_tick_is_missed_even_if_a_wrong_clock_has_claimed_tomorrow()
-    {
-        Assert.True(await ClaimAsync(1, 288));
-        Assert.True(await ClaimsOf(1).IsMissedAsync(Ada, "remind", Tick(1)));
-    }
-
-    [Fact]
     public async Task Retries_end_when_the_reminder_is_removed()
     {
         time.Meanwhile = () => Table.RemoveRow(Ada, "remind", row.ETag!);
