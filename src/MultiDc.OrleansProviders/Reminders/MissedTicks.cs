@@ -10,7 +10,7 @@ namespace MultiDc.OrleansProviders.Reminders;
 /// </summary>
 internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks open, ILogger<MissedTicks> logger)
 {
-    // A silo has between one and 30 ranges. Each is checked in about this many round trips, however large it is.
+    // A silo has between one and 30 ranges. Each is checked in about this many round trips, within the following limits.
     private const int RoundTrips = 50;
     private const int MinChecksAtOnce = 8;
     private const int MaxChecksAtOnce = 1024;
