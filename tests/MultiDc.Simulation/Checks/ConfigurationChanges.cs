@@ -66,7 +66,7 @@ internal sealed class ConfigurationChanges(Violations violations, CommittedLog c
         return last > 0 && committed[last].Term == term;
     }
 
-    private static (ulong Index, GroupConfiguration Configuration) Previous(ReplicaWrite write, int at, LogImage before)
+    private (ulong Index, GroupConfiguration Configuration) Previous(ReplicaWrite write, int at, LogImage before)
     {
         for (var i = at - 1; i >= 0; i--)
         {
@@ -78,7 +78,7 @@ internal sealed class ConfigurationChanges(Violations violations, CommittedLog c
 
         if (write.Install is { Metadata: var installed })
         {
-            return (installed.LastIncluded.Index.Value, installed.Configuration);
+            return (ConfigurationIndexOf(installed.LastIncluded.Index.Value), installed.Configuration);
         }
 
         var kept = (int)(write.Entries[0].Index.Value - before.StartIndex - 1);
@@ -90,6 +90,19 @@ internal sealed class ConfigurationChanges(Violations violations, CommittedLog c
             }
         }
 
-        return (before.StartIndex, before.Start.Configuration);
+        return (ConfigurationIndexOf(before.StartIndex), before.Start.Configuration);
+    }
+
+    // A snapshot does not record which entry brought its configuration. Zero means the founding configuration.
+    // The index of an uncommitted snapshot is returned unchanged, so that it is reported.
+    private ulong ConfigurationIndexOf(ulong snapshotIndex)
+    {
+        var index = snapshotIndex;
+        while (index > 0 && index <= committed.Last && committed[index].Kind != EntryKind.Configuration)
+        {
+            index--;
+        }
+
+        return index;
     }
 }
