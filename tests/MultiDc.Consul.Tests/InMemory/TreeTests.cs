@@ -115,6 +115,7 @@ public sealed class TreeTests : MemoryTests
     public async Task Thirty_watchers_of_50_000_keys_share_their_scans(string query, int leastBytes)
     {
         await FillAsync(50_000, 200);
+        await WaitForMirrorAsync();
         var (index, scans) = ((await Api.GetAsync("/v1/kv/none")).Index, 0);
         Task<long>[] watchers = [.. Enumerable.Range(0, 30).Select(_ => WatchAsync())];
         await Wait.UntilAsync("all wait", () => Memory.Gateway.Waiting + watchers.Count(static one => one.IsCompleted) == 30);
@@ -123,9 +124,12 @@ public sealed class TreeTests : MemoryTests
             Interlocked.Add(ref scans, key.Span.StartsWith("kv/"u8) ? 1 : 0);
             return null;
         };
+
+        // Only requests that overlap share a list, so none may end before the last one has read it.
+        HoldAnswersUntilReady(watchers.Length);
         await Other.PutAsync("consul", "kv/t/new", "");
         Assert.All(await Task.WhenAll(watchers), bytes => Assert.InRange(bytes, leastBytes, 2 * leastBytes));
-        Assert.InRange(scans, 1, 10);
+        Assert.Equal(1, scans);
 
         async Task<long> WatchAsync()
         {
@@ -152,6 +156,30 @@ public sealed class TreeTests : MemoryTests
 
         var deletion = await Other.BatchAsync("wide", [], [], [new DeletePrefixOperation("k"u8.ToArray())]);
         Assert.EndsWith("a single Raft shard", Assert.IsType<Rejected>(deletion).Detail);
+    }
+
+    private void HoldAnswersUntilReady(int count)
+    {
+        var allReady = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Memory.Gateway.BeforeAnswer = () =>
+        {
+            if (Interlocked.Decrement(ref count) == 0)
+            {
+                allReady.SetResult();
+            }
+
+            return allReady.Task.WaitAsync(Wait.Patience);
+        };
+    }
+
+    // A mirror that lags or reloads wakes queries for old changes. The first write may reach it by a reload, the second only by its watch.
+    private async Task WaitForMirrorAsync()
+    {
+        for (var i = 0; i < 2; i++)
+        {
+            await Other.WriteAsync("consul", Basics.StoredKeys.RaiseVersion);
+            Assert.Equal(200, (await Api.GetAsync("/v1/session/list?consistent")).Status);
+        }
     }
 
     private void BeforeEachCommit(Func<Task> act) => Memory.Store.Faults.OnWrite = (_, _) => WriteFault.Custom(async send =>

@@ -28,6 +28,9 @@ internal sealed class Gateway : IAsyncDisposable
     /// <summary>All that MultiDc's categories have logged, and the warnings of others.</summary>
     public TestLog Log { get; }
 
+    /// <summary>Runs before the first byte of each answer is sent, and can delay it.</summary>
+    public Func<Task>? BeforeAnswer { get; set; }
+
     /// <summary>How many blocking queries wait.</summary>
     public long Waiting
     {
@@ -48,13 +51,20 @@ internal sealed class Gateway : IAsyncDisposable
         log.AddTo(builder.Logging, "gateway");
         builder.Logging.AddFilter("MultiDc", LogLevel.Trace);
         var app = builder.Build();
+        Gateway? gateway = null;
+        app.Use((context, next) =>
+        {
+            context.Response.OnStarting(() => gateway?.BeforeAnswer?.Invoke() ?? Task.CompletedTask);
+            return next(context);
+        });
         app.MapMultiDcConsul(options =>
         {
             options.RequestTimeout = TimeSpan.FromMinutes(1);
             configure?.Invoke(options);
         });
         await app.StartAsync();
-        return new(app, log);
+        gateway = new(app, log);
+        return gateway;
     }
 
     /// <summary>Sends a blocking query, and returns when it waits.</summary>
