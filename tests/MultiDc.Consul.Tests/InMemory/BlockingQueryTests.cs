@@ -13,10 +13,16 @@ public sealed class BlockingQueryTests : MemoryTests
         await using var memory = await MemoryGateway.StartAsync(listen: static listen => listen.Protocols = HttpProtocols.Http2);
         using var http = Api.CreateHttp2Client();
         var api = memory.Api with { Http = http };
+        for (var key = 0; key < 1000; key++)
+        {
+            await memory.Store.Client.PutAsync("consul", $"kv/k{key}", "old");
+        }
+
+        await memory.WaitForMirrorAsync(api);
         var queries = new List<Task<Answer>>();
         for (var key = 0; key < 1000; key++)
         {
-            var target = $"/v1/kv/k{key}?raw&wait=10m&index={(await api.GivenAsync($"/v1/kv/k{key}", "old")).Index}";
+            var target = $"/v1/kv/k{key}?raw&wait=10m&index={(await api.GetAsync($"/v1/kv/k{key}")).Index}";
             queries.AddRange(Enumerable.Range(0, 10).Select(_ => api.GetAsync(target)));
         }
 

@@ -115,7 +115,7 @@ public sealed class TreeTests : MemoryTests
     public async Task Thirty_watchers_of_50_000_keys_share_their_scans(string query, int leastBytes)
     {
         await FillAsync(50_000, 200);
-        await WaitForMirrorAsync();
+        await Memory.WaitForMirrorAsync(Api);
         var (index, scans) = ((await Api.GetAsync("/v1/kv/none")).Index, 0);
         Task<long>[] watchers = [.. Enumerable.Range(0, 30).Select(_ => WatchAsync())];
         await Wait.UntilAsync("all wait", () => Memory.Gateway.Waiting + watchers.Count(static one => one.IsCompleted) == 30);
@@ -170,16 +170,6 @@ public sealed class TreeTests : MemoryTests
 
             return allReady.Task.WaitAsync(Wait.Patience);
         };
-    }
-
-    // A mirror that lags or reloads wakes queries for old changes. The first write may reach it by a reload, the second only by its watch.
-    private async Task WaitForMirrorAsync()
-    {
-        for (var i = 0; i < 2; i++)
-        {
-            await Other.WriteAsync("consul", Basics.StoredKeys.RaiseVersion);
-            Assert.Equal(200, (await Api.GetAsync("/v1/session/list?consistent")).Status);
-        }
     }
 
     private void BeforeEachCommit(Func<Task> act) => Memory.Store.Faults.OnWrite = (_, _) => WriteFault.Custom(async send =>

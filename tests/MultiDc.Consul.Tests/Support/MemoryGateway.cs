@@ -28,6 +28,17 @@ internal sealed record MemoryGateway(FakeTimeProvider Time, InMemoryMultiDc Stor
         },
         good);
 
+    /// <summary>Waits until the gateway has seen all writes. Until then, old changes can wake new queries, which read again.</summary>
+    public async Task WaitForMirrorAsync(Api caller)
+    {
+        // The first write may arrive with a reload, which then wakes all queries. The second one arrives after that.
+        for (var i = 0; i < 2; i++)
+        {
+            await Store.Client.WriteAsync("consul", Basics.StoredKeys.RaiseVersion);
+            Assert.Equal(200, (await caller.GetAsync("/v1/session/list?consistent")).Status);
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await Gateway.DisposeAsync();
