@@ -16,7 +16,8 @@ namespace MultiDc.OrleansProviders.GlobalGrains;
 /// <summary>Finds what cannot work with global grains, and names the class and the remedy.</summary>
 internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrainRules
 {
-    public const string StreamRemedy = "Streams do not cross clusters. Let a [ClusterGrain] consume the stream and call the global grain.";
+    public const string StreamRemedy = "Only the streams of AddMultiDcStreams() cross clusters. Use that provider, "
+        + "or let a [ClusterGrain] consume the stream and call the global grain.";
 
     // A silo's record must fit into the name of a lock's holder.
     private const int MaxClusterBytes = 200;
@@ -63,7 +64,10 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
         }
 
         var global = NamesOf(GlobalTypes.IsGlobal);
-        return new(global, NamesOf(static one => !GlobalTypes.IsGlobal(one)), NamesOf(GlobalTypes.WasSkipped), versions);
+        return new(global, NamesOf(static one => !GlobalTypes.IsGlobal(one)), NamesOf(GlobalTypes.WasSkipped), versions)
+        {
+            Streams = options.StreamProviders.Count > 0 ? [.. options.StreamProviders] : null,
+        };
 
         string[] NamesOf(Func<GrainProperties, bool> isWanted) =>
         [
@@ -117,7 +121,7 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
 
     private IEnumerable<string> FindClassProblems(bool stopsStart)
     {
-        var all = manifests.LocalGrainManifest.Grains;
+        var all = manifests.LocalGrainManifest.Grains.Remove(StreamGrains.Type);
         var hasOtherGlobalClasses = all.Values.Any(static one => GlobalTypes.IsGlobal(one) && !GlobalTypes.WasSkipped(one));
         foreach (var (type, properties) in all.Values.Any(GlobalTypes.IsGlobal) ? all : [])
         {
@@ -141,8 +145,7 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
         const string OrAccept = "or set AllowUnfencedState if all clusters share that place.";
         return grain.IsDefined(typeof(StatelessWorkerAttribute), inherit: true)
                 ? "is a stateless worker, which has many activations. Remove [GlobalGrain] or [StatelessWorker]."
-            : properties.Properties.Keys
-                .Any(static key => key.StartsWith(WellKnownGrainTypeProperties.BindingPrefix, StringComparison.Ordinal))
+            : options.StreamProviders.Count == 0 && LocalStreams.HasImplicitSubscription(properties)
                 ? $"is global, and has an implicit subscription. {StreamRemedy}"
             : options.AllowUnfencedState ? null
             : states.Of(grain).FirstOrDefault(state => !IsFenced(state.Storage)) is { } open

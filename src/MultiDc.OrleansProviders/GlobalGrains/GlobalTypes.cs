@@ -23,7 +23,7 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
 
     // Orleans takes every class that implements a grain interface for a grain class, including the client's wrappers.
     private static readonly string?[] OwnAssemblies =
-        ["MultiDc.Server", "MultiDc.Client", "MultiDc.OrleansProviders", "MultiDc.TestingHost"];
+        ["MultiDc.Server", "MultiDc.Client", "MultiDc.OrleansProviders", "MultiDc.OrleansStreams", "MultiDc.TestingHost"];
 
     private volatile Cache? cache;
 
@@ -63,6 +63,12 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
 
     private GrainKind Find(GrainType type, ClusterManifest cluster)
     {
+        // A client must relay these calls even if its manifest is older than the deployment of streams.
+        if (type == StreamGrains.Type)
+        {
+            return GrainKind.Global;
+        }
+
         var name = GrainType.Create(NameOf(type));
         if (manifests.LocalGrainManifest.Grains.TryGetValue(name, out var own) && IsGlobal(own))
         {
@@ -85,7 +91,13 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
     {
         public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties)
         {
-            if (Has<ClusterGrainAttribute>() || options.Value.ClusterGrains.Contains(grainClass))
+            if (grainType == StreamGrains.Type && options.Value.StreamProviders.Count > 0)
+            {
+                properties[Property] = "1";
+                return;
+            }
+
+            if (options.Value.IsOnlyForStreams || Has<ClusterGrainAttribute>() || options.Value.ClusterGrains.Contains(grainClass))
             {
                 return;
             }

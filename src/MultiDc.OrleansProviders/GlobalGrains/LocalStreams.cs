@@ -7,8 +7,8 @@ using Orleans.Metadata;
 namespace MultiDc.OrleansProviders.GlobalGrains;
 
 /// <summary>
-/// Streams and broadcast channels stay within a cluster, while a global grain may run in any. This refuses global consumers and warns of
-/// global publishers. It asks for other services late, because they need the call filters.
+/// The streams of other providers stay within a cluster, while a global grain may run in any. This refuses their global consumers, and
+/// warns of global publishers whose subscribers can miss events. It asks for other services late, because they need the call filters.
 /// </summary>
 internal sealed class LocalStreams(IServiceProvider services)
 {
@@ -19,17 +19,33 @@ internal sealed class LocalStreams(IServiceProvider services)
     // A client has none registered, and only logs its warnings.
     private SiloWarnings Warnings => field ??= ActivatorUtilities.GetServiceOrCreateInstance<SiloWarnings>(services);
 
+    public static bool HasImplicitSubscription(GrainProperties properties) => properties.Properties.Any(static one =>
+        one.Key.StartsWith(WellKnownGrainTypeProperties.BindingPrefix, StringComparison.Ordinal)
+        && one.Key.EndsWith($".{WellKnownGrainTypeProperties.BindingTypeKey}", StringComparison.Ordinal)
+        && one.Value == WellKnownGrainTypeProperties.StreamBindingTypeValue);
+
     public void Check(IOutgoingGrainCallContext call)
     {
-        if (OrleansStreams.IsBroadcast(call))
+        if (OrleansStreaming.IsBroadcast(call) && !Types.Contains(call.TargetId.Type))
         {
             WarnOfGlobalPublisher(call.SourceId, "a broadcast channel");
         }
-        else if (OrleansStreams.ConsumerOf(call) is { } consumer && Types.Contains(consumer.Type))
+        else if (OrleansStreaming.ConsumerOf(call) is { } consumer && Types.Contains(consumer.Type))
         {
             RefuseGlobalConsumer(consumer);
         }
+        else if (OrleansStreaming.IsDelivery(call) && IsGlobalImplicitConsumer(call.TargetId.Type))
+        {
+            // Only the provider's pulling agent sees the exception.
+            Warnings.Add($"The grain class {ClassOf(call.TargetId.Type)} is global, so it does not get the events of other stream "
+                + $"providers. {GlobalGrainRules.StreamRemedy}");
+            RefuseGlobalConsumer(call.TargetId);
+        }
     }
+
+    private bool IsGlobalImplicitConsumer(GrainType type) => Types.Contains(type) && IsKnownToBeOn(type)
+        && services.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(type, out var properties)
+        && HasImplicitSubscription(properties);
 
     private void WarnOfGlobalPublisher(GrainId? publisher, string medium)
     {
@@ -93,7 +109,7 @@ internal sealed class LocalStreams(IServiceProvider services)
             {
                 var current = services.GetRequiredService<IGrainContextAccessor>();
                 var medium = $"the stream provider '{name}'";
-                OrleansStreams.ObservePublishing(
+                OrleansStreaming.ObservePublishing(
                     services, name, () => streams.WarnOfGlobalPublisher(current.GrainContext?.GrainId, medium));
             }
 

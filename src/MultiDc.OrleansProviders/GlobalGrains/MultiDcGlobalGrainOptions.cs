@@ -36,6 +36,12 @@ public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
     /// </summary>
     public bool AllowUnfencedState { get; set; }
 
+    /// <summary>The names of this silo's MultiDc stream providers.</summary>
+    internal SortedSet<string> StreamProviders { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>True if the lease and the relay run only for streams, so that no class of the application is global.</summary>
+    internal bool IsOnlyForStreams { get; set; }
+
     /// <summary>It is not the application's own TimeProvider, which may be a fake one that stands still.</summary>
     internal TimeProvider Time { get; set; } = TimeProvider.System;
 

@@ -54,7 +54,7 @@ internal sealed partial class SiloUpkeep(
         {
             LogClasses(logger, global);
         }
-        else
+        else if (!services.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value.IsOnlyForStreams)
         {
             LogNoClasses(logger);
         }

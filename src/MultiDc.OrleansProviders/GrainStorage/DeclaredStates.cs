@@ -28,7 +28,7 @@ internal sealed class DeclaredStates(IServiceProvider services)
     public DeclaredState[]? Of(GrainId grain) =>
         classes.TryGetGrainClass(grain.Type, out var type) ? Of(type, grain) : null;
 
-    public DeclaredState[] Of(Type type, GrainId grain) => OrleansStreams.PubSubGrain.Is(type) ? [OfStream(type, grain)] : Of(type);
+    public DeclaredState[] Of(Type type, GrainId grain) => OrleansStreaming.PubSubGrain.Is(type) ? [OfStream(type, grain)] : Of(type);
 
     /// <summary>All classes of this silo. Orleans' own map throws for a generic type without its arguments.</summary>
     public IReadOnlyDictionary<GrainType, Type> AllClasses => field ??= services.GetRequiredService<IOptions<GrainTypeOptions>>()
@@ -46,7 +46,7 @@ internal sealed class DeclaredStates(IServiceProvider services)
     {
         var provider = $"{grain.Key}".Split('/')[0];
         var storage = services.GetKeyedService<IGrainStorage>(provider) is null ? ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME : provider;
-        var state = OrleansStreams.PubSubState.Type;
+        var state = OrleansStreaming.PubSubState.Type;
         return new(storage, type.Name, state, state);
     }
 

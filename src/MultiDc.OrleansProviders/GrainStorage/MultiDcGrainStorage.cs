@@ -25,6 +25,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     private readonly StateStore store;
     private readonly StateHolds holds;
     private readonly StateFence fence;
+    private readonly StateOutboxes outboxes;
     private readonly UploadSweeper sweeper;
 
     public MultiDcGrainStorage(IServiceProvider services, MultiDcStorageOptions options)
@@ -38,6 +39,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         store = new(connection, uploads);
         holds = new(services, connection, store, options.Time, logger);
         fence = new(services, options, connection);
+        outboxes = new(services, options);
         sweeper = new(uploads, new(connection, logger), options.Time, logger);
     }
 
@@ -73,6 +75,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             var etag = stored?.ETag ?? default;
             var former = grainState.ETag;
             Fill(grainState, etag, stored?.Content ?? default);
+            outboxes.Of<T>(ActivationOf(grainId))?.Discard();
             if (journal?.MayGoOn(etag, grainState.State!, options.MergeJournals) == false)
             {
                 throw Conflict(key, former);
@@ -93,7 +96,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         {
             var change = new StateChange(key, etag, Serialize(stateName, grainId, grainState.State)) { If = FenceOf(grainId) };
             var written = journal is not null ? await SettleAsync(change, journal, cancellationToken)
-                : load is null ? await ChangeAsync(change, grainState.ETag, cancellationToken)
+                : load is null ? await ChangeWithOutboxAsync<T>(grainId, change, grainState.ETag, cancellationToken)
                 : await load.WriteAsync(() => ChangeAsync(change with { Then = [holds.Renew(key)] }, grainState.ETag, cancellationToken));
             grainState.ETag = written.Text;
             grainState.RecordExists = true;
@@ -128,7 +131,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             If = FenceOf(grainId),
             Then = IsCopying ? [Mark(connection.Keys.CopyMark(grainId, stateName))] : [],
         };
-        Fill(grainState, await ChangeAsync(change, grainState.ETag, cancellationToken), default);
+        Fill(grainState, await ChangeWithOutboxAsync<T>(grainId, change, grainState.ETag, cancellationToken), default);
     }
 
     /// <summary>Stores a copied state, unless its key has changed or it has a mark. The mark keeps a cleared state away.</summary>
@@ -180,6 +183,11 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             throw;
         }
     }
+
+    private Task<StateETag> ChangeWithOutboxAsync<T>(GrainId grain, StateChange change, string? etag, CancellationToken cancellation) =>
+        outboxes.Of<T>(ActivationOf(grain)) is { } outbox
+            ? outbox.WriteAsync(change, withEvents => ChangeAsync(withEvents, etag, cancellation))
+            : ChangeAsync(change, etag, cancellation);
 
     // Only InconsistentStateException makes Orleans drop the activation and read again. A refusal must not be one: it would come again.
     private async Task<StateETag> ChangeAsync(StateChange change, string? etag, CancellationToken cancellationToken)

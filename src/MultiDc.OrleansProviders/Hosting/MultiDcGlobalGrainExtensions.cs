@@ -27,7 +27,15 @@ public static class MultiDcGlobalGrainExtensions
     /// <inheritdoc cref="UseMultiDcGlobalGrains(ISiloBuilder)"/>
     public static ISiloBuilder UseMultiDcGlobalGrains(this ISiloBuilder builder, Action<MultiDcGlobalGrainOptions> configureOptions)
     {
-        var services = builder.Services.Configure(configureOptions);
+        builder.Services.Configure(configureOptions)
+            .PostConfigure<MultiDcGlobalGrainOptions>(static options => options.IsOnlyForStreams = false);
+        return builder.AddLeaseAndRelay();
+    }
+
+    /// <summary>Adds what global grains and streams have in common.</summary>
+    internal static ISiloBuilder AddLeaseAndRelay(this ISiloBuilder builder)
+    {
+        var services = builder.Services;
         if (!TryAddRelay<SiloMessagingOptions>(services))
         {
             return builder;
@@ -35,7 +43,7 @@ public static class MultiDcGlobalGrainExtensions
 
         PlacementFailures.StartMarking();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
-            provider => new LocalStreams.Lifecycle(provider, OrleansStreams.ProviderNamesIn(services)));
+            provider => new LocalStreams.Lifecycle(provider, OrleansStreaming.ProviderNamesIn(services)));
         services.AddProvider<OwnershipOptions>(
             "global grains", Options.DefaultName,
             static options => options.Configure<IServiceProvider>(static (place, provider) => place.Fill(provider)));

@@ -10,7 +10,7 @@ internal sealed class OrleansCheck(params NamedPackage[] packages)
     public static readonly NamedPackage[] AllPackages =
     [
         OrleansRuntime.Core, OrleansRuntime.Package, PlacementFailures.Package, OrleansTransactions.Package, OrleansJournals.Package,
-        OrleansStreams.Package, OrleansStreams.Channels, OrleansAdoNet.Package, HostedAccess.Package,
+        OrleansStreaming.Package, OrleansStreaming.Channels, OrleansAdoNet.Package, HostedAccess.Package,
     ];
 
     private static readonly OrleansCheck OfProcess = new(AllPackages);

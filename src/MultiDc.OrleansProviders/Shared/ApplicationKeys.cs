@@ -30,6 +30,8 @@ internal sealed class ApplicationKeys(string application)
 
     public string AllOwners => $"{application}/owners/";
 
+    public string AllStreams => $"{application}/streams/";
+
     /// <summary>The settings of global grains, and what silos report. They share a shard with the silos' locks.</summary>
     public string AllGlobal => $"{application}/global/{{{application}}}/";
 
@@ -45,6 +47,9 @@ internal sealed class ApplicationKeys(string application)
 
     /// <summary>What belongs to a state follows its key, so that a keyspace of ranges has it in the same shard too.</summary>
     public static string PartsOf(string stateKey, Guid id) => $"{stateKey}/{id:N}";
+
+    /// <summary>A key whose first braces are these is in the shard of the grain's claim and states.</summary>
+    public static string TagOf(GrainId grain) => $"{{{Part(grain)}}}";
 
     public static string StatePart(string parts, int number) => $"{parts}/{number:D2}";
 

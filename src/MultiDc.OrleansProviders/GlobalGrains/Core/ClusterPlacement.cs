@@ -11,7 +11,8 @@ internal static class ClusterPlacement
     /// <summary>Prefers the cluster for which the grain is reserved, then its home, and then this one. Null if none can take it.</summary>
     public static string? Choose(SiloState state, GrainId grain, VersionNeed? need = null, string? successor = null)
     {
-        foreach (var cluster in (ReadOnlySpan<string?>)[successor, state.Home?.Invoke(grain), state.Cluster])
+        var home = grain.Type == StreamGrains.Type ? null : state.Home?.Invoke(grain);
+        foreach (var cluster in (ReadOnlySpan<string?>)[successor, home, state.Cluster])
         {
             if (cluster is not null && CanTake(state, cluster, grain, need))
             {

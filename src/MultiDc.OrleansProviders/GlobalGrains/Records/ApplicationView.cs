@@ -97,6 +97,12 @@ internal sealed class ApplicationView(
 
     private ILookup<string, SiloRecord> FindHosts(GrainType type)
     {
+        if (type == StreamGrains.Type)
+        {
+            return Silos.Values.Where(silo => !statuses.ContainsKey(silo.Id) || ClassesOf(silo)?.Streams is not null)
+                .ToLookup(static silo => silo.Cluster);
+        }
+
         var name = GlobalTypes.NameOf(type);
         return Silos.Values.Where(silo => ClassesOf(silo)?.Global.Contains(name) ?? true).ToLookup(static silo => silo.Cluster);
     }

@@ -32,7 +32,12 @@ internal sealed record SiloReport(ulong Seen, int Grains, string? Objection)
 /// <param name="Cluster">The other types.</param>
 /// <param name="Skipped">The global types that release 0.4.0 did not make global. See <see cref="SkippedClasses"/>.</param>
 /// <param name="Versions">The grain interfaces whose version is not zero.</param>
-internal sealed record SiloClasses(string[] Global, string[] Cluster, string[] Skipped, IReadOnlyDictionary<string, ushort> Versions);
+internal sealed record SiloClasses(string[] Global, string[] Cluster, string[] Skipped, IReadOnlyDictionary<string, ushort> Versions)
+{
+    /// <summary>The names of the silo's MultiDc stream providers. Null if it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string[]? Streams { get; init; }
+}
 
 /// <summary>How far a silo has come in a switch.</summary>
 /// <param name="Revision">The revision of the settings that ordered the switch.</param>
@@ -76,5 +81,5 @@ internal sealed record GlobalSettings(string[] Off, string[]? Next, string[] Dra
     };
 
     private static bool Covers(string[] types, GrainType type) =>
-        types.Length > 0 && (types is [AllTypes] || types.Contains(GlobalTypes.NameOf(type)));
+        types.Length > 0 && type != StreamGrains.Type && (types is [AllTypes] || types.Contains(GlobalTypes.NameOf(type)));
 }

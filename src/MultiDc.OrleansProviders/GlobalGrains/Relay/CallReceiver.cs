@@ -23,6 +23,11 @@ internal sealed class CallReceiver(
             return Attempt.Refused("its silo starts or stops");
         }
 
+        if (call.Cluster is not null && StreamGrains.IsDelivery(call.Request))
+        {
+            return await FollowAsync(new Route.Deliver(IsPlain: true), call);
+        }
+
         if (!RelayedCall.IsToObserver(grain, call.Request) && !types.Contains(grain.Type))
         {
             throw NotRelayed(grain);

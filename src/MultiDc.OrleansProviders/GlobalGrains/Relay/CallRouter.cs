@@ -49,8 +49,17 @@ internal sealed class CallRouter(
         metrics.OpenCalls.Add(1);
         try
         {
-            return Interlocked.Increment(ref openCalls) > MaxOpenCalls ? throw Refuse(call, $"{MaxOpenCalls} calls are open in this silo")
-                : await (call.Target.IsClient() ? CallObserverAsync(call) : CallGrainAsync(call));
+            if (Interlocked.Increment(ref openCalls) > MaxOpenCalls)
+            {
+                throw Refuse(call, $"{MaxOpenCalls} calls are open in this silo");
+            }
+
+            if (call.Cluster is { } cluster)
+            {
+                return await CallSubscriberAsync(call, cluster);
+            }
+
+            return await (call.Target.IsClient() ? CallObserverAsync(call) : CallGrainAsync(call));
         }
         finally
         {
@@ -130,6 +139,24 @@ internal sealed class CallRouter(
             // The call itself was not sent.
             return Attempt.Refused($"cluster '{handOver.Owner.Cluster}' has an incompatible version, and does not answer");
         }
+    }
+
+    // It tries each silo only once, because the stream retries.
+    private async Task<Response> CallSubscriberAsync(RelayedCall call, string cluster)
+    {
+        var refusal = $"no silo of cluster '{cluster}' is running with MultiDc streams";
+        foreach (var other in silo.View.HostsOf(StreamGrains.Type)[cluster].OrderBy(_ => silo.Random.Next()))
+        {
+            var attempt = await links.SendAsync(other, FrameKind.Call, call);
+            if (attempt.Response is { } response)
+            {
+                return response;
+            }
+
+            refusal = attempt.Refusal;
+        }
+
+        throw Refuse(call, refusal);
     }
 
     // No record says where a client is connected. Each cluster is asked until it has answered once, and only one has that client.

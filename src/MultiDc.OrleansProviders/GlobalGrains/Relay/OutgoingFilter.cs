@@ -44,6 +44,12 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
 
         streams.Check(context);
         MarkIfSwitchWaits(context);
+        if (FindOtherClusterOfSubscriber(context) is { } cluster)
+        {
+            var delivery = Describe(context, CancellationToken.None);
+            delivery.Cluster = cluster;
+            return RelayAsync(context, delivery);
+        }
 
         // A cancellation names a message of this cluster.
         if (!IsGlobal(target.Type) || OrleansRuntime.IsCancellation(context))
@@ -74,6 +80,19 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
         GrainKind.NotDeployed => isSilo && Silo.View.IsReportedAsGlobal(type),
         _ => false,
     };
+
+    // A grain that is not global gets the events of a stream in the cluster where it has subscribed.
+    private string? FindOtherClusterOfSubscriber(IOutgoingGrainCallContext context)
+    {
+        if (!isSilo || RequestContext.Get(StreamGrains.ClusterKey) is not string cluster || cluster == Silo.State.Cluster)
+        {
+            return null;
+        }
+
+        var type = context.TargetId.Type;
+        var hasOneActivation = IsGlobal(type) && !Silo.View.Settings.IsOff(type);
+        return hasOneActivation || !StreamGrains.IsDelivery(context.Request) ? null : cluster;
+    }
 
     // The mark passes through grains that are not being switched, such as stateless workers.
     private void MarkIfSwitchWaits(IOutgoingGrainCallContext context)

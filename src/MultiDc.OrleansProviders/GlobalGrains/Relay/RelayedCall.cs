@@ -38,6 +38,10 @@ internal sealed class RelayedCall
     [Id(6)]
     public string? Successor { get; init; }
 
+    /// <summary>If set, the call delivers the events of a stream to a grain of this cluster that is not global.</summary>
+    [Id(7)]
+    public string? Cluster { get; set; }
+
     [field: NonSerialized]
     public CallSource Source { get; init; }
 

@@ -6,7 +6,7 @@ using Orleans.Providers;
 namespace MultiDc.OrleansProviders.OrleansInternals;
 
 /// <summary>Orleans' optional packages for streams and broadcast channels.</summary>
-internal static class OrleansStreams
+internal static class OrleansStreaming
 {
     public static readonly NamedPackage Package = new("Orleans.Streaming");
     public static readonly NamedPackage Channels = new("Orleans.BroadcastChannel");
@@ -23,12 +23,15 @@ internal static class OrleansStreams
     private static readonly NamedType PersistentProvider = Package.Declare("Orleans.Providers.Streams.Common.PersistentStreamProvider");
     private static readonly NamedType Adapter = Package.Declare("Orleans.Streams.IQueueAdapter");
     private static readonly NamedMember Publish = Adapter.Declare("QueueMessageBatchAsync", static member => member is MethodInfo);
+    private static readonly NamedType StreamConsumer = Package.Declare("Orleans.Streams.IStreamConsumerExtension");
     private static readonly NamedType ChannelConsumer = Channels.Declare("Orleans.BroadcastChannel.IBroadcastChannelConsumerExtension");
 
     private static readonly NamedMember ProviderAdapter =
         PersistentProvider.Declare("queueAdapter", static member => member is FieldInfo held && Adapter.Is(held.FieldType));
 
     public static bool IsBroadcast(IGrainCallContext call) => call.InterfaceName == ChannelConsumer.FullName;
+
+    public static bool IsDelivery(IGrainCallContext call) => call.InterfaceName == StreamConsumer.FullName;
 
     /// <summary>The grain that a call subscribes to a stream, or whose subscriptions it lists to resume them. Otherwise null.</summary>
     public static GrainId? ConsumerOf(IGrainCallContext call)

@@ -1,0 +1,24 @@
+using Orleans.Serialization.Invocation;
+
+namespace MultiDc.OrleansProviders.GlobalGrains;
+
+/// <summary>
+/// What global grains know about the package MultiDc.OrleansStreams. Each of its streams is a global grain that has no home, and that
+/// cannot be turned off.
+/// </summary>
+internal static class StreamGrains
+{
+    public const string TypeName = "multidc.stream";
+
+    /// <summary>In the request context of a delivery: the cluster in which the consumer has subscribed.</summary>
+    public const string ClusterKey = "multidc.subscriber";
+
+    public static GrainType Type { get; } = GrainType.Create(TypeName);
+
+    public static bool IsDelivery(IInvokable? request) =>
+        request is not null && request.GetInterfaceType().IsDefined(typeof(StreamDeliveryAttribute), inherit: false);
+}
+
+/// <summary>Marks the only grain extension that the relay also delivers to grains that are not global.</summary>
+[AttributeUsage(AttributeTargets.Interface)]
+internal sealed class StreamDeliveryAttribute : Attribute;

@@ -1,0 +1,45 @@
+using Microsoft.Extensions.DependencyInjection;
+using MultiDc.OrleansProviders.GlobalGrains;
+using MultiDc.OrleansProviders.OrleansInternals;
+
+namespace MultiDc.OrleansProviders.GrainStorage;
+
+/// <summary>The stream events that an activation publishes with its next write. MultiDc.OrleansStreams implements it.</summary>
+internal interface IStateOutbox
+{
+    /// <summary>A state was read again, so the changes that the waiting events describe are gone.</summary>
+    void Discard();
+
+    /// <summary>Adds the waiting events to a change, and writes it. It takes them before its first await.</summary>
+    Task<StateETag> WriteAsync(StateChange change, Func<StateChange, Task<StateETag>> write);
+}
+
+/// <summary>Registered only in a silo with MultiDc streams.</summary>
+internal delegate IStateOutbox StateOutboxFactory(IGrainContext activation);
+
+/// <summary>Gives an outbox to each activation that has a plain state in the keyspace of streams.</summary>
+internal sealed class StateOutboxes(IServiceProvider services, MultiDcStorageOptions storage)
+{
+    private readonly Lazy<StateOutboxFactory?> factory = new(() =>
+        services.GetService<OwnershipOptions>()?.SharesKeysWith(storage, services) == true
+            ? services.GetService<StateOutboxFactory>()
+            : null);
+
+    /// <summary>Null for transactional state and journals, whose writes do not correspond to the grain's own changes.</summary>
+    public IStateOutbox? Of<TState>(IGrainContext? activation)
+    {
+        if (activation is null || factory.Value is not { } create
+            || OrleansTypes.IsJournal(typeof(TState)) || OrleansTypes.IsTransactionalState(typeof(TState)))
+        {
+            return null;
+        }
+
+        if (activation.GetComponent<IStateOutbox>() is not { } outbox)
+        {
+            outbox = create(activation);
+            activation.SetComponent(outbox);
+        }
+
+        return outbox;
+    }
+}

@@ -1,0 +1,6 @@
+namespace MultiDc.OrleansStreams.Core;
+
+/// <summary>The current time, as the core sees it.</summary>
+/// <param name="Elapsed">The monotonic time since the stream was activated. All timeouts use it.</param>
+/// <param name="UnixMilliseconds">The wall clock, which may be wrong. It only decides how long events are retained.</param>
+internal readonly record struct Moment(TimeSpan Elapsed, long UnixMilliseconds);

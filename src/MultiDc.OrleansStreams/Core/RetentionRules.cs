@@ -1,0 +1,39 @@
+namespace MultiDc.OrleansStreams.Core;
+
+/// <summary>Decides when events are deleted, and when producers wait.</summary>
+internal static class RetentionRules
+{
+    /// <summary>A time far in the future counts too. It came from a wrong clock, and would block all later deletions.</summary>
+    public static bool HasExpired(long writtenAt, Moment now, MultiDcStreamOptions options) =>
+        Math.Abs(now.UnixMilliseconds - writtenAt) >= options.Retention.TotalMilliseconds;
+
+    public static bool CanDelete(RecordKey record, Commit commit, IEnumerable<Subscription> subscriptions, MultiDcStreamOptions options)
+    {
+        var isBeyondLimits = commit.Head.Bytes - record.EndBytes >= options.MaxBacklogBytes
+            || commit.Now.UnixMilliseconds - record.At >= options.AbsentSubscriberRetention.TotalMilliseconds;
+        var ignoresAbsent = isBeyondLimits && !options.WaitForAbsentSubscribers;
+        return HasExpired(record.At, commit.Now, options)
+            && subscriptions.All(one => one.HasPassed(record.Last) || (ignoresAbsent && one.IsStillAbsent));
+    }
+
+    public static bool BlocksProducers(Subscription subscription, StreamHead head, MultiDcStreamOptions options) =>
+        subscription.BacklogOf(head) >= options.MaxBacklogBytes && (options.WaitForAbsentSubscribers || !subscription.Record.IsAbsent);
+
+    /// <summary>When a stream that is deactivated now must be woken. Null if never.</summary>
+    public static long? NextDue(StreamHead head, IEnumerable<Subscription> subscriptions, Moment now, MultiDcStreamOptions options)
+    {
+        if (subscriptions.Any(one => one.HasWork(head)))
+        {
+            return DueMinutes.AbsentSubscriber;
+        }
+
+        if (head.IsEmpty)
+        {
+            return null;
+        }
+
+        // One activation can then delete all events.
+        var expiresAt = Math.Min(head.LastAt, now.UnixMilliseconds) + (long)options.Retention.TotalMilliseconds;
+        return DueMinutes.Of(Math.Max(expiresAt, now.UnixMilliseconds)) + 1;
+    }
+}

@@ -1,0 +1,277 @@
+namespace MultiDc.OrleansStreams.Core;
+
+/// <summary>What a stream needs to know about the application's deployment.</summary>
+internal interface IDeployment
+{
+    IReadOnlyList<Subscriber> ImplicitSubscribers { get; }
+
+    bool IsClusterRunning(string cluster);
+}
+
+/// <summary>How far a stream's slowest subscriber is behind.</summary>
+internal sealed record StreamLag(long Events, long? WaitingSince);
+
+/// <summary>
+/// Everything that one activation of a stream decides. It does no I/O and reads no clock. Its owner plans one commit at a time with
+/// <see cref="Begin"/>, <see cref="Decide"/> and <see cref="Finish"/>, writes it, and calls <see cref="Confirm"/>. Planning already
+/// changes this object, so it must be discarded if a write fails.
+/// </summary>
+/// <param name="head">The stored head.</param>
+/// <param name="stored">The stored subscriptions.</param>
+/// <param name="revision">The revision of the activation's claim.</param>
+/// <param name="deployment">Knows the implicit subscribers and the clusters.</param>
+/// <param name="options">The provider's options.</param>
+internal sealed class StreamState(
+    StreamHead head, IEnumerable<SubscriptionRecord> stored, long revision, IDeployment deployment, MultiDcStreamOptions options)
+{
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestDeletionPause = TimeSpan.FromMinutes(1);
+
+    // A stream that was only woken to delete events leaves memory soon.
+    private TimeSpan idleAt = 2 * Tick;
+    private TimeSpan? saveAt;
+    private TimeSpan deleteAt;
+    private bool hasDeliveredSinceDeletion;
+
+    /// <summary>The committed head. Subscribers see nothing beyond it.</summary>
+    public StreamHead Head { get; private set; } = head;
+
+    public SubscriptionTable Subscriptions { get; } = new(stored, options);
+
+    public Receipts Receipts { get; } = new(head);
+
+    public Tail Tail { get; } = new();
+
+    /// <summary>Revisions never repeat, even after a restore or when the head has expired, so these numbers do not either.</summary>
+    public Commit Begin(Moment now)
+    {
+        var commit = new Commit(Head, Math.Max(revision, Head.Last.Number + 1), now);
+        if (!Head.IsEmpty)
+        {
+            Subscriptions.AddImplicit(commit, deployment.ImplicitSubscribers);
+        }
+
+        Subscriptions.RemoveAll(commit, one => one.Subscriber.IsClient && now.Elapsed - one.HeardAt >= options.ClientTimeout);
+
+        // Cursors come first, so that full commits cannot keep them from being saved.
+        if (now.Elapsed >= saveAt && Subscriptions.SaveCursors(commit))
+        {
+            saveAt = null;
+        }
+
+        return commit;
+    }
+
+    /// <summary>Adds a request to the commit. The reply is valid only when the commit has succeeded.</summary>
+    public StreamReply Decide(Commit commit, StreamRequest request)
+    {
+        if (request is not (StreamRequest.Wake or StreamRequest.Delete))
+        {
+            idleAt = commit.Now.Elapsed + options.IdleTimeout;
+        }
+
+        return request switch
+        {
+            StreamRequest.Publish publish => Publish(commit, publish),
+            StreamRequest.AppendOutbox outbox => AppendOutbox(commit, outbox),
+            StreamRequest.Subscribe subscribe => Subscriptions.Subscribe(commit, subscribe),
+            StreamRequest.Resume resume => Subscriptions.Resume(commit, resume, deployment.IsClusterRunning),
+            StreamRequest.Unsubscribe unsubscribe => Unsubscribe(commit, unsubscribe.Subscription),
+            StreamRequest.ListSubscribers list => ListSubscribers(list.Consumer),
+            StreamRequest.Park park => Subscriptions.Park(commit, park),
+            StreamRequest.Delete delete => Delete(commit, delete.Oldest),
+            StreamRequest.Wake wake => Wake(wake),
+            _ => throw new ArgumentException($"{request.GetType().Name} is not part of a commit.", nameof(request)),
+        };
+    }
+
+    /// <summary>Completes the commit. Returns true if it prepares the stream's deactivation.</summary>
+    /// <param name="commit">The commit.</param>
+    /// <param name="isOwnerBusy">True while the owner serves a request, deletes events or reads an outbox.</param>
+    public bool Finish(Commit commit, bool isOwnerBusy)
+    {
+        var now = commit.Now;
+        if (commit.Events.Count > 0)
+        {
+            Subscriptions.AddImplicit(commit, deployment.ImplicitSubscribers);
+        }
+
+        var isIdle = !commit.HasWrites && !isOwnerBusy && IsQuiet(now.Elapsed) && !IsDeletionDue(now);
+        if (isIdle)
+        {
+            Subscriptions.RemoveAll(commit, one => Head.IsEmpty && one.Subscriber.IsImplicit && !one.HasWork(Head));
+            commit.HeadExpires = Head.IsEmpty && Subscriptions.All.Count == 0;
+        }
+
+        if (isIdle || commit.HasWrites)
+        {
+            commit.Seal();
+            var due = isIdle ? RetentionRules.NextDue(Head, Subscriptions.All, now, options) : DueMinutes.Now;
+            commit.Head = Receipts.WriteTo(commit.Head, now.Elapsed) with { Due = due };
+        }
+
+        Tail.Trim(Subscriptions.All.Min(static one => (Position?)one.Record.Cursor) ?? Head.Last, now.Elapsed);
+        return isIdle;
+    }
+
+    public void Confirm(Commit commit, long writtenRevision, TimeSpan now)
+    {
+        revision = writtenRevision;
+        Head = commit.Head;
+        Subscriptions.Confirm(commit);
+        if (commit.Record is { } record)
+        {
+            Tail.Add(record, now);
+        }
+    }
+
+    /// <inheritdoc cref="Subscription.Acknowledge"/>
+    public StreamRequest.Park? Acknowledge(Subscription subscription, Batch batch, DeliveryReply reply, TimeSpan now)
+    {
+        var before = subscription.Record;
+        var park = subscription.Acknowledge(Head, batch, reply, now);
+        hasDeliveredSinceDeletion = true;
+        if (subscription.Record != before)
+        {
+            saveAt ??= now + Tick;
+        }
+
+        return park;
+    }
+
+    /// <summary>Makes the next commits save all cursors, before a planned deactivation.</summary>
+    public void SaveCursorsNow() => saveAt = TimeSpan.Zero;
+
+    /// <summary>True if the owner should now look for records to delete.</summary>
+    public bool TryBeginDeletion(Moment now)
+    {
+        if (!IsDeletionDue(now))
+        {
+            return false;
+        }
+
+        hasDeliveredSinceDeletion = false;
+        deleteAt = now.Elapsed + TimeSpan.FromTicks(Math.Clamp(options.Retention.Ticks / 4, Tick.Ticks, LongestDeletionPause.Ticks));
+        return true;
+    }
+
+    /// <summary>How long the owner can sleep if no request arrives.</summary>
+    public TimeSpan NextPause(TimeSpan now)
+    {
+        var next = now < idleAt ? Earlier(idleAt, now + LongestDeletionPause) : now + (5 * Tick);
+        if (!Tail.IsEmpty || Receipts.Outboxes.Count > 0)
+        {
+            next = Earlier(next, now + Tick);
+        }
+
+        foreach (var one in Subscriptions.All.Where(one => one.HasWork(Head)))
+        {
+            next = Earlier(next, one.IsDelivering ? now + Tick : one.RetryAt);
+        }
+
+        return Earlier(next, saveAt ?? next) - now;
+
+        static TimeSpan Earlier(TimeSpan left, TimeSpan right) => left < right ? left : right;
+    }
+
+    /// <summary>Null if all subscribers have all events.</summary>
+    public StreamLag? FindLag()
+    {
+        var slowest = Subscriptions.All.Where(one => one.Record.Cursor < Head.Last).MinBy(static one => one.Record.Cursor);
+        return slowest is null ? null : new(Head.Events - Math.Max(slowest.Record.Events, Head.DeletedEvents), slowest.WaitingSince);
+    }
+
+    // A stream with clients stays active, because only an active stream notices when their subscriptions expire.
+    private bool IsQuiet(TimeSpan now) => now >= idleAt && saveAt is null && Receipts.Outboxes.Count == 0
+        && Subscriptions.All.All(one => !one.Subscriber.IsClient && (one.IsStillAbsent || !one.HasWork(Head)));
+
+    private bool IsDeletionDue(Moment now) => !Head.IsEmpty && RetentionRules.HasExpired(Head.OldestAt, now, options)
+        && (now.Elapsed >= deleteAt || (hasDeliveredSinceDeletion && IsQuiet(now.Elapsed)));
+
+    private StreamReply Publish(Commit commit, StreamRequest.Publish request)
+    {
+        if (Receipts.Covers(request))
+        {
+            return StreamReply.Done;
+        }
+
+        if (FindRefusal(request.Events) is { } refusal)
+        {
+            return refusal;
+        }
+
+        if (!Receipts.TryAdd(request, commit.Now.Elapsed))
+        {
+            return new(ReplyStatus.Full, $"{StreamLimits.Producers} other processes have published to it recently");
+        }
+
+        commit.Append(request.Events);
+        return StreamReply.Done;
+    }
+
+    private StreamReply AppendOutbox(Commit commit, StreamRequest.AppendOutbox request)
+    {
+        if (FindRefusal(request.Events) is { } refusal)
+        {
+            return refusal;
+        }
+
+        Receipts.Add(request.Receipt);
+        commit.Append(request.Events);
+        return StreamReply.Done;
+    }
+
+    private StreamReply? FindRefusal(StreamEvent[] events)
+    {
+        if (Subscriptions.All.FirstOrDefault(one => RetentionRules.BlocksProducers(one, Head, options)) is { } slow)
+        {
+            return new(ReplyStatus.Full, $"its subscriber {slow.Subscriber.Consumer} is {slow.BacklogOf(Head)} bytes behind, "
+                + $"and MaxBacklogBytes is {options.MaxBacklogBytes}");
+        }
+
+        return StreamLimits.CheckPublication(StreamEvent.SizeOf(events));
+    }
+
+    // An implicit subscription can be removed only when its class is gone. Otherwise it would come back and get all events again.
+    private StreamReply Unsubscribe(Commit commit, Guid id)
+    {
+        if (deployment.ImplicitSubscribers.All(one => one.Id != id))
+        {
+            Subscriptions.Remove(commit, id);
+        }
+
+        return StreamReply.Done;
+    }
+
+    private StreamReply ListSubscribers(string? consumer)
+    {
+        var all = Subscriptions.All.Select(static one => one.Subscriber).Union(deployment.ImplicitSubscribers);
+        return StreamReply.Done with { Subscribers = [.. all.Where(one => consumer is null || one.Consumer == consumer)] };
+    }
+
+    private StreamReply Delete(Commit commit, RecordKey[] oldest)
+    {
+        foreach (var record in oldest)
+        {
+            if (!RetentionRules.CanDelete(record, commit, Subscriptions.All, options))
+            {
+                commit.Head = commit.Head with { OldestAt = record.At };
+                break;
+            }
+
+            commit.Delete(record);
+        }
+
+        return StreamReply.Done;
+    }
+
+    private StreamReply Wake(StreamRequest.Wake request)
+    {
+        foreach (var subscription in Subscriptions.All.Where(one => request.HaveSilosChanged && one.Record.IsAbsent))
+        {
+            subscription.RetryNow();
+        }
+
+        return StreamReply.Done;
+    }
+}

@@ -1,0 +1,205 @@
+namespace MultiDc.OrleansStreams.Core;
+
+/// <summary>Decides what one subscriber gets next, when to retry, and when it counts as absent or an event as poison.</summary>
+internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptions options)
+{
+    private const int RememberedParkedEvents = 32;
+
+    // A single timeout can also mean a slow handler.
+    private const int MissesUntilAbsent = 2;
+
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+
+    private int misses;
+    private TimeSpan missingSince;
+    private TimeSpan? stalledSince;
+    private Position oneByOneThrough;
+    private Position suspect;
+    private TimeSpan failedFor;
+    private TimeSpan? failedAt;
+
+    public SubscriptionRecord Record { get; set; } = record;
+
+    /// <summary>What the store has. Null until the subscription's first commit.</summary>
+    public SubscriptionRecord? Saved { get; set; }
+
+    public Subscriber Subscriber => Record.Subscriber;
+
+    public bool IsRemoved { get; set; }
+
+    public bool IsDelivering { get; set; }
+
+    public TimeSpan RetryAt { get; private set; }
+
+    /// <summary>When the subscriber last renewed the subscription or took a delivery.</summary>
+    public TimeSpan HeardAt { get; set; }
+
+    /// <summary>When the oldest undelivered event was published, in Unix milliseconds. Null if that is not known.</summary>
+    public long? WaitingSince { get; private set; }
+
+    /// <summary>True from a failed attempt until the next successful one.</summary>
+    public bool IsStalled => stalledSince is not null;
+
+    public bool IsUnsaved => Record != Saved;
+
+    /// <summary>True if this activation of the stream has itself failed to reach the absent subscriber.</summary>
+    public bool IsStillAbsent => Record.IsAbsent && misses >= MissesUntilAbsent;
+
+    public bool HasWork(StreamHead head) => Record.Cursor < head.Last || Record.Unreported is not null;
+
+    /// <summary>A consumer rejects older epochs once it has seen a newer one, so it must only see those that are committed.</summary>
+    public bool CanDeliver(StreamHead head, TimeSpan now) => !IsRemoved && Saved?.Epoch == Record.Epoch && HasWork(head) && now >= RetryAt;
+
+    public long BacklogOf(StreamHead head) => Record.Cursor < head.Last ? head.Bytes - Math.Max(Record.Bytes, head.DeletedBytes) : 0;
+
+    /// <summary>The saved cursor counts too, because the next activation of the stream continues there.</summary>
+    public bool HasPassed(Position position) => Record.Cursor >= position && (Saved is null || Saved.Cursor >= position);
+
+    /// <summary>There is a reason to think that the subscriber is back.</summary>
+    public void RetryNow()
+    {
+        misses = 0;
+        stalledSince = null;
+        RetryAt = TimeSpan.Zero;
+    }
+
+    public void RetryLater(TimeSpan now)
+    {
+        stalledSince ??= now;
+        PauseAfter(now - stalledSince.Value, now);
+    }
+
+    public Batch NextBatch(StreamHead head, Page page, Func<Subscriber, StreamEvent, bool> filter, TimeSpan now)
+    {
+        // Single events find the poison in a batch, and make the attempts to reach a missing subscriber cheap.
+        var isCareful = Record.Cursor < oneByOneThrough || misses >= MissesUntilAbsent;
+        var covered = page.Take(Record.Cursor, isCareful ? 1 : StreamLimits.EventsPerDelivery);
+        WaitingSince = covered is [var first, ..] ? first.Record.Key.At : null;
+        var wanted = covered.Where(one => IsMeantForSubscriber(one) && filter(Subscriber, one.Event))
+            .Select(static one => new DeliveredEvent(one.Position, one.Event));
+        var delivery = new Delivery(head.Stream, Subscriber, Record.Epoch, Record.Cursor, [.. wanted])
+        {
+            LostThrough = page.FindLoss(Record.Cursor),
+            Parked = Record.Unreported,
+        };
+        return new(delivery, covered, now);
+    }
+
+    /// <summary>Takes the outcome of a delivery. Returns the event that must be parked, if any.</summary>
+    public StreamRequest.Park? Acknowledge(StreamHead head, Batch batch, DeliveryReply reply, TimeSpan now)
+    {
+        var delivery = batch.Delivery;
+        if (IsRemoved || delivery.Epoch != Record.Epoch)
+        {
+            return null;
+        }
+
+        if (!delivery.IsEmpty)
+        {
+            NotePresence(head, reply.Status, batch.BeganAt, now);
+        }
+
+        if (reply.WasTaken)
+        {
+            Record = Record with { Cursor = delivery.LostThrough ?? Record.Cursor, Unreported = null };
+            var isComplete = reply.Handled == delivery.Events.Length;
+            Pass(head, [.. batch.Covered.TakeWhile(one => isComplete || one.Position < delivery.Events[reply.Handled].Position)]);
+        }
+
+        switch (reply.Status)
+        {
+            case DeliveryStatus.Handled:
+                stalledSince = null;
+                return null;
+            case DeliveryStatus.Failed:
+                return NoteFailure(batch, reply, now);
+            default:
+                failedAt = null;
+                RetryLater(now);
+                return null;
+        }
+    }
+
+    public void Park(StreamHead head, StoredEvent poison)
+    {
+        Pass(head, [poison]);
+        Position[] parked = [.. Record.Parked.TakeLast(RememberedParkedEvents - 1), poison.Position];
+        Record = Record with { Parked = parked, Unreported = poison.Position };
+        RetryNow();
+    }
+
+    private bool IsMeantForSubscriber(StoredEvent one) =>
+        (one.Event.OnlyFor ?? Subscriber.Id) == Subscriber.Id && !Record.Parked.Contains(one.Position);
+
+    private void Pass(StreamHead head, StoredEvent[] done)
+    {
+        if (done is not [.., var last])
+        {
+            return;
+        }
+
+        // Replayed events count too, so that producers continue at the pace of a subscriber that is catching up.
+        var bytes = Math.Max(Record.Bytes, done[0].Record.Start.Bytes) + done.Sum(static one => one.Event.Size);
+        var hasCaughtUp = last.Position == head.Last;
+        WaitingSince = hasCaughtUp ? null : last.Record.Key.At;
+        Record = Record with
+        {
+            Cursor = last.Position,
+            Events = last.Record.Start.Events + last.Index + 1,
+            Bytes = hasCaughtUp ? head.Bytes : Math.Min(bytes, head.Bytes),
+        };
+    }
+
+    private void NotePresence(StreamHead head, DeliveryStatus status, TimeSpan beganAt, TimeSpan now)
+    {
+        if (status is DeliveryStatus.NoHandler or DeliveryStatus.Unreachable)
+        {
+            if (++misses == 1)
+            {
+                missingSince = beganAt;
+            }
+
+            if (misses >= MissesUntilAbsent && now - missingSince >= options.AbsenceTimeout)
+            {
+                Record = Record with { IsAbsent = true };
+            }
+
+            return;
+        }
+
+        misses = 0;
+        HeardAt = now;
+        if (Record.IsAbsent)
+        {
+            // Otherwise producers would have to wait until it has worked off all that it missed.
+            Record = Record with { IsAbsent = false, Bytes = Math.Max(Record.Bytes, head.Bytes - options.MaxBacklogBytes) };
+        }
+    }
+
+    // Only the time between two failures of the handler counts, so that no outage turns an event into poison.
+    private StreamRequest.Park? NoteFailure(Batch batch, DeliveryReply reply, TimeSpan now)
+    {
+        var sent = batch.Delivery.Events;
+        oneByOneThrough = Position.Max(oneByOneThrough, sent[^1].Position);
+        if (suspect != sent[reply.Handled].Position)
+        {
+            suspect = sent[reply.Handled].Position;
+            failedFor = TimeSpan.Zero;
+            failedAt = null;
+        }
+
+        failedFor += now - (failedAt ?? now);
+        failedAt = now;
+        PauseAfter(failedFor, now);
+        if (!options.ParkPoisonEvents || sent.Length > 1 || failedFor < options.PoisonTimeout)
+        {
+            return null;
+        }
+
+        return new(Subscriber.Id, Record.Epoch, batch.Covered.First(one => one.Position == suspect), reply.Error);
+    }
+
+    private void PauseAfter(TimeSpan trouble, TimeSpan now) =>
+        RetryAt = now + TimeSpan.FromTicks(Math.Clamp(trouble.Ticks / 2, ShortestPause.Ticks, LongestPause.Ticks));
+}

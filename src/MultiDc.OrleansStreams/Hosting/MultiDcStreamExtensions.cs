@@ -1,0 +1,128 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders;
+using MultiDc.OrleansProviders.GlobalGrains;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.Shared;
+using MultiDc.OrleansStreams;
+using MultiDc.OrleansStreams.Core;
+using MultiDc.OrleansStreams.Hosting;
+using MultiDc.OrleansStreams.Provider;
+using MultiDc.OrleansStreams.Runtime;
+using MultiDc.OrleansStreams.Storage;
+using Orleans.Configuration;
+using Orleans.Serialization;
+using Orleans.Streams;
+using Orleans.Streams.Core;
+
+namespace Orleans.Hosting;
+
+/// <summary>Adds durable streams that span all clusters of an application.</summary>
+public static class MultiDcStreamExtensions
+{
+    /// <summary>Adds a stream provider that stores its events and subscriptions in MultiDc. It needs no <c>PubSubStore</c>.</summary>
+    public static ISiloBuilder AddMultiDcStreams(this ISiloBuilder builder, string name) =>
+        builder.AddMultiDcStreams(name, static (MultiDcStreamOptions _) => { });
+
+    /// <inheritdoc cref="AddMultiDcStreams(ISiloBuilder, string)"/>
+    public static ISiloBuilder AddMultiDcStreams(this ISiloBuilder builder, string name, Action<MultiDcStreamOptions> configureOptions) =>
+        builder.AddMultiDcStreams(name, options => options.Configure(configureOptions));
+
+    /// <inheritdoc cref="AddMultiDcStreams(ISiloBuilder, string)"/>
+    public static ISiloBuilder AddMultiDcStreams(
+        this ISiloBuilder builder, string name, Action<OptionsBuilder<MultiDcStreamOptions>> configureOptions)
+    {
+        ArgumentNullException.ThrowIfNull(configureOptions);
+        var services = builder.AddStreaming().AddLeaseAndRelay().Services;
+        configureOptions(services.AddOptions<MultiDcStreamOptions>(name));
+        if (!TryAddProvider<SiloMessagingOptions>(services, name))
+        {
+            return builder;
+        }
+
+        // UseMultiDcGlobalGrains resets the flag in a later step of the configuration.
+        services.Configure<MultiDcGlobalGrainOptions>(options =>
+        {
+            options.StreamProviders.Add(name);
+            options.IsOnlyForStreams = true;
+        });
+        services.AddOptions<OwnershipOptions>()
+            .PostConfigure<IServiceProvider>((place, provider) => OptionRules.ChoosePlace(place, provider, name));
+        services.AddTransient<IConfigurationValidator>(provider => new OptionRules.Validator(provider, name));
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => new Lifecycle(provider, name));
+        services.TryAddSingleton(static provider => new StreamKeyspace(
+            provider, provider.GetRequiredService<OwnershipOptions>(), provider.GetRequiredService<ProviderMetrics>(),
+            TimeProvider.System));
+        services.TryAddSingleton<StateOutboxFactory>(static provider => grain =>
+            new GrainOutbox(grain.GrainId, grain.GetComponent<Ownership>()?.Revision ?? 0, provider.GetRequiredService<StreamKeyspace>()));
+        services.TryAddKeyedTransient<IGrainExtension>(
+            typeof(IStreamExtension),
+            static (provider, _) => new GrainConsumer(provider.GetRequiredService<IGrainContextAccessor>().GrainContext));
+        return builder;
+    }
+
+    /// <summary>Lets this client use the silos' stream provider with this name. The client needs no access to MultiDc.</summary>
+    public static IClientBuilder AddMultiDcStreams(this IClientBuilder builder, string name)
+    {
+        TryAddProvider<ClientMessagingOptions>(builder.AddStreaming().UseMultiDcGlobalGrains().Services, name);
+        return builder;
+    }
+
+    private static bool TryAddProvider<TMessaging>(IServiceCollection services, string name)
+        where TMessaging : MessagingOptions
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(name.Length, StreamLimits.ProviderNameLength);
+        var existing = services.Where(static one => one.ServiceType == typeof(DurableStreamProvider)).ToList();
+        if (existing.Exists(one => name.Equals(one.ServiceKey)))
+        {
+            return false;
+        }
+
+        if (existing.Count == 0)
+        {
+            AddSharedServices(services);
+        }
+
+        services.AddKeyedSingleton(
+            name, (provider, _) => new DurableStreamProvider(provider, name, provider.GetRequiredService<IOptions<TMessaging>>().Value));
+        services.AddKeyedSingleton<IStreamProvider>(
+            name, static (provider, key) => provider.GetRequiredKeyedService<DurableStreamProvider>(key));
+        return true;
+    }
+
+    private static void AddSharedServices(IServiceCollection services)
+    {
+        services.AddMetrics().AddSingleton<StreamMetrics>();
+
+        // These converters must precede Orleans', which can only create its own kind of stream.
+        services.AddOptions<OrleansJsonSerializerOptions>().PostConfigure<IServiceProvider>(
+            static (options, provider) => options.JsonSerializerSettings.Converters.Insert(0, new NewtonsoftStreamConverter(provider)));
+        services.AddOptions<SystemTextJsonGrainStorageSerializerOptions>().PostConfigure<IServiceProvider>(
+            static (options, provider) => options.JsonSerializerOptions.Converters.Insert(0, new SystemTextStreamConverter(provider)));
+
+        var orleans = services.Last(static one => one.ServiceType == typeof(IStreamSubscriptionManagerAdmin));
+        services.AddSingleton<IStreamSubscriptionManagerAdmin>(provider => new SubscriptionManager(provider, new(() =>
+            (IStreamSubscriptionManagerAdmin)(orleans.ImplementationInstance ?? orleans.ImplementationFactory?.Invoke(provider)
+                ?? ActivatorUtilities.CreateInstance(provider, orleans.ImplementationType!)))));
+    }
+
+    private sealed class Lifecycle(IServiceProvider services, string name) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+    {
+        private readonly CancellationTokenSource stopping = new();
+
+        public void Participate(ISiloLifecycle lifecycle) =>
+            lifecycle.Subscribe(nameof(StreamWaker), ServiceLifecycleStage.Active + 1, StartAsync, _ => stopping.CancelAsync());
+
+        public void Dispose() => stopping.Cancel();
+
+        private Task StartAsync(CancellationToken cancellationToken)
+        {
+            var provider = services.GetRequiredKeyedService<DurableStreamProvider>(name);
+            provider.Caller.Transport.Detach(() => provider.Waker.RunAsync(stopping.Token));
+            return Task.CompletedTask;
+        }
+    }
+}

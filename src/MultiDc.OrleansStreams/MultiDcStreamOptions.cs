@@ -1,0 +1,54 @@
+using MultiDc.OrleansProviders;
+
+namespace MultiDc.OrleansStreams;
+
+/// <summary>
+/// The options of a stream provider in a silo. They are named like the provider, and should be the same in all silos. Streams use the
+/// application, keyspace and connection of global grains, which default to those of the default grain storage.
+/// </summary>
+public sealed class MultiDcStreamOptions : MultiDcProviderOptions
+{
+    /// <summary>
+    /// How long an event stays available for rewinding after it was published. An event that a subscriber still needs is kept longer.
+    /// Default: 1 hour.
+    /// </summary>
+    public TimeSpan Retention { get; set; } = TimeSpan.FromHours(1);
+
+    /// <summary>How many bytes a subscriber can fall behind before the stream's producers wait. Default: 64 MiB.</summary>
+    public long MaxBacklogBytes { get; set; } = 64 * 1024 * 1024;
+
+    /// <summary>
+    /// If true, producers also wait for a subscriber that is unreachable or has no handler, and its events are never deleted. By default,
+    /// it loses the events beyond <see cref="MaxBacklogBytes"/> or <see cref="AbsentSubscriberRetention"/>, and is told when it returns.
+    /// </summary>
+    public bool WaitForAbsentSubscribers { get; set; }
+
+    /// <summary>How long events are kept for an absent subscriber. Default: 7 days.</summary>
+    public TimeSpan AbsentSubscriberRetention { get; set; } = TimeSpan.FromDays(7);
+
+    /// <summary>How long an event is retried while its handler throws, before the event is parked. Default: 1 minute.</summary>
+    public TimeSpan PoisonTimeout { get; set; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>If false, a failing event is retried forever, which preserves strict order. Default: true.</summary>
+    public bool ParkPoisonEvents { get; set; } = true;
+
+    /// <summary>How long a stream without work stays in memory. Default: 1 minute.</summary>
+    public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>Longer than a takeover, and shorter than the time for which producers retry.</summary>
+    internal TimeSpan AbsenceTimeout { get; set; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>How long the subscription of a client lasts without a renewal.</summary>
+    internal TimeSpan ClientTimeout { get; set; } = TimeSpan.FromMinutes(2);
+
+    /// <summary>How often one silo looks for streams that have work.</summary>
+    internal TimeSpan ScanPeriod { get; set; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>The size of each of a process's buffers.</summary>
+    internal long BufferBytes { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32;
+
+    /// <summary>It is not the application's own TimeProvider, which may be a fake one that stands still.</summary>
+    internal TimeProvider Time { get; set; } = TimeProvider.System;
+
+    internal Func<Guid> NewId { get; set; } = Guid.NewGuid;
+}

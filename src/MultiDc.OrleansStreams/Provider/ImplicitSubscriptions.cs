@@ -1,0 +1,73 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using MultiDc.OrleansStreams.Core;
+using MultiDc.OrleansStreams.Runtime;
+using Orleans.Metadata;
+using Orleans.Streams;
+
+namespace MultiDc.OrleansStreams.Provider;
+
+/// <summary>Finds the grains of this cluster's manifest that subscribe to a stream with an attribute.</summary>
+internal sealed class ImplicitSubscriptions(IServiceProvider services, ILogger logger)
+{
+    private readonly GrainBindingsResolver resolver = services.GetRequiredService<GrainBindingsResolver>();
+    private readonly ConcurrentDictionary<string, IStreamNamespacePredicate> predicates = new();
+
+    /// <summary>Becomes another object when the manifest changes.</summary>
+    public object Version => resolver.GetAllBindings().Bindings;
+
+    public Subscriber[] Find(StreamName stream)
+    {
+        var id = stream.Id;
+        if (string.IsNullOrWhiteSpace(id.GetNamespace()))
+        {
+            return [];
+        }
+
+        var classes = resolver.GetAllBindings().Bindings.Values.Where(static one => !one.Bindings.IsEmpty);
+        return [.. classes.Select(one => Match(one, stream, id)).OfType<Subscriber>()];
+    }
+
+    private Subscriber? Match(GrainBindings grainClass, StreamName stream, StreamId id)
+    {
+        try
+        {
+            var binding = grainClass.Bindings.FirstOrDefault(one =>
+                one.GetValueOrDefault(WellKnownGrainTypeProperties.BindingTypeKey) == WellKnownGrainTypeProperties.StreamBindingTypeValue
+                && predicates.GetOrAdd(one[WellKnownGrainTypeProperties.StreamBindingPatternKey], Parse).IsMatch(id.GetNamespace()!));
+            if (binding is null)
+            {
+                return null;
+            }
+
+            var name = binding.GetValueOrDefault(WellKnownGrainTypeProperties.StreamIdMapperKey);
+            var mapper = services.GetRequiredKeyedService<IStreamIdMapper>(
+                string.IsNullOrWhiteSpace(name) ? DefaultStreamIdMapper.Name : name);
+            var consumer = Subscriber.NameOf(GrainId.Create(grainClass.GrainType, mapper.GetGrainKeyId(grainClass, id)));
+
+            // The id is stored, so its derivation is a format.
+            return new(new(SHA256.HashData(Encoding.UTF8.GetBytes($"{stream}:{consumer}")).AsSpan(0, 16)), consumer, Cluster: null);
+        }
+        catch (Exception exception)
+        {
+            logger.NotMapped(grainClass.GrainType, stream, exception.Message);
+            return null;
+        }
+    }
+
+    private IStreamNamespacePredicate Parse(string pattern)
+    {
+        foreach (var parser in services.GetServices<IStreamNamespacePredicateProvider>())
+        {
+            if (parser.TryGetPredicate(pattern, out var predicate))
+            {
+                return predicate;
+            }
+        }
+
+        throw new InvalidOperationException($"No IStreamNamespacePredicateProvider knows the pattern '{pattern}'.");
+    }
+}

@@ -1,0 +1,186 @@
+using MultiDc.Client;
+using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.Shared;
+using MultiDc.OrleansStreams.Core;
+using MultiDc.OrleansStreams.Storage;
+
+namespace MultiDc.OrleansStreams.Runtime;
+
+/// <summary>Adds the events of one activation to the batch that writes its state, and then tells their streams.</summary>
+/// <param name="grain">The grain.</param>
+/// <param name="claim">The revision of its claim, or zero if it is not global.</param>
+/// <param name="keyspace">Where its state and the streams are.</param>
+internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace keyspace) : IStateOutbox
+{
+    // With a state of 1 MiB, this still fits into one batch.
+    private const int MaxBytesPerWrite = 1_010_000;
+
+    private readonly ulong claim = claim;
+    private ulong revision = claim;
+    private long sequence;
+    private int writesInProgress;
+    private bool mayCommitOutOfOrder;
+
+    public bool HasUnwrittenEvents => Unwritten.Count > 0;
+
+    public bool IsInUse { get; private set; }
+
+    /// <summary>The streams that have yet to take committed entries, and some that were used recently.</summary>
+    private Dictionary<StreamName, OutboxNotifier> Notifiers => field ??= [];
+
+    private List<Entry> Unwritten => field ??= [];
+
+    private string Tag => field ??= ApplicationKeys.TagOf(grain);
+
+    public void Add(StreamName stream, StreamEvent added, StreamCaller caller, ProviderContext provider)
+    {
+        var entry = Unwritten.Find(one => one.Stream == stream && one.StateKey is null) ?? new(stream, caller, provider);
+        if (FindRefusal(entry, added) is { } refusal)
+        {
+            provider.Metrics.CountFailure(provider, refusal);
+            throw refusal.ToException(stream);
+        }
+
+        if (entry.Events.Count == 0)
+        {
+            Unwritten.Add(entry);
+        }
+
+        entry.Events.Add(added);
+        entry.Bytes += added.Size;
+        IsInUse = true;
+    }
+
+    public void Discard()
+    {
+        if (!IsInUse)
+        {
+            return;
+        }
+
+        if (Unwritten is [var first, ..])
+        {
+            var count = Unwritten.Sum(static one => one.Events.Count);
+            first.Provider.Logger.Discarded(grain, count);
+            Unwritten.Clear();
+        }
+
+        // Without a claim, another activation may have written since.
+        revision = claim;
+        mayCommitOutOfOrder |= claim == 0;
+    }
+
+    /// <summary>The activation has ended. The periodic scan finds the entries that the last notifications do not move.</summary>
+    public void Close()
+    {
+        Discard();
+        foreach (var notifier in Notifiers.Values)
+        {
+            notifier.Close();
+        }
+    }
+
+    public Task<StateETag> WriteAsync(StateChange change, Func<StateChange, Task<StateETag>> write)
+    {
+        if (!IsInUse || Unwritten.FindAll(one => (one.StateKey ?? change.Key) == change.Key) is not [_, ..] entries)
+        {
+            return write(change);
+        }
+
+        Unwritten.RemoveAll(entries.Contains);
+        return WriteAsync(change, entries, write);
+    }
+
+    private async Task<StateETag> WriteAsync(StateChange change, List<Entry> entries, Func<StateChange, Task<StateETag>> write)
+    {
+        mayCommitOutOfOrder |= ++writesInProgress > 1;
+        try
+        {
+            if (revision == 0)
+            {
+                revision = (await keyspace.Queued.BatchAsync([Do.Get(keyspace.Keys.Claim(Tag))])).Revision.Value;
+            }
+
+            entries.ForEach(one => one.Name = StreamKeys.OutboxEntry(revision, ++sequence, one.Provider.Options.NewId()));
+            var puts = entries.Select(one => Do.PutBytes(
+                keyspace.Keys.Outbox(one.Stream, Tag) + one.Name, EventValue.Of(new StreamAddress(one.Stream.Text), one.Events)));
+            var written = await write(change with { Then = [.. change.Then, .. puts] });
+            entries.ForEach(Notify);
+            return written;
+        }
+        catch (Exception exception)
+        {
+            // The state in memory still has the change. Its ETag lets at most one attempt succeed, so only that state may retry.
+            entries.ForEach(one => one.StateKey = change.Key);
+            Unwritten.InsertRange(0, entries);
+            if (exception is not MultiDcRejectedException)
+            {
+                mayCommitOutOfOrder = true;
+                entries.ForEach(Notify);
+            }
+
+            throw;
+        }
+        finally
+        {
+            writesInProgress--;
+        }
+    }
+
+    private void Notify(Entry entry)
+    {
+        if (!Notifiers.TryGetValue(entry.Stream, out var notifier))
+        {
+            if (Notifiers.Count % (2 * StreamLimits.StreamsPerWrite) == 0)
+            {
+                Notifiers.Where(static one => one.Value.Bytes == 0).ToList().ForEach(idle => Notifiers.Remove(idle.Key));
+            }
+
+            notifier = Notifiers[entry.Stream] = new(entry.Stream, Tag, entry.Caller, entry.Provider);
+        }
+
+        notifier.Add(mayCommitOutOfOrder ? null : entry.Name, entry.Bytes);
+    }
+
+    private StreamReply? FindRefusal(Entry entry, StreamEvent added)
+    {
+        if (StreamLimits.CheckPublication(entry.Bytes + added.Size) is { } tooLarge)
+        {
+            return tooLarge;
+        }
+
+        Entry[] all = [.. Unwritten.Union([entry])];
+        var bytes = all.Sum(static one => one.Bytes + one.OverheadBytes) + added.Size;
+        if (all.Length > StreamLimits.StreamsPerWrite || bytes > MaxBytesPerWrite)
+        {
+            return StreamReply.OverLimit($"the next write would publish {bytes} bytes to {all.Length} streams; "
+                + $"at most {MaxBytesPerWrite} bytes and {StreamLimits.StreamsPerWrite} streams are allowed");
+        }
+
+        var waiting = Notifiers.GetValueOrDefault(entry.Stream)?.Bytes ?? 0;
+        return waiting >= entry.Provider.Options.MaxBacklogBytes
+            ? new(ReplyStatus.Full, $"it has yet to take {waiting} bytes from the outbox of {grain}")
+            : null;
+    }
+
+    private sealed class Entry(StreamName stream, StreamCaller caller, ProviderContext provider)
+    {
+        public StreamName Stream => stream;
+
+        public StreamCaller Caller => caller;
+
+        public ProviderContext Provider => provider;
+
+        public List<StreamEvent> Events { get; } = [];
+
+        public long Bytes { get; set; }
+
+        /// <summary>Its key, and the stream's name, of which JSON may escape every character.</summary>
+        public int OverheadBytes => KeyLimits.MaxKeyBytes + (6 * Math.Min(stream.Text.Length, StreamLimits.StreamIdBytes + 200));
+
+        public string? Name { get; set; }
+
+        /// <summary>The state whose write with these events has failed.</summary>
+        public string? StateKey { get; set; }
+    }
+}

@@ -1,0 +1,101 @@
+using MultiDc.OrleansStreams.Core;
+
+namespace MultiDc.OrleansStreams.Runtime;
+
+/// <summary>
+/// Moves entries from grains' outboxes to a stream exactly once, although the two are in different shards. It appends the entries together
+/// with a receipt, deletes them, and only then forgets the receipt. An outbox is never read while it has a receipt.
+/// </summary>
+internal sealed class OutboxIntake(StreamLoop stream)
+{
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
+    private readonly HashSet<string> open = [];
+    private TimeSpan retryAt;
+    private bool isLoaded;
+
+    public bool IsBusy => open.Count > 0;
+
+    /// <summary>If it succeeds, the stream has all entries that existed when it was called.</summary>
+    public async Task<StreamReply> CollectAsync(StreamRequest.Collect request)
+    {
+        if (!isLoaded && await stream.HandleAsync(new StreamRequest.Wake(HaveSilosChanged: false)) is { IsDone: false } notLoaded)
+        {
+            return notLoaded;
+        }
+
+        isLoaded = true;
+        var receipts = stream.State.Receipts;
+        var isFull = open.Count + receipts.Outboxes.Count(one => !open.Contains(one.Source)) >= StreamLimits.OpenOutboxes;
+        if ((isFull && receipts.FindOutbox(request.Source) is null) || !open.Add(request.Source))
+        {
+            return new(ReplyStatus.Full, "it is already reading this outbox, or too many others");
+        }
+
+        try
+        {
+            return await MoveAsync(request.Source, request.After);
+        }
+        catch (Exception exception)
+        {
+            stream.LogFailure("read an outbox", exception);
+            return new(ReplyStatus.Unknown, exception.Message);
+        }
+        finally
+        {
+            open.Remove(request.Source);
+        }
+    }
+
+    /// <summary>Continues where a failure or a former activation has left a receipt.</summary>
+    public void FinishInterrupted()
+    {
+        if (stream.Elapsed < retryAt)
+        {
+            return;
+        }
+
+        retryAt = stream.Elapsed + RetryPause;
+        foreach (var receipt in stream.State.Receipts.Outboxes.Where(one => !open.Contains(one.Source)).ToArray())
+        {
+            CollectAsync(new(receipt.Source)).Ignore();
+        }
+    }
+
+    private async Task<StreamReply> MoveAsync(string source, string? after)
+    {
+        // After a failed commit, memory can have the receipt of entries that were never appended.
+        if (!stream.IsRunning)
+        {
+            return new(ReplyStatus.Unavailable, "the stream is being deactivated");
+        }
+
+        if (stream.State.Receipts.FindOutbox(source) is { } left)
+        {
+            await DeleteAsync(left);
+        }
+
+        while (await stream.Store.ReadOutboxAsync(source, after) is { Append: { } append } page)
+        {
+            if (await stream.HandleAsync(append) is { IsDone: false } failure)
+            {
+                return failure;
+            }
+
+            await DeleteAsync(append.Receipt);
+            after = append.Receipt.Entries[^1];
+            if (!page.HasMore)
+            {
+                break;
+            }
+        }
+
+        return StreamReply.Done;
+    }
+
+    private async Task DeleteAsync(OutboxReceipt receipt)
+    {
+        await stream.Store.DeleteOutboxAsync(receipt);
+        stream.State.Receipts.Forget(receipt);
+    }
+}

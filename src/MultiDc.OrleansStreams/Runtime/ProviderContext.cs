@@ -1,0 +1,34 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using MultiDc.OrleansStreams.Core;
+
+namespace MultiDc.OrleansStreams.Runtime;
+
+/// <summary>What the streams, producers and consumers of one provider share in a process.</summary>
+internal sealed class ProviderContext(string name, MultiDcStreamOptions options, StreamMetrics metrics, ILogger logger)
+{
+    public string Name => name;
+
+    public MultiDcStreamOptions Options => options;
+
+    public TimeProvider Time => options.Time;
+
+    public StreamMetrics Metrics => metrics;
+
+    public ILogger Logger => logger;
+
+    public KeyValuePair<string, object?> Tag => new("provider", name);
+
+    /// <summary>Events that producers have yet to hand over to their streams.</summary>
+    public ByteBudget Outgoing { get; } = new("outgoing", options.BufferBytes);
+
+    /// <summary>Events and other requests that streams have yet to commit.</summary>
+    public ByteBudget Incoming { get; } = new("incoming", options.BufferBytes);
+
+    /// <summary>Events that were read from the store for subscribers that are behind.</summary>
+    public ByteBudget Replayed { get; } = new("replayed", options.BufferBytes);
+
+    public ConcurrentDictionary<StreamLoop, StreamLag> Lags { get; } = new();
+
+    public long StreamsWithAbsentSubscribers { get; set; }
+}

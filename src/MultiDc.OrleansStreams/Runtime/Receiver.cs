@@ -1,0 +1,186 @@
+using MultiDc.OrleansStreams.Core;
+using Orleans.Streams;
+
+namespace MultiDc.OrleansStreams.Runtime;
+
+/// <summary>
+/// The consumer's end of one subscription, in one activation or client. It takes one delivery at a time, and skips what it has already
+/// handled, so that retries and a former owner of the stream cannot disturb the order.
+/// </summary>
+internal sealed class Receiver(StreamName stream, Subscriber subscriber, IEventHandler handler, TimeProvider time)
+{
+    // Other calls to the grain get their turn after this time.
+    private static readonly TimeSpan TimeSlice = TimeSpan.FromSeconds(1);
+
+    private readonly Lock gate = new();
+    private long epoch;
+    private Position handled;
+    private Position? reportedAsParked;
+    private int rewinds;
+    private bool isReceiving;
+
+    public StreamName Stream => stream;
+
+    public Subscriber Subscriber => subscriber;
+
+    /// <summary>Null after the consumer has unsubscribed.</summary>
+    public IEventHandler? Handler { get; set; } = handler;
+
+    public bool HasHandledEvents { get; private set; }
+
+    /// <summary>Null until the stream has said where the subscription is.</summary>
+    public Position? Cursor
+    {
+        get
+        {
+            lock (gate)
+            {
+                return epoch == 0 ? null : handled;
+            }
+        }
+    }
+
+    /// <summary>Sends a request that creates, renews or resumes the subscription. During a rewind, no event is handled.</summary>
+    public async Task<StreamReply> RegisterAsync(StreamCaller caller, StreamRequest request)
+    {
+        var hold = request is StreamRequest.Resume { From: not null } ? 1 : 0;
+        Interlocked.Add(ref rewinds, hold);
+        var reply = await caller.CallAsync(stream, request);
+        lock (gate)
+        {
+            if (reply.IsDone)
+            {
+                Follow(reply.Epoch, reply.Cursor);
+            }
+
+            Interlocked.Add(ref rewinds, -hold);
+        }
+
+        return reply;
+    }
+
+    public async Task<DeliveryReply> ReceiveAsync(Delivery delivery)
+    {
+        lock (gate)
+        {
+            if (isReceiving || rewinds > 0 || delivery.Epoch < epoch)
+            {
+                return new(DeliveryStatus.Busy);
+            }
+
+            Follow(delivery.Epoch, delivery.Cursor);
+            isReceiving = true;
+        }
+
+        try
+        {
+            return await TryReportAsync(delivery) ? await HandleAsync(delivery) : new(DeliveryStatus.Busy);
+        }
+        finally
+        {
+            Volatile.Write(ref isReceiving, false);
+        }
+    }
+
+    /// <summary>Calls <c>OnErrorAsync</c>. False if that must be retried.</summary>
+    public async Task<bool> TryReportAsync(Exception problem)
+    {
+        if (Handler is not { } current)
+        {
+            return false;
+        }
+
+        try
+        {
+            await current.ReportAsync(problem);
+            return true;
+        }
+        catch (Exception exception)
+        {
+            current.OnFailure(exception);
+            return !Outages.IsOutage(exception);
+        }
+    }
+
+    // A handler has one request context at a time, which may name a user or a tenant.
+    private static int CountBatch(DeliveredEvent[] events, int first) =>
+        events.Skip(first).TakeWhile(one => one.Event.Context.AsSpan().SequenceEqual(events[first].Event.Context)).Count();
+
+    private async Task<bool> TryReportAsync(Delivery delivery)
+    {
+        if (delivery.Parked is { } parked && parked != reportedAsParked)
+        {
+            var message = $"Event {parked} of stream '{stream}' was parked, because its handler kept failing. "
+                + "Run 'multidc streams parked' to see it.";
+            if (!await TryReportAsync(new StreamEventDeliveryFailureException(message)))
+            {
+                return false;
+            }
+
+            reportedAsParked = parked;
+        }
+
+        if (delivery.LostThrough is { } lost && lost > Cursor)
+        {
+            var message = $"The events of stream '{stream}' up to {lost} were deleted before this subscription received them. "
+                + "Delivery continues with the next event.";
+            if (!await TryReportAsync(new DataNotAvailableException(message)))
+            {
+                return false;
+            }
+
+            Follow(delivery.Epoch, lost);
+        }
+
+        return true;
+    }
+
+    private async Task<DeliveryReply> HandleAsync(Delivery delivery)
+    {
+        var events = delivery.Events;
+        var cursor = Cursor;
+        var done = events.Count(one => one.Position <= cursor);
+        var beganAt = time.GetTimestamp();
+        while (done < events.Length && time.GetElapsedTime(beganAt) < TimeSlice && HandlerFor(delivery) is { } current)
+        {
+            var next = new ArraySegment<DeliveredEvent>(events, done, current.TakesBatches ? CountBatch(events, done) : 1);
+            try
+            {
+                await current.HandleAsync(next);
+            }
+            catch (Exception exception)
+            {
+                current.OnFailure(exception);
+                var status = Outages.IsOutage(exception) ? DeliveryStatus.Interrupted : DeliveryStatus.Failed;
+                return new(status, done, StreamLimits.Shorten(exception.ToString()));
+            }
+
+            done += next.Count;
+            HasHandledEvents = true;
+            Follow(delivery.Epoch, events[done - 1].Position);
+        }
+
+        return new(DeliveryStatus.Handled, done);
+    }
+
+    // A handler may itself unsubscribe or rewind.
+    private IEventHandler? HandlerFor(Delivery delivery)
+    {
+        lock (gate)
+        {
+            return rewinds == 0 && delivery.Epoch == epoch ? Handler : null;
+        }
+    }
+
+    private void Follow(long otherEpoch, Position position)
+    {
+        lock (gate)
+        {
+            if (otherEpoch > epoch || (otherEpoch == epoch && position > handled))
+            {
+                epoch = otherEpoch;
+                handled = position;
+            }
+        }
+    }
+}

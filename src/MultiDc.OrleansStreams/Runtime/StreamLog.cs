@@ -1,0 +1,44 @@
+using Microsoft.Extensions.Logging;
+using MultiDc.OrleansStreams.Core;
+
+namespace MultiDc.OrleansStreams.Runtime;
+
+/// <summary>The log messages of streams.</summary>
+internal static partial class StreamLog
+{
+    [LoggerMessage(EventId = 6700, Message = "Stream {Stream} is deactivated after a failure, and will be loaded again: {Reason}")]
+    public static partial void StreamFailed(this ILogger logger, LogLevel level, StreamName stream, string reason);
+
+    [LoggerMessage(EventId = 6701, Message = "Stream {Stream} could not {Task}, and will retry: {Reason}")]
+    public static partial void TaskFailed(this ILogger logger, LogLevel level, StreamName stream, string task, string reason);
+
+    [LoggerMessage(6702, LogLevel.Warning, "Event {Token} of stream {Stream} was parked, because {Consumer} keeps failing: {Error}")]
+    public static partial void Parked(this ILogger logger, Position token, StreamName stream, string consumer, string error);
+
+    [LoggerMessage(6703, LogLevel.Warning, "Subscriber {Consumer} of stream {Stream} has missed deleted events up to {Token}")]
+    public static partial void Missed(this ILogger logger, string consumer, StreamName stream, Position token);
+
+    [LoggerMessage(EventId = 6704, Message = "Subscriber {Consumer} of stream {Stream} is absent: {Reason}")]
+    public static partial void Absent(this ILogger logger, LogLevel level, string consumer, StreamName stream, string reason);
+
+    [LoggerMessage(6705, LogLevel.Warning, "The scan for streams of provider {Provider} that have work will be retried: {Reason}")]
+    public static partial void ScanFailed(this ILogger logger, string provider, string reason);
+
+    [LoggerMessage(EventId = 6706, Message = "The handler of {Consumer} for stream {Stream} has failed")]
+    public static partial void HandlerFailed(this ILogger logger, LogLevel level, Exception exception, string consumer, StreamName stream);
+
+    [LoggerMessage(6707, LogLevel.Warning, "The filter of stream {Stream} has failed, so the event is delivered")]
+    public static partial void FilterFailed(this ILogger logger, Exception exception, StreamName stream);
+
+    [LoggerMessage(6708, LogLevel.Warning, "The implicit subscription of grain type {Type} does not apply to stream {Stream}: {Reason}")]
+    public static partial void NotMapped(this ILogger logger, GrainType type, StreamName stream, string reason);
+
+    [LoggerMessage(6709, LogLevel.Warning, "Grain {Grain} discards {Count} events of PublishWithNextWrite that it has not written")]
+    public static partial void Discarded(this ILogger logger, GrainId grain, int count);
+
+    [LoggerMessage(6710, LogLevel.Warning, "{Consumer} has resumed subscription {Subscription}, which stream {Stream} does not have")]
+    public static partial void NotSubscribed(this ILogger logger, string consumer, Guid subscription, StreamName stream);
+
+    /// <summary>An outage affects all streams at once, and the silo reports it elsewhere.</summary>
+    public static LogLevel LevelOf(Exception exception) => Outages.IsOutage(exception) ? LogLevel.Debug : LogLevel.Warning;
+}
