@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -20,13 +21,23 @@ using MultiDc.Trials.Drills.Watching;
 
 namespace MultiDc.Trials.Drills;
 
+/// <summary>Returns the output of <c>multidc status --json</c>. Every part understands this order and the next two.</summary>
+internal sealed record StatusOrder : Order<string>;
+
+/// <summary>Returns the name that a keyspace has in the names of its shards.</summary>
+internal sealed record GroupOrder(string Keyspace) : Order<string>;
+
+/// <summary>Drops a keyspace.</summary>
+internal sealed record DropOrder(string Keyspace) : Order<DropResult>;
+
+/// <summary>Whether the keyspace is certainly gone, and what the system answered.</summary>
+internal sealed record DropResult(bool IsDropped, string Description);
+
 /// <summary>The task of a drill's process that uses a client of MultiDc.</summary>
 internal interface IDrillPart : IAsyncDisposable
 {
     /// <summary>Carries out an order. Returns null if it does not know the order.</summary>
-    /// <param name="order">The words of the order.</param>
-    /// <param name="stop">Cancels the order.</param>
-    Task<string?> ObeyAsync(string[] order, CancellationToken stop);
+    Task<Answer?> ObeyAsync(Order order, CancellationToken stop);
 }
 
 /// <summary>What a part of a drill needs.</summary>
@@ -34,14 +45,16 @@ internal interface IDrillPart : IAsyncDisposable
 /// <param name="Links">Its connections to the datacenters.</param>
 /// <param name="Datacenter">The datacenter of the process.</param>
 /// <param name="StartedAt">The timestamp of the drill's start. All processes of a machine share this clock.</param>
-/// <param name="Arguments">Further arguments of the part.</param>
-internal sealed record DrillSurroundings(IMultiDcClient Client, IDatacenterLinks Links, string Datacenter, long StartedAt, IReadOnlyList<string> Arguments)
+/// <param name="Settings">The settings of the part, as JSON.</param>
+internal sealed record DrillSurroundings(IMultiDcClient Client, IDatacenterLinks Links, string Datacenter, long StartedAt, string Settings)
 {
     /// <summary>The prefix of the drill's keys, which is different in each drill.</summary>
     public string Prefix => PrefixOf(StartedAt);
 
     /// <summary>The same, for other code than parts.</summary>
     public static string PrefixOf(long startedAt) => $"drill-{startedAt:x}";
+
+    public T Read<T>() => JsonSerializer.Deserialize<T>(Settings, JsonSerializerOptions.Strict)!;
 }
 
 /// <summary>The hidden command that a drill starts in the network of each datacenter. It stands for a web app.</summary>
@@ -57,10 +70,14 @@ internal static class DrillPartCommand
         [CrowdPart.Name] = static surroundings => new CrowdPart(surroundings),
         [JourneyPart.Name] = static surroundings => new JourneyPart(surroundings),
         [StormPart.Name] = static surroundings => new StormPart(surroundings),
-        [BankPart.Name] = static surroundings => new BankPart(surroundings),
+        [BankPart.Name] = static surroundings => new BankPart(surroundings, surroundings.Read<BankSettings>()),
         [SplitPart.Name] = static surroundings => new SplitPart(surroundings),
         [SoakPart.Name] = static surroundings => new SoakPart(surroundings),
     };
+
+    /// <summary>The command line that starts a part.</summary>
+    public static string[] Of(string part, string configuration, string datacenter, long startedAt, object? settings) =>
+        [Name, part, configuration, datacenter, $"{startedAt}", JsonSerializer.Serialize(settings)];
 
     public static Command Create()
     {
@@ -68,22 +85,26 @@ internal static class DrillPartCommand
         var configuration = new Argument<FileInfo>("configuration");
         var datacenter = new Argument<string>("datacenter");
         var startedAt = new Argument<long>("started-at");
-        var arguments = new Argument<string[]>("arguments") { Arity = ArgumentArity.ZeroOrMore };
+        var settings = new Argument<string>("settings");
         part.AcceptOnlyFromAmong([.. Parts.Keys]);
-        var command = new Command(Name, "A client's process in a drill (started by the drill itself).") { part, configuration, datacenter, startedAt, arguments };
+        var command = new Command(Name, "A client's process in a drill (started by the drill itself).")
+        {
+            part, configuration, datacenter, startedAt, settings,
+        };
         command.Hidden = true;
         command.SetAction((result, stop) => RunAsync(
             Parts[result.GetRequiredValue(part)],
             result.GetRequiredValue(configuration).FullName,
             result.GetRequiredValue(datacenter),
             result.GetValue(startedAt),
-            result.GetValue(arguments) ?? [],
+            result.GetRequiredValue(settings),
             stop));
         return command;
     }
 
     private static async Task<int> RunAsync(
-        Func<DrillSurroundings, IDrillPart> create, string configuration, string datacenter, long startedAt, string[] arguments, CancellationToken stop)
+        Func<DrillSurroundings, IDrillPart> create, string configuration, string datacenter, long startedAt, string settings,
+        CancellationToken stop)
     {
         var services = new ServiceCollection();
         services.AddLogging(static logging => logging.SetMinimumLevel(LogLevel.Error).AddSimpleConsole());
@@ -102,16 +123,32 @@ internal static class DrillPartCommand
         });
         await using var provider = services.BuildServiceProvider();
         var client = provider.GetRequiredService<IMultiDcClient>();
-        await using var part = create(new(client, provider.GetRequiredService<ClientLinks>().Links, datacenter, startedAt, arguments));
-        await DrillProcess.FollowOrdersAsync(async order => order is ["status"] ? await StatusAsync(client, stop) : await part.ObeyAsync(order, stop), stop);
+        await using var part = create(new(client, provider.GetRequiredService<ClientLinks>().Links, datacenter, startedAt, settings));
+        await DrillProcess.FollowOrdersAsync(order => ObeyAsync(client, part, order, stop), stop);
         return (int)ExitCode.Done;
     }
 
-    // Joins the lines of "multidc status --json" by tabs, which JSON never contains.
+    private static async Task<Answer?> ObeyAsync(IMultiDcClient client, IDrillPart part, Order order, CancellationToken stop)
+    {
+        switch (order)
+        {
+            case StatusOrder status:
+                return status.Answer(await StatusAsync(client, stop));
+            case GroupOrder group:
+                var ring = await client.GetRingAsync(stop);
+                return group.Answer(ring is not null && ring.TryGetKeyspace(group.Keyspace, out var found) ? found.Group : group.Keyspace);
+            case DropOrder drop:
+                var result = await client.DropKeyspaceAsync(drop.Keyspace, stop);
+                return drop.Answer(new(result is Applied, $"{result}".ReplaceLineEndings(" ")));
+            default:
+                return await part.ObeyAsync(order, stop);
+        }
+    }
+
     private static async Task<string> StatusAsync(IMultiDcClient client, CancellationToken stop)
     {
         using var lines = new StringWriter();
         new JsonResultWriter(lines).Status(await client.GetRingAsync(stop), await client.GetStatusAsync(stop), SystemSecurity.Unknown);
-        return lines.ToString().TrimEnd().ReplaceLineEndings("\t");
+        return lines.ToString().TrimEnd();
     }
 }

@@ -46,11 +46,17 @@ internal sealed class DrillProcess : IDisposable
         })!,
         name);
 
-    /// <summary>Gives an order and waits until it is done. Concurrent callers take turns.</summary>
-    /// <param name="order">The order and its arguments, separated by spaces.</param>
-    /// <param name="stop">Cancels the wait.</param>
-    /// <returns>The result of the order.</returns>
-    public async Task<string> OrderAsync(string order, CancellationToken stop)
+    /// <summary>Gives an order and waits until it is done.</summary>
+    /// <exception cref="DrillFailedException">The process could not carry it out.</exception>
+    public async Task OrderAsync(Order order, CancellationToken stop) =>
+        new Answer(await SendAsync(OrderCodec.Format(order), stop)).ThrowIfFailed();
+
+    /// <summary>Gives an order and returns its result.</summary>
+    public async Task<TResult> AskAsync<TResult>(Order<TResult> order, CancellationToken stop) =>
+        new Answer(await SendAsync(OrderCodec.Format(order), stop)).Read<TResult>();
+
+    /// <summary>Sends a line and returns the answer. Concurrent callers take turns.</summary>
+    public async Task<string> SendAsync(string order, CancellationToken stop)
     {
         string? answer;
         await turn.WaitAsync(stop);
@@ -75,16 +81,28 @@ internal sealed class DrillProcess : IDisposable
     }
 
     /// <summary>Runs in the started process: carries out orders until the input is closed.</summary>
-    /// <param name="obey">
-    /// Carries out an order, given as words. Returns its result in one line, or null if it does not know the order.
-    /// </param>
+    /// <param name="obey">Carries out an order. Returns null if it does not know the order.</param>
     /// <param name="stop">Cancels the orders.</param>
-    public static async Task FollowOrdersAsync(Func<string[], Task<string?>> obey, CancellationToken stop)
+    public static async Task FollowOrdersAsync(Func<Order, Task<Answer?>> obey, CancellationToken stop)
     {
-        while (await Console.In.ReadLineAsync(stop) is { } order)
+        while (await Console.In.ReadLineAsync(stop) is { } line)
         {
-            var told = await obey(order.Split(' ')) ?? throw new CommandLine.CommandException(ExitCode.WrongUsage, $"'{order}' is no order");
-            Console.WriteLine($"{order}{Separator}{told}");
+            Console.WriteLine($"{line}{Separator}{(await AnswerAsync(line, obey)).Line}");
+        }
+    }
+
+    /// <summary>Carries out the order in a line. A <see cref="DrillFailedException"/> is passed on to the drill.</summary>
+    public static async Task<Answer> AnswerAsync(string line, Func<Order, Task<Answer?>> obey)
+    {
+        try
+        {
+            return OrderCodec.TryParse(line, out var order) && await obey(order) is { } answer
+                ? answer
+                : throw new CommandException(ExitCode.WrongUsage, $"'{line}' is no order");
+        }
+        catch (DrillFailedException exception)
+        {
+            return Answer.Failed(exception.Message);
         }
     }
 

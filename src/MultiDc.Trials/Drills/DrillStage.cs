@@ -69,7 +69,7 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     public ulong? AcceptorGeneration { get; set; }
 
     /// <summary>The keyspace whose replicas the views show, as the names of its shards have it.</summary>
-    public string Keyspace { get; set; } = DrillWorkload.Keyspace;
+    public string Keyspace { get; private set; } = DrillWorkload.Keyspace;
 
     /// <summary>True if the drill waits for successes, where it would otherwise wait for a time.</summary>
     public bool IsBrief { get; init; }
@@ -84,17 +84,24 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
 
     /// <summary>Starts a part in every datacenter that holds data. These processes also become the observers.</summary>
     /// <param name="part">The name of the part.</param>
-    /// <param name="arguments">Returns further arguments for each part, by its number.</param>
-    public IReadOnlyList<DrillProcess> StartParts(string part, Func<int, string[]>? arguments = null)
+    /// <param name="settings">Returns the settings of each part, by its number.</param>
+    public IReadOnlyList<DrillProcess> StartParts(string part, Func<int, object>? settings = null)
     {
         DrillProcess[] parts =
-            [.. system.FullDatacenters.Select((datacenter, i) => StartPart(datacenter, part, arguments?.Invoke(i) ?? []))];
+            [.. system.FullDatacenters.Select((datacenter, i) => StartPart(datacenter, part, settings?.Invoke(i)))];
         Observers = system.FullDatacenters.Zip(parts).ToDictionary(static pair => pair.First, static pair => pair.Second);
         return parts;
     }
 
-    public DrillProcess StartPart(string datacenter, string part, params string[] arguments) =>
-        Start(datacenter, [DrillPartCommand.Name, part, system.ConfigurationOf(datacenter), datacenter, $"{StartedAt}", .. arguments]);
+    public DrillProcess StartPart(string datacenter, string part, object? settings = null) =>
+        Start(datacenter, DrillPartCommand.Of(part, system.ConfigurationOf(datacenter), datacenter, StartedAt, settings));
+
+    /// <summary>Starts a part without workers, and makes it the observer for all datacenters.</summary>
+    public void StartObserver(string datacenter)
+    {
+        var observer = StartPart(datacenter, LoadPart.Name, new LoadSettings(0, Workers: 0, Seed: 1, FileOf("none"), Shards: 1));
+        Observers = system.Datacenters.ToDictionary(static name => name, _ => observer);
+    }
 
     /// <summary>Starts this program again in the network of a datacenter. The process ends with the stage.</summary>
     public DrillProcess Start(string datacenter, params string[] command)
@@ -105,8 +112,25 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     }
 
     /// <summary>Gives each process an order, by its number, and waits until all are done.</summary>
-    public Task<string[]> OrderAllAsync(IReadOnlyList<DrillProcess> parts, Func<int, string> order) =>
+    public Task OrderAllAsync(IReadOnlyList<DrillProcess> parts, Func<int, Order> order) =>
         Task.WhenAll(parts.Select((part, i) => part.OrderAsync(order(i), stop)));
+
+    /// <summary>Gives each process an order, by its number, and returns the results.</summary>
+    public Task<TResult[]> AskAllAsync<TResult>(IReadOnlyList<DrillProcess> parts, Func<int, Order<TResult>> order) =>
+        Task.WhenAll(parts.Select((part, i) => part.AskAsync(order(i), stop)));
+
+    /// <summary>Makes the views show a keyspace. Call this again after a split, which renames the shards.</summary>
+    public async Task ObserveAsync(string keyspace) =>
+        Keyspace = await Observers[system.FullDatacenters[0]].AskAsync(new GroupOrder(keyspace), stop);
+
+    /// <summary>Drops a keyspace. A failure is only printed, because it does not affect the verdict.</summary>
+    public async Task DropAsync(string keyspace)
+    {
+        if (await Observers[system.FullDatacenters[0]].AskAsync(new DropOrder(keyspace), stop) is { IsDropped: false })
+        {
+            Tell($"keyspace '{keyspace}' may still be there");
+        }
+    }
 
     public void Dispose()
     {
@@ -126,15 +150,19 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     /// <summary>Lets loads run for a time. A brief drill waits instead until each of their counts of successes has grown.</summary>
     /// <param name="length">The time.</param>
     /// <param name="successes">By how much each count must grow.</param>
-    /// <param name="loads">Each answers the order "successes" with one count or several.</param>
-    public Task LetWorkAsync(TimeSpan length, int successes, params IReadOnlyList<DrillProcess> loads) =>
-        IsBrief ? UntilGrownAsync("successes", successes, loads) : WaitAsync(length);
-
-    /// <summary>Waits until each count with which the loads answer an order has grown by so much.</summary>
-    public async Task UntilGrownAsync(string order, int successes, IReadOnlyList<DrillProcess> loads)
+    /// <param name="loads">Each answers <see cref="SuccessesOrder"/>.</param>
+    public Task LetWorkAsync(TimeSpan length, int successes, params IReadOnlyList<DrillProcess> loads)
     {
-        var (startedAt, before) = (time.GetTimestamp(), await CountAsync());
-        while ((await CountAsync()).Zip(before).Any(count => count.First < count.Second + successes))
+        return IsBrief ? UntilGrownAsync(successes, CountAsync) : WaitAsync(length);
+
+        async Task<long[]> CountAsync() => [.. (await AskAllAsync(loads, static _ => new SuccessesOrder())).SelectMany(static own => own)];
+    }
+
+    /// <summary>Waits until each count has grown by so much.</summary>
+    public async Task UntilGrownAsync(int successes, Func<Task<long[]>> countAsync)
+    {
+        var (startedAt, before) = (time.GetTimestamp(), await countAsync());
+        while ((await countAsync()).Zip(before).Any(count => count.First < count.Second + successes))
         {
             if (time.GetElapsedTime(startedAt) > WholePatience)
             {
@@ -145,15 +173,12 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
 
             await WaitAsync(LookPause);
         }
-
-        async Task<int[]> CountAsync() =>
-            [.. (await OrderAllAsync(loads, _ => order)).SelectMany(static counts => counts.Split(' ')).Select(int.Parse)];
     }
 
     /// <summary>Returns the status of all replicas, as a datacenter sees it.</summary>
     public async Task<ReplicaView> ViewAsync(string from) => ReplicaView.Parse(
         Observers.TryGetValue(from, out var observer)
-            ? (await observer.OrderAsync("status", stop)).Replace('\t', '\n')
+            ? await observer.AskAsync(new StatusOrder(), stop)
             : await system.AskAsync(stop, "multidc", from, "status", "--json", "--timeout", "30"),
         Keyspace);
 

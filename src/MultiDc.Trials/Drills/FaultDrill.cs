@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json;
 using MultiDc.CommandLine;
 using MultiDc.Trials.Histories;
@@ -100,13 +99,13 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
         var (keyspace, shards) = options.Registers ? (DrillWorkload.Registers, 1) : (DrillWorkload.Keyspace, whole.Shards);
         string[] histories = [.. system.FullDatacenters.Select(datacenter => stage.FileOf($"{datacenter}.ndjson"))];
         var loads = stage.StartParts(
-            LoadPart.Name, i => LoadPart.Arguments(i, options.Workers, options.Seed, histories[i], shards, keyspace));
+            LoadPart.Name, i => new LoadSettings(i, options.Workers, options.Seed, histories[i], shards, keyspace));
         if (options.Registers)
         {
             await CreateRegistersAsync(stage, loads[0]);
         }
 
-        await stage.OrderAllAsync(loads, static _ => "work");
+        await stage.OrderAllAsync(loads, static _ => new WorkOrder());
         var without = system.Witnesses.Any() ? $" but {string.Join(", ", system.Witnesses)}, a witness" : "";
         stage.Tell($"{options.Workers} readers and {options.Workers} writers in every datacenter{without}");
         await stage.LetWorkAsync(WarmUp, DrillScenarios.Successes, loads);
@@ -115,15 +114,15 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
         await DrillScenarios.PlayAsync(stage, options, loads);
 
         var after = await stage.UntilWholeAsync();
-        await stage.OrderAllAsync(loads, static _ => "rest");
+        await stage.OrderAllAsync(loads, static _ => new RestOrder());
         await stage.UntilWholeAsync();
         stage.Tell("all quiet; reading every key once more");
         var readFrom = stage.Now;
-        await loads[0].OrderAsync("read", stage.Stop);
-        var overrunsMs = await stage.OrderAllAsync(loads, static _ => "write");
-        if (options.Registers && await loads[0].OrderAsync("drop", stage.Stop) is { Length: > 0 } problem)
+        await loads[0].OrderAsync(new ReadAllOrder([]), stage.Stop);
+        var overruns = await stage.AskAllAsync(loads, static _ => new WriteHistoryOrder());
+        if (options.Registers && await loads[0].AskAsync(new DropOrder(keyspace), stage.Stop) is { IsDropped: false } result)
         {
-            stage.Tell($"keyspace '{keyspace}' may still be there: {problem}");
+            stage.Tell($"keyspace '{keyspace}' may still be there: {result.Description}");
         }
 
         var report = new FaultReport
@@ -140,7 +139,7 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
             Shards = shards,
             Elections = options.Registers ? 0 : after.Terms - before.Terms,
             LeaderOf = options.Registers ? new Dictionary<int, string>() : after.LeaderOf,
-            LongestOverrun = TimeSpan.FromMilliseconds(overrunsMs.Max(static ms => double.Parse(ms, CultureInfo.InvariantCulture))),
+            LongestOverrun = overruns.Max(),
             NearestRoundTripMs = system.NearestRoundTripMs,
         };
         if (options.HistoryFile is { } file)
@@ -153,9 +152,7 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
 
     private static async Task CreateRegistersAsync(DrillStage stage, DrillProcess load)
     {
-        var answer = await load.OrderAsync("create", stage.Stop);
-        stage.AcceptorGeneration =
-            ulong.TryParse(answer, CultureInfo.InvariantCulture, out var generation) ? generation : throw new DrillFailedException(answer);
+        stage.AcceptorGeneration = await load.AskAsync(new CreateRegistersOrder(), stage.Stop);
         await stage.UntilWholeAsync();
         stage.Tell($"keyspace '{DrillWorkload.Registers}' has registers, with an acceptor in every datacenter");
     }

@@ -1,9 +1,21 @@
-using System.Globalization;
 using MultiDc.Client;
 using MultiDc.Linearizability;
 using MultiDc.Trials.Histories;
 
 namespace MultiDc.Trials.Drills;
+
+/// <summary>The settings of a process. It has <c>Workers</c> readers and as many writers, and adds its number to the seed.</summary>
+internal sealed record LoadSettings(
+    int Number, int Workers, ulong Seed, string HistoryFile, int Shards, string Keyspace = DrillWorkload.Keyspace);
+
+/// <summary>Creates the keyspace of registers, and returns the generation of its acceptors.</summary>
+internal sealed record CreateRegistersOrder : Order<ulong>;
+
+/// <summary>Reads the load's own keys and some others.</summary>
+internal sealed record ReadAllOrder(string[] OtherKeys) : Order;
+
+/// <summary>Writes the history file, and returns the longest time by which an operation exceeded its timeout.</summary>
+internal sealed record WriteHistoryOrder : Order<TimeSpan>;
 
 /// <summary>The readers and writers of one datacenter. The drill checks their history at the end.</summary>
 internal sealed class LoadPart : IDrillPart
@@ -23,64 +35,51 @@ internal sealed class LoadPart : IDrillPart
 
     public LoadPart(DrillSurroundings surroundings)
     {
-        var number = int.Parse(surroundings.Arguments[0], CultureInfo.InvariantCulture);
-        var workers = int.Parse(surroundings.Arguments[1], CultureInfo.InvariantCulture);
-        var seed = ulong.Parse(surroundings.Arguments[2], CultureInfo.InvariantCulture);
-        historyFile = surroundings.Arguments[3];
-        var keys = new DrillKeys(surroundings.Prefix, int.Parse(surroundings.Arguments[4], CultureInfo.InvariantCulture));
+        var settings = surroundings.Read<LoadSettings>();
+        Seed = settings.Seed + (ulong)settings.Number;
+        historyFile = settings.HistoryFile;
+        var keys = new DrillKeys(surroundings.Prefix, settings.Shards);
         client = surroundings.Client;
-        recorder = new(TimeProvider.System, surroundings.Arguments[5], surroundings.StartedAt, (number * ClientsPerProcess) + 1);
-        workload = new(recorder, surroundings.Client, surroundings.Datacenter, keys, workers, TimeProvider.System, seed);
+        recorder = new(TimeProvider.System, settings.Keyspace, surroundings.StartedAt, (settings.Number * ClientsPerProcess) + 1);
+        workload = new(recorder, surroundings.Client, surroundings.Datacenter, keys, settings.Workers, TimeProvider.System, Seed);
     }
+
+    public ulong Seed { get; }
 
     /// <summary>The number of the process to which a client of the history belongs.</summary>
     public static int NumberOf(int client) => (client - 1) / ClientsPerProcess;
 
-    /// <summary>The arguments of the process.</summary>
-    /// <param name="number">The number of the process.</param>
-    /// <param name="workers">The number of readers, and also of writers.</param>
-    /// <param name="seed">The seed of all random choices.</param>
-    /// <param name="historyFile">The file for its history.</param>
-    /// <param name="shards">The number of shards of the keyspace.</param>
-    /// <param name="keyspace">The keyspace.</param>
-    public static string[] Arguments(
-        int number, int workers, ulong seed, string historyFile, int shards, string keyspace = DrillWorkload.Keyspace) =>
-        [$"{number}", $"{workers}", $"{seed + (ulong)number}", historyFile, $"{shards}", keyspace];
-
     public static KeyValuePair<string, StaleReads> ReadStaleReads(string datacenter, string historyFile) =>
         new(datacenter, StaleReads.Read(StaleReadsBeside(historyFile)));
 
-    public async Task<string?> ObeyAsync(string[] order, CancellationToken stop)
+    public async Task<Answer?> ObeyAsync(Order order, CancellationToken stop)
     {
         switch (order)
         {
-            case ["create"]:
+            case CreateRegistersOrder create:
                 var (generation, problem) = await RegisterKeyspace.CreateAsync(client, DrillWorkload.Registers, TimeProvider.System, stop);
-                return problem?.ReplaceLineEndings(" ") ?? $"{generation}";
-            case ["drop"]:
-                var dropped = await client.DropKeyspaceAsync(DrillWorkload.Registers, stop);
-                return dropped is Applied ? "" : $"{dropped}".ReplaceLineEndings(" ");
+                return problem is null ? create.Answer(generation) : throw new DrillFailedException(problem.ReplaceLineEndings(" "));
 
             // Registers have no stale reads.
-            case ["work"] when recorder.Keyspace == DrillWorkload.Registers:
+            case WorkOrder when recorder.Keyspace == DrillWorkload.Registers:
                 work = workload.RunAsync(working.Token);
-                return "";
-            case ["work"]:
+                return Answer.Done;
+            case WorkOrder:
                 work = Task.WhenAll(workload.RunAsync(working.Token), Task.Run(() => workload.ReadStaleAsync(stale, working.Token), CancellationToken.None));
-                return "";
-            case ["successes"]:
-                return $"{recorder.Operations.Count(static operation => operation.Result == OperationResult.Ok)}";
-            case ["rest"]:
+                return Answer.Done;
+            case SuccessesOrder successes:
+                return successes.Answer([recorder.Operations.Count(static operation => operation.Result == OperationResult.Ok)]);
+            case RestOrder:
                 await working.CancelAsync();
                 await work;
-                return "";
-            case ["read", .. var others]:
-                await workload.ReadAllAsync(others, stop);
-                return "";
-            case ["write"]:
+                return Answer.Done;
+            case ReadAllOrder read:
+                await workload.ReadAllAsync(read.OtherKeys, stop);
+                return Answer.Done;
+            case WriteHistoryOrder write:
                 HistoryFile.Write(historyFile, recorder.Operations);
                 stale.Write(StaleReadsBeside(historyFile));
-                return recorder.LongestOverrun.TotalMilliseconds.ToString(CultureInfo.InvariantCulture);
+                return write.Answer(recorder.LongestOverrun);
             default:
                 return null;
         }

@@ -1,5 +1,5 @@
+using MultiDc.Trials.Drills.Checks;
 using MultiDc.Trials.Drills.Journey;
-using MultiDc.Trials.Drills.Watching;
 
 namespace MultiDc.Host.Tests.Drills;
 
@@ -31,15 +31,15 @@ public sealed class JourneyDrillTests
 
     [Fact]
     public void A_watch_that_ended_is_a_difference() =>
-        Assert.Contains("ended: gone", ToldComparison.Of([new("w", [9], [[]], 0, "gone")], Writes).Differences[0]);
+        Assert.Contains("ended: gone", StreamComparison.WithWrites([new("w", [9], [[]], 0, "gone")], Writes).Differences[0]);
 
     [Fact]
     public void A_lock_has_one_holder_at_a_time()
     {
         Holding[] holdings = [new("a", 9, 30, 40), new("b", 4, 10, 20), new("c", 7, 20, 30)];
-        Assert.Empty(Holding.FindProblems(holdings));
-        Assert.Single(Holding.FindProblems(holdings.Append(new("d", 5, 19, 20))));
-        Assert.Single(Holding.FindProblems(holdings.Append(new("d", 9, 50, 60))));
+        Assert.Empty(LockCheck.FindOverlaps(holdings));
+        Assert.Single(LockCheck.FindOverlaps(holdings.Append(new("d", 5, 19, 20))));
+        Assert.Single(LockCheck.FindOverlaps(holdings.Append(new("d", 9, 50, 60))));
     }
 
     [Theory]
@@ -52,5 +52,5 @@ public sealed class JourneyDrillTests
         Assert.Equal(hasEnded, JourneyRun.HasReplicas(string.Join('\n', lines), replicas));
 
     // The watcher begins after revision 3.
-    private static ToldComparison Compare(string[] told) => ToldComparison.Of([new ToldStream("w", [3], [told], 0, null)], Writes);
+    private static StreamComparison Compare(string[] told) => StreamComparison.WithWrites([new("w", [3], [told], 0, null)], Writes);
 }

@@ -4,6 +4,7 @@ using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Linearizability;
 using MultiDc.Raft;
+using MultiDc.Trials.Drills.Checks;
 using MultiDc.Trials.Drills.Soak;
 using MultiDc.Trials.Histories;
 
@@ -82,7 +83,7 @@ public sealed class SoakCheckTests : IDisposable
     public async Task A_half_lost_or_double_transfer_is_found(string key, int delta, string evidence)
     {
         var worker = new TransferWorker(soak with { Keyspace = "bank" }, new SeededRandomSource(1));
-        Assert.Equal("", await worker.Accounts.ObeyAsync(["open"], CancellationToken.None));
+        await worker.Accounts.OpenAsync(shards: 4, CancellationToken.None);
         Assert.True(await worker.StepAsync() && await worker.AuditAsync());
         await system.Client.AddAsync("bank", key, delta);
         await AssertFoundAsync(evidence, async () => _ = await worker.StepAsync() && await worker.AuditAsync());
@@ -140,7 +141,7 @@ public sealed class SoakCheckTests : IDisposable
     [InlineData(11, 3, "revision 11 of shard 0 after 11")]
     public void A_watch_that_skips_repeats_or_reorders_is_found(ulong revision, long value, string evidence)
     {
-        var check = new WatchCheck(time);
+        var check = new WatchCheck(time, SoakClient.Patience);
         check.See(0, 10, "a", 1);
         check.See(1, 5, "b", 8);
         check.See(0, 11, "a", 2);
@@ -151,7 +152,7 @@ public sealed class SoakCheckTests : IDisposable
     [Fact]
     public void A_watch_that_falls_silent_is_found()
     {
-        var check = new WatchCheck(time);
+        var check = new WatchCheck(time, SoakClient.Patience);
         check.Expect("a", 1);
         check.See(0, 10, "a", 1);
         Assert.True(check.HasCaughtUp);

@@ -1,5 +1,6 @@
 using MultiDc.Grains;
 using MultiDc.Server.StateMachine;
+using MultiDc.Trials.Drills.Checks;
 using MultiDc.Trials.Drills.Watching;
 
 namespace MultiDc.Host.Tests.Drills;
@@ -82,7 +83,7 @@ public sealed class WatchDrillTests
     }
 
     private static StreamComparison Compare(params string[] told) =>
-        StreamComparison.Of([new("w", [4], [told], 0, null)], [["4 a =w", "5 a =x", "6 a gone", "7 b =y"]]);
+        StreamComparison.WithLogs([new("w", [4], [told], 0, null)], [["4 a =w", "5 a =x", "6 a gone", "7 b =y"]]);
 
     private static StoredWrite Write(ulong session, ulong sequence, string key, string? value)
     {

@@ -4,6 +4,9 @@ using MultiDc.Raft;
 
 namespace MultiDc.Trials.Drills.Bank;
 
+/// <summary>Creates the keyspace and its accounts.</summary>
+internal sealed record OpenAccountsOrder(int Shards) : Order;
+
 /// <summary>Accounts in a keyspace of their own. Transfers never change their sum.</summary>
 internal sealed class BankAccounts(IMultiDcClient client, string keyspace, string[] accounts)
 {
@@ -12,16 +15,6 @@ internal sealed class BankAccounts(IMultiDcClient client, string keyspace, strin
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     public long OpeningSum => accounts.Length * BankOptions.OpeningBalance;
-
-    /// <summary>Carries out a drill's orders for the keyspace. "open" and "drop" answer with their problem, or with nothing.</summary>
-    public async Task<string?> ObeyAsync(string[] order, CancellationToken stop) => order switch
-    {
-        ["open"] => await OpenAsync(BankOptions.Shards, stop),
-        ["open", var shards] => await OpenAsync(int.Parse(shards, CultureInfo.InvariantCulture), stop),
-        ["group"] => await client.GetRingAsync(stop) is { } ring && ring.TryGetKeyspace(keyspace, out var found) ? found.Group : keyspace,
-        ["drop", var name] => await client.DropKeyspaceAsync(name, stop) is Applied ? "" : $"keyspace '{name}' may still be there",
-        _ => null,
-    };
 
     public Func<MultiDcTransaction, Task> ChooseTransfer(IRandomSource random)
     {
@@ -46,15 +39,20 @@ internal sealed class BankAccounts(IMultiDcClient client, string keyspace, strin
     }
 
     // Adding under a condition opens the accounts once, even if an attempt with an unknown outcome arrives late.
-    private async Task<string> OpenAsync(int shards, CancellationToken stop)
+    public async Task OpenAsync(int shards, CancellationToken stop)
     {
         for (var attempt = 1; ; attempt++)
         {
             var result = await client.CreateKeyspaceAsync(new(keyspace, shards, default) { HasTransactions = true }, stop);
             result = result is Applied ? await client.TransactAsync(keyspace, FillAsync, Patience, stop) : result;
-            if (result is Applied || attempt == OpeningAttempts)
+            if (result is Applied)
             {
-                return result is Applied ? "" : $"the accounts were not opened: {result}".ReplaceLineEndings(" ");
+                return;
+            }
+
+            if (attempt == OpeningAttempts)
+            {
+                throw new DrillFailedException($"the accounts were not opened: {result}".ReplaceLineEndings(" "));
             }
         }
 

@@ -7,8 +7,20 @@ using MultiDc.Trials.Histories;
 
 namespace MultiDc.Trials.Drills.Bank;
 
-/// <summary>The clients of one process of the bank. Its arguments: the number of the process, its journal, and "hot" or not.</summary>
-internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
+/// <summary>The number of a process, its journal file, and whether all transfers are between two accounts.</summary>
+internal sealed record BankSettings(int Number, string Journal, bool IsHot);
+
+/// <summary>Starts the tellers with these numbers, two clients of lists, and an auditor.</summary>
+internal sealed record StartBankOrder(ulong Seed, int[] Tellers) : Order;
+
+/// <summary>Writes and reads every key, and returns those for which that failed.</summary>
+internal sealed record FindHeldKeysOrder : Order<string[]>;
+
+/// <summary>Sums the accounts in the bank's keyspace or a copy. The result is null if the read was not served.</summary>
+internal sealed record SumOrder(string Keyspace) : Order<long?>;
+
+/// <summary>The clients of one process of the bank.</summary>
+internal sealed class BankPart(DrillSurroundings surroundings, BankSettings settings) : IDrillPart
 {
     public const string Name = "bank";
 
@@ -22,11 +34,11 @@ internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
 
     private readonly IMultiDcClient client = surroundings.Client;
     private readonly string keyspace = surroundings.Prefix;
-    private readonly BankJournal journal = new(surroundings.Arguments[1]);
-    private readonly string[] accounts = BankOptions.AccountsOf(surroundings.Arguments[2] == "hot");
+    private readonly BankJournal journal = new(settings.Journal);
+    private readonly string[] accounts = BankOptions.AccountsOf(settings.IsHot);
 
     // Numbers the notes and the appends. No two processes use the same numbers.
-    private long lastNumber = ToNumber(surroundings.Arguments[0]) * 1_000_000_000;
+    private long lastNumber = settings.Number * 1_000_000_000L;
     private volatile bool isResting;
     private Task work = Task.CompletedTask;
 
@@ -34,28 +46,30 @@ internal sealed class BankPart(DrillSurroundings surroundings) : IDrillPart
 
     private long Now => TimeProvider.System.NanosecondsSince(surroundings.StartedAt);
 
-    public async Task<string?> ObeyAsync(string[] order, CancellationToken stop)
+    public async Task<Answer?> ObeyAsync(Order order, CancellationToken stop)
     {
         switch (order)
         {
-            case ["work", var seed, .. var tellers]:
-                var first = 100 * (int)(1 + ToNumber(surroundings.Arguments[0]));
-                var random = ulong.Parse(seed, CultureInfo.InvariantCulture);
+            case OpenAccountsOrder open:
+                await Bank.OpenAsync(open.Shards, stop);
+                return Answer.Done;
+            case StartBankOrder(var seed, var tellers):
+                var first = 100 * (1 + settings.Number);
                 work = Task.WhenAll([
-                    .. tellers.Select(teller => RepeatAsync((int)ToNumber(teller), random, TransferAsync, isHurried: accounts.Length == 2)),
-                    RepeatAsync(first, random, UseListsAsync), RepeatAsync(first + 1, random, UseListsAsync),
-                    RepeatAsync(first + 2, random, AuditAsync)]);
-                return "";
-            case ["rest"]:
+                    .. tellers.Select(teller => RepeatAsync(teller, seed, TransferAsync, isHurried: settings.IsHot)),
+                    RepeatAsync(first, seed, UseListsAsync), RepeatAsync(first + 1, seed, UseListsAsync),
+                    RepeatAsync(first + 2, seed, AuditAsync)]);
+                return Answer.Done;
+            case RestOrder:
                 isResting = true;
                 await work;
-                return "";
-            case ["touch"]:
-                return string.Join(' ', await FindHeldAsync(stop));
-            case ["sum", var of]:
-                return $"{await Bank.SumAsync(of, Patience)}";
+                return Answer.Done;
+            case FindHeldKeysOrder find:
+                return find.Answer([.. await FindHeldAsync(stop)]);
+            case SumOrder sum:
+                return sum.Answer(await Bank.SumAsync(sum.Keyspace, Patience));
             default:
-                return await Bank.ObeyAsync(order, stop);
+                return null;
         }
     }
 

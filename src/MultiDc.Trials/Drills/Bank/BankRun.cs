@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace MultiDc.Trials.Drills.Bank;
 
 /// <summary>Opens the bank, causes the faults, takes a backup during each, and collects the evidence.</summary>
@@ -24,12 +22,8 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
         var clerk = StartPart(datacenters[0]);
         stage.Observers = datacenters.ToDictionary(static datacenter => datacenter, _ => clerk);
         await stage.UntilWholeAsync();
-        if (await clerk.OrderAsync("open", stage.Stop) is { Length: > 0 } problem)
-        {
-            throw new DrillFailedException(problem);
-        }
-
-        stage.Keyspace = await clerk.OrderAsync("group", stage.Stop);
+        await clerk.OrderAsync(new OpenAccountsOrder(BankOptions.Shards), stage.Stop);
+        await stage.ObserveAsync(keyspace);
         parts = await Task.WhenAll(datacenters.Select((_, place) => StartClientsAsync(place)));
         stage.Tell($"keyspace '{keyspace}' has {BankOptions.Shards} shards, and clients work in {string.Join(", ", datacenters)}");
         await Task.WhenAll(stage.WaitAsync(options.FaultLength), BackUpAsync(datacenters[0]));
@@ -41,9 +35,9 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
         await stage.UntilWholeAsync();
         await BackUpAsync(datacenters[^1]);
         await UntilEnoughWorkAsync();
-        await stage.OrderAllAsync(parts, static _ => "rest");
+        await stage.OrderAllAsync(parts, static _ => new RestOrder());
         stage.Tell("all quiet; writing and reading every key, and restoring the backups");
-        var held = await clerk.OrderAsync("touch", stage.Stop);
+        var held = await clerk.AskAsync(new FindHeldKeysOrder(), stage.Stop);
         var sums = new List<long?>();
         foreach (var some in backups.Select((folder, at) => (Folder: folder, Copy: $"{keyspace}-{at + 1}")).Chunk(RestoresAtOnce))
         {
@@ -60,8 +54,8 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
             Kills = kills,
             Backups = sums,
             Unrestored = backups.Zip(sums).Count(static backup => backup is (not null, null)),
-            LastSum = await SumAsync(clerk, keyspace),
-            Held = held.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            LastSum = await clerk.AskAsync(new SumOrder(keyspace), stage.Stop),
+            Held = held,
             Restarted = stage.Restarted,
         };
         if (options.HistoryFile is { } file)
@@ -70,7 +64,7 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
             report.History.ForEach(note => journal.Add(note));
         }
 
-        await (report.Problems().Count == 0 ? DropAsync(clerk, keyspace) : Task.CompletedTask);
+        await (report.Problems().Count == 0 ? stage.DropAsync(keyspace) : Task.CompletedTask);
         return report;
     }
 
@@ -143,14 +137,14 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
     private DrillProcess StartPart(string datacenter)
     {
         journals.Add(stage.FileOf($"{journals.Count}.ndjson"));
-        return stage.StartPart(datacenter, BankPart.Name, $"{journals.Count}", journals[^1], options.IsHot ? "hot" : "spread");
+        return stage.StartPart(datacenter, BankPart.Name, new BankSettings(journals.Count, journals[^1], options.IsHot));
     }
 
     private async Task<DrillProcess> StartClientsAsync(int place)
     {
         var part = StartPart(datacenters[place]);
-        string[] tellers = [.. Enumerable.Range(1, options.Tellers).Where(one => one % datacenters.Count == place).Select(one => $"{one}")];
-        await part.OrderAsync(string.Join(' ', ["work", $"{options.Seed + (ulong)journals.Count}", .. tellers]), stage.Stop);
+        int[] tellers = [.. Enumerable.Range(1, options.Tellers).Where(one => one % datacenters.Count == place)];
+        await part.OrderAsync(new StartBankOrder(options.Seed + (ulong)journals.Count, tellers), stage.Stop);
         return part;
     }
 
@@ -166,20 +160,9 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
     // A copy with a wrong sum stays, so that somebody can look at it.
     private async Task<long?> SumOfCopyAsync(DrillProcess clerk, string copy, bool isRestored)
     {
-        var sum = isRestored ? await SumAsync(clerk, copy) : null;
-        await (sum is null || sum == options.Sum ? DropAsync(clerk, copy) : Task.CompletedTask);
+        var sum = isRestored ? await clerk.AskAsync(new SumOrder(copy), stage.Stop) : null;
+        await (sum is null || sum == options.Sum ? stage.DropAsync(copy) : Task.CompletedTask);
         return sum;
-    }
-
-    private async Task<long?> SumAsync(DrillProcess clerk, string of) =>
-        long.TryParse(await clerk.OrderAsync($"sum {of}", stage.Stop), CultureInfo.InvariantCulture, out var sum) ? sum : null;
-
-    private async Task DropAsync(DrillProcess clerk, string name)
-    {
-        if (await clerk.OrderAsync($"drop {name}", stage.Stop) is { Length: > 0 } problem)
-        {
-            stage.Tell(problem);
-        }
     }
 
     // A command may fail during a fault, or on a busy machine.

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using MultiDc.Trials.Drills.Applications;
 using static MultiDc.CommandLine.NumberOption;
 
 namespace MultiDc.Trials.Drills.GlobalGrains;
@@ -10,6 +11,8 @@ internal sealed record GrainsOptions(int Rounds, bool IsGlobal, string? Program)
 internal sealed class GrainsDrill() : Drill<GrainsOptions>(
     "grains", "Kill, pause, partition and drain the clusters of an application with global grains, and check every response.")
 {
+    private const int PlainReads = 20;
+
     private readonly Option<int> rounds = Number("--rounds", "How many times to inject each of the four faults.", 1, 0, 1_000);
     private readonly Option<bool> off =
         new("--without-global-grains")
@@ -34,7 +37,23 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
             throw new DrillFailedException($"there is no {file}. Build it with: dotnet build src/samples/MultiDc.Bank -c Release");
         }
 
-        using var run = new GrainsRun(options, file, stage);
-        return await run.PlayAsync();
+        // Transactions that a fault has met hold their locks until Orleans' timeouts, so a brief drill waits only for reads.
+        var bank = new ApplicationWorkload(file, options.IsGlobal ? "global" : "plain", "work bank", "successes", BriefProgress: "reads");
+        using var clusters = new ApplicationClusters(bank, stage);
+        var faults = new ClusterFaults(clusters, stage);
+        await clusters.StartAllAsync();
+        if (options.IsGlobal)
+        {
+            await faults.PlayAsync(options.Rounds);
+            await clusters.SendAllAsync("rest");
+            await clusters[clusters.Names[0]].SendAsync("check bank", stage.Stop);
+        }
+        else
+        {
+            await clusters.UntilGrownAsync("reads", PlainReads);
+        }
+
+        clusters.KillAll();
+        return new GrainsReport(GrainHistory.Read(clusters.EventFiles), faults.Caused);
     }
 }

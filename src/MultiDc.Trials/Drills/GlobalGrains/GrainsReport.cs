@@ -1,9 +1,7 @@
 using System.Diagnostics;
+using MultiDc.Trials.Drills.Applications;
 
 namespace MultiDc.Trials.Drills.GlobalGrains;
-
-/// <summary>A fault of a cluster, between two timestamps.</summary>
-internal sealed record ClusterFault(string What, string Cluster, long From, long To);
 
 /// <summary>The result of <c>multidc drill grains</c>.</summary>
 internal sealed class GrainsReport(GrainHistory history, IReadOnlyList<ClusterFault> faults) : DrillReport

@@ -1,4 +1,5 @@
 using MultiDc.Linearizability;
+using MultiDc.Trials.Drills.Checks;
 using MultiDc.Trials.Drills.Watching;
 using MultiDc.Trials.Histories;
 
@@ -14,7 +15,7 @@ internal sealed record JourneyStage(string What, long BeganAt, long EndedAt);
 internal sealed class JourneyReport : DrillReport
 {
     private readonly Lazy<Judgement> judgement;
-    private readonly Lazy<ToldComparison> comparison;
+    private readonly Lazy<StreamComparison> comparison;
     private readonly Lazy<IReadOnlyList<string>> problems;
 
     public JourneyReport()
@@ -90,9 +91,9 @@ internal sealed class JourneyReport : DrillReport
 
     private Judgement Judge() => Judgement.Of(History, ReadFrom);
 
-    private ToldComparison Compare() => ToldComparison.Of(Streams, [.. Notes.SelectMany(static notes => notes.Writes)]);
+    private StreamComparison Compare() => StreamComparison.WithWrites(Streams, [.. Notes.SelectMany(static notes => notes.Writes)]);
 
-    private IReadOnlyList<string> FindProblems() => [.. comparison.Value.Differences, .. Holding.FindProblems(Holdings)];
+    private IReadOnlyList<string> FindProblems() => [.. comparison.Value.Differences, .. LockCheck.FindOverlaps(Holdings)];
 
     private int Count(OperationResult result) => History.Count(operation => operation.Result == result);
 

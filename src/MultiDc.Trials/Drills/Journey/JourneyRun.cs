@@ -1,8 +1,7 @@
 using System.Diagnostics;
-using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using MultiDc.Linearizability;
+using MultiDc.Trials.Drills.Watching;
 using MultiDc.Trials.Histories;
 
 namespace MultiDc.Trials.Drills.Journey;
@@ -152,13 +151,11 @@ internal sealed class JourneyRun(JourneyOptions options, string folder, Action<s
     private async Task StartClientsAsync(string datacenter)
     {
         var number = parts.Count;
-        var part = DrillProcess.StartHere($"the clients in {datacenter}", [
-            .. ThisProgram.Command, DrillPartCommand.Name, JourneyPart.Name, system.ClientConfigurationOf(datacenter), datacenter,
-            $"{startedAt}",
-            .. LoadPart.Arguments(number, options.Workers, options.Seed, HistoryOf(number), JourneyPart.Shards),
-        ]);
+        var settings = new LoadSettings(number, options.Workers, options.Seed, HistoryOf(number), JourneyPart.Shards);
+        var command = DrillPartCommand.Of(JourneyPart.Name, system.ClientConfigurationOf(datacenter), datacenter, startedAt, settings);
+        var part = DrillProcess.StartHere($"the clients in {datacenter}", [.. ThisProgram.Command, .. command]);
         parts.Add(part);
-        await part.OrderAsync("work", stop);
+        await part.OrderAsync(new WorkOrder(), stop);
     }
 
     private void StartEarlierClient()
@@ -199,24 +196,22 @@ internal sealed class JourneyRun(JourneyOptions options, string folder, Action<s
             })];
         }
 
-        await OrderAllAsync(static _ => "rest");
-        await parts[0].OrderAsync("end", stop);
+        await OrderAllAsync(new RestOrder());
+        await parts[0].OrderAsync(new MarkEndOrder(JourneyPart.Shards), stop);
         Tell("all quiet; reading every key once more");
         var readFrom = Now;
         var others = earlierHistory.Select(static operation => operation.Key).Distinct();
-        await parts[0].OrderAsync(string.Join(' ', others.Prepend("read")), stop);
-        await OrderAllAsync(static _ => "write");
-        string[] notes = [.. parts.Select((_, i) => Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"notes-{i}.json")))];
-        await OrderAllAsync(i => $"tell {notes[i]}");
+        await parts[0].OrderAsync(new ReadAllOrder([.. others]), stop);
+        await OrderAllAsync(new WriteHistoryOrder());
         return new()
         {
             Stages = stages,
             History = [.. parts.SelectMany((_, i) => HistoryFile.Read(HistoryOf(i))), .. earlierHistory],
             EarlierOperations = earlier is null ? null : earlierHistory.Length,
             ReadFrom = readFrom,
-            Notes = [.. notes.Select(static file => JsonSerializer.Deserialize<JourneyNotes>(File.ReadAllText(file))!)],
+            Notes = await Task.WhenAll(parts.Select(part => part.AskAsync(new JourneyNotesOrder(), stop))),
         };
     }
 
-    private Task OrderAllAsync(Func<int, string> order) => Task.WhenAll(parts.Select((part, i) => part.OrderAsync(order(i), stop)));
+    private Task OrderAllAsync(Order order) => Task.WhenAll(parts.Select(part => part.OrderAsync(order, stop)));
 }

@@ -1,10 +1,15 @@
-using System.Globalization;
 using System.Text.Json;
 using MultiDc.Client;
 using MultiDc.Raft;
 using MultiDc.Trials.Bench;
 
 namespace MultiDc.Trials.Drills.Overload;
+
+/// <summary>Runs workers that each wait for an answer before they send the next request.</summary>
+internal sealed record ClosedLoopOrder(int Workers, int Seconds) : Order<LoadSecond[]>;
+
+/// <summary>Sends requests at the planned rates.</summary>
+internal sealed record OpenLoopOrder(FloodStage[] Plan) : Order<LoadSecond[]>;
 
 /// <summary>
 /// Sends writes and linearizable reads. A closed loop measures what the system can serve. An open loop sends a given load, whatever the
@@ -30,17 +35,15 @@ internal sealed class FloodPart(DrillSurroundings surroundings) : IDrillPart
     private readonly TimeProvider time = TimeProvider.System;
     private readonly BenchData data = new(Keys, ValueBytes, (ulong)surroundings.StartedAt);
 
-    public async Task<string?> ObeyAsync(string[] order, CancellationToken stop)
+    public async Task<Answer?> ObeyAsync(Order order, CancellationToken stop)
     {
         switch (order)
         {
-            case ["closed", var file, var workers, var seconds]:
-                await RunAsync(file, int.Parse(seconds, CultureInfo.InvariantCulture), counts => CloseAsync(int.Parse(workers, CultureInfo.InvariantCulture), counts, stop));
-                return "";
-            case ["open", var file, .. var stages]:
-                var plan = stages.Select(FloodStage.Parse).ToArray();
-                await RunAsync(file, plan.Sum(static stage => stage.Seconds), counts => FloodAsync(plan, counts, stop));
-                return "";
+            case ClosedLoopOrder closed:
+                return closed.Answer(await RunAsync(closed.Seconds, counts => CloseAsync(closed.Workers, counts, stop)));
+            case OpenLoopOrder open:
+                var seconds = open.Plan.Sum(static stage => stage.Seconds);
+                return open.Answer(await RunAsync(seconds, counts => FloodAsync(open.Plan, counts, stop)));
             default:
                 return null;
         }
@@ -48,11 +51,11 @@ internal sealed class FloodPart(DrillSurroundings surroundings) : IDrillPart
 
     public ValueTask DisposeAsync() => default;
 
-    private async Task RunAsync(string file, int seconds, Func<LoadSeconds, Task> run)
+    private async Task<LoadSecond[]> RunAsync(int seconds, Func<LoadSeconds, Task> run)
     {
         var counts = new LoadSeconds(time, seconds);
         await run(counts);
-        await File.WriteAllLinesAsync(file, counts.Take(..).Select(static second => JsonSerializer.Serialize(second)));
+        return [.. counts.Take(..)];
     }
 
     private Task CloseAsync(int workers, LoadSeconds counts, CancellationToken stop) => Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(
@@ -146,12 +149,4 @@ internal sealed class FloodPart(DrillSurroundings surroundings) : IDrillPart
 /// <param name="Rate">The operations per second.</param>
 /// <param name="Seconds">The length.</param>
 /// <param name="EnoughServed">The load ends early when so many of its seconds were served. 0: it does not.</param>
-internal sealed record FloodStage(double Rate, int Seconds, int EnoughServed = 0)
-{
-    /// <summary>The stage as one word of an order.</summary>
-    public string ToWord() => string.Create(CultureInfo.InvariantCulture, $"{Rate:0.##}:{Seconds}:{EnoughServed}");
-
-    public static FloodStage Parse(string word) => word.Split(':') is [var rate, var seconds, var served]
-        ? new(double.Parse(rate, CultureInfo.InvariantCulture), int.Parse(seconds, CultureInfo.InvariantCulture), int.Parse(served))
-        : throw new FormatException($"'{word}' is no stage");
-}
+internal sealed record FloodStage(double Rate, int Seconds, int EnoughServed = 0);

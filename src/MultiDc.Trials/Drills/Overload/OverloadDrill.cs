@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using MultiDc.CommandLine;
 using static MultiDc.CommandLine.NumberOption;
 
@@ -77,7 +76,7 @@ internal sealed class OverloadDrill() : Drill<OverloadOptions>(
         stage.Tell($"{normal:n0} a second for {normalSeconds} s, {overload:n0} for {overloadSeconds} s, {normal:n0} {end}");
         using var over = CancellationTokenSource.CreateLinkedTokenSource(stage.Stop);
         var sampling = SampleAsync(stage, over.Token);
-        var ofEach = await OrderAllAsync("open", string.Join(' ', plan.Select(static part => part.ToWord())));
+        var ofEach = await stage.AskAllAsync(floods, _ => new OpenLoopOrder(plan));
         await over.CancelAsync();
         var after = await stage.UntilWholeAsync();
         var seconds = LoadSecond.Together(ofEach);
@@ -98,15 +97,8 @@ internal sealed class OverloadDrill() : Drill<OverloadOptions>(
         };
 
         async Task<long> CloseAsync(int length) =>
-            LoadSecond.Together(await OrderAllAsync("closed", $"{options.Clients} {length}")).Sum(static second => (long)second.Done);
-
-        async Task<LoadSecond[][]> OrderAllAsync(string how, string what)
-        {
-            string[] files = [.. floods.Select((_, i) => stage.FileOf($"{i}.ndjson"))];
-            await stage.OrderAllAsync(floods, i => $"{how} {files[i]} {what}");
-            return [.. files.Select(static file =>
-                File.ReadLines(file).Select(static line => JsonSerializer.Deserialize<LoadSecond>(line)!).ToArray())];
-        }
+            LoadSecond.Together(await stage.AskAllAsync(floods, _ => new ClosedLoopOrder(options.Clients, length)))
+                .Sum(static second => (long)second.Done);
     }
 
     private static async Task<IReadOnlyList<MemorySample>> SampleAsync(DrillStage stage, CancellationToken over)

@@ -50,13 +50,13 @@ internal sealed class StormDrill() : Drill<StormOptions>(
         string[] files = [.. parts.Select((_, i) => stage.FileOf($"{i}.sums"))];
         stage.Tell($"{options.Increments:n0} increments, of whose answers {options.Lost:p0} get lost");
         var beganAt = stage.Time.GetTimestamp();
-        var adding = stage.OrderAllAsync(parts, i =>
-            $"add {ShareOf(options.Increments, i, parts.Count)} {before.Shards} {options.Lost} {options.Seed + (ulong)i} {files[i]}");
+        var adding = stage.AskAllAsync(parts, i => new IncrementOrder(
+            ShareOf(options.Increments, i, parts.Count), before.Shards, options.Lost, options.Seed + (ulong)i, files[i]));
         await MoveLeaderAsync(stage, mover, before.Shards, adding);
-        var told = (await adding).Select(static words => words.Split(' ').Select(ToNumber).ToArray()).ToArray();
+        var told = await adding;
         var took = stage.Time.GetElapsedTime(beganAt);
         var after = await stage.UntilWholeAsync();
-        var sum = ToNumber(await parts[0].OrderAsync("read", stage.Stop));
+        var sum = await parts[0].AskAsync(new ReadCounterOrder(), stage.Stop);
         stage.Tell($"stopping the silos of {first} to count sessions");
         return new StormReport
         {
@@ -64,8 +64,8 @@ internal sealed class StormDrill() : Drill<StormOptions>(
             Took = took,
             Sum = sum,
             Answered = [.. files.SelectMany(File.ReadLines).Select(ToNumber)],
-            Undecided = told.Sum(static words => words[1]),
-            AnswersLost = told.Sum(static words => words[0]),
+            Undecided = told.Sum(static result => result.Undecided),
+            AnswersLost = told.Sum(static result => result.AnswersLost),
             Elections = after.Terms - before.Terms,
             Sessions = await CountSessionsAsync(stage, first),
         };
@@ -76,7 +76,8 @@ internal sealed class StormDrill() : Drill<StormOptions>(
         var shard = Pauses.ShardOf(StormPart.CounterOf(DrillSurroundings.PrefixOf(stage.StartedAt)), shards);
         for (var turn = 0; await Task.WhenAny(over, stage.WaitAsync(ChangePeriod)) != over; turn++)
         {
-            await mover.OrderAsync($"change {shard} {stage.System.FullDatacenters[turn % stage.System.FullDatacenters.Count]}", stage.Stop);
+            var to = stage.System.FullDatacenters[turn % stage.System.FullDatacenters.Count];
+            await mover.OrderAsync(new ChangeLeaderOrder(shard, to), stage.Stop);
         }
     }
 

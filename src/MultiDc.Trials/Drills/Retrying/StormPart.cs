@@ -7,6 +7,15 @@ using MultiDc.Routing.Shards;
 
 namespace MultiDc.Trials.Drills.Retrying;
 
+/// <summary>Increments the counter while a share of the answers is lost, and writes the answered sums to a file.</summary>
+internal sealed record IncrementOrder(int Count, int Shards, double Lost, ulong Seed, string File) : Order<IncrementResult>;
+
+/// <summary>The number of lost answers, and of increments without a known outcome.</summary>
+internal sealed record IncrementResult(long AnswersLost, long Undecided);
+
+/// <summary>Returns the value of the counter.</summary>
+internal sealed record ReadCounterOrder : Order<long>;
+
 /// <summary>
 /// The workers of one datacenter. They increment the counter that all datacenters share, and do not get many of the answers.
 /// </summary>
@@ -20,14 +29,10 @@ internal sealed class StormPart(DrillSurroundings surroundings) : IDrillPart
     /// <summary>An increment is repeated until it is answered, also when the leader changes.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    public async Task<string?> ObeyAsync(string[] order, CancellationToken stop) => order switch
+    public async Task<Answer?> ObeyAsync(Order order, CancellationToken stop) => order switch
     {
-        ["add", var count, var shards, var lost, var seed, var file] => await AddAsync(
-            int.Parse(count, CultureInfo.InvariantCulture), int.Parse(shards, CultureInfo.InvariantCulture), double.Parse(lost, CultureInfo.InvariantCulture),
-            ulong.Parse(seed, CultureInfo.InvariantCulture), file, stop),
-        ["read"] => await surroundings.Client.GetAsync(Keyspace, System.Text.Encoding.UTF8.GetBytes(CounterOf(surroundings.Prefix)), Patience, stop) is ReadServed { Entry: { } entry }
-            ? System.Text.Encoding.UTF8.GetString(entry.Value.Span)
-            : "0",
+        IncrementOrder add => add.Answer(await AddAsync(add, stop)),
+        ReadCounterOrder read => read.Answer(await ReadAsync(stop)),
         _ => null,
     };
 
@@ -36,9 +41,17 @@ internal sealed class StormPart(DrillSurroundings surroundings) : IDrillPart
 
     public ValueTask DisposeAsync() => default;
 
-    // Returns the number of lost answers and of undecided increments. Writes the sums of the answered increments to the file.
-    private async Task<string> AddAsync(int count, int shards, double lost, ulong seed, string file, CancellationToken stop)
+    private async Task<long> ReadAsync(CancellationToken stop)
     {
+        var key = System.Text.Encoding.UTF8.GetBytes(CounterOf(surroundings.Prefix));
+        return await surroundings.Client.GetAsync(Keyspace, key, Patience, stop) is ReadServed { Entry: { } entry }
+            ? long.Parse(entry.Value.Span, CultureInfo.InvariantCulture)
+            : 0;
+    }
+
+    private async Task<IncrementResult> AddAsync(IncrementOrder order, CancellationToken stop)
+    {
+        var (count, shards, lost, seed, file) = order;
         var random = new SeededRandomSource(seed);
         var chance = new Lock();
         var (answersLost, begun, undecided) = (0, 0, 0);
@@ -63,7 +76,7 @@ internal sealed class StormPart(DrillSurroundings surroundings) : IDrillPart
             },
             stop)));
         await File.WriteAllLinesAsync(file, sums.Select(static sum => sum.ToString(CultureInfo.InvariantCulture)), stop);
-        return $"{answersLost} {undecided}";
+        return new(answersLost, undecided);
 
         double Jitter()
         {

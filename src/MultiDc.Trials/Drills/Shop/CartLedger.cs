@@ -116,9 +116,4 @@ internal sealed class CartLedger
 /// <param name="Lines">The number of their lines.</param>
 /// <param name="Acknowledged">The number of acknowledged changes.</param>
 /// <param name="Violations">The differences.</param>
-internal sealed record CartFindings(int Carts, int Lines, int Acknowledged, IReadOnlyList<string> Violations)
-{
-    public string ToJson() => JsonSerializer.Serialize(this);
-
-    public static CartFindings Parse(string json) => JsonSerializer.Deserialize<CartFindings>(json)!;
-}
+internal sealed record CartFindings(int Carts, int Lines, int Acknowledged, IReadOnlyList<string> Violations);

@@ -4,6 +4,12 @@ using MultiDc.CommandLine;
 
 namespace MultiDc.Trials.Drills.Shop;
 
+/// <summary>Returns whether every shop uses its own datacenter.</summary>
+internal sealed record AtHomeOrder : Order<bool>;
+
+/// <summary>Checks every cart and all stock, and then writes the event file.</summary>
+internal sealed record CheckCartsOrder : Order<CartFindings>;
+
 /// <summary>
 /// The hidden command that a drill starts in the network of a datacenter. Its customers reach the shops by HTTP only. It runs in a
 /// <see cref="DrillProcess"/>.
@@ -58,27 +64,26 @@ internal static class CustomersCommand
         await working.CancelAsync();
         return (int)ExitCode.Done;
 
-        async Task<string?> ObeyAsync(string[] order)
+        async Task<Answer?> ObeyAsync(Order order)
         {
             switch (order)
             {
-                case ["work"]:
+                case WorkOrder:
                     await crowd.StockUpAsync(stop);
                     work = Task.WhenAll(crowd.RunAsync(working.Token, stop), web.WatchHealthAsync(working.Token));
-                    return "";
-                case ["at-home"]:
-                    return web.AllAtHome ? "yes" : "no";
-                case ["successes"]:
-                    return string.Join(' ', web.Successes);
-                case ["rest"]:
+                    return Answer.Done;
+                case AtHomeOrder atHome:
+                    return atHome.Answer(web.AllAtHome);
+                case SuccessesOrder successes:
+                    return successes.Answer([.. web.Successes]);
+                case RestOrder:
                     await working.CancelAsync();
                     await work;
-                    return "";
-                case ["check"]:
-                    return (await crowd.CheckAsync(stop)).ToJson();
-                case ["write"]:
+                    return Answer.Done;
+                case CheckCartsOrder check:
+                    var findings = await crowd.CheckAsync(stop);
                     await File.WriteAllLinesAsync(events, web.Events.Select(static each => JsonSerializer.Serialize(each)), stop);
-                    return "";
+                    return check.Answer(findings);
                 default:
                     return null;
             }

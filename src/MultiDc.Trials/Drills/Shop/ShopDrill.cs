@@ -45,15 +45,12 @@ internal sealed class ShopDrill() : Drill<ShopDrillOptions>(
             throw new DrillFailedException("this drill needs shops: use \"up --shop\"");
         }
 
-        // This process has no workers. It only returns the status of the replicas.
         var outside = system.Datacenters.First(datacenter => !system.Shops.ContainsKey(datacenter));
-        var observer = stage.StartPart(
-            outside, LoadPart.Name, LoadPart.Arguments(0, workers: 0, options.Seed, stage.FileOf("none.ndjson"), shards: 1));
-        stage.Observers = system.Datacenters.ToDictionary(static datacenter => datacenter, _ => observer);
+        stage.StartObserver(outside);
         await stage.UntilWholeAsync();
         var events = stage.FileOf("customers.ndjson");
         var customers = stage.Start(outside, CustomersCommand.Of(stage, options, events));
-        await customers.OrderAsync("work", stage.Stop);
+        await customers.OrderAsync(new WorkOrder(), stage.Stop);
         stage.Tell($"{options.Customers} customers of each of {string.Join(" and ", system.Shops.Values)}, from {outside}");
         await stage.LetWorkAsync(WarmUp, Successes, customers);
         await UntilAtHomeAsync(customers, stage);
@@ -71,17 +68,16 @@ internal sealed class ShopDrill() : Drill<ShopDrillOptions>(
         }
 
         await stage.UntilWholeAsync();
-        await customers.OrderAsync("rest", stage.Stop);
+        await customers.OrderAsync(new RestOrder(), stage.Stop);
         stage.Tell("all quiet; looking at every cart and all stock once more");
-        var findings = await customers.OrderAsync("check", stage.Stop);
-        await customers.OrderAsync("write", stage.Stop);
+        var findings = await customers.AskAsync(new CheckCartsOrder(), stage.Stop);
         return new ShopDrillReport
         {
             Shops = shops,
             Figures = new(await CustomersCommand.ReadEventsAsync(events, stage.Stop)),
             Faults = faults,
             Restarted = stage.Restarted,
-            Findings = CartFindings.Parse(findings),
+            Findings = findings,
         };
     }
 
@@ -92,7 +88,7 @@ internal sealed class ShopDrill() : Drill<ShopDrillOptions>(
     private static async Task UntilAtHomeAsync(DrillProcess customers, DrillStage stage)
     {
         var lookingSince = stage.Time.GetTimestamp();
-        while (await customers.OrderAsync("at-home", stage.Stop) != "yes" && stage.Time.GetElapsedTime(lookingSince) < ReturnPatience)
+        while (!await customers.AskAsync(new AtHomeOrder(), stage.Stop) && stage.Time.GetElapsedTime(lookingSince) < ReturnPatience)
         {
             await stage.WaitAsync(LookPause);
         }

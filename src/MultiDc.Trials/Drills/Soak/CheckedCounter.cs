@@ -1,3 +1,5 @@
+using MultiDc.Trials.Drills.Checks;
+
 namespace MultiDc.Trials.Drills.Soak;
 
 /// <summary>A counter with one writer. An acknowledged increment counts once, an unknown one at most once and at any time.</summary>

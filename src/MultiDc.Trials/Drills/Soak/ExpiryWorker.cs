@@ -1,4 +1,5 @@
 using MultiDc.Client;
+using MultiDc.Trials.Drills.Checks;
 
 namespace MultiDc.Trials.Drills.Soak;
 

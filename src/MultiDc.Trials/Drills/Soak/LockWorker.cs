@@ -1,5 +1,6 @@
 using MultiDc.Client;
 using MultiDc.Client.Locks;
+using MultiDc.Trials.Drills.Checks;
 
 namespace MultiDc.Trials.Drills.Soak;
 
@@ -10,7 +11,7 @@ internal sealed class LockWorker(SoakClient soak, MultiDcLocks locks)
 
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(10);
 
-    private long lastWritten;
+    private readonly LockCheck check = new();
 
     public async Task<bool> StepAsync(CancellationToken stop)
     {
@@ -21,17 +22,10 @@ internal sealed class LockWorker(SoakClient soak, MultiDcLocks locks)
             return false;
         }
 
-        if (before >= token || before < lastWritten)
-        {
-            throw new ViolationException($"the holder of token {token} found token {before}, after {lastWritten} was written");
-        }
-
-        lastWritten = token;
+        check.SeeTakeover(token, before);
         var former = held.Guard with { Token = held.Token.Value - 1 };
-        if (await soak.Client.PutAsync(soak.Keyspace, Key, $"{former.Token}", former, DrillWorkload.Timeout, stop) is Applied)
-        {
-            throw new ViolationException($"a write with token {former.Token} was applied after token {token} was given out");
-        }
+        var stale = await soak.Client.PutAsync(soak.Keyspace, Key, $"{former.Token}", former, DrillWorkload.Timeout, stop);
+        check.SeeStaleWrite(former.Token, stale);
 
         // The second write proves that the lock was still held during the read.
         if (await soak.ReadAsync(Key) is not { } after || !await WriteAsync())
@@ -39,7 +33,8 @@ internal sealed class LockWorker(SoakClient soak, MultiDcLocks locks)
             return false;
         }
 
-        return after == token ? true : throw new ViolationException($"token {after} was written while token {token} held the lock");
+        check.SeeWhileHeld(after);
+        return true;
 
         async Task<bool> WriteAsync() => await held.PutAsync(Key, $"{token}", DrillWorkload.Timeout, stop) is Applied;
     }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using MultiDc.Trials.Drills.Checks;
 
 namespace MultiDc.Trials.Drills.Soak;
 

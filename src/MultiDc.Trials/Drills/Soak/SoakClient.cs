@@ -18,6 +18,3 @@ internal sealed record SoakClient(IMultiDcClient Client, string Keyspace, string
         ? long.Parse(read.Entry?.ValueText() ?? "0", CultureInfo.InvariantCulture)
         : null;
 }
-
-/// <summary>A worker has seen what must not happen. The message is the evidence.</summary>
-internal sealed class ViolationException(string message) : Exception(message);

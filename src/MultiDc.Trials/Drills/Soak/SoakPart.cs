@@ -1,6 +1,4 @@
-using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using MultiDc.Client.Locks;
 using MultiDc.Linearizability;
 using MultiDc.Trials.Drills.Bank;
@@ -8,12 +6,18 @@ using MultiDc.Trials.Histories;
 
 namespace MultiDc.Trials.Drills.Soak;
 
+/// <summary>The number of a process, its operations per second, and the drill's seed.</summary>
+internal sealed record SoakSettings(int Number, double Rate, ulong Seed);
+
+/// <summary>Collects the notes, and lets the process retire the generations of keys below a number.</summary>
+internal sealed record SoakNotesOrder(long RetireBelow) : Order<SoakNotes>;
+
 /// <summary>What a process of clients tells the drill. The operations are those since its last notes.</summary>
 internal sealed record SoakNotes(
     bool IsAtRest, long OldestInUse, long RetiredBelow, IReadOnlyList<Operation> Operations, IReadOnlyDictionary<string, long> Successes,
     string[] Problems, int CompactedWatches, int ProcessId, long LiveHeapBytes);
 
-/// <summary>The clients of one datacenter in the soak. Its arguments: the number of the process, its rate, and the seed.</summary>
+/// <summary>The clients of one datacenter in the soak.</summary>
 internal sealed class SoakPart : IDrillPart
 {
     public const string Name = "soak";
@@ -43,22 +47,25 @@ internal sealed class SoakPart : IDrillPart
 
     public SoakPart(DrillSurroundings surroundings)
     {
-        var number = int.Parse(surroundings.Arguments[0], CultureInfo.InvariantCulture);
-        var seed = ulong.Parse(surroundings.Arguments[2], CultureInfo.InvariantCulture) + (ulong)number;
-        rate = double.Parse(surroundings.Arguments[1], CultureInfo.InvariantCulture);
+        var settings = surroundings.Read<SoakSettings>();
+        var seed = settings.Seed + (ulong)settings.Number;
+        rate = settings.Rate;
         soak = new(surroundings.Client, surroundings.Prefix, surroundings.Datacenter, TimeProvider.System);
-        recorder = new(soak.Time, soak.Keyspace, surroundings.StartedAt, 1 + (number * 100_000_000));
+        recorder = new(soak.Time, soak.Keyspace, surroundings.StartedAt, 1 + (settings.Number * 100_000_000));
         history = new(soak, recorder, (int)Math.Ceiling(rate / RateOfWorker), seed);
         transfers = new(soak, RecordedWorker.RandomOf(seed, history.Count));
         watch = new(soak);
         locks = new(soak.Client, soak.Time, Random.Shared.NextDouble);
     }
 
-    public async Task<string?> ObeyAsync(string[] order, CancellationToken stop)
+    public async Task<Answer?> ObeyAsync(Order order, CancellationToken stop)
     {
         switch (order)
         {
-            case ["work"]:
+            case OpenAccountsOrder open:
+                await transfers.Accounts.OpenAsync(open.Shards, stop);
+                return Answer.Done;
+            case WorkOrder:
                 // A datacenter may learn of the keyspace late. Until then, watches and locks would throw.
                 while (await transfers.Accounts.SumAsync(soak.Keyspace, DrillWorkload.Timeout) is null)
                 {
@@ -66,21 +73,21 @@ internal sealed class SoakPart : IDrillPart
                 }
 
                 Start();
-                return "";
-            case ["successes"]:
-                return string.Join(' ', work.Successes.Values);
-            case ["notes", var below]:
-                Volatile.Write(ref retireBelow, long.Parse(below, CultureInfo.InvariantCulture));
+                return Answer.Done;
+            case SuccessesOrder successes:
+                return successes.Answer([.. work.Successes.Values]);
+            case SoakNotesOrder notes:
+                Volatile.Write(ref retireBelow, notes.RetireBelow);
 
                 // The marks are read before the operations are taken. So nothing that they call complete is missing.
-                return JsonSerializer.Serialize(new SoakNotes(
+                return notes.Answer(new SoakNotes(
                     load.IsCompleted && watch.HasCaughtUp, history.OldestInUse, history.RetiredBelow, recorder.TakeOperations(),
                     work.Successes, [.. work.Problems, .. upkeep.Problems], watch.Compacted, Environment.ProcessId, liveHeapBytes));
-            case ["rest"]:
+            case RestOrder:
                 await working.CancelAsync();
-                return "";
+                return Answer.Done;
             default:
-                return await transfers.Accounts.ObeyAsync(order, stop);
+                return null;
         }
     }
 

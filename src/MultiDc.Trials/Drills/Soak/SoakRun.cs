@@ -1,4 +1,4 @@
-using System.Text.Json;
+using MultiDc.Trials.Drills.Bank;
 using MultiDc.Trials.Histories;
 
 namespace MultiDc.Trials.Drills.Soak;
@@ -57,10 +57,9 @@ internal sealed class SoakRun(SoakOptions options, DrillStage stage)
             Spared = stage.System.Silos[SoakFaults.SparedOf(stage.System)],
             Restarted = stage.Restarted,
         };
-        if (report.Problems().Count == 0
-            && await parts[0].OrderAsync($"drop {DrillSurroundings.PrefixOf(stage.StartedAt)}", stage.Stop) is { Length: > 0 } problem)
+        if (report.Problems().Count == 0)
         {
-            stage.Tell(problem);
+            await stage.DropAsync(DrillSurroundings.PrefixOf(stage.StartedAt));
         }
 
         return report;
@@ -69,16 +68,12 @@ internal sealed class SoakRun(SoakOptions options, DrillStage stage)
     private async Task StartAsync()
     {
         var rate = (double)options.Rate / stage.System.FullDatacenters.Count;
-        parts = stage.StartParts(SoakPart.Name, number => [$"{number}", $"{rate}", $"{options.Seed}"]);
+        parts = stage.StartParts(SoakPart.Name, number => new SoakSettings(number, rate, options.Seed));
         await stage.UntilWholeAsync();
-        if (await parts[0].OrderAsync("open", stage.Stop) is { Length: > 0 } problem)
-        {
-            throw new DrillFailedException(problem);
-        }
-
-        stage.Keyspace = await parts[0].OrderAsync("group", stage.Stop);
+        await parts[0].OrderAsync(new OpenAccountsOrder(BankOptions.Shards), stage.Stop);
+        await stage.ObserveAsync(DrillSurroundings.PrefixOf(stage.StartedAt));
         await stage.UntilWholeAsync();
-        await OrderAllAsync(static _ => "work");
+        await InTimeAsync("work", stage.OrderAllAsync(parts, static _ => new WorkOrder()));
         stage.Tell($"clients work in keyspace '{DrillSurroundings.PrefixOf(stage.StartedAt)}'; samples go to {options.Folder}");
     }
 
@@ -116,7 +111,7 @@ internal sealed class SoakRun(SoakOptions options, DrillStage stage)
 
     private async Task FinishAsync()
     {
-        await OrderAllAsync(static _ => "rest");
+        await InTimeAsync("rest", stage.OrderAllAsync(parts, static _ => new RestOrder()));
         await stage.UntilWholeAsync();
         await CheckUntilAsync(0, () => notes.All(static each => each.IsAtRest), "a call has not returned, or a watch lacks a write");
         var end = RollingHistory.GenerationAt(stage.Now) + 1;
@@ -140,8 +135,9 @@ internal sealed class SoakRun(SoakOptions options, DrillStage stage)
     // The first process retires the generations that all have left.
     private async Task CheckAsync(long retireBelow)
     {
-        var answers = await OrderAllAsync(number => $"notes {(number == 0 ? retireBelow : 0)}");
-        notes = [.. answers.Select(static answer => JsonSerializer.Deserialize<SoakNotes>(answer)!)];
+        var answers = stage.AskAllAsync(parts, number => new SoakNotesOrder(number == 0 ? retireBelow : 0));
+        await InTimeAsync($"notes {retireBelow}", answers);
+        notes = await answers;
         problems.AddRange(stage.System.FullDatacenters.Zip(notes)
             .SelectMany(pair => pair.Second.Problems.Select(problem => $"at {stage.Now / 1e9:0} s in {pair.First}, {problem}")));
         if (history.Add(notes.SelectMany(static each => each.Operations), notes[0].RetiredBelow) is var (violation, evidence))
@@ -151,15 +147,15 @@ internal sealed class SoakRun(SoakOptions options, DrillStage stage)
         }
     }
 
-    private async Task<string[]> OrderAllAsync(Func<int, string> order)
+    private async Task InTimeAsync(string what, Task orders)
     {
         try
         {
-            return await stage.OrderAllAsync(parts, order).WaitAsync(SoakClient.Patience, stage.Time, stage.Stop);
+            await orders.WaitAsync(SoakClient.Patience, stage.Time, stage.Stop);
         }
         catch (TimeoutException)
         {
-            throw new DrillFailedException($"clients did not carry out '{order(0)}' within {SoakClient.Patience.TotalMinutes:0} minutes");
+            throw new DrillFailedException($"clients did not carry out '{what}' within {SoakClient.Patience.TotalMinutes:0} minutes");
         }
     }
 }

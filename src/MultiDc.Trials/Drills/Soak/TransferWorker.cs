@@ -1,6 +1,7 @@
 using MultiDc.Client;
 using MultiDc.Raft;
 using MultiDc.Trials.Drills.Bank;
+using MultiDc.Trials.Drills.Checks;
 
 namespace MultiDc.Trials.Drills.Soak;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using MultiDc.Client;
 using MultiDc.Trials.Drills.Bank;
+using MultiDc.Trials.Drills.Checks;
 
 namespace MultiDc.Trials.Drills.Soak;
 
@@ -52,7 +53,7 @@ internal sealed class WatchWorker(SoakClient soak)
                 await foreach (var batch in batches.Take(BatchesUntilResumed))
                 {
                     start = WatchStart.After(batch.Token);
-                    var begun = check ??= new(soak.Time);
+                    var begun = check ??= new(soak.Time, SoakClient.Patience);
                     foreach (var change in batch.Events)
                     {
                         var value = long.Parse(change.ValueText() ?? "0", CultureInfo.InvariantCulture);

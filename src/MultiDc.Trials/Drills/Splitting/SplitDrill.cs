@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text.Json;
 using MultiDc.CommandLine;
 using MultiDc.Trials.Drills.Bank;
 using static MultiDc.CommandLine.NumberOption;
@@ -37,19 +35,19 @@ internal sealed class SplitDrill() : Drill<SplitOptions>(
     {
         var keyspace = DrillSurroundings.PrefixOf(stage.StartedAt);
         var journal = stage.FileOf("bank.ndjson");
-        var bank = stage.StartPart(stage.System.FullDatacenters[^1], BankPart.Name, "0", journal, "spread");
+        var bank = stage.StartPart(stage.System.FullDatacenters[^1], BankPart.Name, new BankSettings(0, journal, IsHot: false));
         stage.Observers = stage.System.FullDatacenters.ToDictionary(static datacenter => datacenter, _ => bank);
         var splitter = stage.StartPart(stage.System.FullDatacenters[0], SplitPart.Name);
         await stage.UntilWholeAsync();
-        await RequireAsync(bank, $"open {SplitOptions.Parents}");
-        await RequireAsync(splitter, $"fill {options.Keys}");
-        await RequireAsync(splitter, $"work {options.Writers}");
-        await RequireAsync(bank, "work 1 1 2");
+        await bank.OrderAsync(new OpenAccountsOrder(SplitOptions.Parents), stage.Stop);
+        await splitter.OrderAsync(new FillOrder(options.Keys), stage.Stop);
+        await splitter.OrderAsync(new StartSplitLoadOrder(options.Writers), stage.Stop);
+        await bank.OrderAsync(new StartBankOrder(Seed: 1, Tellers: [1, 2]), stage.Stop);
         stage.Tell($"keyspace '{keyspace}' has {SplitOptions.Parents} shards and {options.Keys:n0} keys, and clients work");
         await stage.WaitAsync(options.Length);
 
-        var driver = await splitter.OrderAsync("driver", stage.Stop);
-        await RequireAsync(splitter, "split");
+        var driver = await splitter.AskAsync(new FindDriverOrder(), stage.Stop);
+        await splitter.OrderAsync(new StartSplitOrder(), stage.Stop);
         stage.Tell($"{driver} copies the keys");
         long? killedAt = null;
         if (options.Kills)
@@ -57,31 +55,20 @@ internal sealed class SplitDrill() : Drill<SplitOptions>(
             await stage.KillDatacenterAsync(driver, [], options.Length, () => Task.FromResult(killedAt = stage.Now));
         }
 
-        await RequireAsync(splitter, "wait");
+        await splitter.OrderAsync(new AwaitSplitOrder(), stage.Stop);
         stage.Tell($"the keyspace has {SplitOptions.Children} shards");
-        stage.Keyspace = await bank.OrderAsync("group", stage.Stop);
+        await stage.ObserveAsync(keyspace);
         await Task.WhenAll(stage.UntilWholeAsync(), stage.WaitAsync(SplitPart.LockLife));
-        await RequireAsync(bank, "rest");
-        var seen = JsonSerializer.Deserialize<SplitSeen>(await splitter.OrderAsync("rest", stage.Stop))!;
-        var held = await bank.OrderAsync("touch", stage.Stop);
-        var sum = await bank.OrderAsync($"sum {keyspace}", stage.Stop);
-        var report = new SplitDrillReport(
-            options, seen, [.. BankJournal.Read(journal)],
-            sum.Length > 0 ? long.Parse(sum, CultureInfo.InvariantCulture) : null, held.Split(' ', StringSplitOptions.RemoveEmptyEntries),
-            killedAt);
-        if (report.Problems().Count == 0 && await bank.OrderAsync($"drop {keyspace}", stage.Stop) is { Length: > 0 } left)
+        await bank.OrderAsync(new RestOrder(), stage.Stop);
+        var seen = await splitter.AskAsync(new FinishSplitLoadOrder(), stage.Stop);
+        var held = await bank.AskAsync(new FindHeldKeysOrder(), stage.Stop);
+        var sum = await bank.AskAsync(new SumOrder(keyspace), stage.Stop);
+        var report = new SplitDrillReport(options, seen, [.. BankJournal.Read(journal)], sum, held, killedAt);
+        if (report.Problems().Count == 0)
         {
-            stage.Tell(left);
+            await stage.DropAsync(keyspace);
         }
 
         return report;
-
-        async Task RequireAsync(DrillProcess part, string order)
-        {
-            if (await part.OrderAsync(order, stage.Stop) is { Length: > 0 } problem)
-            {
-                throw new DrillFailedException(problem);
-            }
-        }
     }
 }

@@ -1,14 +1,31 @@
 using System.Collections.Concurrent;
-using System.Globalization;
-using System.Text.Json;
 using MultiDc.Client;
 using MultiDc.Client.Locks;
 using MultiDc.Grains;
+using MultiDc.Trials.Drills.Checks;
 using MultiDc.Trials.Histories;
 
 namespace MultiDc.Trials.Drills.Splitting;
 
-/// <summary>Orders the split, while it puts, watches these puts, and holds locks. Most orders answer with their problem.</summary>
+/// <summary>Writes the keys that the split must copy.</summary>
+internal sealed record FillOrder(int Keys) : Order;
+
+/// <summary>Acquires the locks, and starts the watch and the writers.</summary>
+internal sealed record StartSplitLoadOrder(int Writers) : Order;
+
+/// <summary>Returns the datacenter that will coordinate the split.</summary>
+internal sealed record FindDriverOrder : Order<string>;
+
+/// <summary>Starts the split, and waits until it copies keys.</summary>
+internal sealed record StartSplitOrder : Order;
+
+/// <summary>Waits until the split has finished.</summary>
+internal sealed record AwaitSplitOrder : Order;
+
+/// <summary>Stops the writers, and checks the keys, the locks and the watch.</summary>
+internal sealed record FinishSplitLoadOrder : Order<SplitSeen>;
+
+/// <summary>Orders the split, while it puts, watches these puts, and holds locks.</summary>
 internal sealed class SplitPart(DrillSurroundings surroundings) : IDrillPart, IProgress<SplitReport>
 {
     public const string Name = "split";
@@ -23,7 +40,7 @@ internal sealed class SplitPart(DrillSurroundings surroundings) : IDrillPart, IP
     private readonly ConcurrentQueue<Put> puts = [];
     private readonly TaskCompletionSource copying = new();
     private readonly TaskCompletionSource watching = new();
-    private readonly ConcurrentDictionary<string, ulong> versions = [];
+    private readonly WatchCheck versions = new(TimeProvider.System, Patience, startsAtOne: true);
     private DistributedLock[] held = [];
     private Task writing = Task.CompletedTask;
     private Task<string?> watch = Task.FromResult<string?>(null);
@@ -34,30 +51,34 @@ internal sealed class SplitPart(DrillSurroundings surroundings) : IDrillPart, IP
 
     private long Now => TimeProvider.System.NanosecondsSince(surroundings.StartedAt);
 
-    public async Task<string?> ObeyAsync(string[] order, CancellationToken stop)
+    public async Task<Answer?> ObeyAsync(Order order, CancellationToken stop)
     {
         switch (order)
         {
-            case ["fill", var keys]:
-                return await FillAsync(int.Parse(keys, CultureInfo.InvariantCulture), stop);
-            case ["work", var count]:
+            case FillOrder fill:
+                return await FillAsync(fill.Keys, stop);
+            case StartSplitLoadOrder(var writers):
                 held = await Task.WhenAll(Enumerable.Range(0, SplitOptions.Children)
                     .Select(number => locks.AcquireAsync(keyspace, $"{number}", LockLife, cancellationToken: stop)));
-                var writers = int.Parse(count, CultureInfo.InvariantCulture);
                 await Task.WhenAny(watch = WatchAsync(stop), watching.Task);
                 writing = Task.WhenAll(Enumerable.Range(0, writers).Select(WriteAsync));
-                return "";
-            case ["driver"]:
-                return (await client.GetStatusAsync(stop)).FirstOrDefault(static one => one.Leader is not null
-                    && one.Replica.StartsWith($"{ShardId.Ring}@", StringComparison.Ordinal))?.Leader?.Value ?? surroundings.Datacenter;
-            case ["split"]:
-                return await Task.WhenAny(split = SplitAsync(stop), copying.Task) == split ? $"{(await split).Failure}" : "";
-            case ["wait"]:
-                return await split! is { ShardCount: not SplitOptions.Children } ended ? $"the split has not happened {ended.Failure}" : "";
-            case ["rest"]:
+                return Answer.Done;
+            case FindDriverOrder find:
+                return find.Answer((await client.GetStatusAsync(stop)).FirstOrDefault(static one => one.Leader is not null
+                    && one.Replica.StartsWith($"{ShardId.Ring}@", StringComparison.Ordinal))?.Leader?.Value ?? surroundings.Datacenter);
+            case StartSplitOrder:
+                split = SplitAsync(stop);
+                return await Task.WhenAny(split, copying.Task) == split && (await split).Failure is { } failure
+                    ? Answer.Failed($"{failure}")
+                    : Answer.Done;
+            case AwaitSplitOrder:
+                return await split! is { ShardCount: not SplitOptions.Children } ended
+                    ? Answer.Failed($"the split has not happened {ended.Failure}")
+                    : Answer.Done;
+            case FinishSplitLoadOrder finish:
                 isResting = true;
                 await writing;
-                return JsonSerializer.Serialize(await SumUpAsync(stop));
+                return finish.Answer(await SumUpAsync(stop));
             default:
                 return null;
         }
@@ -77,21 +98,21 @@ internal sealed class SplitPart(DrillSurroundings surroundings) : IDrillPart, IP
     private static TimeSpan Slowest(IEnumerable<Put> some) =>
         TimeSpan.FromTicks(some.Select(static put => put.End - put.Start).DefaultIfEmpty().Max() / TimeSpan.NanosecondsPerTick);
 
-    private async Task<string> FillAsync(int keys, CancellationToken stop)
+    private async Task<Answer> FillAsync(int keys, CancellationToken stop)
     {
-        var problem = "";
+        var answer = Answer.Done;
         await Parallel.ForEachAsync(
-            Enumerable.Range(0, keys).Chunk(50).TakeWhile(_ => problem.Length == 0),
+            Enumerable.Range(0, keys).Chunk(50).TakeWhile(_ => answer == Answer.Done),
             new ParallelOptions { MaxDegreeOfParallelism = 32, CancellationToken = stop },
             async (some, given) =>
             {
                 var steps = some.Select(number => $"row/{{{some[0]}}}/{number}").Select(static key => Do.Put(key, ValueOf(key)));
                 if (await client.WriteAsync(keyspace, BatchOperation.Of([], steps), Patience, given) is not Applied and var failure)
                 {
-                    problem = $"the keys were not written: {failure}";
+                    answer = Answer.Failed($"the keys were not written: {failure}");
                 }
             });
-        return problem;
+        return answer;
     }
 
     private async Task<SplitReport> SplitAsync(CancellationToken stop)
@@ -124,10 +145,9 @@ internal sealed class SplitPart(DrillSurroundings surroundings) : IDrillPart, IP
                 watching.TrySetResult();
                 foreach (var change in batch.Events)
                 {
-                    var expected = versions.AddOrUpdate(change.KeyText(), 1, static (_, version) => version + 1);
-                    if (change.Entry?.Version != expected)
+                    if (!versions.TrySee(change.KeyText(), (long)(change.Entry?.Version ?? 0), out var last))
                     {
-                        return $"the watch has got version {change.Entry?.Version} of {change.KeyText()}, and not {expected}";
+                        return $"the watch has got version {change.Entry?.Version} of {change.KeyText()}, and not {last + 1}";
                     }
                 }
             }
@@ -142,22 +162,28 @@ internal sealed class SplitPart(DrillSurroundings surroundings) : IDrillPart, IP
 
     private async Task<SplitSeen> SumUpAsync(CancellationToken stop)
     {
-        var missing = await client.ScanAsync(keyspace, "put/", Patience, stop).ToListAsync(stop);
-        for (var seconds = 0; missing.Count > 0 && !watch.IsCompleted && seconds < Patience.TotalSeconds; seconds++)
+        await foreach (var entry in client.ScanAsync(keyspace, "put/", Patience, stop))
         {
-            await Task.Delay(TimeSpan.FromSeconds(1), stop);
-            missing.RemoveAll(entry => versions.GetValueOrDefault(entry.KeyText()) >= entry.Version);
+            versions.Expect(entry.KeyText(), (long)entry.Version);
         }
 
+        // Waits at least once, so that a repetition of the last changes is noticed too.
+        var seconds = 0;
+        do
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), stop);
+        }
+        while (!versions.HasCaughtUp && !watch.IsCompleted && ++seconds < Patience.TotalSeconds);
+
+        var lag = versions.KeysBehind is > 0 and var keys ? $"the watch lacks the last changes of {keys} keys" : null;
         var first = (await split!).Keyspace!.FirstIndex;
         return new(
             begunAt, endedAt, RateOf((puts.First().Start + begunAt) / 2, begunAt), RateOf(begunAt, endedAt),
             Slowest(puts.Where(put => put.End > begunAt)),
             Slowest(puts.Where(put => put.Revision > first).DistinctBy(static put => put.Writer)),
-            puts.Count(static put => put.Revision is null), held.Count(static one => one.Lost.IsCancellationRequested),
+            puts.Count(static put => put.Revision is null), LockCheck.CountLost(held),
             await client.ScanAsync(keyspace, "row/", Patience, stop).CountAsync(static e => e.ValueText() == ValueOf(e.KeyText()), stop),
-            versions.Values.Sum(static version => (long)version),
-            watch.IsCompleted ? await watch : missing.Count > 0 ? $"the watch lacks the last changes of {missing.Count} keys" : null);
+            versions.Changes, watch.IsCompleted ? await watch : lag);
 
         double RateOf(long from, long to) =>
             puts.Count(put => put.Revision is not null && put.End > from && put.End <= to) * 1e9 / (to - from);

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
 using MultiDc.Raft;
+using MultiDc.Trials.Drills.Checks;
 using static MultiDc.CommandLine.NumberOption;
 
 namespace MultiDc.Trials.Drills.Watching;
@@ -23,7 +23,6 @@ internal sealed class ChurnDrill() : Drill<ChurnOptions>(
     + "log.",
     "up --shards 16")
 {
-    private const int WatcherPatienceSeconds = 60;
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ChangePatience = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Away = TimeSpan.FromSeconds(3);
@@ -55,8 +54,8 @@ internal sealed class ChurnDrill() : Drill<ChurnOptions>(
 
         await stage.UntilWholeAsync();
         var parts = stage.StartParts(ChurnPart.Name);
-        await stage.OrderAllAsync(parts, static _ => "watch");
-        await stage.OrderAllAsync(parts, i => $"write {(double)options.Rate / parts.Count:0.##} {options.Seed + (ulong)i}");
+        await stage.OrderAllAsync(parts, static _ => new WatchOrder());
+        await stage.OrderAllAsync(parts, i => new StartChurnOrder((double)options.Rate / parts.Count, options.Seed + (ulong)i));
         stage.Tell($"two watchers in each datacenter, and {options.Rate:n0} writes a second in all");
         await stage.WaitAsync(WarmUp);
         var before = await stage.UntilWholeAsync();
@@ -64,12 +63,10 @@ internal sealed class ChurnDrill() : Drill<ChurnOptions>(
         var changed = await ChurnAsync(options, stage, parts[0]);
         var to = stage.Time.GetElapsedTime(stage.StartedAt);
         var after = await stage.UntilWholeAsync();
-        var written = await stage.OrderAllAsync(parts, static _ => "rest");
-        await parts[0].OrderAsync($"end {before.Shards}", stage.Stop);
+        var written = await stage.AskAllAsync(parts, static _ => new StopChurnOrder());
+        await parts[0].OrderAsync(new MarkEndOrder(before.Shards), stage.Stop);
         stage.Tell("all quiet; waiting until every watcher has seen the end");
-        string[] files = [.. parts.Select((_, i) => stage.FileOf($"{i}.ndjson"))];
-        await stage.OrderAllAsync(parts, i => $"told {files[i]} {before.Shards} {WatcherPatienceSeconds}");
-        var streams = files.SelectMany(File.ReadLines).Select(static line => JsonSerializer.Deserialize<ToldStream>(line)!).ToArray();
+        var streams = (await stage.AskAllAsync(parts, _ => new CollectEventsOrder(before.Shards))).SelectMany(static own => own).ToArray();
         return new ChurnReport
         {
             Options = options,
@@ -79,9 +76,9 @@ internal sealed class ChurnDrill() : Drill<ChurnOptions>(
             Restarted = stage.Restarted,
             From = from,
             To = to,
-            Writes = [.. written.Select(static told => JsonSerializer.Deserialize<ChurnWrites>(told)!)],
+            Writes = written,
             Streams = [.. streams.Select(StreamFigures.Of)],
-            Differences = StreamComparison.Of(streams, await ReadLogsAsync(stage, before.Shards, streams)),
+            Differences = StreamComparison.WithLogs(streams, await ReadLogsAsync(stage, before.Shards, streams)),
         };
     }
 
@@ -123,7 +120,7 @@ internal sealed class ChurnDrill() : Drill<ChurnOptions>(
         var askedSince = stage.Time.GetTimestamp();
         for (; stage.Time.GetElapsedTime(askedSince) < ChangePatience; await stage.WaitAsync(LookPause))
         {
-            await asking.OrderAsync($"change {shard} {to}", stage.Stop);
+            await asking.OrderAsync(new ChangeLeaderOrder(shard, to), stage.Stop);
             var now = await stage.ViewAsync(stage.System.FullDatacenters[0]);
             if (now.LeaderOf.GetValueOrDefault(shard, view.LeaderOf[shard]) != view.LeaderOf[shard])
             {

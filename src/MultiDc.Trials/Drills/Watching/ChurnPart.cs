@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
-using System.Text.Json;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Raft;
@@ -8,6 +6,21 @@ using MultiDc.Ring;
 using MultiDc.Trials.Bench;
 
 namespace MultiDc.Trials.Drills.Watching;
+
+/// <summary>Starts both watchers.</summary>
+internal sealed record WatchOrder : Order;
+
+/// <summary>Starts so many puts and deletes per second.</summary>
+internal sealed record StartChurnOrder(double Rate, ulong Seed) : Order;
+
+/// <summary>Asks the leader of a shard to hand over to a datacenter. Returns whether it agreed.</summary>
+internal sealed record ChangeLeaderOrder(int Shard, string Datacenter) : Order<bool>;
+
+/// <summary>Stops the writes, and counts their results.</summary>
+internal sealed record StopChurnOrder : Order<ChurnWrites>;
+
+/// <summary>Waits for the end marks, and returns the watchers' events.</summary>
+internal sealed record CollectEventsOrder(int Shards) : Order<ToldStream[]>;
 
 /// <summary>
 /// The writers and watchers of one datacenter. One watcher runs to the end. Another one ends and continues from its token all the time.
@@ -24,69 +37,48 @@ internal sealed class ChurnPart(DrillSurroundings surroundings) : IDrillPart
     private static readonly TimeSpan PacerStep = TimeSpan.FromMilliseconds(1);
 
     private readonly TimeProvider time = TimeProvider.System;
-    private readonly CancellationTokenSource ending = new();
+    private readonly WatcherPair watchers = new(surroundings, surroundings.Prefix, BatchesUntilResumed);
     private readonly ConcurrentDictionary<long, int> appliedBySecond = new();
     private CancellationTokenSource writing = new();
     private Task writes = Task.CompletedTask;
-    private StreamWatcher[] watchers = [];
     private long underWay;
     private long unknown;
     private long rejected;
     private long broken;
 
-    public async Task<string?> ObeyAsync(string[] order, CancellationToken stop)
+    public async Task<Answer?> ObeyAsync(Order order, CancellationToken stop)
     {
         switch (order)
         {
-            case ["watch"]:
-                watchers = [new($"in {surroundings.Datacenter}", int.MaxValue), new($"in {surroundings.Datacenter} that resumes", BatchesUntilResumed)];
-                foreach (var watcher in watchers)
-                {
-                    watcher.Start(surroundings.Client, Keyspace, surroundings.Prefix, ending.Token);
-                }
-
-                await Task.WhenAll(watchers.Select(static watcher => watcher.Begun)).WaitAsync(stop);
-                return "";
-            case ["write", var rate, var seed]:
+            case WatchOrder:
+                await watchers.StartAsync(stop);
+                return Answer.Done;
+            case StartChurnOrder(var rate, var seed):
                 writing = new();
-                writes = Task.Run(() => WriteAsync(double.Parse(rate, CultureInfo.InvariantCulture), ulong.Parse(seed, CultureInfo.InvariantCulture), writing.Token), CancellationToken.None);
-                return "";
-            case ["change", var shard, var datacenter]:
-                return $"{await ChangeLeaderAsync(new(Keyspace, int.Parse(shard, CultureInfo.InvariantCulture)), new(datacenter))}";
-            case ["rest"]:
+                writes = Task.Run(() => WriteAsync(rate, seed, writing.Token), CancellationToken.None);
+                return Answer.Done;
+            case ChangeLeaderOrder change:
+                return change.Answer(await ChangeLeaderAsync(new(Keyspace, change.Shard), new(change.Datacenter)));
+            case StopChurnOrder rest:
                 await writing.CancelAsync();
                 await writes;
-                return JsonSerializer.Serialize(new ChurnWrites(appliedBySecond.OrderBy(static pair => pair.Key).Select(static pair => new[] { pair.Key, pair.Value }).ToArray(), unknown, rejected, broken));
-            case ["end", var shards]:
-                foreach (var key in EndsOf(surroundings.Prefix, int.Parse(shards, CultureInfo.InvariantCulture)))
-                {
-                    while (await surroundings.Client.PutAsync(Keyspace, key, "end", Timeout, stop) is not Applied)
-                    {
-                    }
-                }
-
-                return "";
-            case ["told", var file, var shards, var seconds]:
-                var ends = EndsOf(surroundings.Prefix, int.Parse(shards, CultureInfo.InvariantCulture));
-                var patience = Task.Delay(TimeSpan.FromSeconds(int.Parse(seconds, CultureInfo.InvariantCulture)), time, stop);
-                await Task.WhenAny(Task.WhenAll(watchers.Select(watcher => watcher.UntilSeenAsync(ends, patience))), patience);
-                await File.WriteAllLinesAsync(file, watchers.Select(static watcher => JsonSerializer.Serialize(watcher.Tell())), stop);
-                return "";
+                var applied = appliedBySecond.OrderBy(static pair => pair.Key).Select(static pair => new[] { pair.Key, pair.Value });
+                return rest.Answer(new([.. applied], unknown, rejected, broken));
+            case MarkEndOrder end:
+                await watchers.MarkEndAsync(end.Shards, stop);
+                return Answer.Done;
+            case CollectEventsOrder collect:
+                return collect.Answer(await watchers.CollectAsync(collect.Shards, time, stop));
             default:
                 return null;
         }
     }
 
-    /// <summary>The last key of each shard.</summary>
-    public static string[] EndsOf(string prefix, int shards) => [.. Enumerable.Range(0, shards).Select(shard =>
-        Enumerable.Range(0, int.MaxValue).Select(i => $"{prefix}/end-{i}").First(key => Pauses.ShardOf(key, shards) == shard))];
-
     public async ValueTask DisposeAsync()
     {
         await writing.CancelAsync();
-        await ending.CancelAsync();
+        await watchers.DisposeAsync();
         writing.Dispose();
-        ending.Dispose();
     }
 
     private async Task WriteAsync(double rate, ulong seed, CancellationToken stop)

@@ -1,3 +1,5 @@
+using MultiDc.Trials.Drills.Checks;
+
 namespace MultiDc.Trials.Drills.Watching;
 
 /// <summary>The figures of one watcher.</summary>

@@ -1,10 +1,27 @@
 using System.Globalization;
-using System.Text.Json;
 using HdrHistogram;
 using MultiDc.Client;
 using MultiDc.Trials.Bench;
 
 namespace MultiDc.Trials.Drills.Watching;
+
+/// <summary>Starts healthy watchers.</summary>
+internal sealed record StartCrowdOrder(int Watchers) : Order;
+
+/// <summary>Starts so many writes per second.</summary>
+internal sealed record FeedCrowdOrder(double Rate) : Order;
+
+/// <summary>Discards the delays that were measured so far.</summary>
+internal sealed record ResetDelaysOrder : Order;
+
+/// <summary>Returns pairs of a delay, in tenths of a millisecond, and its count.</summary>
+internal sealed record CollectDelaysOrder : Order<long[][]>;
+
+/// <summary>Starts the watcher that hangs.</summary>
+internal sealed record StickOrder : Order;
+
+/// <summary>Ends the watcher that hangs.</summary>
+internal sealed record LoosenOrder : Order;
 
 /// <summary>
 /// Watchers of one key each, and the writers of these keys. Or one watcher of all keys, which takes one batch and then hangs. Each value
@@ -25,39 +42,40 @@ internal sealed class CrowdPart(DrillSurroundings surroundings) : IDrillPart
     private LongConcurrentHistogram delays = new(1, GreatestTenths, 2);
     private CancellationTokenSource sticking = new();
 
-    public async Task<string?> ObeyAsync(string[] order, CancellationToken stop)
+    public async Task<Answer?> ObeyAsync(Order order, CancellationToken stop)
     {
         switch (order)
         {
-            case ["watch", var count]:
-                var begun = Enumerable.Range(0, int.Parse(count, CultureInfo.InvariantCulture)).Select(i =>
+            case StartCrowdOrder(var count):
+                var begun = Enumerable.Range(0, count).Select(i =>
                 {
                     var first = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                     _ = Task.Run(() => WatchAsync(KeyOf(i % Keys), first, ending.Token), CancellationToken.None);
                     return first.Task;
                 }).ToArray();
                 await Task.WhenAll(begun).WaitAsync(stop);
-                return "";
-            case ["write", var rate]:
-                _ = Task.Run(() => WriteAsync(double.Parse(rate, CultureInfo.InvariantCulture), ending.Token), CancellationToken.None);
-                return "";
-            case ["begin"]:
+                return Answer.Done;
+            case FeedCrowdOrder(var rate):
+                _ = Task.Run(() => WriteAsync(rate, ending.Token), CancellationToken.None);
+                return Answer.Done;
+            case ResetDelaysOrder:
                 Interlocked.Exchange(ref delays, new(1, GreatestTenths, 2));
-                return "";
-            case ["end"]:
+                return Answer.Done;
+            case CollectDelaysOrder collect:
                 var measured = Interlocked.Exchange(ref delays, new(1, GreatestTenths, 2));
                 return gone.Task.IsCompleted
                     ? throw new DrillFailedException("a watcher has ended")
-                    : JsonSerializer.Serialize(measured.RecordedValues().Select(static value => new[] { value.ValueIteratedTo, value.CountAddedInThisIterationStep }));
-            case ["stick"]:
+                    : collect.Answer([.. measured.RecordedValues()
+                        .Select(static value => new[] { value.ValueIteratedTo, value.CountAddedInThisIterationStep })]);
+            case StickOrder:
                 sticking = new();
                 var stuck = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 _ = Task.Run(() => StickAsync(stuck, sticking.Token), CancellationToken.None);
                 await stuck.Task.WaitAsync(stop);
-                return "";
-            case ["loosen"]:
+                return Answer.Done;
+            case LoosenOrder:
                 await sticking.CancelAsync();
-                return "";
+                return Answer.Done;
             default:
                 return null;
         }

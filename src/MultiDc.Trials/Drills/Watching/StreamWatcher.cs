@@ -106,7 +106,7 @@ internal sealed class StreamWatcher(string name, int batchesPerWatch)
             foreach (var change in batch.Events)
             {
                 told[batch.Shard.Number].Add(Describe(batch.Revision.Value, change.KeyText(), change.ValueText()));
-                if (change.KeyText().Contains("/end-", StringComparison.Ordinal))
+                if (change.KeyText().Contains(WatcherPair.EndMark, StringComparison.Ordinal))
                 {
                     marks.Add(change.KeyText());
                 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Diagnostics;
-using System.Text.Json;
 using MultiDc.CommandLine;
 using static MultiDc.CommandLine.NumberOption;
 
@@ -52,8 +51,8 @@ internal sealed class StuckDrill() : Drill<StuckOptions>(
         await stage.UntilWholeAsync();
         var parts = stage.StartParts(CrowdPart.Name);
         var stuck = stage.StartPart(stage.System.FullDatacenters[0], CrowdPart.Name);
-        await stage.OrderAllAsync(parts, i => $"watch {ShareOf(options.Watchers, i, parts.Count)}");
-        await stage.OrderAllAsync(parts, _ => $"write {(double)options.Rate / parts.Count:0.##}");
+        await stage.OrderAllAsync(parts, i => new StartCrowdOrder(ShareOf(options.Watchers, i, parts.Count)));
+        await stage.OrderAllAsync(parts, _ => new FeedCrowdOrder((double)options.Rate / parts.Count));
         stage.Tell($"{options.Watchers:n0} watchers and {options.Rate:n0} writes a second, in {parts.Count} datacenters");
         await stage.WaitAsync(Settle * 2);
         var turns = new List<StuckTurn>();
@@ -71,21 +70,21 @@ internal sealed class StuckDrill() : Drill<StuckOptions>(
         {
             if (isStuck)
             {
-                await stuck.OrderAsync("stick", stage.Stop);
+                await stuck.OrderAsync(new StickOrder(), stage.Stop);
                 await SignalAsync("STOP", stuck.Id);
             }
 
             await stage.WaitAsync(Settle);
-            await stage.OrderAllAsync(parts, static _ => "begin");
+            await stage.OrderAllAsync(parts, static _ => new ResetDelaysOrder());
             await stage.WaitAsync(options.TurnLength);
-            var told = await stage.OrderAllAsync(parts, static _ => "end");
+            var told = await stage.AskAllAsync(parts, static _ => new CollectDelaysOrder());
             if (isStuck)
             {
                 await SignalAsync("CONT", stuck.Id);
-                await stuck.OrderAsync("loosen", stage.Stop);
+                await stuck.OrderAsync(new LoosenOrder(), stage.Stop);
             }
 
-            var result = StuckTurn.Of(isStuck, [.. told.SelectMany(static delays => JsonSerializer.Deserialize<long[][]>(delays)!)]);
+            var result = StuckTurn.Of(isStuck, [.. told.SelectMany(static delays => delays)]);
             stage.Tell($"{(isStuck ? "with" : "without")} the stuck one: "
                 + $"p50 {result.P50Ms:0.0} ms, p99 {result.P99Ms:0.0} ms of {result.Deliveries:n0}");
             return result;

@@ -1,0 +1,80 @@
+using System.Text.Json.Nodes;
+using MultiDc.Trials.Launching;
+
+namespace MultiDc.Trials.Drills.Applications;
+
+/// <summary>
+/// An application and the lines that control its load. They are plain words instead of <see cref="Order"/> records, because the program may
+/// come from an earlier release.
+/// </summary>
+/// <param name="Program">The executable. Its arguments are CONFIGURATION APPLICATION CLUSTER ADDRESS:PORT EVENTS MODE.</param>
+/// <param name="Mode">The last argument.</param>
+/// <param name="Work">The line that starts the load, also after a restart. The names of all clusters are appended.</param>
+/// <param name="Progress">The line that asks for counts of successes, separated by spaces. The drill waits until each has grown.</param>
+/// <param name="BriefProgress">Replaces <paramref name="Progress"/> during the faults of a brief drill.</param>
+internal sealed record ApplicationWorkload(string Program, string Mode, string Work, string Progress, string BriefProgress);
+
+/// <summary>Runs an Orleans application with a cluster of one process in each datacenter. A cluster has its datacenter's name.</summary>
+internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillStage stage) : IDisposable
+{
+    private const int Successes = 3;
+    private static readonly TimeSpan WorkLength = TimeSpan.FromSeconds(5);
+
+    private readonly int[] ports = LoopbackPorts.Find(stage.System.Silos.Count);
+    private readonly Dictionary<string, DrillProcess> running = [];
+    private readonly List<string> eventFiles = [];
+
+    public string Application { get; } = $"drill-{Guid.NewGuid():N}"[..14];
+
+    public string[] Names { get; } = [.. stage.System.Datacenters];
+
+    /// <summary>The event file of every process that was started, including the killed ones.</summary>
+    public IReadOnlyList<string> EventFiles => eventFiles;
+
+    private string Folder => Path.Combine(stage.System.Folder, Application);
+
+    public DrillProcess this[string name] => running[name];
+
+    public async Task StartAllAsync()
+    {
+        stage.StartObserver(Names[0]);
+        await stage.UntilWholeAsync();
+        stage.Tell($"application {Application} starts; its logs are in {Folder}");
+        await Task.WhenAll(Names.Select(StartAsync));
+    }
+
+    public Task StartAsync(string name)
+    {
+        var configuration = stage.System.ConfigurationOf(name);
+        var address = JsonNode.Parse(File.ReadAllText(configuration))!["Silo"]!["Address"];
+        var endpoint = $"{address}:{ports[Array.IndexOf(Names, name)]}";
+        eventFiles.Add(Path.Combine(Directory.CreateDirectory(Folder).FullName, $"{name}-{eventFiles.Count}"));
+        running[name] = DrillProcess.StartOther(
+            stage.System, name, workload.Program, configuration, Application, name, endpoint, eventFiles[^1], workload.Mode);
+        return running[name].SendAsync($"{workload.Work} {string.Join(' ', Names)}", stage.Stop);
+    }
+
+    public Task<string[]> SendAllAsync(string line, string? except = null) =>
+        Task.WhenAll(running.Where(cluster => cluster.Key != except).Select(cluster => cluster.Value.SendAsync(line, stage.Stop)));
+
+    /// <summary>Waits until the load makes progress in all clusters, except for one that has a fault.</summary>
+    public async Task LetWorkAsync(string? except = null)
+    {
+        await UntilGrownAsync(stage.IsBrief && except is not null ? workload.BriefProgress : workload.Progress, Successes, except);
+        await stage.WaitAsync(stage.IsBrief ? TimeSpan.Zero : WorkLength);
+    }
+
+    /// <summary>Waits until each count with which the clusters answer a line has grown by so much.</summary>
+    public Task UntilGrownAsync(string line, int successes, string? except = null) => stage.UntilGrownAsync(
+        successes, async () => [.. (await SendAllAsync(line, except)).SelectMany(static counts => counts.Split(' ')).Select(long.Parse)]);
+
+    public void Kill(string name)
+    {
+        running[name].Dispose();
+        running.Remove(name);
+    }
+
+    public void KillAll() => running.Keys.ToList().ForEach(Kill);
+
+    public void Dispose() => KillAll();
+}
