@@ -48,7 +48,8 @@ internal sealed class StreamGrain : Grain, IStreamGrain
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         loop?.Stop();
-        await running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await running.WaitAsync(cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
         // When a silo stops or loses its lease, another one scans for its streams.
         if (loop is { NeedsSuccessor: true } && provider is { Silo.State: { IsStopping: false, Self: not null } })
