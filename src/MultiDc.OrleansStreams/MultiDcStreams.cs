@@ -13,6 +13,7 @@ public static class MultiDcStreams
     /// <summary>
     /// Publishes an event atomically with the calling grain's next <c>WriteStateAsync</c> or <c>ClearStateAsync</c>. The event is
     /// appended to the stream exactly once if that write commits. Until then, <c>ReadStateAsync</c> or a deactivation discards it.
+    /// If the write fails, the grain is deactivated.
     /// </summary>
     /// <exception cref="StreamRejectedException">The events of this write are too large, or the grain's outbox is full.</exception>
     /// <exception cref="InvalidOperationException">The caller is not a grain with state in the keyspace of streams.</exception>

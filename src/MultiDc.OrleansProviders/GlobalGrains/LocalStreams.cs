@@ -52,7 +52,7 @@ internal sealed class LocalStreams(IServiceProvider services)
         if ((CallingGrain.Id ?? publisher) is { Type: var type } && Types.Contains(type) && !reported.ContainsKey((type, medium)))
         {
             Warnings.Add($"The grain class {ClassOf(type)} publishes to {medium}. While the class is global, subscribers outside the "
-                + "cluster where a grain runs can miss its events. Notify them through grain observers or calls to global grains, "
+                + "cluster where a grain runs can miss its events. Use AddMultiDcStreams(), grain observers or calls to global grains, "
                 + "which cross clusters, or run one stretched cluster.");
             reported[(type, medium)] = true;
         }

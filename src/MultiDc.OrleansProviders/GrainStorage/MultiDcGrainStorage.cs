@@ -75,7 +75,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             var etag = stored?.ETag ?? default;
             var former = grainState.ETag;
             Fill(grainState, etag, stored?.Content ?? default);
-            outboxes.Of<T>(ActivationOf(grainId))?.Discard();
+            outboxes.Of<T>(ActivationOf(grainId))?.OnRead(key);
             if (journal?.MayGoOn(etag, grainState.State!, options.MergeJournals) == false)
             {
                 throw Conflict(key, former);
@@ -119,6 +119,11 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
                 RefusedPrepares.Send(ActivationOf(grainId)!.GrainReference, stateName, grainState.State, before, refusal.Message);
             }
 
+            throw;
+        }
+        catch (Exception)
+        {
+            outboxes.Of<T>(ActivationOf(grainId))?.OnWriteFailed(key);
             throw;
         }
     }

@@ -8,7 +8,10 @@ namespace MultiDc.OrleansProviders.GrainStorage;
 internal interface IStateOutbox
 {
     /// <summary>A state was read again, so the changes that the waiting events describe are gone.</summary>
-    void Discard();
+    void OnRead(string stateKey);
+
+    /// <summary>A write has failed, possibly before it reached <see cref="WriteAsync"/>.</summary>
+    void OnWriteFailed(string stateKey);
 
     /// <summary>Adds the waiting events to a change, and writes it. It takes them before its first await.</summary>
     Task<StateETag> WriteAsync(StateChange change, Func<StateChange, Task<StateETag>> write);

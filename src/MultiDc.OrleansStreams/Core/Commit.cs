@@ -10,7 +10,7 @@ internal sealed class Commit(StreamHead before, long number, Moment now)
 {
     // The rest of a batch is reserved for the head, the record, the old and the new mark, and all keys.
     private const int MaxOperations = BatchOperation.MaxOperations - 4;
-    private const int MaxBytes = 1_200_000;
+    private const int MaxBytes = 1_160_000;
     private const int JsonBytesPerCharacter = 6;
     private const int SubscriptionOverheadBytes = 2048;
     private const int MaxSubscriptionBytes = SubscriptionOverheadBytes + (JsonBytesPerCharacter * StreamLimits.SubscriptionLength);

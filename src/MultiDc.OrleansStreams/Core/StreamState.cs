@@ -53,10 +53,10 @@ internal sealed class StreamState(
 
         Subscriptions.RemoveAll(commit, one => one.Subscriber.IsClient && now.Elapsed - one.HeardAt >= options.ClientTimeout);
 
-        // Cursors come first, so that full commits cannot keep them from being saved.
-        if (now.Elapsed >= saveAt && Subscriptions.SaveCursors(commit))
+        if (now.Elapsed >= saveAt && !Subscriptions.IsSaving)
         {
             saveAt = null;
+            Subscriptions.BeginSaving();
         }
 
         return commit;
@@ -87,7 +87,7 @@ internal sealed class StreamState(
 
     /// <summary>Completes the commit. Returns true if it prepares the stream's deactivation.</summary>
     /// <param name="commit">The commit.</param>
-    /// <param name="isOwnerBusy">True while the owner serves a request, deletes events or reads an outbox.</param>
+    /// <param name="isOwnerBusy">True while the owner deletes events or reads an outbox.</param>
     public bool Finish(Commit commit, bool isOwnerBusy)
     {
         var now = commit.Now;
@@ -96,6 +96,7 @@ internal sealed class StreamState(
             Subscriptions.AddImplicit(commit, deployment.ImplicitSubscribers);
         }
 
+        Subscriptions.ContinueSaving(commit);
         var isIdle = !commit.HasWrites && !isOwnerBusy && IsQuiet(now.Elapsed) && !IsDeletionDue(now);
         if (isIdle)
         {

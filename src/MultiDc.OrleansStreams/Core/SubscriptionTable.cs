@@ -8,6 +8,10 @@ internal sealed class SubscriptionTable(IEnumerable<SubscriptionRecord> stored, 
     private readonly Dictionary<Guid, Subscription> all =
         stored.ToDictionary(static one => one.Subscriber.Id, one => new Subscription(one, options) { Saved = one });
 
+    private Queue<Subscription>? saving;
+
+    public bool IsSaving => saving is { Count: > 0 };
+
     public IReadOnlyCollection<Subscription> All => all.Values;
 
     public Subscription? Find(Guid id) => all.GetValueOrDefault(id);
@@ -67,7 +71,13 @@ internal sealed class SubscriptionTable(IEnumerable<SubscriptionRecord> stored, 
 
         if (next.Rewind != request.RequestId && CursorBefore(request.From, commit.Head) is { } cursor)
         {
-            next = next with { Cursor = cursor, Epoch = commit.Number, Rewind = request.RequestId };
+            // As in Orleans, the token of an implicit subscription names the last event that it has handled.
+            if (next.Subscriber.IsImplicit && request.From is { } handled)
+            {
+                cursor = Position.Max(cursor, handled);
+            }
+
+            next = next with { Cursor = cursor, Epoch = Math.Max(commit.Number, next.Epoch + 1), Rewind = request.RequestId };
         }
 
         if (next != subscription.Record)
@@ -118,20 +128,18 @@ internal sealed class SubscriptionTable(IEnumerable<SubscriptionRecord> stored, 
         }
     }
 
-    /// <summary>Saves the cursors that are furthest behind in the store. False if some did not fit.</summary>
-    public bool SaveCursors(Commit commit)
+    /// <summary>Chooses the cursors that the next commits save.</summary>
+    public void BeginSaving() => saving = new(all.Values.Where(static one => one.IsUnsaved));
+
+    public void ContinueSaving(Commit commit)
     {
-        foreach (var subscription in all.Values.Where(static one => one.IsUnsaved).OrderBy(static one => one.Saved?.Cursor))
+        while (saving is not null && commit.HasRoomForSubscription && saving.TryDequeue(out var subscription))
         {
-            if (!commit.HasRoomForSubscription)
+            if (!subscription.IsRemoved)
             {
-                return false;
+                commit.Save(subscription.Record);
             }
-
-            commit.Save(subscription.Record);
         }
-
-        return true;
     }
 
     public void Confirm(Commit commit)

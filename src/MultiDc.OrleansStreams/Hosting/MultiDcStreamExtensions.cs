@@ -66,7 +66,12 @@ public static class MultiDcStreamExtensions
     /// <summary>Lets this client use the silos' stream provider with this name. The client needs no access to MultiDc.</summary>
     public static IClientBuilder AddMultiDcStreams(this IClientBuilder builder, string name)
     {
-        TryAddProvider<ClientMessagingOptions>(builder.AddStreaming().UseMultiDcGlobalGrains().Services, name);
+        var services = builder.AddStreaming().UseMultiDcGlobalGrains().Services;
+        if (TryAddProvider<ClientMessagingOptions>(services, name))
+        {
+            services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(provider => new Lifecycle(provider, name));
+        }
+
         return builder;
     }
 
@@ -109,20 +114,40 @@ public static class MultiDcStreamExtensions
                 ?? ActivatorUtilities.CreateInstance(provider, orleans.ImplementationType!)))));
     }
 
-    private sealed class Lifecycle(IServiceProvider services, string name) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+    private sealed class Lifecycle(IServiceProvider services, string name)
+        : ILifecycleParticipant<ISiloLifecycle>, ILifecycleParticipant<IClusterClientLifecycle>, IDisposable
     {
-        private readonly CancellationTokenSource stopping = new();
+        // It stops before the silo hands over its global grains.
+        private const int Stage = ServiceLifecycleStage.Active + 2;
 
-        public void Participate(ISiloLifecycle lifecycle) =>
-            lifecycle.Subscribe(nameof(StreamWaker), ServiceLifecycleStage.Active + 1, StartAsync, _ => stopping.CancelAsync());
+        private readonly CancellationTokenSource stopping = new();
+        private DurableStreamProvider? started;
+
+        public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(MultiDcStreams), Stage, StartAsync, StopAsync);
+
+        public void Participate(IClusterClientLifecycle lifecycle) =>
+            lifecycle.Subscribe(nameof(MultiDcStreams), Stage, StartAsync, StopAsync);
 
         public void Dispose() => stopping.Cancel();
 
         private Task StartAsync(CancellationToken cancellationToken)
         {
-            var provider = services.GetRequiredKeyedService<DurableStreamProvider>(name);
-            provider.Caller.Transport.Detach(() => provider.Waker.RunAsync(stopping.Token));
+            var provider = started = services.GetRequiredKeyedService<DurableStreamProvider>(name);
+            if (provider.Silo is not null)
+            {
+                provider.Caller.Transport.Detach(() => provider.Waker.RunAsync(stopping.Token));
+            }
+
             return Task.CompletedTask;
+        }
+
+        private async Task StopAsync(CancellationToken cancellationToken)
+        {
+            await stopping.CancelAsync().ConfigureAwait(false);
+            if (started is not null && !cancellationToken.IsCancellationRequested)
+            {
+                await Task.Run(started.StopClientAsync, CancellationToken.None).ConfigureAwait(false);
+            }
         }
     }
 }

@@ -11,6 +11,7 @@ namespace MultiDc.OrleansStreams.Provider;
 internal sealed class ClientConsumer : Consumer, IStreamObserver
 {
     private const int RenewalsAtOnce = 256;
+    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(2);
 
     public ClientConsumer(DurableStreamProvider provider, CancellationToken stop)
     {
@@ -24,6 +25,19 @@ internal sealed class ClientConsumer : Consumer, IStreamObserver
 
     public override Task<IEnumerable<Subscriber>> ListAsync(DurableStreamProvider provider, StreamName stream) =>
         Task.FromResult(Receivers.Values.Where(one => one.Stream == stream).Select(static one => one.Subscriber));
+
+    /// <summary>Keeps producers from waiting for a process that stops. What it cannot remove in time expires.</summary>
+    public Task UnsubscribeAllAsync(DurableStreamProvider provider)
+    {
+        var calls = new List<Task>();
+        foreach (var receiver in Receivers.Values)
+        {
+            receiver.Handler = null;
+            calls.Add(provider.Caller.Transport.SendAsync(receiver.Stream, new StreamRequest.Unsubscribe(receiver.Subscriber.Id)));
+        }
+
+        return Task.WhenAny(Task.WhenAll(calls), Task.Delay(StopPatience, provider.Context.Time));
+    }
 
     private static async ValueTask RenewAsync(DurableStreamProvider provider, Receiver receiver)
     {

@@ -8,6 +8,12 @@ namespace MultiDc.OrleansStreams.Provider;
 /// <summary>The subscriptions to which one activation or one client has attached handlers.</summary>
 internal abstract class Consumer
 {
+    private const string NoHandler =
+        "it has no handler. On activation, a grain must resume the handles from GetAllSubscriptionHandles instead of subscribing again";
+
+    // Grains resume while they are activated, which must not have to wait for the failover of a stream.
+    private static readonly TimeSpan ResumePatience = TimeSpan.FromSeconds(1);
+
     /// <summary>See <see cref="Subscriber.Consumer"/>.</summary>
     public abstract string Name { get; }
 
@@ -53,16 +59,12 @@ internal abstract class Consumer
             return;
         }
 
-        var request = new StreamRequest.Resume(subscriber, from, provider.Context.Options.NewId());
-        var reply = await receiver.RegisterAsync(provider.Caller, request);
-        if (reply.Status == ReplyStatus.NotFound)
+        var announced = AnnounceAsync(provider, receiver, from);
+        if (from is null)
         {
-            provider.Context.Logger.NotSubscribed(Name, subscriber.Id, stream);
-            await receiver.TryReportAsync(new FaultedSubscriptionException(
-                $"Stream '{stream}' has no subscription {subscriber.Id} of {Name}. Subscribe again."));
-            Detach(subscriber.Id);
+            await Task.WhenAny(announced, Task.Delay(ResumePatience, provider.Context.Time));
         }
-        else if (!reply.IsDone && from is not null)
+        else if (await announced is { Status: not (ReplyStatus.Done or ReplyStatus.NotFound) } reply)
         {
             if (former is null)
             {
@@ -107,7 +109,23 @@ internal abstract class Consumer
     protected Task<DeliveryReply> ReceiveAsync(Delivery delivery) =>
         Receivers.GetValueOrDefault(delivery.Subscriber.Id) is { Handler: not null } receiver
             ? receiver.ReceiveAsync(delivery)
-            : Task.FromResult(new DeliveryReply(DeliveryStatus.NoHandler, Error: "it has not attached a handler with ResumeAsync"));
+            : Task.FromResult(new DeliveryReply(DeliveryStatus.NoHandler, Error: NoHandler));
+
+    private async Task<StreamReply> AnnounceAsync(DurableStreamProvider provider, Receiver receiver, Position? from)
+    {
+        var id = receiver.Subscriber.Id;
+        var request = new StreamRequest.Resume(receiver.Subscriber, from, provider.Context.Options.NewId());
+        var reply = await receiver.RegisterAsync(provider.Caller, request);
+        if (reply.Status == ReplyStatus.NotFound)
+        {
+            provider.Context.Logger.NotSubscribed(Name, id, receiver.Stream);
+            await receiver.TryReportAsync(
+                new FaultedSubscriptionException($"Stream '{receiver.Stream}' has no subscription {id} of {Name}. Subscribe again."));
+            Detach(id);
+        }
+
+        return reply;
+    }
 
     private void Detach(Guid id)
     {

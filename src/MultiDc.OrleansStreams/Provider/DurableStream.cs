@@ -105,6 +105,7 @@ internal sealed class DurableStream<T> : IAsyncStream<T>, IOnDeserialized
         outbox.Add(Name, Provider.Codec.Encode([item])[0], Provider.Caller, Provider.Context);
         if (isFirst)
         {
+            outbox.Deactivate = () => grain.Deactivate(new(DeactivationReasonCode.ApplicationError, "A write with events has failed."));
             grain.Deactivated.ContinueWith(_ => outbox.Close(), TaskScheduler.Current).Ignore();
         }
     }

@@ -100,5 +100,7 @@ internal sealed class DurableStreamProvider : IStreamProvider, IStreamSubscripti
     public async Task<Subscriber[]> ListAsync(StreamName stream, string? consumer) =>
         (await CallOrThrowAsync(stream, new StreamRequest.ListSubscribers(consumer))).Subscribers ?? [];
 
+    public Task StopClientAsync() => client?.UnsubscribeAllAsync(this) ?? Task.CompletedTask;
+
     public void Dispose() => disposed.Cancel();
 }

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
-using MultiDc.Client;
+using Microsoft.Extensions.Logging;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansStreams.Core;
@@ -39,6 +39,12 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
             {
                 await observer.OnSubscribed(new HandleFactory(provider, stream.Id, delivery.Subscriber));
             }
+            catch (Exception exception) when (!hasLackedHandler)
+            {
+                hasLackedHandler = true;
+                provider.Context.Logger.HandlerFailed(LogLevel.Warning, exception, Name, stream);
+                throw;
+            }
             finally
             {
                 attaching.Remove(id);
@@ -52,6 +58,11 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
     /// <summary>A grain that is not global sees the subscriptions of its own cluster, and those of a cluster that is lost.</summary>
     public override async Task<IEnumerable<Subscriber>> ListAsync(DurableStreamProvider provider, StreamName stream)
     {
+        if (FindImplicit(provider, stream) is { } own)
+        {
+            return [own];
+        }
+
         var all = await provider.ListAsync(stream, Name);
         var isGlobal = context.GetComponent<Ownership>() is { IsOff: false };
         var running = provider.Silo!.View.Clusters;
@@ -61,10 +72,8 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
     /// <summary>After a failed write, memory has changes that the store lacks. A retry would skip the event or publish twice.</summary>
     public override void OnHandlerFailed(Exception exception)
     {
-        var outbox = context.GetComponent<IStateOutbox>() as GrainOutbox;
-        if (outbox is { IsInUse: true, HasUnwrittenEvents: true }
-            || Outages.CausesOf(exception).Any(cause => cause is InconsistentStateException or MultiDcException
-                || (cause is MultiDcStreamException && outbox is not null)))
+        var isStale = context.GetComponent<IStateOutbox>() is GrainOutbox { HasUnsavedChanges: true };
+        if (isStale || exception is InconsistentStateException)
         {
             hasStaleState = true;
             context.Deactivate(new(DeactivationReasonCode.ApplicationError, exception, "A stream handler failed to write its state."));
@@ -79,6 +88,11 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
 
     protected override void CheckAttachment(Position? from)
     {
+        if (context.GrainId.IsSystemTarget())
+        {
+            throw new NotSupportedException("A grain service cannot subscribe on its own scheduler. Subscribe inside Task.Run.");
+        }
+
         var isWorker = context.GrainInstance?.GetType().IsDefined(typeof(StatelessWorkerAttribute), inherit: true) == true;
         if (isWorker && (from is not null || context.GrainInstance is not IStreamSubscriptionObserver))
         {

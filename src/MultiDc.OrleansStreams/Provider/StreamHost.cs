@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansStreams.Core;
@@ -54,6 +55,7 @@ internal sealed class StreamHost(StreamName name, Ownership ownership, DurableSt
     public async Task<DeliveryReply> DeliverAsync(Delivery delivery)
     {
         var subscriber = delivery.Subscriber;
+        ImportContext(delivery);
         try
         {
             if (subscriber.IsClient)
@@ -76,6 +78,23 @@ internal sealed class StreamHost(StreamName name, Ownership ownership, DurableSt
         catch (Exception exception)
         {
             return new(DeliveryStatus.Unreachable, Error: exception.Message);
+        }
+    }
+
+    // As in Orleans, call filters and the consumer's activation see the producer's request context.
+    private void ImportContext(Delivery delivery)
+    {
+        try
+        {
+            if (delivery.Events is [var first, ..])
+            {
+                provider.Codec.ImportContext(first.Event);
+            }
+        }
+        catch (Exception exception)
+        {
+            // The consumer may know the types that this silo lacks. Otherwise it fails, and the event is parked.
+            provider.Context.Logger.TaskFailed(LogLevel.Debug, name, "read a request context", exception.Message);
         }
     }
 }

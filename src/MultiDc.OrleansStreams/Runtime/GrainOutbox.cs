@@ -3,6 +3,7 @@ using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Storage;
+using Orleans.Storage;
 
 namespace MultiDc.OrleansStreams.Runtime;
 
@@ -19,9 +20,15 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     private ulong revision = claim;
     private long sequence;
     private int writesInProgress;
+    private HashSet<string>? lockedStates;
+    private bool hasFailed;
     private bool mayCommitOutOfOrder;
 
-    public bool HasUnwrittenEvents => Unwritten.Count > 0;
+    /// <summary>True if the grain's memory probably has changes that the store lacks.</summary>
+    public bool HasUnsavedChanges => hasFailed || (IsInUse && Unwritten.Count > 0);
+
+    /// <summary>Deactivates the grain after a write with events has failed.</summary>
+    public Action? Deactivate { get; set; }
 
     public bool IsInUse { get; private set; }
 
@@ -34,9 +41,10 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
 
     public void Add(StreamName stream, StreamEvent added, StreamCaller caller, ProviderContext provider)
     {
-        var entry = Unwritten.Find(one => one.Stream == stream && one.StateKey is null) ?? new(stream, caller, provider);
+        var entry = Unwritten.Find(one => one.Stream == stream) ?? new(stream, caller, provider);
         if (FindRefusal(entry, added) is { } refusal)
         {
+            hasFailed = true;
             provider.Metrics.CountFailure(provider, refusal);
             throw refusal.ToException(stream);
         }
@@ -51,23 +59,27 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
         IsInUse = true;
     }
 
-    public void Discard()
+    public void OnRead(string stateKey)
     {
-        if (!IsInUse)
+        lockedStates?.Remove(stateKey);
+        if (IsInUse)
         {
-            return;
-        }
+            Discard();
 
-        if (Unwritten is [var first, ..])
+            // Without a claim, another activation may have written since.
+            revision = claim;
+            mayCommitOutOfOrder |= claim == 0;
+        }
+    }
+
+    public void OnWriteFailed(string stateKey)
+    {
+        hasFailed = true;
+        if (IsInUse && Unwritten.Count > 0)
         {
-            var count = Unwritten.Sum(static one => one.Events.Count);
-            first.Provider.Logger.Discarded(grain, count);
             Unwritten.Clear();
+            Lock(stateKey);
         }
-
-        // Without a claim, another activation may have written since.
-        revision = claim;
-        mayCommitOutOfOrder |= claim == 0;
     }
 
     /// <summary>The activation has ended. The periodic scan finds the entries that the last notifications do not move.</summary>
@@ -80,19 +92,49 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
         }
     }
 
-    public Task<StateETag> WriteAsync(StateChange change, Func<StateChange, Task<StateETag>> write)
+    public async Task<StateETag> WriteAsync(StateChange change, Func<StateChange, Task<StateETag>> write)
     {
-        if (!IsInUse || Unwritten.FindAll(one => (one.StateKey ?? change.Key) == change.Key) is not [_, ..] entries)
+        if (lockedStates?.Contains(change.Key) == true)
         {
-            return write(change);
+            throw new InconsistentStateException(
+                $"The state '{change.Key}' was not changed, because an earlier write with stream events has failed. Read the state again.");
         }
 
-        Unwritten.RemoveAll(entries.Contains);
-        return WriteAsync(change, entries, write);
+        try
+        {
+            var written = await (IsInUse && Unwritten.Count > 0 ? WriteWithEventsAsync(change, write) : write(change));
+            hasFailed = false;
+            return written;
+        }
+        catch (Exception)
+        {
+            OnWriteFailed(change.Key);
+            throw;
+        }
     }
 
-    private async Task<StateETag> WriteAsync(StateChange change, List<Entry> entries, Func<StateChange, Task<StateETag>> write)
+    // Nobody knows whether the grain keeps or undoes its change in memory, so neither writing nor dropping the events would be right.
+    private void Lock(string stateKey)
     {
+        lockedStates ??= [];
+        lockedStates.Add(stateKey);
+        Deactivate?.Invoke();
+    }
+
+    private void Discard()
+    {
+        if (Unwritten is [var first, ..])
+        {
+            var count = Unwritten.Sum(static one => one.Events.Count);
+            first.Provider.Logger.Discarded(grain, count);
+            Unwritten.Clear();
+        }
+    }
+
+    private async Task<StateETag> WriteWithEventsAsync(StateChange change, Func<StateChange, Task<StateETag>> write)
+    {
+        List<Entry> entries = [.. Unwritten];
+        Unwritten.Clear();
         mayCommitOutOfOrder |= ++writesInProgress > 1;
         try
         {
@@ -110,9 +152,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
         }
         catch (Exception exception)
         {
-            // The state in memory still has the change. Its ETag lets at most one attempt succeed, so only that state may retry.
-            entries.ForEach(one => one.StateKey = change.Key);
-            Unwritten.InsertRange(0, entries);
+            Lock(change.Key);
             if (exception is not MultiDcRejectedException)
             {
                 mayCommitOutOfOrder = true;
@@ -179,8 +219,5 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
         public int OverheadBytes => KeyLimits.MaxKeyBytes + (6 * Math.Min(stream.Text.Length, StreamLimits.StreamIdBytes + 200));
 
         public string? Name { get; set; }
-
-        /// <summary>The state whose write with these events has failed.</summary>
-        public string? StateKey { get; set; }
     }
 }

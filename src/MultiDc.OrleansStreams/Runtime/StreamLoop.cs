@@ -17,6 +17,7 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
 
     private readonly long beganAt = provider.Time.GetTimestamp();
     private readonly Queue<Waiter> waiting = new();
+    private readonly List<Waiter> taken = [];
     private readonly Signal signal = new(provider.Time);
     private StreamState? state;
     private OutboxIntake? intake;
@@ -75,11 +76,9 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
         }
 
         refusal = new(ReplyStatus.Unavailable, reason);
-        while (waiting.TryDequeue(out var waiter))
-        {
-            Answer(waiter, refusal);
-        }
-
+        taken.AddRange(waiting);
+        waiting.Clear();
+        AnswerTaken(refusal);
         signal.Dispose();
         provider.Lags.TryRemove(this, out _);
         provider.Metrics.Active.Add(-1, provider.Tag);
@@ -116,20 +115,19 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
         while (host.IsOwner)
         {
             var commit = State.Begin(Now);
-            var taken = new List<Waiter>();
             while (waiting.TryPeek(out var next) && commit.HasRoomFor(next.Request))
             {
                 next.Reply = State.Decide(commit, next.Request);
                 taken.Add(waiting.Dequeue());
             }
 
-            var isIdle = State.Finish(commit, isOwnerBusy: taken.Count > 0 || isDeleting || intake is { IsBusy: true });
+            var isIdle = State.Finish(commit, isOwnerBusy: isDeleting || intake is { IsBusy: true });
             if (commit.HasWrites)
             {
-                await WriteAsync(commit, taken);
+                await WriteAsync(commit);
             }
 
-            taken.ForEach(waiter => Answer(waiter, waiter.Reply));
+            AnswerTaken(failure: null);
             if (!commit.HasWrites && (isIdle || isStopping))
             {
                 NeedsSuccessor = !isIdle && State.Subscriptions.All.Any(one => one.HasWork(State.Head));
@@ -148,7 +146,7 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
         }
     }
 
-    private async Task WriteAsync(Commit commit, List<Waiter> taken)
+    private async Task WriteAsync(Commit commit)
     {
         try
         {
@@ -162,7 +160,7 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
             var failure = exception is MultiDcRejectedException rejected
                 ? new StreamReply(ReplyStatus.Unavailable, rejected.Message) { IsPermanent = !rejected.IsTransient }
                 : new StreamReply(ReplyStatus.Unknown, exception.Message);
-            taken.ForEach(waiter => Answer(waiter, failure));
+            AnswerTaken(failure);
             throw;
         }
     }
@@ -227,10 +225,15 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
         }
     }
 
-    private void Answer(Waiter waiter, StreamReply reply)
+    private void AnswerTaken(StreamReply? failure)
     {
-        provider.Incoming.Release(waiter.Bytes);
-        waiter.SetResult(reply);
+        foreach (var waiter in taken)
+        {
+            provider.Incoming.Release(waiter.Bytes);
+            waiter.SetResult(failure ?? waiter.Reply);
+        }
+
+        taken.Clear();
     }
 
     private sealed class Waiter(StreamRequest request, long bytes)
