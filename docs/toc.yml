@@ -33,6 +33,8 @@
     href: develop/orleans.md
   - name: Global grains
     href: develop/global-grains.md
+  - name: Streams
+    href: develop/streams.md
   - name: Migrate from Redis or ADO.NET
     href: develop/migration.md
   - name: ASP.NET Core
@@ -121,6 +123,8 @@
     href: reference/orleans-providers.md
   - name: Global grains
     href: reference/global-grains.md
+  - name: Streams
+    href: reference/streams.md
   - name: Values
     href: reference/values.md
   - name: Transactions
