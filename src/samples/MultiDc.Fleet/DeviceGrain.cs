@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansStreams;
 
 namespace MultiDc.Fleet;
 
@@ -51,6 +52,9 @@ internal sealed partial class DeviceGrain(
         LogTick(logger, tick, Name, status.FirstTickTime.Ticks);
         if (await GetAsync() is { IsSilent: false } known && time.GetUtcNow() - known.ReportedAt > Silence)
         {
+            // The alarm is published if and only if the new state is stored.
+            var alarms = this.GetStreamProvider(Alarm.Provider).GetStream<Alarm>(StreamId.Create(Alarm.Namespace, Alarm.Key));
+            alarms.PublishWithNextWrite(new Alarm(Name, known.ReportedAt));
             await StoreAsync(known with { IsSilent = true });
             LogSilent(logger, Name);
         }

@@ -14,6 +14,7 @@ internal static class FleetRoutes
         var api = app.MapGroup("").AddEndpointFilter(AnswerFailuresAsync);
         api.MapPost("/reports", static (Report report, IGrainFactory grains) =>
             grains.GetGrain<IDeviceGrain>(report.Device).ReportAsync(report.Celsius));
+        api.MapGet("/alarms", static (IGrainFactory grains) => grains.GetGrain<IAlarmLogGrain>(Alarm.Key).GetAsync());
         api.MapGet("/devices/{*name}", static async ([DeviceName] string name, IGrainFactory grains) =>
             await grains.GetGrain<IDeviceGrain>(name).GetAsync() is { } device ? Results.Ok(device) : Results.NotFound());
     }

@@ -16,6 +16,7 @@ builder.UseOrleans(silo =>
     }
 
     silo.AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService();
+    silo.AddMultiDcStreams(Alarm.Provider).UseMultiDcGlobalGrains();
 
     // Orleans wants a minute at least. That is too long to watch.
     silo.Configure<ReminderOptions>(static reminders => reminders.MinimumReminderPeriod = TimeSpan.FromSeconds(1));

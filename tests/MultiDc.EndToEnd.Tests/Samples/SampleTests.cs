@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using MultiDc.EndToEnd.Tests.Walk;
+using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
 
 namespace MultiDc.EndToEnd.Tests.Samples;
@@ -28,6 +29,10 @@ public sealed class SampleTests(ITestOutputHelper output)
         var page = await http.GetStringAsync("/");
         Assert.Contains("<b>&lt;i&gt;{Ω}&lt;/i&gt; &amp; &quot;co&quot;</b>", page, StringComparison.Ordinal);
         Assert.Contains("<b>kettle</b><small>silent, ", page, StringComparison.Ordinal);
+        var alarms = await Poll.UntilAsync(
+            "the kettle's alarm", () => http.GetStringAsync("/alarms"), static all => all.Contains("kettle", StringComparison.Ordinal),
+            static all => all, TimeSpan.FromMinutes(3));
+        Assert.Equal(1, alarms.AsSpan().Count("kettle"));
 
         foreach (var name in new[] { null, "", " ", "two\nlines", new('x', 101) })
         {
