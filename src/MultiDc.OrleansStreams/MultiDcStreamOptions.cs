@@ -47,6 +47,9 @@ public sealed class MultiDcStreamOptions : MultiDcProviderOptions
     /// <summary>The size of each of a process's buffers.</summary>
     internal long BufferBytes { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32;
 
+    /// <summary>With more active streams, idle ones leave memory early. This many take about a sixth of it.</summary>
+    internal long CrowdedStreams { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (64 * 1024);
+
     /// <summary>It is not the application's own TimeProvider, which may be a fake one that stands still.</summary>
     internal TimeProvider Time { get; set; } = TimeProvider.System;
 

@@ -25,10 +25,11 @@ internal sealed class StreamState(
     StreamHead head, IEnumerable<SubscriptionRecord> stored, long revision, IDeployment deployment, MultiDcStreamOptions options)
 {
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ShortIdleTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongestDeletionPause = TimeSpan.FromMinutes(1);
 
     // A stream that was only woken to delete events leaves memory soon.
-    private TimeSpan idleAt = 2 * Tick;
+    private TimeSpan idleAt = ShortIdleTimeout;
     private TimeSpan? saveAt;
     private TimeSpan deleteAt;
     private bool hasDeliveredSinceDeletion;
@@ -41,6 +42,9 @@ internal sealed class StreamState(
     public Receipts Receipts { get; } = new(head);
 
     public Tail Tail { get; } = new();
+
+    /// <summary>True while the silo has no memory to spare for idle streams.</summary>
+    public bool IsSiloCrowded { get; set; }
 
     /// <summary>Revisions never repeat, even after a restore or when the head has expired, so these numbers do not either.</summary>
     public Commit Begin(Moment now)
@@ -67,7 +71,8 @@ internal sealed class StreamState(
     {
         if (request is not (StreamRequest.Wake or StreamRequest.Delete))
         {
-            idleAt = commit.Now.Elapsed + options.IdleTimeout;
+            var mustLeaveSoon = IsSiloCrowded && options.IdleTimeout > ShortIdleTimeout;
+            idleAt = commit.Now.Elapsed + (mustLeaveSoon ? ShortIdleTimeout : options.IdleTimeout);
         }
 
         return request switch

@@ -76,7 +76,9 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
         if (isStale || exception is InconsistentStateException)
         {
             hasStaleState = true;
-            context.Deactivate(new(DeactivationReasonCode.ApplicationError, exception, "A stream handler failed to write its state."));
+
+            // With the exception as the reason, Orleans would fail the queued calls instead of forwarding them.
+            context.Deactivate(new(DeactivationReasonCode.ApplicationError, "A stream handler failed to write its state."));
         }
     }
 

@@ -7,6 +7,8 @@ namespace MultiDc.OrleansStreams.Runtime;
 /// <summary>What the streams, producers and consumers of one provider share in a process.</summary>
 internal sealed class ProviderContext(string name, MultiDcStreamOptions options, StreamMetrics metrics, ILogger logger)
 {
+    private int activeStreams;
+
     public string Name => name;
 
     public MultiDcStreamOptions Options => options;
@@ -31,4 +33,12 @@ internal sealed class ProviderContext(string name, MultiDcStreamOptions options,
     public ConcurrentDictionary<StreamLoop, StreamLag> Lags { get; } = new();
 
     public long StreamsWithAbsentSubscribers { get; set; }
+
+    public bool IsCrowded => Volatile.Read(ref activeStreams) > options.CrowdedStreams;
+
+    public void CountActiveStreams(int change)
+    {
+        Interlocked.Add(ref activeStreams, change);
+        metrics.Active.Add(change, Tag);
+    }
 }

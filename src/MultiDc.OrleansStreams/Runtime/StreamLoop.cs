@@ -60,7 +60,7 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
     public async Task RunAsync()
     {
         var reason = "the stream is being deactivated";
-        provider.Metrics.Active.Add(1, provider.Tag);
+        provider.CountActiveStreams(1);
         try
         {
             var stored = await store.LoadAsync();
@@ -81,7 +81,7 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
         AnswerTaken(refusal);
         signal.Dispose();
         provider.Lags.TryRemove(this, out _);
-        provider.Metrics.Active.Add(-1, provider.Tag);
+        provider.CountActiveStreams(-1);
         host.Deactivate(reason);
     }
 
@@ -114,6 +114,7 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
     {
         while (host.IsOwner)
         {
+            State.IsSiloCrowded = provider.IsCrowded;
             var commit = State.Begin(Now);
             while (waiting.TryPeek(out var next) && commit.HasRoomFor(next.Request))
             {

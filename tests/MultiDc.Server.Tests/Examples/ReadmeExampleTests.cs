@@ -25,6 +25,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         "tests/MultiDc.OrleansProviders.Tests/GlobalGrains/GlobalGrainsPage.cs",
         "tests/MultiDc.OrleansProviders.Tests/Moving/MovePage.cs",
         "tests/MultiDc.OrleansProviders.Tests/Silos/Page.cs",
+        "tests/MultiDc.OrleansStreams.Tests/Manual/StreamsPage.cs",
         "tests/MultiDc.TestingHost.Tests/PageExamples.cs",
         "tests/MultiDc.TestingHost.Tests/SeveralShardsTests.cs",
         "tests/MultiDc.Web.Tests/ApplicationTests.cs",
