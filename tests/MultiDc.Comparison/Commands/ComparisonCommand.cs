@@ -18,6 +18,7 @@ internal static class ComparisonCommand
         GrainCommand.Create(),
         KahunaCommand.Create(),
         PostgresCommand.Create(),
+        StreamsCommand.Create(),
         TableCommand.Create(),
     };
 }
