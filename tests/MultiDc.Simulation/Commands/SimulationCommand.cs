@@ -20,6 +20,7 @@ internal static class SimulationCommand
           transactions sweep --seeds 10000      the same for transactions over three shards
           backups sweep --seeds 5000            the same for continuous backups to a bucket
           grains sweep --seeds 5000             the same for global grains in several Orleans clusters
+          streams sweep --seeds 5000            the same for durable streams
 
         Exit codes: 0 no violation, 1 a violation was found.
         """;
@@ -31,6 +32,7 @@ internal static class SimulationCommand
         new TransactionsCommand(Splits.SplitRun.Go).Create("splits", "Two shards become four, by two of the product's drivers."),
         new TransactionsCommand(Backups.BackupRun.Go).Create("backups", "The product's backup writer, retention and choice of points."),
         new TransactionsCommand(GlobalGrains.GrainRun.Go).Create("grains", "The product's global grains, over a model of Orleans."),
+        new TransactionsCommand(Streams.StreamRun.Go).Create("streams", "The product's streams, over a model of Orleans."),
     };
 
     public static Option<ulong> SeedOption() => new("--seed") { Description = "Which run.", Required = true };

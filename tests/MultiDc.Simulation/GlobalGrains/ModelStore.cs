@@ -7,12 +7,14 @@ using MultiDc.OrleansProviders.Shared;
 namespace MultiDc.Simulation.GlobalGrains;
 
 /// <summary>A linearizable keyspace with leases, which end at the earliest moment that MultiDc allows.</summary>
-internal sealed class ModelStore(GrainWorld world)
+internal sealed class ModelStore(ModelWorld world)
 {
     private readonly SortedList<string, KeyValueEntry> entries = new(StringComparer.Ordinal);
     private readonly Dictionary<LeaseId, Lease> leases = [];
 
     public event Action<WatchEvent>? Changed;
+
+    public event Action? LeaseExpired;
 
     public Revision Revision { get; private set; }
 
@@ -55,6 +57,16 @@ internal sealed class ModelStore(GrainWorld world)
         }
     }
 
+    /// <summary>Replaces all keys. As in a real restore, revisions continue to increase.</summary>
+    public void Restore(KeyValueEntry[] backup)
+    {
+        entries.Clear();
+        Array.ForEach(backup, entry => Write(new PutOperation(entry.Key, entry.Value)));
+    }
+
+    // Stream events follow a line of text.
+    private static string FirstLineOf(ReadOnlyMemory<byte> value) => Encoding.UTF8.GetString(value.Span).Split('\n')[0];
+
     private StepResult Apply(WriteOperation step)
     {
         switch (step)
@@ -90,7 +102,7 @@ internal sealed class ModelStore(GrainWorld world)
         }
 
         // A lock's value begins with a word that no seed determines.
-        world.Log.Tell($"put {name} at {Revision} {(lease.IsNone ? Encoding.UTF8.GetString(value.Span) : "with a lease")}");
+        world.Log.Tell($"put {name} at {Revision} {(lease.IsNone ? FirstLineOf(value) : "with a lease")}");
         Changed?.Invoke(new(key, entry, former?.ModifyRevision));
     }
 
@@ -113,7 +125,7 @@ internal sealed class ModelStore(GrainWorld world)
             {
                 world.Note("LeaseExpired", id);
                 End(id);
-                world.Ledger.CheckLeases();
+                LeaseExpired?.Invoke();
             }
         });
     }

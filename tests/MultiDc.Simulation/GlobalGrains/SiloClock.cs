@@ -1,7 +1,7 @@
 namespace MultiDc.Simulation.GlobalGrains;
 
 /// <summary>A process's time. All its timers and messages pass here, so it does nothing while it is paused or after its end.</summary>
-internal sealed class SiloClock(GrainWorld world, int driftPpm) : TimeProvider
+internal sealed class SiloClock(ModelWorld world, int driftPpm) : TimeProvider
 {
     private readonly ReplicaClock machine = new(world.Events, driftPpm);
 
@@ -9,11 +9,13 @@ internal sealed class SiloClock(GrainWorld world, int driftPpm) : TimeProvider
 
     public TimeSpan PausedUntil { get; set; }
 
+    public TimeSpan WallClockError { get; set; }
+
     public override long TimestampFrequency => machine.TimestampFrequency;
 
     public override long GetTimestamp() => machine.GetTimestamp();
 
-    public override DateTimeOffset GetUtcNow() => machine.GetUtcNow();
+    public override DateTimeOffset GetUtcNow() => machine.GetUtcNow() + WallClockError;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

@@ -65,7 +65,7 @@ internal static class SiloServices
         return number <= 0 ? null : world.Clusters[(number + shift) % world.Clusters.Length].Name;
     }
 
-    private sealed class Meters : IMeterFactory
+    internal sealed class Meters : IMeterFactory
     {
         public Meter Create(MeterOptions options) => new(options);
 

@@ -7,18 +7,19 @@ using MultiDc.Ring;
 namespace MultiDc.Simulation.GlobalGrains;
 
 /// <summary>How one process reaches the store. A request can land long after its caller has given up or died.</summary>
-internal sealed class StoreConnection(GrainWorld world, SiloClock clock) : IMultiDcClient
+internal sealed class StoreConnection(ModelWorld world, SiloClock clock) : FaultyLink(world), IMultiDcClient
 {
     private const string NoAnswer = "no answer in time";
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(3);
     private static readonly WatchBatch EmptyBatch = new(new("default", 0), default, [], WatchToken.OfShard("default", 1, 0, new(1)));
 
-    public TimeSpan CutUntil { get; set; }
+    private readonly ModelWorld world = world;
 
-    public TimeSpan SlowUntil { get; set; }
+    /// <summary>Raised when the store has applied a batch of this process whose conditions held.</summary>
+    public event Action<BatchOperation>? Committed;
 
-    public TimeSpan LossyUntil { get; set; }
+    public TimeSpan RejectsWritesUntil { get; set; }
 
     public TimeSpan WatchesLagUntil { get; set; }
 
@@ -30,7 +31,7 @@ internal sealed class StoreConnection(GrainWorld world, SiloClock clock) : IMult
 
     public Task<WriteResult> WriteAsync(
         string keyspace, WriteOperation operation, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        AskAsync<WriteResult>(() => world.Store.Write(operation), new Unknown(NoAnswer), timeout, cancellationToken);
+        AskAsync<WriteResult>(() => Write(operation), new Unknown(NoAnswer), timeout, cancellationToken);
 
     public async IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
         string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -103,7 +104,18 @@ internal sealed class StoreConnection(GrainWorld world, SiloClock clock) : IMult
 
     public Task<IReadOnlyList<ReplicaStatus>> GetStatusAsync(CancellationToken cancellationToken) => throw Unused();
 
-    private static NotSupportedException Unused() => new("global grains are not expected to make this call");
+    private static NotSupportedException Unused() => new("the providers are not expected to make this call");
+
+    private WriteResult Write(WriteOperation operation)
+    {
+        var result = world.Now < RejectsWritesUntil ? new Rejected(RejectionReason.Unavailable, "no leader") : world.Store.Write(operation);
+        if (result is AppliedBatch { Succeeded: true })
+        {
+            Committed?.Invoke((BatchOperation)operation);
+        }
+
+        return result;
+    }
 
     private Task<T> AskAsync<T>(Func<T> serve, T unanswered, TimeSpan? timeout, CancellationToken cancellationToken)
     {
@@ -130,22 +142,5 @@ internal sealed class StoreConnection(GrainWorld world, SiloClock clock) : IMult
                 clock.Post(back, () => answer.TrySetResult(result));
             }
         }
-    }
-
-    // Null if the message is lost.
-    private TimeSpan? NextDelay()
-    {
-        var random = world.Random;
-        if (world.Now < CutUntil)
-        {
-            return random.OneIn(2) ? null : CutUntil - world.Now + random.BetweenMilliseconds(0, 1_000);
-        }
-
-        if (world.Now < LossyUntil && random.OneIn(5))
-        {
-            return random.OneIn(3) ? null : random.BetweenMilliseconds(1_000, 6_000);
-        }
-
-        return world.Now < SlowUntil && random.OneIn(2) ? random.BetweenMilliseconds(100, 1_600) : world.NextLatency();
     }
 }

@@ -1,0 +1,82 @@
+using MultiDc.OrleansStreams.Core;
+using MultiDc.OrleansStreams.Runtime;
+
+namespace MultiDc.Simulation.Streams;
+
+/// <summary>Hosts the product's loop, as <c>StreamGrain</c> and <c>StreamHost</c> do.</summary>
+internal sealed class ModelStream : ClaimedActivation, IStreamHost
+{
+    private static readonly TimeSpan HandoverLimit = TimeSpan.FromSeconds(3);
+
+    private readonly StreamLedger stream;
+    private readonly StreamLoop loop;
+    private Task running = Task.CompletedTask;
+
+    public ModelStream(StreamWorld world, StreamProcess silo, GrainId id)
+        : base(world, silo, id)
+    {
+        stream = world.Streams.First(one => one.Grain == id);
+        ImplicitSubscribers = [.. stream.Subscriptions.Select(static one => one.Subscriber).Where(static one => one.IsImplicit)];
+        loop = new(stream.Name, new(silo.Keyspace, stream.Name, Claim), this, silo.Provider);
+    }
+
+    public bool IsOwner => HasClaim || (World.Plan.HasZombies && !IsDeactivating);
+
+    public IReadOnlyList<Subscriber> ImplicitSubscribers { get; }
+
+    /// <summary>The subscribers that this activation has failed to reach, or has found without a handler.</summary>
+    public HashSet<SubscriptionLedger> Missed { get; } = [];
+
+    public override void Start()
+    {
+        stream.NewestClaim = Claim;
+        running = loop.RunAsync();
+        World.Watch(running);
+    }
+
+    public Task<StreamReply> HandleAsync(StreamRequest request) => loop.HandleAsync(request);
+
+    public bool IsClusterRunning(string cluster) => World.Processes.Exists(one => one.Name == cluster);
+
+    public bool ShouldDeliver(Subscriber subscriber, StreamEvent candidate) => stream.EventOf(candidate).Matches(subscriber);
+
+    public async Task<DeliveryReply> DeliverAsync(Delivery delivery)
+    {
+        var subscription = stream.SubscriptionOf(delivery.Subscriber.Id);
+        World.Note(HasClaim ? "Delivery" : "DeliveryByFormerOwner", this, delivery);
+        subscription.CheckCommitted(delivery);
+        var reply = await World.Orleans.DeliverAsync(Silo, subscription, delivery);
+        World.Note($"Reply{reply.Status}", subscription, reply);
+        if (reply.Status is DeliveryStatus.NoHandler or DeliveryStatus.Unreachable)
+        {
+            Missed.Add(subscription);
+            subscription.WasEverMissed = true;
+        }
+
+        return reply;
+    }
+
+    protected override async Task OnDeactivateAsync()
+    {
+        loop.Stop();
+        await running;
+        if (loop.NeedsSuccessor && Silo.Lease != 0)
+        {
+            Silo.Waker.WakeSuccessor(stream.Name, Deactivated);
+        }
+
+        if (World.Plan.IsCalm && stream.Subscriptions.Exists(static one => one.Stored is { IsAbsent: false } && one.Backlog.Any()))
+        {
+            World.Note("LeftWithWork", this);
+            World.Events.After(HandoverLimit, CheckSuccessor);
+        }
+    }
+
+    private void CheckSuccessor()
+    {
+        if (stream.NewestClaim == Claim)
+        {
+            World.Report("PromptHandover", $"{this} has left undelivered events, and has no successor after {HandoverLimit}");
+        }
+    }
+}
