@@ -3,7 +3,10 @@ namespace MultiDc.KnownBugs.Tests;
 /// <summary>The bug files as they are.</summary>
 public sealed class BugFileTests
 {
-    private const int Pitfalls = 98;
+    private const int LastPitfall = 113;
+
+    // The examples in these tests use it, and the product must not know it.
+    private const int Reserved = 99;
 
     private static readonly Repository Checkout = Repository.Find();
 
@@ -20,7 +23,7 @@ public sealed class BugFileTests
     public void Every_pitfall_has_a_bug_and_no_number_is_used_twice()
     {
         var bugs = KnownBugFile.ReadAll(Checkout);
-        Assert.Equal(Enumerable.Range(1, Pitfalls), bugs.Select(static bug => bug.Number).Distinct().Order());
+        Assert.Equal(Enumerable.Range(1, LastPitfall).Except([Reserved]), bugs.Select(static bug => bug.Number).Distinct().Order());
         Assert.Equal(bugs.Count, bugs.Select(static bug => bug.Id).Distinct().Count());
     }
 

@@ -38,12 +38,13 @@ internal static class KnownBugsCommand
         }
     }
 
-    public static Option<string?> BugOption() => new("--bug") { Description = "Only bugs whose number begins so." };
+    public static Option<string?> BugOption() => new("--bug") { Description = "Only this bug (21b), pitfall (21) or world (streams)." };
 
     public static Option<int> JobsOption() => new("--jobs") { Description = "How many at a time.", DefaultValueFactory = static _ => 1 };
 
-    public static KnownBugFile[] Only(this IReadOnlyList<KnownBugFile> bugs, string? prefix) =>
-        bugs.Where(bug => prefix is null || bug.Id.StartsWith(prefix, StringComparison.Ordinal)).ToArray() is { Length: > 0 } some
+    public static KnownBugFile[] Only(this IReadOnlyList<KnownBugFile> bugs, string? choice) =>
+        bugs.Where(bug => choice is null || choice == bug.Id || choice == $"{bug.Number:00}" || choice == bug.World).ToArray()
+            is { Length: > 0 } some
             ? some
-            : throw new KnownBugException($"there is no bug '{prefix}'");
+            : throw new KnownBugException($"there is no bug '{choice}'");
 }
