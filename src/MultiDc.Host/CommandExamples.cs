@@ -53,6 +53,13 @@ internal static class CommandExamples
         multidc grains open shop shop-eu
         multidc grains off shop
         multidc grains on shop shop-eu shop-us
+        multidc streams list shop --behind
+        multidc streams list shop events:orders:ann
+        multidc streams parked shop
+        multidc streams retry shop events:orders:ann 1207.0
+        multidc streams retry shop --all-streams
+        multidc streams discard shop events:orders:ann 1207.0
+        multidc streams discard shop events:orders:ann --all --yes
         multidc doctor --config silo.json --backups /backup/shop --backup-age 2d
         multidc keyspace create orders --shards 16 --leaders east,west
         multidc keyspace list

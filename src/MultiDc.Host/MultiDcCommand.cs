@@ -16,6 +16,7 @@ using MultiDc.Host.Running;
 using MultiDc.Host.Salvage;
 using MultiDc.Host.Shell;
 using MultiDc.Host.Stores;
+using MultiDc.Host.Streams;
 using MultiDc.Trials.Bench;
 using MultiDc.Trials.Demo;
 using MultiDc.Trials.Drills;
@@ -42,8 +43,8 @@ internal static class MultiDcCommand
 
         Exit codes:
           0    success
-          1    get: the key does not exist; keyspace show, services, grains, access token revoke: what
-               you have named does not exist
+          1    get: the key does not exist; keyspace show, services, grains, streams, access token revoke:
+               what you have named does not exist
           2    the command line is invalid
           3    rejected: it did not happen and never will. For example, cas found another value, a
                condition of batch does not hold, the keyspace does not exist, or watch asks for
@@ -121,6 +122,7 @@ internal static class MultiDcCommand
         StatusCommand.Create(surroundings),
         ServicesCommand.Create(surroundings),
         new GrainsCommand(surroundings).Create(),
+        new StreamsCommand(surroundings).Create(),
         DoctorCommand.Create(surroundings),
         KeyspaceCommand.Create(surroundings),
         AssembleCommand.AddTo(BackupCommand.Create(surroundings), surroundings),

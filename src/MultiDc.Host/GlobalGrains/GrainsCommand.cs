@@ -1,11 +1,9 @@
 using System.CommandLine;
-using System.Text;
 using MultiDc.Client;
 using MultiDc.CommandLine;
-using MultiDc.CommandLine.Commands;
 using MultiDc.CommandLine.Output;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
-using MultiDc.OrleansProviders.Shared;
+using static MultiDc.Host.GlobalGrains.ApplicationCommand;
 
 namespace MultiDc.Host.GlobalGrains;
 
@@ -72,8 +70,6 @@ internal sealed class GrainsCommand(Surroundings surroundings)
         }
     }
 
-    private static string Safe(string text) => Shown.Of(Encoding.UTF8.GetBytes(text));
-
     private async Task<ExitCode> ListAsync(ParseResult parsed, ApplicationOrders orders, bool isJson, CancellationToken stop)
     {
         var view = await orders.ReadAsync(stop);
@@ -127,44 +123,14 @@ internal sealed class GrainsCommand(Surroundings surroundings)
 
     private Command Of(string name, string description, Argument? argument, Work work)
     {
-        var application = new Argument<string>("APPLICATION")
-        {
-            Description = "The application's name, as in the MultiDc:Application setting.",
-        };
-        var (keyspace, connecting) = (ClientCommand.KeyspaceOption(), new ConnectOptions(surroundings));
-        var command = new Command(name, description) { application, keyspace };
+        var command = ApplicationCommand.Create(
+            surroundings, name, description,
+            parsed => (application, stop) => work(parsed, new(application.Keyspace, application.Name), application.IsJson, stop));
         if (argument is not null)
         {
             command.Add(argument);
         }
 
-        return command.Connected(surroundings, connecting, parsed =>
-        {
-            var (named, of) = (parsed.GetRequiredValue(application), parsed.GetRequiredValue(keyspace));
-            if (!ApplicationKeys.IsName(named) || !Names.IsKeyspace(of))
-            {
-                throw new CommandException(ExitCode.WrongUsage, Names.IsKeyspace(of)
-                    ? $"{Shown.Quoted(named)} is not a valid application name. A name has 1 to {Names.MaxLength} letters, digits, dots, - "
-                        + "and _"
-                    : $"{Shown.Quoted(of)} is not a valid keyspace name. A name has {Names.Rule}");
-            }
-
-            return async (connected, stop) =>
-            {
-                try
-                {
-                    var orders = new ApplicationOrders(connected.Client.Keyspace(of).WithTimeout(connected.Timeout), named);
-                    return await work(parsed, orders, connecting.IsJson(parsed), stop);
-                }
-                catch (MultiDcRejectedException refusal)
-                {
-                    throw new CommandException(Outcomes.ExitCodeOf(refusal.Reason), Safe(refusal.Message), refusal);
-                }
-                catch (OrleansException unreadable)
-                {
-                    throw new CommandException(ExitCode.Rejected, Safe(unreadable.Message), unreadable);
-                }
-            };
-        });
+        return command;
     }
 }

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.CommandLine;
 using MultiDc.Host.Consul;
 using MultiDc.Host.GlobalGrains;
+using MultiDc.Host.Streams;
 using MultiDc.Routing.Settings;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Hosting;
@@ -76,6 +77,7 @@ internal sealed partial class WebFace : IAsyncDisposable
         builder.Services.AddSingleton<IServiceCatalog>(new ConsoleServices(
             silo.GetRequiredService<IConfiguration>()[$"{ConsulApiOptions.Section}:Keyspace"] ?? ConsulApiOptions.DefaultKeyspace));
         builder.Services.AddSingleton<IApplicationCatalog, ConsoleApplications>();
+        builder.Services.AddSingleton<IStreamCatalog, ConsoleStreams>();
         builder.Services.AddSingleton<IDoctor>(new ConsoleDoctor(multiDc, silo));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {

@@ -1,5 +1,6 @@
 using MultiDc.Client;
 using MultiDc.EndToEnd.Tests.Playground;
+using MultiDc.Host.Tests.Commands;
 using Xunit.Abstractions;
 
 namespace MultiDc.EndToEnd.Tests.Console;
@@ -25,6 +26,10 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
         await using var client = MultiDcConnection.Create(MultiDcClientOptions.Parse(playground.Said("connection string")));
         await playground.UntilAsync(
             "the key is written", async () => await client.PutAsync("default", $"{Markup}key", $"{Markup}value") is Applied);
+        foreach (var (key, value) in StoredStreams.Create($"{Markup}text", $"{Markup}stream"))
+        {
+            await playground.UntilAsync("the streams are written", async () => await client.PutAsync("default", key, value) is Applied);
+        }
 
         await LookAsync("screens.mjs");
     }

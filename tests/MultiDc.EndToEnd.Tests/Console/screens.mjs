@@ -61,6 +61,19 @@ await withPage('screens', '#/', async page => {
   await page.evaluate(() => { location.hash = '#/data/default/grains'; });
   await shows(page.getByRole('main'), 'UseMultiDcGlobalGrains');
 
+  await button(page, 'Streams').click();
+  await page.getByLabel('Application').fill('post');
+  await button(page, 'Load').click();
+  await shows(table('Streams'), markup('stream'));
+  await table('Parked events').locator('summary').first().click();
+  await shows(table('Parked events'), 'at Cart.OnNextAsync()');
+  await check('streams');
+  await button(page, 'Behind').click();
+  await page.getByText(markup('stream')).waitFor({ state: 'detached' });
+  await button(table('Streams'), 'events:orders:b').click();
+  await shows(table('Subscriptions'), markup('text'));
+  await check('subscriptions');
+
   await open('Services');
   await shows(table('Services'), 'sample-shop');
   await button(table('Services'), service).click();

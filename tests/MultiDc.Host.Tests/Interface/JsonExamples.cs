@@ -30,6 +30,7 @@ internal static class JsonExamples
             ServicesCommand.Write(output, null, [Consul.ServicesCommandTests.Instance], isJson: true))),
         .. await DescribeStoreCommandsAsync(),
         .. await DescribeBackupCommandsAsync(),
+        .. await DescribeStreamCommandsAsync(),
     ];
 
     private static string Printed(Action<TextWriter> write)
@@ -212,6 +213,21 @@ internal static class JsonExamples
             var (exitCode, output, error) = await run.RunAsync(arguments[0], [.. arguments[1..], "--json"]);
             Assert.True(exitCode == 0, error);
             members.AddRange(JsonShape.Describe($"multidc backup {arguments[0]} --json", output));
+        }
+
+        return members;
+    }
+
+    private static async Task<List<string>> DescribeStreamCommandsAsync()
+    {
+        using var store = new InMemoryMultiDc();
+        var run = await StreamsCommandTests.PrepareAsync(store.Client);
+        var members = new List<string>();
+        string[] lines = ["list", "list events:orders:b", "parked", "discard events:orders:b 7.1", "retry --all-streams"];
+        foreach (var words in lines.Select(static line => line.Split(' ')))
+        {
+            var ended = await run.RunAsync(["streams", words[0], "post", .. words[1..], "--json"]);
+            members.AddRange(JsonShape.Describe($"multidc streams {words[0]} --json", ended.Out));
         }
 
         return members;

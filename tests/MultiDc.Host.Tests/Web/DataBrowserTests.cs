@@ -1,8 +1,11 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
+using MultiDc.Client.Hosting;
 using MultiDc.Client.Locks;
 using MultiDc.Grains;
 
@@ -44,6 +47,40 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
 
         using var other = await shared.AddReaderAsync("baker", "default", "bakery/");
         await other.AskAsync("api/data/grains", new { keyspace = "default", prefix = "mart/" }, HttpStatusCode.Forbidden);
+    }
+
+    [Fact]
+    public async Task The_console_and_the_commands_need_only_the_applications_prefix_for_its_streams()
+    {
+        var run = await Commands.StreamsCommandTests.PrepareAsync(shared.Client, Enumerable.Range(10, 30).Select(static i => $"{i}"));
+        using var reader = await shared.AddReaderAsync("sorter", "default", "post/");
+        var streams = await reader.ListAsync("api/data/streams", "streams", Request);
+        Assert.Equal(31, streams.Count);
+        Assert.Matches("""orders:b.*"backlog":3,"lagSeconds":[1-9].*"parked":3""", streams[^1].ToJsonString());
+        Assert.Equal(2, (await reader.ListAsync("api/data/subscriptions", "subscriptions", Request)).Count);
+        Assert.Equal(3, (await reader.ListAsync("api/data/parked", "events", Request)).Count);
+        foreach (var path in new[] { "api/data/streams", "api/data/subscriptions", "api/data/parked" })
+        {
+            await reader.AskAsync(path, new { keyspace = "default", application = "mart", stream = "a:b:c" }, HttpStatusCode.Forbidden);
+            await reader.AskAsync(path, new { keyspace = "default" }, HttpStatusCode.BadRequest);
+        }
+
+        var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
+        var user = await shared.Cluster.AddUserAsync("carrier", "default", "post/");
+        builder.Configuration.AddConfiguration(shared.Cluster.SettingsFor("dc1", user));
+        builder.AddMultiDcClient();
+        using var host = builder.Build();
+        run.OtherClient = host.Services.GetRequiredService<IMultiDcClient>();
+        string[] lines = ["parked post", "list post --after a:b:c", "discard post events:orders:b 7.1", "retry post --all-streams"];
+        foreach (var line in lines)
+        {
+            var ended = await run.RunAsync(["streams", .. line.Split(' '), "--timeout", "120"]);
+            Assert.True(ended.ExitCode == 0, ended.Error);
+        }
+
+        Assert.Empty(await reader.ListAsync("api/data/parked", "events", Request));
+
+        static object Request(string? after) => new { keyspace = "default", application = "post", stream = "events:orders:b", after };
     }
 
     [Fact]

@@ -46,6 +46,13 @@ internal sealed class DataEndpoints(IServiceProvider silo, WebDoor door, IServic
         console.MapPost("/api/data/grains", Serve(data.Read(json.LocksRequest, ListApplicationsAsync, json.ApplicationPage)));
         console.MapPost("/api/services", Serve(data.Read(json.ServicesRequest, data.ListServicesAsync, json.ServicePage)));
         console.MapPost("/api/services/instances", Serve(data.Read(json.ServicesRequest, data.ListInstancesAsync, json.InstancePage)));
+        if (console.ServiceProvider.GetService<IStreamCatalog>() is { } streams)
+        {
+            var requests = json.StreamsRequest;
+            console.MapPost("/api/data/streams", Serve(data.Read(requests, streams.ListAsync, json.StreamPage)));
+            console.MapPost("/api/data/subscriptions", Serve(data.Read(requests, streams.ListSubscriptionsAsync, json.SubscriptionPage)));
+            console.MapPost("/api/data/parked", Serve(data.Read(requests, streams.ListParkedAsync, json.ParkedPage)));
+        }
 
         RequestDelegate Serve(Reading read) => guard(context => data.ServeAsync(context, read));
 

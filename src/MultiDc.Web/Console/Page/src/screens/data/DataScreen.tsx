@@ -8,8 +8,9 @@ import { useAnswer } from '../../state/useAnswer';
 import { Browser } from './Browser';
 import { Grains } from './Grains';
 import { Locks } from './Locks';
+import { Streams } from './Streams';
 
-const views = [['keys', 'Keys'], ['locks', 'Locks'], ['grains', 'Grains']] as const;
+const views = [['keys', 'Keys'], ['locks', 'Locks'], ['grains', 'Grains'], ['streams', 'Streams']] as const;
 
 function go(keyspace: string, view: string) {
   location.hash = view !== 'keys' ? addressOf('data', keyspace, view) : addressOf('data', keyspace);
@@ -43,6 +44,7 @@ function Keyspace({ keyspace, all }: { keyspace: DataKeyspace; all: DataKeyspace
       {copy.note}
       {view === 'locks' && <Locks key={place} keyspace={keyspace} prefix={root} copy={copy} />}
       {view === 'grains' && <Grains key={place} keyspace={keyspace} prefix={root} copy={copy} />}
+      {view === 'streams' && <Streams key={place} keyspace={keyspace} prefix={root} copy={copy} />}
       {view === 'keys' && <Browser key={place} keyspace={keyspace} root={root} copy={copy} />}
     </>
   );

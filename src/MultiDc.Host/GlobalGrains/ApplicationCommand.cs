@@ -1,0 +1,72 @@
+using System.CommandLine;
+using System.Text;
+using MultiDc.Client;
+using MultiDc.CommandLine;
+using MultiDc.CommandLine.Commands;
+using MultiDc.CommandLine.Output;
+using MultiDc.OrleansProviders.Shared;
+
+namespace MultiDc.Host.GlobalGrains;
+
+internal delegate Task<ExitCode> ApplicationWork(ConnectedApplication application, CancellationToken stop);
+
+internal sealed record ConnectedApplication(MultiDcKeyspace Keyspace, string Name, bool IsJson);
+
+/// <summary>Creates commands that work on the keys of one Orleans application.</summary>
+internal static class ApplicationCommand
+{
+    public static string Safe(string text) => Shown.Of(Encoding.UTF8.GetBytes(text));
+
+    /// <summary><paramref name="prepare"/> runs before connecting, so that a wrong command line is reported immediately.</summary>
+    public static Command Create(Surroundings surroundings, string name, string description, Func<ParseResult, ApplicationWork> prepare)
+    {
+        var application = new Argument<string>("APPLICATION")
+        {
+            Description = "The application's name, as in the MultiDc:Application setting.",
+        };
+        var keyspace = ClientCommand.KeyspaceOption();
+        var connecting = new ConnectOptions(surroundings);
+        return new Command(name, description) { application, keyspace }.Connected(surroundings, connecting, parsed =>
+        {
+            var applicationName = parsed.GetRequiredValue(application);
+            var keyspaceName = parsed.GetRequiredValue(keyspace);
+            RequireNames(applicationName, keyspaceName);
+            var work = prepare(parsed);
+            return async (connected, stop) =>
+            {
+                try
+                {
+                    var store = connected.Client.Keyspace(keyspaceName).WithTimeout(connected.Timeout);
+                    return await work(new(store, applicationName, connecting.IsJson(parsed)), stop);
+                }
+                catch (MultiDcRejectedException refusal)
+                {
+                    throw new CommandException(Outcomes.ExitCodeOf(refusal.Reason), Safe(refusal.Message), refusal);
+                }
+                catch (MultiDcUnavailableException refusal)
+                {
+                    throw new CommandException(Outcomes.ExitCodeOf(refusal.Reason), Safe(refusal.Message), refusal);
+                }
+                catch (OrleansException unreadable)
+                {
+                    throw new CommandException(ExitCode.Rejected, Safe(unreadable.Message), unreadable);
+                }
+            };
+        });
+    }
+
+    private static void RequireNames(string application, string keyspace)
+    {
+        if (!Names.IsKeyspace(keyspace))
+        {
+            throw new CommandException(
+                ExitCode.WrongUsage, $"{Shown.Quoted(keyspace)} is not a valid keyspace name. A name has {Names.Rule}");
+        }
+
+        if (!ApplicationKeys.IsName(application))
+        {
+            throw new CommandException(ExitCode.WrongUsage, $"{Shown.Quoted(application)} is not a valid application name. "
+                + $"A name has 1 to {Names.MaxLength} letters, digits, dots, - and _");
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using Microsoft.Extensions.Time.Testing;
+using MultiDc.Client;
+using static MultiDc.Host.Tests.Commands.StoredStreams;
+
+namespace MultiDc.Host.Tests.Commands;
+
+public sealed class StreamsCommandTests : IDisposable
+{
+    private readonly InMemoryMultiDc store = new();
+
+    private MultiDcKeyspace Keyspace => store.Client.Keyspace("default");
+
+    public void Dispose() => store.Dispose();
+
+    internal static async Task<CommandRun> PrepareAsync(IMultiDcClient client, params IEnumerable<string> others)
+    {
+        await Task.WhenAll(Create("\e[2J<b>", others).Select(one => client.Keyspace("default").PutAsync(one.Key, one.Value)));
+        return new(new()) { OtherClient = client, Time = new FakeTimeProvider(DateTimeOffset.UnixEpoch.AddSeconds(50)) };
+    }
+
+    [Theory]
+    [InlineData("list post", 0, @"a +5 +500 +0 +0 +0 +0 s +0\nevents:orders:b +5 +500 +2 +1 +3 +30 s +3\n\$'events:orders:c\\u009b' ")]
+    [InlineData("list post --behind --limit 1", 0, @"PARKED\nevents:orders:b .*\n\z")]
+    [InlineData("list post --limit 2", 0, @"orders:b .*\nthere are more.* --after events:orders:b\n")]
+    [InlineData("list post --after events:orders:b", 0, @"PARKED\n.*orders:c.* 0\n\z")]
+    [InlineData("list post --behind --after events:orders:b", 0, "^none found")]
+    [InlineData("list post --behind --json", 0, """^{"stream":"events:orders:b",.*"backlog":3,"lagSeconds":30,"parked":3}\n\z""")]
+    [InlineData("list post events:orders:b", 0, @"01 +explicit +yes +3 +30 s +1 +eu +\$'cart:.*\n.*02 +implicit +no +0 +0 s +1 ")]
+    [InlineData("list post events:orders:b --limit 1", 0, $"explicit.*\nthere are more.* --after {First}")]
+    [InlineData($"list post events:orders:b --after {First}", 0, $"CONSUMER\n{Second}")]
+    [InlineData("list post events:orders:x", 1, "no stream 'events:orders:x'")]
+    [InlineData("list post orders", 2, "PROVIDER:NAMESPACE:KEY")]
+    [InlineData("list post events:orders:5%", 2, "%25")]
+    [InlineData("list posts", 1, "has no streams")]
+    [InlineData("list post -k other", 3, "other")]
+    [InlineData("parked post", 0, $@"^events:orders:ab 7.0 --subscription {Second}\n.*00:00:05Z.*\n +\$'System.FormatE.*\n +at Cart")]
+    [InlineData("parked post --limit 1 --json", 0, "^{.*FormatException.*}\nthere are more")]
+    [InlineData($"parked post events:orders:b --subscription {Gone}", 0, "^events:orders:b 7.1")]
+    [InlineData("parked post events:orders:a", 0, "no events are parked")]
+    [InlineData("parked posts", 1, "has no streams")]
+    [InlineData("discard post --yes", 2, "exactly one of")]
+    [InlineData("discard post --all --yes", 2, "exactly one of")]
+    [InlineData("discard post  --all --yes", 2, "'' is not a stream name")]
+    [InlineData("discard post events:orders:ab --yes", 2, "exactly one of")]
+    [InlineData("discard post events:orders:b 7.1 --all --yes", 2, "exactly one of")]
+    [InlineData("discard post events:orders:b --all-streams --yes", 2, "exactly one of")]
+    [InlineData($"discard post --all-streams --yes --subscription {First}", 2, "needs a STREAM")]
+    [InlineData("discard post events:orders:b --subscription  --all --yes", 2, "not a subscription id")]
+    [InlineData("discard post events:orders:b --all", 2, "give --yes")]
+    [InlineData("discard post events:orders:b 7", 2, "not a token")]
+    [InlineData("discard post events:orders:b 7.0", 2, "parked for 2 subscriptions")]
+    [InlineData("discard post events:orders:b 7.2", 1, "is not parked")]
+    [InlineData("discard post events:orders:b 7.1", 0, "discarded 1 event", 3)]
+    [InlineData($"discard post events:orders:b 7.0 --subscription {First}", 0, "discarded 1 event", 3)]
+    [InlineData("discard post events:orders:b --all --yes", 0, "discarded 3 events", 1)]
+    [InlineData("retry post events:orders:ab 7.0", 0, "queued 1 event", 3, 1)]
+    [InlineData("retry post events:orders:x --all", 1, "no stream")]
+    [InlineData("retry post --all-streams", 3, "queued 3 events.*\n.*1 event whose subscription no longer exists", 1, 3)]
+    public async Task Commands_show_the_records_and_change_only_what_is_named(
+        string line, int exitCode, string pattern, int parked = 4, int queued = 0)
+    {
+        var run = await PrepareAsync(store.Client, "a", "c\u009b");
+
+        var ended = await run.RunAsync(["streams", .. line.Split(' ')]);
+
+        Assert.Matches(pattern, (ended.Out + ended.Error).ReplaceLineEndings("\n"));
+        Assert.DoesNotMatch("[\e\u009b]", ended.Out + ended.Error);
+        Assert.Equal(exitCode, ended.ExitCode);
+        Assert.Equal(parked, await Keyspace.CountAsync("post/streams/parked/"));
+        Assert.Equal(queued, await Keyspace.CountAsync("post/streams/outbox/"));
+        Assert.Equal(Math.Sign(queued), await Keyspace.CountAsync("post/streams/scan"));
+    }
+
+    [Theory]
+    [InlineData("no", 4)]
+    [InlineData("yes", 0)]
+    public async Task A_person_is_asked_before_all_events_are_discarded(string answer, int parked)
+    {
+        var run = await PrepareAsync(store.Client);
+        run.ErrorIsTerminal = true;
+        run.Input = answer;
+
+        Assert.Contains("deletes 4 parked events", (await run.RunAsync("streams", "discard", "post", "--all-streams")).Error);
+        Assert.Equal(parked, await Keyspace.CountAsync("post/streams/parked/"));
+    }
+
+    [Fact]
+    public async Task Retries_that_overlap_or_lose_their_answer_queue_an_event_once()
+    {
+        string[] retry = ["streams", "retry", "post", "events:orders:ab", "7.0"];
+        var run = await PrepareAsync(store.Client);
+        var overtaken = WriteFault.Custom(async send =>
+        {
+            Assert.Equal(4, (await run.RunAsync(retry)).ExitCode);
+            return await send();
+        });
+        store.Faults.NextWrites(overtaken, WriteFault.AnswerLost);
+
+        var ended = await run.RunAsync(retry);
+
+        Assert.Equal("", ended.Error);
+        Assert.StartsWith("queued 0 events", ended.Out);
+        Assert.Equal(1, await Keyspace.CountAsync("post/streams/outbox/"));
+    }
+}
