@@ -340,3 +340,69 @@ tests:
             exp_annotations:
               summary: the newest backup in /backup is 1d 2h 0m 20s old
               runbook: docs/alerts.md#multidcbackuptooold
+
+  - name: one subscriber of a stream is stuck, and others are absent
+    interval: 1m
+    input_series:
+      - { series: 'multidc_orleans_streams_lag_seconds{instance="shop-1", provider="events"}', values: '0+60x15 0x5' }
+      - { series: 'multidc_orleans_streams_lag_seconds{instance="shop-2", provider="events"}', values: '1x20' }
+      - { series: 'multidc_orleans_streams_absent{instance="shop-1", provider="events"}', values: '0x20' }
+      - { series: 'multidc_orleans_streams_absent{instance="shop-2", provider="events"}', values: '3x15 0x5' }
+    alert_rule_test:
+      - { alertname: MultiDcStreamLagging, eval_time: 10m, exp_alerts: [] }
+      - { alertname: MultiDcStreamSubscriberAbsent, eval_time: 9m, exp_alerts: [] }
+      - alertname: MultiDcStreamLagging
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, provider: events }
+            exp_annotations:
+              summary: a subscriber of stream provider events is 12m 0s behind
+              runbook: docs/alerts.md#multidcstreamlagging
+      - alertname: MultiDcStreamSubscriberAbsent
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, provider: events }
+            exp_annotations:
+              summary: 3 streams of provider events have events for an absent subscriber
+              runbook: docs/alerts.md#multidcstreamsubscriberabsent
+      - { alertname: MultiDcStreamLagging, eval_time: 17m, exp_alerts: [] }
+      - { alertname: MultiDcStreamSubscriberAbsent, eval_time: 17m, exp_alerts: [] }
+
+  - name: events are parked and missed, first as new counters and again after 80 minutes
+    interval: 1m
+    input_series:
+      - { series: 'multidc_orleans_streams_parked_total{instance="shop-1", provider="events"}', values: '_x5 1x75 2x5' }
+      - { series: 'multidc_orleans_streams_gaps_total{instance="shop-1", provider="events"}', values: '_x5 1x75 2x5' }
+    alert_rule_test:
+      - { alertname: MultiDcStreamEventsParked, eval_time: 4m, exp_alerts: [] }
+      - alertname: MultiDcStreamEventsParked
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, provider: events }
+            exp_annotations:
+              summary: stream provider events has parked events
+              runbook: docs/alerts.md#multidcstreameventsparked
+      - { alertname: MultiDcStreamEventsParked, eval_time: 70m, exp_alerts: [] }
+      - alertname: MultiDcStreamEventsParked
+        eval_time: 83m
+        exp_alerts:
+          - exp_labels: { severity: warning, provider: events }
+            exp_annotations:
+              summary: stream provider events has parked events
+              runbook: docs/alerts.md#multidcstreameventsparked
+      - { alertname: MultiDcStreamEventsMissed, eval_time: 4m, exp_alerts: [] }
+      - alertname: MultiDcStreamEventsMissed
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, provider: events }
+            exp_annotations:
+              summary: a subscriber of stream provider events has missed deleted events
+              runbook: docs/alerts.md#multidcstreameventsmissed
+      - { alertname: MultiDcStreamEventsMissed, eval_time: 70m, exp_alerts: [] }
+      - alertname: MultiDcStreamEventsMissed
+        eval_time: 83m
+        exp_alerts:
+          - exp_labels: { severity: warning, provider: events }
+            exp_annotations:
+              summary: a subscriber of stream provider events has missed deleted events
+              runbook: docs/alerts.md#multidcstreameventsmissed

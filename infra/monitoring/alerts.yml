@@ -174,3 +174,42 @@ groups:
         annotations:
           summary: 'the newest backup in {{ $labels.folder }} is {{ $value | humanizeDuration }} old'
           runbook: docs/alerts.md#multidcbackuptooold
+
+      # The application's silos report the metrics of streams.
+      - alert: MultiDcStreamLagging
+        expr: max by (system, job, provider) (multidc_orleans_streams_lag_seconds) > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'a subscriber of stream provider {{ $labels.provider }} is {{ $value | humanizeDuration }} behind'
+          runbook: docs/alerts.md#multidcstreamlagging
+
+      # Such a stream becomes inactive, and then no longer reports its lag.
+      - alert: MultiDcStreamSubscriberAbsent
+        expr: max by (system, job, provider) (multidc_orleans_streams_absent) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} streams of provider {{ $labels.provider }} have events for an absent subscriber'
+          runbook: docs/alerts.md#multidcstreamsubscriberabsent
+
+      # An exporter may create the next two counters only with their first event, which increase() would miss.
+      - alert: MultiDcStreamEventsParked
+        expr: >-
+          sum by (system, job, provider) (
+            increase(multidc_orleans_streams_parked_total[1h]) > 0
+            or (multidc_orleans_streams_parked_total > 0 unless last_over_time(multidc_orleans_streams_parked_total[1d] offset 1h)))
+        labels: { severity: warning }
+        annotations:
+          summary: 'stream provider {{ $labels.provider }} has parked events'
+          runbook: docs/alerts.md#multidcstreameventsparked
+
+      - alert: MultiDcStreamEventsMissed
+        expr: >-
+          sum by (system, job, provider) (
+            increase(multidc_orleans_streams_gaps_total[1h]) > 0
+            or (multidc_orleans_streams_gaps_total > 0 unless last_over_time(multidc_orleans_streams_gaps_total[1d] offset 1h)))
+        labels: { severity: warning }
+        annotations:
+          summary: 'a subscriber of stream provider {{ $labels.provider }} has missed deleted events'
+          runbook: docs/alerts.md#multidcstreameventsmissed

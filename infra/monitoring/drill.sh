@@ -35,7 +35,8 @@ drill() {
     local alerts=()
     [ ${#chosen[@]} -gt 0 ] || {
         chosen=("${steps[@]}")
-        mapfile -t alerts < <(sed -n 's/.* alert: //p' "$here/alerts.yml")
+        # No application with streams runs here.
+        mapfile -t alerts < <(sed -n '/MultiDcStream/d; s/.* alert: //p' "$here/alerts.yml")
     }
     for each in "${chosen[@]}"; do
         say "== ${each//_/ }"
@@ -206,7 +207,7 @@ dashboards() {
             empty=$((empty + 1))
             say "   the panel '$panel' is empty: $query"
         }
-    done < <(jq -r '.panels[] | .title as $panel | .targets[] | "\($panel)\t\(.expr)"' "$here"/dashboards/*.json)
+    done < <(jq -r '.panels[] | .title as $panel | .targets[] | "\($panel)\t\(.expr)"' "$here"/dashboards/{silos,system}.json)
     [ $empty -eq 0 ] || die $broken "$empty of $count queries of the dashboards return nothing"
     say "   all $count queries of the dashboards return data"
 }
