@@ -1,3 +1,5 @@
+using Orleans.BroadcastChannel;
+
 namespace MultiDc.OrleansStreams.Tests.Clusters;
 
 [Collection(nameof(World)), Trait("Tier", "cluster")]
@@ -35,7 +37,7 @@ public sealed class DeliveryTests(World world)
         await listener.DeactivateAsync();
         await stream.OnNextAsync("second");
 
-        await world.ExpectAsync(key, "first in us", "second in us");
+        await world.ExpectAtLeastOnceAsync(key, "first in us", "second in us");
     }
 
     [Fact]
@@ -61,5 +63,30 @@ public sealed class DeliveryTests(World world)
         await stream.OnNextBatchAsync(["before", "poison", "after"]);
 
         await world.ExpectAsync(key, "before in us", nameof(StreamEventDeliveryFailureException), "after in us");
+    }
+
+    [Theory]
+    [InlineData(ImplicitWorker.Space)]
+    [InlineData(ImplicitClusterGrain.Space)]
+    public async Task An_implicit_consumer_that_is_not_global_gets_all_events_in_the_cluster_of_the_stream(string space)
+    {
+        // The key names a home, which streams must ignore.
+        var stream = new TestStream(world) { Space = space, Key = World.NewKey("eu") };
+
+        await stream.In("us").OnNextAsync("first");
+        await stream.In("eu").OnNextAsync("second");
+
+        await world.ExpectAtLeastOnceAsync(stream.Key, "first in us", "second in us");
+    }
+
+    [Fact]
+    public async Task A_broadcast_reaches_a_global_grain_in_another_cluster()
+    {
+        var key = World.NewKey("us");
+
+        await world["eu"].GetRequiredKeyedService<IBroadcastChannelProvider>("channel")
+            .GetChannelWriter<string>(ChannelId.Create(GlobalRadio.Space, key)).Publish("news");
+
+        await world.ExpectAsync(key, "news in us");
     }
 }

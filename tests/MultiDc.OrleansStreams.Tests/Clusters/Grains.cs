@@ -8,6 +8,9 @@ public interface IListener : IGrainWithStringKey
     Task SubscribeAsync(IAsyncStream<string> stream);
 
     Task DeactivateAsync();
+
+    /// <summary>An absent listener keeps its subscription, but attaches no handler.</summary>
+    Task SetAbsentAsync(bool isAbsent);
 }
 
 public interface IGlobalListener : IListener;
@@ -29,6 +32,9 @@ public sealed class ListenerState
 
     [Id(1)]
     public StreamSubscriptionHandle<string>? Handle { get; set; }
+
+    [Id(2)]
+    public bool IsAbsent { get; set; }
 }
 
 [GenerateSerializer]
@@ -41,10 +47,28 @@ public sealed class ForwarderState
     public int Count { get; set; }
 }
 
-/// <summary>Subscribes explicitly, stores its handle, and notes each item with its cluster. It fails on "poison".</summary>
+/// <summary>Subscribes explicitly, stores its handle, and notes each item with its cluster. It fails on "poison" until cured.</summary>
 public abstract class Listener(Journal journal, ILocalSiloDetails silo) : Grain<ListenerState>, IListener, IAsyncObserver<string>
 {
-    public override Task OnActivateAsync(CancellationToken cancellationToken) => State.Handle?.ResumeAsync(this) ?? Task.CompletedTask;
+    private string Key => State.Stream!.StreamId.GetKeyAsString();
+
+    public static string FailuresOf(string key) => $"{key}/failures";
+
+    public static Task CureAsync(Journal journal, string key) => journal.AddAsync($"{key}/cured", true);
+
+    public override Task OnActivateAsync(CancellationToken cancellationToken) =>
+        State is { IsAbsent: false, Handle: { } handle } ? handle.ResumeAsync(this) : Task.CompletedTask;
+
+    public async Task SetAbsentAsync(bool isAbsent)
+    {
+        State.IsAbsent = isAbsent;
+        await WriteStateAsync();
+        await OnActivateAsync(CancellationToken.None);
+        if (isAbsent)
+        {
+            DeactivateOnIdle();
+        }
+    }
 
     public async Task SubscribeAsync(IAsyncStream<string> stream)
     {
@@ -59,11 +83,18 @@ public abstract class Listener(Journal journal, ILocalSiloDetails silo) : Grain<
         return Task.CompletedTask;
     }
 
-    public Task OnNextAsync(string item, StreamSequenceToken? token = null) => item == "poison"
-        ? throw new InvalidOperationException("It is poison.")
-        : journal.AddAsync(State.Stream!.StreamId.GetKeyAsString(), $"{item} in {silo.ClusterId}");
+    public async Task OnNextAsync(string item, StreamSequenceToken? token = null)
+    {
+        if (item == "poison" && journal[$"{Key}/cured"] is [])
+        {
+            await journal.AddAsync(FailuresOf(Key), item);
+            throw new InvalidOperationException("It is poison.");
+        }
 
-    public Task OnErrorAsync(Exception ex) => journal.AddAsync(State.Stream!.StreamId.GetKeyAsString(), ex.GetType().Name);
+        await journal.AddAsync(Key, $"{item} in {silo.ClusterId}");
+    }
+
+    public Task OnErrorAsync(Exception ex) => journal.AddAsync(Key, ex.GetType().Name);
 }
 
 [GlobalGrain]

@@ -1,0 +1,50 @@
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using MultiDc.OrleansStreams.Tests.Clusters;
+using MultiDc.Server.Hosting;
+using MultiDc.Storage;
+
+namespace MultiDc.OrleansStreams.Tests.Hosting;
+
+/// <summary>One silo that hosts MultiDc itself, and has streams but no global grains. It uses only the world's journal and log.</summary>
+[Collection(nameof(World)), Trait("Tier", "cluster")]
+public sealed class DevelopmentSiloTests(World world)
+{
+    private readonly MemoryDisk disk = new(new(new MultiDcOptions().ClusterId, Guid.NewGuid()));
+
+    [Fact]
+    public async Task Undelivered_events_and_their_subscription_outlive_the_silo()
+    {
+        var key = World.NewKey();
+        await RunSiloAsync(async client =>
+        {
+            var streams = client.GetStreamProvider("events");
+            await client.GetGrain<IClusterListener>(key).SubscribeAsync(streams.GetStream<string>("out", key));
+            await streams.GetStream<string>("in", key).OnNextBatchAsync(["before", "poison", "after"]);
+            await world.ExpectAtLeastOnceAsync(key, "before in dc1");
+        });
+
+        await Listener.CureAsync(world.Journal, key);
+
+        await RunSiloAsync(_ => world.ExpectAtLeastOnceAsync(key, "before in dc1", "poison in dc1", "after in dc1"));
+    }
+
+    private async Task RunSiloAsync(Func<IClusterClient, Task> use)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Logging.AddProvider(world.Log);
+        builder.Services.AddSingleton(world.Journal).AddSingleton<IReplicaStore>(_ => new MemoryReplicaStore(disk));
+        builder.UseOrleans(static silo => silo.UseLocalhostClustering(World.FreePort(), World.FreePort()).UseMultiDc()
+            .AddMultiDcGrainStorageAsDefault().AddMultiDcStreams("events", static options => options.ParkPoisonEvents = false));
+        using var host = builder.Build();
+        await host.StartAsync();
+        try
+        {
+            await use(host.Services.GetRequiredService<IClusterClient>());
+        }
+        finally
+        {
+            await host.StopAsync();
+        }
+    }
+}
