@@ -297,6 +297,11 @@ public sealed class RelayTests(World world) : WorldTests(world)
         await Assert.ThrowsAsync<UnauthorizedAccessException>(() => Service<CallReceiver>("us").ReceiveAsync(FrameKind.Call, call));
         Assert.IsType<NotSupportedException>((await Service<ClusterDelivery>("client").DeliverAsync(call)).Response?.Exception);
 
+        // Only the deliveries of streams may name a cluster.
+        call.Cluster = "us";
+        await Assert.ThrowsAsync<UnauthorizedAccessException>(() => Service<ClusterDelivery>("client").SendToSiloAsync(call));
+        await Assert.ThrowsAsync<UnauthorizedAccessException>(() => Service<CallReceiver>("us").ReceiveAsync(FrameKind.Call, call));
+
         await Tally("us").AddAsync();
         var refusal = await Assert.ThrowsAnyAsync<GlobalGrainException>(grains.GetGrain<ITallyGrain>(Key).GetAsync);
         Assert.Matches($"tally/{Key}.*cluster 'us' owns it.*UseMultiDcGlobalGrains", refusal.Message);

@@ -10,6 +10,7 @@ using MultiDc.OrleansProviders.Tests.SharedState;
 using Orleans.CodeGeneration;
 using Orleans.Concurrency;
 using Orleans.Configuration;
+using Orleans.Metadata;
 using Orleans.Serialization;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
@@ -37,6 +38,27 @@ public sealed class RuleTests : ProviderTests
         Assert.Contains("TallyGrain is global, but its reminders are not in MultiDc", problems);
         Assert.Contains("LeaseTime is 00:00:00", problems);
         Assert.DoesNotMatch("MergingDiaryGrain|TallyGrain", ProblemsOf(allowUnfenced: true));
+    }
+
+    [Fact]
+    public void A_transactional_class_need_not_be_global_if_only_streams_are()
+    {
+        var services = Silo(
+            static silo => silo.AddMultiDcGrainStorageAsDefault().AddLeaseAndRelay()
+                .Configure<MultiDcGlobalGrainOptions>(static options =>
+                {
+                    options.StreamProviders.Add("events");
+                    options.IsOnlyForStreams = true;
+                })
+                .Services.AddSingleton<IGrainTypeProvider, StreamStandIn>(),
+            "MultiDc:Application=shop");
+
+        var classes = services.GetRequiredService<IClusterManifestProvider>().LocalGrainManifest.Grains;
+        Assert.Equal(StreamGrains.Type, Assert.Single(classes, static one => GlobalTypes.IsGlobal(one.Value)).Key);
+        Assert.Contains(GrainType.Create("purse"), classes.Keys);
+        Assert.All(
+            services.GetServices<IConfigurationValidator>().Where(static one => one.GetType().Assembly == typeof(GlobalTypes).Assembly),
+            static one => one.ValidateConfiguration());
     }
 
     [Fact]
@@ -83,7 +105,7 @@ public sealed class RuleTests : ProviderTests
         var call = new RelayedCall
         {
             Target = Given.Ada, Interface = new("cart"), Options = InvokeMethodOptions.ReadOnly, Request = new Envelope(),
-            Context = [new("user", "ada")], Version = 2, Successor = "us",
+            Context = [new("user", "ada")], Version = 2, Successor = "us", Cluster = "eu",
         };
         new Frame(FrameKind.CallByClaim, 5, 30_000, [1, 2]).WriteHeader(header);
         string[] lines =
@@ -102,6 +124,10 @@ public sealed class RuleTests : ProviderTests
                 Warnings = ["text"],
                 Switch = new(13, 2, 1),
             }),
+            Line(keys.SiloStatus("7"), new SiloReport(12, 3, null)
+            {
+                Classes = new([], [], [], new Dictionary<string, ushort>()) { Streams = ["events"] },
+            }),
         ];
         var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/global-grains-1-extended.txt");
         if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")
@@ -115,7 +141,7 @@ public sealed class RuleTests : ProviderTests
         var earlier = File.ReadAllLines(file.Replace("-extended.txt", ".txt"));
         Assert.Equal(earlier[..5], lines[..5]);
         var earlierCall = serializer.Deserialize<ClientRequest>(Convert.FromHexString(earlier[5]))!.Call;
-        Assert.True(earlierCall is { Version: 0, Successor: null, Context: [{ Key: "user" }] });
+        Assert.True(earlierCall is { Version: 0, Successor: null, Cluster: null, Context: [{ Key: "user" }] });
 
         static string Line<T>(string key, T value) => $"{key} {Encoding.UTF8.GetString(StoredValue.OfJson(value))}";
     }
@@ -132,5 +158,15 @@ public sealed class RuleTests : ProviderTests
             "MultiDc:Application=shop");
         return Assert.Throws<OrleansConfigurationException>(
             () => services.GetServices<IConfigurationValidator>().ToList().ForEach(static one => one.ValidateConfiguration())).Message;
+    }
+
+    /// <summary>Gives one class the grain type of streams, because this project does not reference their package.</summary>
+    private sealed class StreamStandIn : IGrainTypeProvider
+    {
+        public bool TryGetGrainType(Type type, out GrainType grainType)
+        {
+            grainType = StreamGrains.Type;
+            return type == typeof(SubscriberGrain);
+        }
     }
 }
