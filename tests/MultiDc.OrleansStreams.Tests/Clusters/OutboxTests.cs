@@ -50,11 +50,13 @@ public sealed class OutboxTests(World world)
     [Fact]
     public async Task The_scan_finds_the_events_of_a_write_that_commits_after_the_stream_has_looked()
     {
+        // A global grain would give up its claim, so that the late write could not commit.
+        writer = world.Grain<IClusterOutboxWriter>("us", stream.Key);
         var scanned = new TestStream(world, "quick");
         var inbox = await scanned.ListenAsync("eu");
         using var waiting = new MeterReadings(scanned.ProviderIn("us").Context.Metrics.OutboxBytes);
         Func<Task<WriteResult>>? commit = null;
-        await writer.AddAsync(scanned.In("eu"), "late");
+        await writer.AddAsync(scanned.In("us"), "late");
         world.OnNextWrite(writer.StatePrefix(), WriteFault.Custom(send =>
         {
             commit = send;

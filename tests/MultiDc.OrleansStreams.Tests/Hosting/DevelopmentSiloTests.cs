@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansStreams.Tests.Clusters;
 using MultiDc.Server.Hosting;
 using MultiDc.Storage;
@@ -40,6 +41,8 @@ public sealed class DevelopmentSiloTests(World world)
         await host.StartAsync();
         try
         {
+            // On a busy machine, MultiDc can need longer to start than a call waits.
+            await world.UntilAsync(() => host.Services.GetRequiredService<LocalSilo>().Lease is not null);
             await use(host.Services.GetRequiredService<IClusterClient>());
         }
         finally
