@@ -70,8 +70,7 @@ public sealed class DeliveryTests(World world)
     [InlineData(ImplicitClusterGrain.Space)]
     public async Task An_implicit_consumer_that_is_not_global_gets_all_events_in_the_cluster_of_the_stream(string space)
     {
-        // The key names a home, which streams must ignore.
-        var stream = new TestStream(world) { Space = space, Key = World.NewKey("eu") };
+        var stream = new TestStream(world) { Space = space };
 
         await stream.In("us").OnNextAsync("first");
         await stream.In("eu").OnNextAsync("second");

@@ -11,8 +11,8 @@ public sealed class OperationTests(VariedWorld world)
         {
             await world.Orders.DrainAsync("eu", default);
 
+            await world.UntilAsync(async () => await stream.FindClusterAsync() == "us");
             await ExpectDeliveryAsync(stream);
-            Assert.Equal("us", await stream.FindClusterAsync());
         }
         finally
         {
