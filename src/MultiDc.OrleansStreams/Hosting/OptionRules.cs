@@ -1,5 +1,7 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using MultiDc.Client;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.Hosting;
@@ -16,12 +18,17 @@ internal static class OptionRules
     /// <summary>A provider can choose the place only if the application has no global grains, whose claims would move.</summary>
     public static void ChoosePlace(OwnershipOptions place, IServiceProvider services, string name)
     {
+        var own = services.OptionsOf<MultiDcStreamOptions>(name);
+        if (!HasConnection(place) && own.ServiceKey is not (null or "") && CanReplaceDefaultClient(own.ServiceKey, services))
+        {
+            place.ServiceKey = own.ServiceKey;
+        }
+
         if (!services.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value.IsOnlyForStreams)
         {
             return;
         }
 
-        var own = services.OptionsOf<MultiDcStreamOptions>(name);
         place.Application = string.IsNullOrEmpty(own.Application) ? place.Application : own.Application;
         place.Keyspace = own.Keyspace == DefaultKeyspace ? place.Keyspace : own.Keyspace;
         if (HasConnection(own))
@@ -70,7 +77,16 @@ internal static class OptionRules
         }
     }
 
-    private static bool HasConnection(MultiDcStreamOptions options) =>
+    // Aspire registers only a keyed client. Global grains can share it, unless they would otherwise connect to another system.
+    private static bool CanReplaceDefaultClient(object serviceKey, IServiceProvider services)
+    {
+        var configuration = services.GetService<IConfiguration>();
+        return !services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IMultiDcClient))
+            && configuration?.GetSection("MultiDc:Datacenters").Exists() != true
+            && (serviceKey is "multidc" || configuration?.GetConnectionString("multidc") is null);
+    }
+
+    private static bool HasConnection(MultiDcProviderOptions options) =>
         options is not { ServiceKey: null or "", ConnectionName: null or "", ConnectionString: null or "" };
 
     internal sealed class Validator(IServiceProvider services, string name) : IConfigurationValidator
