@@ -49,5 +49,16 @@ END
         start_server "$1" $n "$base.log" "$nats_server" --config "$base.conf"
     done
 
-    wait_for_server 60 "$started_pid" "$base.log" grep -q 'JetStream cluster.* metadata leader' "$base.log"
+    wait_for_server 120 "$started_pid" "$base.log" nats_places_replicas "$1"
 }
+
+# A new cluster refuses streams until its leader knows all servers, and Orleans' provider does not retry.
+nats_places_replicas() { ask_jetstream "$1" STREAM.CREATE.probe '{"name":"probe","num_replicas":3}' 2>/dev/null; }
+
+# ask_jetstream CLUSTER OPERATION JSON: succeeds if the answer is no error.
+ask_jetstream() (
+    exec 3<>"/dev/tcp/127.0.0.1/11${nats_ports[$1]}2" || exit
+    printf '%s\r\n' 'CONNECT {"verbose":false}' 'SUB answer 1' "PUB \$JS.API.$2 answer ${#3}" "$3" >&3
+    while read -r -t 5 line <&3 && [[ $line != '{'* ]]; do :; done
+    [[ $line = '{'* && $line != *'"error"'* ]]
+)

@@ -132,8 +132,8 @@ say "starting three servers of MultiDc"
 "$local_sh" -q up --loopback --silos 1 --no-build --set MultiDc:PreferredLeaderDatacenters:0=dc1 "${settings[@]}" >&2 ||
     die $broken "MultiDc did not come up"
 for system in "${systems[@]}"; do add_system "$system"; done
-"$local_sh" multidc dc1 bench ping --place-leaders dc1 --clients 1 --warm-up 0 --seconds 0.5 --timeout 60 >/dev/null ||
-    die $broken "the leaders of MultiDc have not moved to dc1"
+"$local_sh" multidc dc1 bench ping --place-leaders dc1 --clients 1 --warm-up 0 --seconds 3 --timeout 60 >/dev/null ||
+    die $broken "the leaders of MultiDc have not moved to dc1, or do not answer"
 
 # In the background, so that a signal ends the wait.
 "$comparison" streams "${options[@]}" &
