@@ -95,5 +95,9 @@ public sealed partial class MultiDcTestCluster
         return certificates.Issue(name);
     }
 
+    /// <inheritdoc cref="TestStreams.WaitForDeliveryAsync"/>
+    public Task WaitForStreamsAsync(bool ignoreAbsent = false, TimeSpan? timeout = null) =>
+        TestStreams.WaitAsync(Silos.FirstOrDefault(static silo => silo.IsUp)?.Services, Observer, ignoreAbsent, timeout);
+
     private IEnumerable<ApplicationSilo> ApplicationSilosOf(string name) => applicationSilos.Where(silo => silo.Datacenter == name);
 }

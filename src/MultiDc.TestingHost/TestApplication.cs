@@ -13,11 +13,13 @@ public sealed class TestApplication
 {
     private readonly Dictionary<string, ApplicationSilo> silos;
     private readonly Func<ApplicationOrders> orders;
+    private readonly Func<IMultiDcClient> observer;
 
     internal TestApplication(MultiDcTestCluster cluster, string name, Action<ISiloBuilder>? configure, Func<IMultiDcClient> observer)
     {
         silos = cluster.Options.Datacenters.Except(cluster.Options.Witnesses)
             .ToDictionary(static datacenter => datacenter, datacenter => new ApplicationSilo(cluster, name, datacenter, configure));
+        this.observer = observer;
         orders = () => new(observer().Keyspace(silos.Values.First().Keyspace), name);
     }
 
@@ -34,6 +36,10 @@ public sealed class TestApplication
     /// <summary>The datacenter that owns a global grain. Null if none does.</summary>
     public async Task<string?> LocateAsync(IAddressable grain) =>
         (await orders().LocateAsync(grain.GetGrainId(), CancellationToken.None))?.Cluster;
+
+    /// <inheritdoc cref="TestStreams.WaitForDeliveryAsync"/>
+    public Task WaitForStreamsAsync(bool ignoreAbsent = false, TimeSpan? timeout = null) =>
+        TestStreams.WaitAsync(Silos.FirstOrDefault(static silo => silo.IsUp)?.Services, observer(), ignoreAbsent, timeout);
 
     /// <summary>Deactivates the global grains of a datacenter, and keeps new ones away until <see cref="OpenAsync"/>.</summary>
     public async Task DrainAsync(string datacenter)

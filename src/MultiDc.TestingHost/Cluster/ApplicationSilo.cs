@@ -19,6 +19,8 @@ internal sealed class ApplicationSilo(MultiDcTestCluster cluster, string applica
 
     public string Datacenter => datacenter;
 
+    public bool IsUp => host is not null;
+
     public string Keyspace { get; private set; } = "default";
 
     public IServiceProvider Services => host?.Services ?? throw new InvalidOperationException($"{datacenter} is down");

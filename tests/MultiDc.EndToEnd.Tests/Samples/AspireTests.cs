@@ -9,7 +9,8 @@ public sealed class AspireTests
 
         var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions { DisableDashboard = true });
         var multidc = builder.AddMultiDc(datacenters: int.Parse(args[1]), command: args[0]);
-        var orleans = builder.AddOrleans("shop").WithClustering(multidc).WithGrainStorage("Default", multidc);
+        var orleans = builder.AddOrleans("shop").WithClustering(multidc).WithGrainStorage("Default", multidc)
+            .WithStreaming("events", multidc);
         builder.AddExecutable("silo", "sh", ".", "-c", "env >environment").WithReference(orleans).WaitFor(multidc);
         await using var app = builder.Build();
         await app.StartAsync();
@@ -17,6 +18,7 @@ public sealed class AspireTests
         await app.ResourceNotifications.WaitForResourceAsync("silo", KnownResourceStates.TerminalStates);
         var environment = File.ReadAllLines("environment");
         Console.WriteLine(environment.Single(line => line.StartsWith("Orleans__Clustering__ProviderType")));
+        Console.WriteLine(string.Join(' ', environment.Where(line => line.StartsWith("Orleans__Streaming")).Order()));
         var console = healthy.Snapshot.Urls.Single(url => url.DisplayProperties.DisplayName == "Console").Url;
         Console.WriteLine($"console {(await new HttpClient().GetAsync(console)).StatusCode}");
         var connection = environment.Single(line => line.StartsWith("ConnectionStrings__multidc=")).Split('=', 2)[1];
@@ -54,6 +56,9 @@ public sealed class AspireTests
             var output = await RunAsync(
                 "bin/Release/net10.0/host.dll", Repository.PathOf("src/MultiDc.Host/bin/Release/net10.0/multidc"), $"{datacenters}");
             Assert.Matches($"(?s)ProviderType=MultiDc\n.*console OK\n.*starts {starts}\n", output);
+
+            // AspireSettingsTests in MultiDc.OrleansStreams.Tests starts silos and clients with these settings.
+            Assert.Contains("\nOrleans__Streaming__events__ProviderType=MultiDc Orleans__Streaming__events__ServiceKey=multidc\n", output);
         }
 
         static string ProjectOf(string name) => Repository.PathOf($"src/MultiDc.{name}/MultiDc.{name}.csproj");

@@ -28,6 +28,7 @@ public sealed partial class ReadmeExampleTests(SharedCluster shared)
         "tests/MultiDc.OrleansStreams.Tests/Manual/StreamsPage.cs",
         "tests/MultiDc.TestingHost.Tests/PageExamples.cs",
         "tests/MultiDc.TestingHost.Tests/SeveralShardsTests.cs",
+        "tests/MultiDc.OrleansStreams.Tests/Operations/TestingHostTests.cs",
         "tests/MultiDc.Web.Tests/ApplicationTests.cs",
     ];
 
