@@ -83,6 +83,8 @@
       href: operate/monitoring.md
     - name: Web console
       href: operate/console.md
+    - name: Operate streams
+      href: operate/streams.md
     - name: Doctor
       href: operate/doctor.md
     - name: Start, stop and restart
