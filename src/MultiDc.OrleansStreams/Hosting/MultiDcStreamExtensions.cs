@@ -52,6 +52,7 @@ public static class MultiDcStreamExtensions
             .PostConfigure<IServiceProvider>((place, provider) => OptionRules.ChoosePlace(place, provider, name));
         services.AddTransient<IConfigurationValidator>(provider => new OptionRules.Validator(provider, name));
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => new Lifecycle(provider, name));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, RestoreWarning>());
         services.TryAddSingleton(static provider => new StreamKeyspace(
             provider, provider.GetRequiredService<OwnershipOptions>(), provider.GetRequiredService<ProviderMetrics>(),
             TimeProvider.System));
