@@ -3,11 +3,13 @@ namespace MultiDc.Backup;
 /// <summary>Reads every byte of a backup.</summary>
 internal static class BackupCheck
 {
+    /// <summary>Checks all parts, and optionally shows the entries of each to the caller.</summary>
     /// <exception cref="BackupException">Something is damaged.</exception>
     public static void Require(
-        BackupFolder folder, string id, IEnumerable<KeyspaceBackup> keyspaces, Reporter progress, CancellationToken cancellationToken)
+        BackupFolder folder, string id, IEnumerable<KeyspaceBackup> keyspaces, Reporter progress, CancellationToken cancellationToken,
+        Action<KeyspaceBackup, IEnumerable<BackupEntry>>? onPart = null)
     {
-        if (FindDamage(folder, keyspaces, progress, cancellationToken).ToArray() is { Length: > 0 } damage)
+        if (FindDamage(folder, keyspaces, progress, onPart, cancellationToken).ToArray() is { Length: > 0 } damage)
         {
             throw new BackupException(
                 BackupError.Damaged, $"backup {id} is damaged: {Counted.Of(damage.Length, "file")} of it cannot be used")
@@ -19,7 +21,8 @@ internal static class BackupCheck
 
     /// <summary>Returns what is damaged, part by part. Reads on after damage, so that all of it is known.</summary>
     private static IEnumerable<string> FindDamage(
-        BackupFolder folder, IEnumerable<KeyspaceBackup> keyspaces, Reporter progress, CancellationToken cancellationToken)
+        BackupFolder folder, IEnumerable<KeyspaceBackup> keyspaces, Reporter progress,
+        Action<KeyspaceBackup, IEnumerable<BackupEntry>>? onPart, CancellationToken cancellationToken)
     {
         var (checkedKeys, bytes) = (0L, 0L);
         foreach (var keyspace in keyspaces)
@@ -31,7 +34,8 @@ internal static class BackupCheck
                 string? damage = null;
                 try
                 {
-                    folder.Read(part, after);
+                    var entries = folder.Read(part, after);
+                    onPart?.Invoke(keyspace, entries);
                 }
                 catch (BackupDamagedException exception)
                 {

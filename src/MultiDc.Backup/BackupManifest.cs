@@ -18,6 +18,9 @@ internal sealed record KeyspaceBackup(
     KeyspaceDescriptor Settings, WatchToken Revisions, long Keys, IReadOnlyDictionary<LeaseOfShard, DateTimeOffset> Leases,
     IReadOnlyList<BackupPart> Parts)
 {
+    /// <summary>True for a restore point whose shards were read at different moments, even if it has transactions.</summary>
+    public bool IsStaggered { get; init; }
+
     public long Bytes => Parts.Sum(static part => (long)part.Bytes);
 
     /// <summary>The greatest revision of its shards.</summary>
@@ -101,7 +104,8 @@ internal sealed record BackupManifest(
             Line(new KeyspaceLine(
                 "keyspace", ToJson(keyspace.Settings), keyspace.Revisions.ToString(), keyspace.Keys,
                 keyspace.Leases.OrderBy(static lease => lease.Key.Shard).ThenBy(static lease => lease.Key.Lease)
-                    .ToDictionary(static lease => lease.Key.ToString(), static lease => lease.Value)));
+                    .ToDictionary(static lease => lease.Key.ToString(), static lease => lease.Value),
+                keyspace.IsStaggered));
             foreach (var part in keyspace.Parts)
             {
                 Line(new PartLine("part", part.Sha256, part.Bytes, part.Keys, part.Last));
@@ -187,7 +191,8 @@ internal sealed record BackupManifest(
 
     private sealed record KeyspaceLine(
         string Type, JsonElement Ring, string Revisions, long Keys,
-        Dictionary<string, DateTimeOffset> Leases) : Line(Type)
+        Dictionary<string, DateTimeOffset> Leases,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsStaggered = false) : Line(Type)
     {
         public KeyspaceBackup ToKeyspace()
         {
@@ -198,7 +203,7 @@ internal sealed record BackupManifest(
                     WatchToken.Parse(Revisions),
                     Keys,
                     Leases.ToDictionary(static lease => LeaseOfShard.Parse(lease.Key), static lease => lease.Value),
-                    new List<BackupPart>());
+                    new List<BackupPart>()) { IsStaggered = IsStaggered };
         }
     }
 

@@ -14,6 +14,7 @@ internal sealed class RestoreRun
     private readonly BackupRestore restore;
     private readonly Reporter progress;
     private readonly List<KeyspaceDescriptor> done = [];
+    private readonly HashSet<string> warnings = [];
 
     public RestoreRun(
         BackupWork work, BackupManifest manifest, RestoreOptions options, IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen)
@@ -39,7 +40,7 @@ internal sealed class RestoreRun
             }
         }
 
-        BackupCheck.Require(work.Folder, manifest.Id, unwritten, progress, cancellationToken);
+        BackupCheck.Require(work.Folder, manifest.Id, unwritten, progress, cancellationToken, WarnOfStreams);
 
         // Nobody knows up to which moment salvaged stores have all writes.
         progress.Notice($"Restoring backup {manifest.Id}"
@@ -67,6 +68,15 @@ internal sealed class RestoreRun
         done.ForEach(keyspace => checkpoints.Save(keyspace, null));
         var mixed = restored.Where(static one => one.Kept > 0).ToArray();
         return mixed.Length == 0 ? restored : throw new BackupException(BackupError.Rejected, DescribeKept(mixed));
+    }
+
+    private void WarnOfStreams(KeyspaceBackup keyspace, IEnumerable<BackupEntry> entries)
+    {
+        if (StreamEntries.FindWarning(manifest, keyspace) is { } warning && entries.Any(static entry => StreamEntries.Contains(entry))
+            && warnings.Add(warning))
+        {
+            progress.Notice(warning);
+        }
     }
 
     // A resumed restore must also respect the deletes since its first run.

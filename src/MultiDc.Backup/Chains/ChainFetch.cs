@@ -51,6 +51,6 @@ internal sealed class ChainFetch(Bucket bucket, BackupFolder folder, Reporter pr
         await reader.ReadAsync(entry => writer.Add(entry)).ConfigureAwait(false);
         writer.Finish();
         var ends = ChainLeases.EndsOf(parts.SelectMany(static part => part.Leases), point, reader.LeaseLengths);
-        return (point, new(settings, point.Cut.Revisions, keys, ends, parts));
+        return (point, new(settings, point.Cut.Revisions, keys, ends, parts) { IsStaggered = !point.IsOneMoment });
     }
 }

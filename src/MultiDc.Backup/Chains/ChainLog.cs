@@ -29,6 +29,7 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
     private SegmentLink? previous = head?.Link;
     private int nextNumber = head?.Number + 1 ?? 0;
     private int storedSegments = head?.Number + 1 ?? 0;
+    private volatile bool hasStreams = head?.Last.HasStreams ?? false;
 
     /// <summary>It has got all changes up to here.</summary>
     public WatchToken Position { get; private set; } = start;
@@ -41,7 +42,19 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
 
     public bool HasNews => OpenBytes > 0 || parts.Count > 0;
 
+    public bool HasStreams => hasStreams;
+
     private int OpenBytes => changes.WrittenCount + (seen.Count * TransactionPartBytes);
+
+    /// <summary>Must see each entry of the scan and of the watch.</summary>
+    public void Note(in BackupEntry entry)
+    {
+        leases.Note(entry);
+        if (!hasStreams && StreamEntries.Contains(entry))
+        {
+            hasStreams = true;
+        }
+    }
 
     /// <summary>Adds a revision, and cuts a segment whenever one is full.</summary>
     public async Task AddAsync(WatchBatch batch, SeenPart? transaction, CancellationToken cancellationToken)
@@ -132,7 +145,7 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
         lock (gate)
         {
             EntryCodec.Write(changes, change);
-            leases.Note(change);
+            Note(change);
             work.AddOpenBytes(EntryCodec.LengthOf(change));
             return OpenBytes >= 2 * FullBytes;
         }
@@ -171,6 +184,7 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
             var segment = new Segment(from, Position, parts, Scan, leases.Take(), previous, hasTransactions ? seen : null, point)
             {
                 Changes = changes.WrittenMemory,
+                HasStreams = hasStreams,
             };
             work.AddOpenBytes(-OpenBytes);
             (from, changes, parts, seen) = (Position, new(), [], []);

@@ -1,9 +1,9 @@
 namespace MultiDc.Backup.Chains;
 
 /// <summary>Uploads the parts of a scan, and adds them to the chain's log.</summary>
-internal sealed class ChainScanOutput(ChainWork work, ChainName name, ChainLog log, ChainLeases leases) : IScanOutput<ChainPart>
+internal sealed class ChainScanOutput(ChainWork work, ChainName name, ChainLog log) : IScanOutput<ChainPart>
 {
-    public void Note(in BackupEntry entry) => leases.Note(entry);
+    public void Note(in BackupEntry entry) => log.Note(entry);
 
     public async Task<ChainPart> StoreAsync(BackupPart part, byte[] content, CancellationToken cancellationToken)
     {

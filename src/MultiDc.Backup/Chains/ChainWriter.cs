@@ -172,7 +172,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
             await (turns > 0 ? Task.CompletedTask : TakeTurnAsync(cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             try
             {
-                var output = new ChainScanOutput(work, name, log, leases);
+                var output = new ChainScanOutput(work, name, log);
                 await reader.ScanAsync(log.Scan.LastKey, log.Position, output, cancellationToken).ConfigureAwait(false);
                 log.Add(null);
             }
@@ -223,7 +223,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     private async Task<ChainPoint?> FindPointAsync(KeyspaceDescriptor now, PointFinder finder, CancellationToken cancellationToken)
     {
         var found = keyspace.HasRegisters
-            ? (startedAt, work.Time.GetUtcNow(), new ExactCut(WatchToken.OfAllShards(keyspace.Group, [reader.LastRevision]), []))
+            ? new(startedAt, work.Time.GetUtcNow(), new ExactCut(WatchToken.OfAllShards(keyspace.Group, [reader.LastRevision]), []))
             : await finder.FindAsync(now, cancellationToken).ConfigureAwait(false);
         var clocks = await leases.AskAsync(cancellationToken).ConfigureAwait(false);
         if (written is null)
@@ -240,9 +240,12 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
             throw Gone();
         }
 
-        return found is not var (from, to, cut) ? null : new(
+        return found is not var (from, to, cut, isOneMoment) ? null : new(
             from, ChainName.RoundUp(to), cut, work.ClusterId, BackupManifest.ToJson(now), clocks,
-            [.. view.Keyspaces.Select(static one => one.Name)], view.Roles, view.Ring.Value);
+            [.. view.Keyspaces.Select(static one => one.Name)], view.Roles, view.Ring.Value)
+        {
+            IsOneMoment = isOneMoment,
+        };
     }
 
     private async Task AddAsync(ChainLog log, ChainPoint? point, bool isLast, CancellationToken cancellationToken)

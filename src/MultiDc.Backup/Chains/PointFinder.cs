@@ -2,6 +2,9 @@ using MultiDc.Ring;
 
 namespace MultiDc.Backup.Chains;
 
+/// <summary>The times and revisions of a <see cref="ChainPoint"/>.</summary>
+internal sealed record FoundPoint(DateTimeOffset From, DateTimeOffset To, ExactCut Cut, bool IsOneMoment = false);
+
 /// <summary>Chooses the revisions of a chain's next point, and waits until the log has them.</summary>
 /// <param name="work">The system.</param>
 /// <param name="log">The chain.</param>
@@ -22,6 +25,7 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
     private List<SeenPart>? seen = isTold ? afterCut : null;
     private (long At, TimeSpan Wait) paused;
     private BackupException? failure;
+    private bool hasAnnouncedPauses;
 
     /// <summary>Must come before the log gets the revision.</summary>
     public void Note(SeenPart part)
@@ -35,10 +39,14 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
 
     /// <summary>Null if writes would have to pause again too soon.</summary>
     /// <exception cref="BackupException">A shard did not answer, or the watch is behind.</exception>
-    public async Task<(DateTimeOffset From, DateTimeOffset To, ExactCut Cut)?> FindAsync(
-        KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    public async Task<FoundPoint?> FindAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
         var (source, from, before) = (work.Source, work.Time.GetUtcNow(), log.Position);
+        if (NeedsOneMoment(keyspace) && failure is null)
+        {
+            return await FindInPauseAsync(keyspace, cancellationToken).ConfigureAwait(false);
+        }
+
         if (keyspace.HasTransactions && seen is null)
         {
             return work.Time.GetElapsedTime(paused.At) >= paused.Wait
@@ -59,7 +67,11 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
                     one.At.Revision > token.RevisionOf(one.At.Shard)?.Value ? token.With(one.At.Shard, new(one.At.Revision)) : token);
                 await ReachAsync(all, cancellationToken).ConfigureAwait(false);
                 Change(parts => parts?.FindAll(one => !cut.Contains(one.At)));
-                return (from, to, cut);
+
+                // The keyspace's first stream may have come with these very revisions.
+                return NeedsOneMoment(keyspace)
+                    ? await FindInPauseAsync(keyspace, cancellationToken).ConfigureAwait(false)
+                    : new(from, to, cut);
             }
 
             await Task.Delay(LookPause * 4, work.Time, cancellationToken).ConfigureAwait(false);
@@ -78,9 +90,25 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
             CommonMoment.ReadRevisionsAsync(source.Client, keyspace, source.Timeout, cancellationToken);
     }
 
+    // Whole transactions are not enough for streams. If the shards were read one after the other, a point could have a stream's cursor,
+    // but lack the consumer's write that came just before it.
+    private bool NeedsOneMoment(KeyspaceDescriptor keyspace) => keyspace is { HasTransactions: true, ShardCount: > 1 } && log.HasStreams;
+
+    private void AnnouncePause(KeyspaceDescriptor keyspace)
+    {
+        if (!NeedsOneMoment(keyspace))
+        {
+            work.Source.Progress.Notice($"{keyspace.Name}: writes may have been paused to take a consistent snapshot");
+        }
+        else if (!hasAnnouncedPauses)
+        {
+            hasAnnouncedPauses = true;
+            work.Source.Progress.Notice($"{keyspace.Name}: it has streams, so each restore point may pause writes briefly");
+        }
+    }
+
     // No part that writes is open at such a cut. One that only reads may end after it, and is then an orphan without changes.
-    private async Task<(DateTimeOffset From, DateTimeOffset To, ExactCut Cut)> FindInPauseAsync(
-        KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    private async Task<FoundPoint> FindInPauseAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
         ExactCut? cut = null;
         var retryWait = failure is null ? 3 * work.PointEvery : 2 * paused.Wait;
@@ -90,9 +118,10 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
         {
             var moment = await CommonMoment.FindAsync(work.Source.Client, [keyspace], work.Source.Timeout, work.Time, cancellationToken)
                 .ConfigureAwait(false);
-            work.Source.Progress.Notice($"{keyspace.Name}: writes may have been paused to take a consistent snapshot");
+            AnnouncePause(keyspace);
             await ReachAsync(moment.Revisions[keyspace.Name], cancellationToken).ConfigureAwait(false);
-            return (moment.From, moment.To, cut = new(moment.Revisions[keyspace.Name], []));
+            cut = new(moment.Revisions[keyspace.Name], []);
+            return new(moment.From, moment.To, cut, IsOneMoment: true);
         }
         catch (BackupException exception)
         {

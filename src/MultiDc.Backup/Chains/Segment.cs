@@ -21,6 +21,10 @@ internal sealed record Segment(
     [JsonIgnore]
     public ReadOnlyMemory<byte> Changes { get; init; }
 
+    /// <summary>True if the chain has had a key of a stream so far.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasStreams { get; init; }
+
     public static string HashOf(byte[] content) => Convert.ToHexStringLower(SHA256.HashData(content));
 
     /// <exception cref="BackupDamagedException">It is none.</exception>
@@ -70,4 +74,9 @@ internal sealed record ScanPosition(
 /// <param name="Ring">The version of the ring, which orders creations, drops and splits without a clock. Null in points of 0.4.0.</param>
 internal sealed record ChainPoint(
     DateTimeOffset From, DateTimeOffset To, ExactCut Cut, string ClusterId, JsonElement Settings, IReadOnlyList<ClockReading> Deadlines,
-    IReadOnlyList<string> Keyspaces, IReadOnlyList<AccessRole>? Roles = null, ulong? Ring = null);
+    IReadOnlyList<string> Keyspaces, IReadOnlyList<AccessRole>? Roles = null, ulong? Ring = null)
+{
+    /// <summary>True if all shards are known to be of one moment. Otherwise it can have a write and lack an earlier one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOneMoment { get; init; }
+}

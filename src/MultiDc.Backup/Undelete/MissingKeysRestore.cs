@@ -19,6 +19,7 @@ internal sealed class MissingKeysRestore(
     // A large state sorts before its parts, but is written after them, so that no grain reads an incomplete state.
     private readonly Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> largeStates = new(KeyEquality.Instance);
     private long bytes;
+    private long streamKeys;
 
     public async Task<MissingKeysResult> RunAsync(CancellationToken cancellationToken)
     {
@@ -28,6 +29,13 @@ internal sealed class MissingKeysRestore(
         result.Existing += kept.WrittenByClients;
         result.DeletedMeanwhile = kept.DeletedByClients;
         result.Doubtful = kept.Doubtful;
+        result.Skipped += streamKeys;
+        if (streamKeys > 0)
+        {
+            work.Progress.Notice($"{keyspace.Name}: warning: skipping {Counted.Of(streamKeys, "key")} of streams, which can only be "
+                + $"restored with the whole keyspace. {StreamEntries.Advice}");
+        }
+
         return result;
     }
 
@@ -83,6 +91,11 @@ internal sealed class MissingKeysRestore(
                 if (!absent.Contains(entry.Key))
                 {
                     result.Existing++;
+                }
+                else if (StreamEntries.Contains(entry))
+                {
+                    // Streams delete their keys in normal operation. A restored outbox entry, for example, would be published again.
+                    streamKeys++;
                 }
                 else if (OwnedKeys.Contains(entry) || await IsUnusedPartAsync(entry.Key, cancellationToken).ConfigureAwait(false))
                 {

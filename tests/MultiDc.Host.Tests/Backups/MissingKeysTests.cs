@@ -132,6 +132,19 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
         Assert.Equal(data, Live);
     }
 
+    [Fact]
+    public async Task Keys_that_streams_have_deleted_stay_deleted()
+    {
+        Put("data", "shop/streams/events/7");
+        var data = Live;
+        Put("1:{}", "shop/streams/outbox/events/0a/{cart/ada}/1", "shop/streams/events/{a}/1", "shop/streams/due/events/0/{a}");
+        await run.DoAsync("create");
+        Put(null, [.. Live.Keys]);
+
+        Assert.Contains("skipping 3 keys of streams", await RestoreAsync("shop/"));
+        Assert.Equal(data, Live);
+    }
+
     [Theory]
     [InlineData(State, Parts + "00", Parts + "01")]
     [InlineData(State)]
