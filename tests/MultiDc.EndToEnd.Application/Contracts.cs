@@ -13,3 +13,11 @@ internal sealed record Turn(ulong Token, int Count)
     public const string LockName = "{turns}";
     public const string CounterKey = "{turns}/count";
 }
+
+/// <summary>A process that uses streams. Counts are since its start, and latencies since its previous report.</summary>
+internal sealed record StreamReport(
+    long Published, long Retries, long Arrived, long Repeated, string? Violation, long ActiveStreams, int Activations,
+    long LiveHeapBytes, double P50Milliseconds, double P99Milliseconds);
+
+/// <summary>What a grain in a chain has stored: its count of events, its last token, and the first event that was out of order.</summary>
+internal sealed record LinkReport(int Count, long Token, string? Violation);

@@ -2,9 +2,10 @@ using System.Net;
 using MultiDc.AspNetCore;
 using MultiDc.Client.Hosting;
 using MultiDc.EndToEnd.Application;
+using MultiDc.EndToEnd.Application.Streams;
 using Orleans.Configuration;
 
-// A web server and a silo. Everything that they store is in the keyspace "default". The process ends when its input is closed.
+// A web server and a silo. By default, they store everything in the keyspace "default". The process ends when its input is closed.
 if (args is not [var configuration, var cluster, var endpoint])
 {
     Console.Error.WriteLine("usage: MultiDc.EndToEnd.Application CONFIGURATION CLUSTER ADDRESS:PORT");
@@ -20,12 +21,21 @@ builder.Logging.AddSimpleConsole(static console =>
 });
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
 builder.WebHost.UseUrls("http://127.0.0.1:0");
+var streams = builder.Configuration.GetSection("Streams");
 builder.UseOrleans(silo =>
 {
     var address = IPEndPoint.Parse(endpoint);
     silo.ConfigureEndpoints(address.Address, address.Port, gatewayPort: 0).Configure<ClusterOptions>(ids => ids.ClusterId = cluster);
-    silo.UseMultiDcClustering(static clustering => clustering.InitializationTimeout = TimeSpan.FromMinutes(5));
+    silo.UseMultiDcClustering(clustering =>
+    {
+        clustering.InitializationTimeout = TimeSpan.FromMinutes(5);
+        clustering.Keyspace = builder.Configuration["MembershipKeyspace"] ?? clustering.Keyspace;
+    });
     silo.AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService().WaitForMultiDc();
+    if (streams.Exists())
+    {
+        StreamSetup.Add(silo, streams);
+    }
 
     // With the default periods, a split could end before these tables are used again.
     silo.Configure<ClusterMembershipOptions>(static membership =>
@@ -48,6 +58,11 @@ builder.Services.AddSingleton(
 await using var app = builder.Build();
 app.UseSession();
 Routes.Map(app);
+if (streams.Exists())
+{
+    StreamSetup.Map(app);
+}
+
 await app.StartAsync();
 Console.WriteLine($"serves on {app.Urls.Single()}");
 await Task.Run(Console.In.ReadToEnd);

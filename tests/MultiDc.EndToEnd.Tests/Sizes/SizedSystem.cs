@@ -131,6 +131,14 @@ internal sealed class SizedSystem : IAsyncDisposable
             .Sum(static line => double.Parse(line.Split("} ")[1].Split(' ')[0], CultureInfo.InvariantCulture));
     }
 
+    /// <summary>The sum of a silo's series with this Prometheus name.</summary>
+    public async Task<double> ReadMetricAsync(SiloProcess silo, string name)
+    {
+        var page = await http.GetStringAsync(new Uri($"http://127.0.0.1:{webPorts[silo.Name]}/metrics"));
+        return page.Split('\n').Where(line => line.Split('{', ' ')[0] == name)
+            .Sum(static line => double.Parse(line[(line.LastIndexOf('}') + 1)..].Split(' ')[1], CultureInfo.InvariantCulture));
+    }
+
     /// <summary>The stores are too large to keep. The end of each log goes into the test's output.</summary>
     public async ValueTask DisposeAsync()
     {

@@ -5,7 +5,7 @@ using MultiDc.Testing;
 namespace MultiDc.EndToEnd.Tests.Splits;
 
 /// <summary>The process of <c>MultiDc.EndToEnd.Application</c> in one datacenter. It is an Orleans cluster of its own.</summary>
-internal sealed class ApplicationProcess(SizedSystem system, string datacenter) : IAsyncDisposable
+internal sealed class ApplicationProcess(SizedSystem system, string datacenter, string? cluster = null) : IAsyncDisposable
 {
     private const string Announcement = "serves on ";
 
@@ -19,6 +19,11 @@ internal sealed class ApplicationProcess(SizedSystem system, string datacenter) 
 
     public string Datacenter => datacenter;
 
+    public Dictionary<string, string?> Environment { get; init; } = [];
+
+    /// <summary>The process that was started last.</summary>
+    public RunningProcess Process => processes[^1];
+
     public bool IsServing => address is not null;
 
     /// <summary>How often it was started.</summary>
@@ -31,7 +36,11 @@ internal sealed class ApplicationProcess(SizedSystem system, string datacenter) 
 
     public async Task StartAsync()
     {
-        var start = new TestProcess("dotnet", Program, system.ClientConfigurationOf(datacenter), datacenter, $"127.0.0.1:{siloPort}");
+        var start = new TestProcess(
+            "dotnet", Program, system.ClientConfigurationOf(datacenter), cluster ?? datacenter, $"127.0.0.1:{siloPort}")
+        {
+            Environment = Environment,
+        };
 
         // A busy machine needs more than the default. Orleans gives up on a call after 30 seconds.
         start.Environment["MultiDc__DefaultTimeout"] = "00:00:25";
@@ -47,6 +56,13 @@ internal sealed class ApplicationProcess(SizedSystem system, string datacenter) 
         address = null;
         processes[^1].Kill();
         await processes[^1].WaitForExitAsync();
+    }
+
+    public async Task StopAsync()
+    {
+        address = null;
+        Process.CloseInput();
+        (await Process.WaitForExitAsync()).EnsureSuccess();
     }
 
     /// <summary>Sends a request once.</summary>
