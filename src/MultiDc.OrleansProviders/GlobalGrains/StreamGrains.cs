@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Orleans.Serialization.Invocation;
 
 namespace MultiDc.OrleansProviders.GlobalGrains;
@@ -13,12 +14,14 @@ internal static class StreamGrains
     /// <summary>In the request context of a delivery: the cluster in which the consumer has subscribed.</summary>
     public const string ClusterKey = "multidc.subscriber";
 
+    private static readonly ConcurrentDictionary<Type, bool> Deliveries = new();
+
     public static GrainType Type { get; } = GrainType.Create(TypeName);
 
-    public static bool IsDelivery(IInvokable? request) =>
-        request is not null && request.GetInterfaceType().IsDefined(typeof(StreamDeliveryAttribute), inherit: false);
+    public static bool IsDelivery(IInvokable? request) => request is not null
+        && Deliveries.GetOrAdd(request.GetInterfaceType(), static type => type.IsDefined(typeof(StreamDeliveryAttribute), inherit: false));
 }
 
-/// <summary>Marks the only grain extension that the relay also delivers to grains that are not global.</summary>
+/// <summary>Marks the interfaces of consumers. The relay delivers their calls also to grains that are not global.</summary>
 [AttributeUsage(AttributeTargets.Interface)]
 internal sealed class StreamDeliveryAttribute : Attribute;

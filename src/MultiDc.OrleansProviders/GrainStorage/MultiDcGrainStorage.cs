@@ -43,6 +43,8 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         sweeper = new(uploads, new(connection, logger), options.Time, logger);
     }
 
+    public StateOutboxes Outboxes => outboxes;
+
     private bool IsCopying => !string.IsNullOrEmpty(options.CopyFrom);
 
     private IGrainStorageSerializer Serializer => field ??= CheckedJsonSerializer.ReplaceDefault(services, options.GrainStorageSerializer);

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.OrleansInternals;
+using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.GrainStorage;
 
@@ -24,15 +25,18 @@ internal delegate IStateOutbox StateOutboxFactory(IGrainContext activation);
 internal sealed class StateOutboxes(IServiceProvider services, MultiDcStorageOptions storage)
 {
     private readonly Lazy<StateOutboxFactory?> factory = new(() =>
-        services.GetService<OwnershipOptions>()?.SharesKeysWith(storage, services) == true
+        services.GetService<OwnershipOptions>() is { } place && place.SharesKeysWith(storage, services)
+        && new ProviderConnection(services, place).Client == new ProviderConnection(services, storage).Client
             ? services.GetService<StateOutboxFactory>()
             : null);
 
+    public IStateOutbox? Of<TState>(IGrainContext? activation) => Of(typeof(TState), activation);
+
     /// <summary>Null for transactional state and journals, whose writes do not correspond to the grain's own changes.</summary>
-    public IStateOutbox? Of<TState>(IGrainContext? activation)
+    public IStateOutbox? Of(Type state, IGrainContext? activation)
     {
         if (activation is null || factory.Value is not { } create
-            || OrleansTypes.IsJournal(typeof(TState)) || OrleansTypes.IsTransactionalState(typeof(TState)))
+            || OrleansTypes.IsJournal(state) || OrleansTypes.IsTransactionalState(state))
         {
             return null;
         }

@@ -19,6 +19,8 @@ internal static class OrleansTransactions
     public static readonly NamedType Configuration = Package.Declare($"{Abstractions}.ITransactionalStateConfiguration");
     public static readonly NamedMember StorageName = Configuration.Value<string>("StorageName");
     public static readonly NamedMember StateName = Configuration.Value<string>("StateName");
+    public static readonly NamedType Transient = Package.Declare("Orleans.Transactions.OrleansTransactionTransientFailureException");
+    public static readonly NamedType InDoubt = Package.Declare("Orleans.Transactions.OrleansTransactionInDoubtException");
     public static readonly NamedType Options = Package.Declare("Orleans.Configuration.TransactionalStateOptions");
     public static readonly NamedMember PingPeriod = Options.Value<TimeSpan>("RemoteTransactionPingFrequency");
 

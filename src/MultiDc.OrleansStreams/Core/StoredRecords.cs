@@ -89,6 +89,10 @@ internal sealed record SubscriptionRecord(Subscriber Subscriber, long Epoch, Pos
 
     public bool IsAbsent { get; init; }
 
+    /// <summary>Another cluster in which the same grain has resumed the subscription. It takes over if the first one is lost.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Standby { get; init; }
+
     /// <summary>The request that caused the last rewind. A retry of it changes nothing.</summary>
     public Guid? Rewind { get; init; }
 

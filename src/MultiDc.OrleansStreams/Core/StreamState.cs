@@ -55,6 +55,7 @@ internal sealed class StreamState(
             Subscriptions.AddImplicit(commit, deployment.ImplicitSubscribers);
         }
 
+        Subscriptions.FailOverAbsent(commit, deployment);
         Subscriptions.RemoveAll(commit, one => one.Subscriber.IsClient && now.Elapsed - one.HeardAt >= options.ClientTimeout);
 
         if (now.Elapsed >= saveAt && !Subscriptions.IsSaving)

@@ -64,9 +64,9 @@ internal sealed class SubscriptionTable(IEnumerable<SubscriptionRecord> stored, 
 
         // Clusters share state, so the same grain in a surviving cluster can take over with the stored handle.
         var next = subscription.Record;
-        if (next.Subscriber.Cluster is { } cluster && !isClusterRunning(cluster))
+        if (next.Subscriber.Cluster != request.Subscriber.Cluster)
         {
-            next = next with { Subscriber = next.Subscriber with { Cluster = request.Subscriber.Cluster } };
+            next = FailOver(next with { Standby = request.Subscriber.Cluster }, isClusterRunning);
         }
 
         if (next.Rewind != request.RequestId && CursorBefore(request.From, commit.Head) is { } cursor)
@@ -88,6 +88,21 @@ internal sealed class SubscriptionTable(IEnumerable<SubscriptionRecord> stored, 
 
         subscription.RetryNow();
         return Describe(subscription);
+    }
+
+    /// <summary>A grain may have resumed a subscription before the lease of the lost cluster had expired.</summary>
+    public void FailOverAbsent(Commit commit, IDeployment deployment)
+    {
+        foreach (var subscription in all.Values)
+        {
+            if (subscription.Record is { IsAbsent: true, Standby: not null } && commit.HasRoomForSubscription
+                && FailOver(subscription.Record, deployment.IsClusterRunning) is var next && next != subscription.Record)
+            {
+                subscription.Record = next;
+                subscription.RetryNow();
+                commit.Save(next);
+            }
+        }
     }
 
     public StreamReply Park(Commit commit, StreamRequest.Park request)
@@ -149,6 +164,11 @@ internal sealed class SubscriptionTable(IEnumerable<SubscriptionRecord> stored, 
             Find(id)?.Saved = saved;
         }
     }
+
+    private static SubscriptionRecord FailOver(SubscriptionRecord record, Func<string, bool> isRunning) =>
+        record is { Subscriber.Cluster: { } lost, Standby: { } standby } && !isRunning(lost) && isRunning(standby)
+            ? record with { Subscriber = record.Subscriber with { Cluster = standby }, Standby = lost }
+            : record;
 
     private static StreamReply Describe(Subscription subscription) =>
         StreamReply.Done with { Epoch = subscription.Record.Epoch, Cursor = subscription.Record.Cursor };

@@ -49,7 +49,7 @@ public static class MultiDcStreamExtensions
             options.IsOnlyForStreams = true;
         });
         services.AddOptions<OwnershipOptions>()
-            .PostConfigure<IServiceProvider>((place, provider) => OptionRules.ChoosePlace(place, provider, name));
+            .PostConfigure<IServiceProvider>((place, provider) => OptionRules.ChoosePlace(place, provider, services, name));
         services.AddTransient<IConfigurationValidator>(provider => new OptionRules.Validator(provider, name));
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => new Lifecycle(provider, name));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, RestoreWarning>());
@@ -58,6 +58,8 @@ public static class MultiDcStreamExtensions
             TimeProvider.System));
         services.TryAddSingleton<StateOutboxFactory>(static provider => grain =>
             new GrainOutbox(grain.GrainId, grain.GetComponent<Ownership>()?.Revision ?? 0, provider.GetRequiredService<StreamKeyspace>()));
+        services.TryAddSingleton<GrainStates>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureGrainContextProvider, GrainStates>());
         services.TryAddKeyedTransient<IGrainExtension>(
             typeof(IStreamExtension),
             static (provider, _) => new GrainConsumer(provider.GetRequiredService<IGrainContextAccessor>().GrainContext));

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
+using MultiDc.Client.Hosting;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.Hosting;
@@ -16,10 +17,10 @@ internal static class OptionRules
     private static readonly TimeSpan LongestTime = TimeSpan.FromDays(36_500);
 
     /// <summary>A provider can choose the place only if the application has no global grains, whose claims would move.</summary>
-    public static void ChoosePlace(OwnershipOptions place, IServiceProvider services, string name)
+    public static void ChoosePlace(OwnershipOptions place, IServiceProvider services, IServiceCollection registered, string name)
     {
         var own = services.OptionsOf<MultiDcStreamOptions>(name);
-        if (!HasConnection(place) && own.ServiceKey is not (null or "") && CanReplaceDefaultClient(own.ServiceKey, services))
+        if (!HasConnection(place) && own.ServiceKey is not (null or "") && CanReplaceDefaultClient(own.ServiceKey, services, registered))
         {
             place.ServiceKey = own.ServiceKey;
         }
@@ -78,10 +79,12 @@ internal static class OptionRules
     }
 
     // Aspire registers only a keyed client. Global grains can share it, unless they would otherwise connect to another system.
-    private static bool CanReplaceDefaultClient(object serviceKey, IServiceProvider services)
+    private static bool CanReplaceDefaultClient(object serviceKey, IServiceProvider services, IServiceCollection registered)
     {
+        // Every provider registers a fallback client, which does not count.
+        var own = registered.Except(new ServiceCollection().TryAddMultiDcClient());
         var configuration = services.GetService<IConfiguration>();
-        return !services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IMultiDcClient))
+        return !own.Any(static one => one.ServiceType == typeof(IMultiDcClient) && !one.IsKeyedService)
             && configuration?.GetSection("MultiDc:Datacenters").Exists() != true
             && (serviceKey is "multidc" || configuration?.GetConnectionString("multidc") is null);
     }

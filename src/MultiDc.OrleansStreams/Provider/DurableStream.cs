@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Runtime;
 using Orleans.Serialization;
@@ -93,11 +92,11 @@ internal sealed class DurableStream<T> : IAsyncStream<T>, IOnDeserialized
 
     internal void AddToOutbox(T item)
     {
-        if (Provider.CurrentGrain is not { } grain || grain.GetComponent<IStateOutbox>() is not GrainOutbox outbox)
+        if (Provider.CurrentGrain is not { } grain || Provider.States.FindOutbox(grain) is not { } outbox)
         {
             throw new InvalidOperationException(
                 "PublishWithNextWrite must be called on the scheduler of a grain that has persistent state in a MultiDc grain storage, "
-                + "with the Application and Keyspace of streams. Transactional state and journals have no outbox.");
+                + "with the Application, Keyspace and connection of streams. Transactional state and journals have no outbox.");
         }
 
         using var span = EventCodec.StartPublishing(Name);

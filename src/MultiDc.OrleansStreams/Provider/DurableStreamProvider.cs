@@ -57,10 +57,12 @@ internal sealed class DurableStreamProvider : IStreamProvider, IStreamSubscripti
 
     public IGrainFactory Grains => field ??= services.GetRequiredService<IGrainFactory>();
 
-    /// <summary>Null in a client, which has none of the next three services either.</summary>
+    /// <summary>Null in a client, which has none of the next four services either.</summary>
     public LocalSilo? Silo => field ??= services.GetService<LocalSilo>();
 
     public StreamKeyspace Keyspace => field ??= services.GetRequiredService<StreamKeyspace>();
+
+    public GrainStates States => field ??= services.GetRequiredService<GrainStates>();
 
     public ImplicitSubscriptions Implicit => field ??= new(services, Context.Logger);
 

@@ -5,7 +5,6 @@ using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Runtime;
 using Orleans.Concurrency;
-using Orleans.Storage;
 using Orleans.Streams;
 using Orleans.Streams.Core;
 
@@ -16,7 +15,8 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
 {
     private readonly HashSet<Guid> attaching = [];
     private bool hasLackedHandler;
-    private bool hasStaleState;
+
+    public bool HasStaleState { get; private set; }
 
     public override string Name { get; } = Subscriber.NameOf(context.GrainId);
 
@@ -25,7 +25,7 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
     public async Task<DeliveryReply> DeliverAsync(Delivery delivery)
     {
         var id = delivery.Subscriber.Id;
-        if (hasStaleState || attaching.Contains(id))
+        if (HasStaleState || attaching.Contains(id))
         {
             return new(DeliveryStatus.Busy);
         }
@@ -34,6 +34,11 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
         {
             var stream = new StreamName(delivery.Stream);
             var provider = context.ActivationServices.GetRequiredKeyedService<DurableStreamProvider>(stream.Provider);
+            if (delivery.Subscriber.IsImplicit && FindImplicit(provider, stream) is null)
+            {
+                return new(DeliveryStatus.NoHandler, Error: "its class no longer subscribes to this namespace");
+            }
+
             attaching.Add(id);
             try
             {
@@ -55,7 +60,7 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
         return await ReceiveAsync(delivery);
     }
 
-    /// <summary>A grain that is not global sees the subscriptions of its own cluster, and those of a cluster that is lost.</summary>
+    /// <summary>A grain that is not global sees the subscriptions of its own cluster, or else those of a cluster that is lost.</summary>
     public override async Task<IEnumerable<Subscriber>> ListAsync(DurableStreamProvider provider, StreamName stream)
     {
         if (FindImplicit(provider, stream) is { } own)
@@ -64,18 +69,25 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
         }
 
         var all = await provider.ListAsync(stream, Name);
-        var isGlobal = context.GetComponent<Ownership>() is { IsOff: false };
+        if (context.GetComponent<Ownership>() is not null)
+        {
+            return all;
+        }
+
         var running = provider.Silo!.View.Clusters;
-        return all.Where(one => isGlobal || one.Cluster is null || one.Cluster == provider.Cluster || !running.Contains(one.Cluster));
+        var byCluster = all.ToLookup(one => one.Cluster ?? provider.Cluster);
+        return byCluster.Contains(provider.Cluster)
+            ? byCluster[provider.Cluster]
+            : byCluster.FirstOrDefault(cluster => !running.Contains(cluster.Key))?.ToArray() ?? [];
     }
 
     /// <summary>After a failed write, memory has changes that the store lacks. A retry would skip the event or publish twice.</summary>
     public override void OnHandlerFailed(Exception exception)
     {
-        var isStale = context.GetComponent<IStateOutbox>() is GrainOutbox { HasUnsavedChanges: true };
-        if (isStale || exception is InconsistentStateException)
+        if (context.ActivationServices.GetRequiredService<GrainStates>().MayBeStale(context, exception))
         {
-            hasStaleState = true;
+            HasStaleState = true;
+            (context.GetComponent<IStateOutbox>() as GrainOutbox)?.Abandon();
 
             // With the exception as the reason, Orleans would fail the queued calls instead of forwarding them.
             context.Deactivate(new(DeactivationReasonCode.ApplicationError, "A stream handler failed to write its state."));

@@ -21,7 +21,7 @@ internal interface IStreamExtension : IGrainExtension
 }
 
 /// <summary>Receives events in a client. Calls interleave, so that a slow subscription does not delay the others.</summary>
-[Alias("MultiDc.IStreamObserver"), GrainInterfaceType("multidc.stream.observer")]
+[Alias("MultiDc.IStreamObserver"), GrainInterfaceType("multidc.stream.observer"), StreamDelivery]
 internal interface IStreamObserver : IGrainObserver
 {
     [Alias("Deliver"), AlwaysInterleave]

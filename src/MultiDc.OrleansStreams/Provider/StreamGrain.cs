@@ -13,6 +13,8 @@ namespace MultiDc.OrleansStreams.Provider;
 [GrainType(StreamGrains.TypeName), Reentrant, Immovable]
 internal sealed class StreamGrain : Grain, IStreamGrain
 {
+    private static readonly TimeSpan MisplacedLifetime = TimeSpan.FromMilliseconds(200);
+
     private DurableStreamProvider? provider;
     private StreamLoop? loop;
     private Task running = Task.CompletedTask;
@@ -28,6 +30,11 @@ internal sealed class StreamGrain : Grain, IStreamGrain
             loop = new(name, new(provider.Keyspace, name, ownership.Revision), new StreamHost(name, ownership, provider), provider.Context);
             running = RunAsync(loop);
         }
+        else
+        {
+            // A relayed call does not reach this activation's method, but would keep it alive.
+            this.RegisterGrainTimer(LeaveAsync, MisplacedLifetime, Timeout.InfiniteTimeSpan);
+        }
 
         return Task.CompletedTask;
     }
@@ -39,8 +46,6 @@ internal sealed class StreamGrain : Grain, IStreamGrain
             return loop.HandleAsync(request);
         }
 
-        // During a rolling deployment, the retry may find a silo that has the provider.
-        DeactivateOnIdle();
         var detail = $"silo {GrainContext.Address.SiloAddress} lacks its provider. Call AddMultiDcStreams() with this name in all silos";
         return Task.FromResult(new StreamReply(ReplyStatus.Unavailable, detail));
     }
@@ -64,5 +69,12 @@ internal sealed class StreamGrain : Grain, IStreamGrain
         RequestContext.Clear();
         Activity.Current = null;
         await loop.RunAsync();
+    }
+
+    // During a rolling deployment, the next activation may be in a silo that has the provider.
+    private Task LeaveAsync()
+    {
+        DeactivateOnIdle();
+        return Task.CompletedTask;
     }
 }

@@ -86,7 +86,8 @@ internal sealed class StreamHost(StreamName name, Ownership ownership, DurableSt
     {
         try
         {
-            if (delivery.Events is [var first, ..])
+            // A client that lacks a type of the context could not read the call at all.
+            if (!delivery.Subscriber.IsClient && delivery.Events is [{ Event.Context: not [] } first, ..])
             {
                 provider.Codec.ImportContext(first.Event);
             }

@@ -21,11 +21,13 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     private long sequence;
     private int writesInProgress;
     private HashSet<string>? lockedStates;
-    private bool hasFailed;
+    private HashSet<string>? failedStates;
+    private bool hasRefused;
+    private bool isAbandoned;
     private bool mayCommitOutOfOrder;
 
     /// <summary>True if the grain's memory probably has changes that the store lacks.</summary>
-    public bool HasUnsavedChanges => hasFailed || (IsInUse && Unwritten.Count > 0);
+    public bool HasUnsavedChanges => hasRefused || isAbandoned || failedStates is { Count: > 0 } || (IsInUse && Unwritten.Count > 0);
 
     /// <summary>Deactivates the grain after a write with events has failed.</summary>
     public Action? Deactivate { get; set; }
@@ -44,7 +46,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
         var entry = Unwritten.Find(one => one.Stream == stream) ?? new(stream, caller, provider);
         if (FindRefusal(entry, added) is { } refusal)
         {
-            hasFailed = true;
+            hasRefused = true;
             provider.Metrics.CountFailure(provider, refusal);
             throw refusal.ToException(stream);
         }
@@ -62,6 +64,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     public void OnRead(string stateKey)
     {
         lockedStates?.Remove(stateKey);
+        failedStates?.Remove(stateKey);
         if (IsInUse)
         {
             Discard();
@@ -74,11 +77,22 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
 
     public void OnWriteFailed(string stateKey)
     {
-        hasFailed = true;
+        failedStates ??= [];
+        failedStates.Add(stateKey);
         if (IsInUse && Unwritten.Count > 0)
         {
             Unwritten.Clear();
             Lock(stateKey);
+        }
+    }
+
+    /// <summary>A handler has failed, and its retry will publish again. So no later write may take the events that it has left.</summary>
+    public void Abandon()
+    {
+        if (IsInUse && Unwritten.Count > 0)
+        {
+            Unwritten.Clear();
+            isAbandoned = true;
         }
     }
 
@@ -94,7 +108,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
 
     public async Task<StateETag> WriteAsync(StateChange change, Func<StateChange, Task<StateETag>> write)
     {
-        if (lockedStates?.Contains(change.Key) == true)
+        if (isAbandoned || lockedStates?.Contains(change.Key) == true)
         {
             throw new InconsistentStateException(
                 $"The state '{change.Key}' was not changed, because an earlier write with stream events has failed. Read the state again.");
@@ -103,7 +117,14 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
         try
         {
             var written = await (IsInUse && Unwritten.Count > 0 ? WriteWithEventsAsync(change, write) : write(change));
-            hasFailed = false;
+            hasRefused = false;
+            failedStates?.Remove(change.Key);
+            if (change.Clears && IsInUse && Unwritten.Count > 0)
+            {
+                // The storage now resets the state, including the changes that these events describe.
+                OnWriteFailed(change.Key);
+            }
+
             return written;
         }
         catch (Exception)

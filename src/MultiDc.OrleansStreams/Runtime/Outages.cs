@@ -1,5 +1,6 @@
 using MultiDc.Client;
 using MultiDc.OrleansProviders;
+using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Runtime.Messaging;
 using Orleans.Storage;
 
@@ -14,7 +15,8 @@ internal static class Outages
         MultiDcUnavailableException unavailable => new MultiDcRejectedException(unavailable.Reason, "").IsTransient,
         StreamRejectedException rejected => rejected.Reason != StreamRejectionReason.LimitExceeded,
         MultiDcOutcomeUnknownException or StreamOutcomeUnknownException or GlobalGrainException or InconsistentStateException => true,
-        _ => cause is SiloUnavailableException or OrleansMessageRejectionException or ConnectionFailedException,
+        SiloUnavailableException or OrleansMessageRejectionException or ConnectionFailedException => true,
+        _ => OrleansTransactions.InDoubt.Is(cause.GetType()) || OrleansTransactions.Transient.FindIn(cause.GetType()) is not null,
     });
 
     /// <summary>Orleans wraps the exceptions of storage providers.</summary>

@@ -12,16 +12,23 @@ internal sealed class OutboxIntake(StreamLoop stream)
 
     private readonly HashSet<string> open = [];
     private TimeSpan retryAt;
+    private int waitingForLoad;
     private bool isLoaded;
 
-    public bool IsBusy => open.Count > 0;
+    public bool IsBusy => open.Count > 0 || waitingForLoad > 0;
 
     /// <summary>If it succeeds, the stream has all entries that existed when it was called.</summary>
     public async Task<StreamReply> CollectAsync(StreamRequest.Collect request)
     {
-        if (!isLoaded && await stream.HandleAsync(new StreamRequest.Wake(HaveSilosChanged: false)) is { IsDone: false } notLoaded)
+        if (!isLoaded)
         {
-            return notLoaded;
+            waitingForLoad++;
+            var loaded = await stream.HandleAsync(new StreamRequest.Wake(HaveSilosChanged: false));
+            waitingForLoad--;
+            if (!loaded.IsDone)
+            {
+                return loaded;
+            }
         }
 
         isLoaded = true;

@@ -25,7 +25,8 @@ internal sealed class CallReceiver(
 
         if (call.Cluster is not null && StreamGrains.IsDelivery(call.Request))
         {
-            return await FollowAsync(new Route.Deliver(IsPlain: true), call);
+            var isHeld = types.Contains(grain.Type) && silo.View.Settings.IsSwitching(grain.Type);
+            return await FollowAsync(isHeld ? new Route.Hold(CallRules.Switching) : new Route.Deliver(IsPlain: true), call);
         }
 
         if (!RelayedCall.IsToObserver(grain, call.Request) && !types.Contains(grain.Type))

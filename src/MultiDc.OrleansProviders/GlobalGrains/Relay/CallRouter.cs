@@ -168,7 +168,7 @@ internal sealed class CallRouter(
         for (var number = 1; ; number++)
         {
             var refusals = new List<(string? Cluster, string Reason)>();
-            foreach (var other in ListObserverHosts(hint).Where(one => !answered.Contains(one?.Cluster)))
+            foreach (var other in ListObserverHosts(hint).Where(one => !answered.Contains(one?.Cluster) && CanRead(one, call)))
             {
                 var sent = other is null ? delivery.DeliverAsync(call, isPlain: true) : links.SendAsync(other, FrameKind.Call, call);
                 var attempt = await sent;
@@ -204,6 +204,10 @@ internal sealed class CallRouter(
             await PauseAsync(call, number, refusals[0].Reason);
         }
     }
+
+    // A silo without streams would answer with an exception, which looks like that of the observer.
+    private bool CanRead(SiloRecord? other, RelayedCall call) =>
+        other is null || !StreamGrains.IsDelivery(call.Request) || silo.View.ClassesOf(other)?.Streams is not null;
 
     // Null stands for this cluster.
     private IEnumerable<SiloRecord?> ListObserverHosts(OwnerHint? hint) => silo.View.Silos.Values.Where(other => !silo.IsInCluster(other))

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Client.Hosting;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.OrleansInternals;
@@ -61,6 +62,11 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
         {
             // The sender of a one-way call must learn of a refusal too.
             var options = call.Options & ~InvokeMethodOptions.OneWay;
+            if (call.Target.IsClient() && MustCallObserversFromGrain())
+            {
+                return new(await SendToSiloAsync(call).ConfigureAwait(false));
+            }
+
             if (isPlain && call.Request is not IOutgoingGrainCallFilter)
             {
                 return new(await SendPlainAsync(call).ConfigureAwait(false));
@@ -99,7 +105,7 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
         return result is null ? Response.Completed : Response.FromResult(result);
     }
 
-    /// <summary>In a client: lets a silo route the call.</summary>
+    /// <summary>Lets a silo's relay grain route the call of a client, or make a call to an observer.</summary>
     public async Task<Response> SendToSiloAsync(RelayedCall call)
     {
         var reserve = call.Remaining * (1 - GatewaySearchShare);
@@ -126,6 +132,10 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
         var key = GrainIdKeyExtensions.CreateIntegerKey(target.GetUniformHashCode() % RelayGrains);
         return (GrainReference)Grains.GetGrain<IRelayGrain>(GrainId.Create(GrainType.Create(RelayGrain.TypeName), key));
     }
+
+    // A silo that hosts MultiDc and enforces permissions disconnects a client that responds to anything but a grain.
+    private bool MustCallObserversFromGrain() =>
+        services.HostsMultiDc() && services.GetRequiredService<IGrainContextAccessor>().GrainContext.GrainId.IsClient();
 
     // A silo is still active while it hands over its grains. Orleans may choose it again and again, not least because it is getting empty.
     private bool TryAskForThisSilo()

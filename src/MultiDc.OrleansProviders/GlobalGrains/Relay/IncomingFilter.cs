@@ -30,7 +30,8 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
     {
         if (context.Request is ClientRequest request)
         {
-            return RouteAsync(context, request.Call, 0);
+            var isForObserver = request.Call.Target.IsClient() && !IsFromClient(context);
+            return isForObserver ? CallObserverAsync(context, request.Call) : RouteAsync(context, request.Call, 0);
         }
 
         if (context.Grain is HandoverGrain)
@@ -60,16 +61,22 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
         return configurator is not null;
     }
 
+    private static bool IsFromClient(IIncomingGrainCallContext context) =>
+        context.SourceId is { } source && source.IsClient() && !$"{source.Key}".StartsWith("hosted-", StringComparison.Ordinal);
+
     // The application's filters are skipped, because they may demand a user.
     private static async Task ServePeerAsync(IIncomingGrainCallContext context)
     {
-        if (context.SourceId is { } source && source.IsClient() && !$"{source.Key}".StartsWith("hosted-", StringComparison.Ordinal))
+        if (IsFromClient(context))
         {
             throw new UnauthorizedAccessException("Only a silo may announce its shutdown.");
         }
 
         context.Response = await context.Request.Invoke();
     }
+
+    private async Task CallObserverAsync(IIncomingGrainCallContext context, RelayedCall call) =>
+        context.Response = await services.GetRequiredService<ClusterDelivery>().SendPlainAsync(call);
 
     private async Task InvokeInTransactionAsync(IIncomingGrainCallContext context, Ownership ownership, TransactionCall call)
     {
