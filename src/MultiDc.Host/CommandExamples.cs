@@ -19,6 +19,7 @@ internal static class CommandExamples
         multidc drill bank --rounds 3
         multidc drill split --kill
         multidc drill grains --rounds 3
+        multidc drill streams --rounds 3
         multidc drill soak --minutes 2h --output soak
         multidc drill journey
         multidc run --web

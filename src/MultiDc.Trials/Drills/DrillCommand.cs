@@ -8,6 +8,7 @@ using MultiDc.Trials.Drills.Retrying;
 using MultiDc.Trials.Drills.Shop;
 using MultiDc.Trials.Drills.Soak;
 using MultiDc.Trials.Drills.Splitting;
+using MultiDc.Trials.Drills.Streams;
 using MultiDc.Trials.Drills.Watching;
 
 namespace MultiDc.Trials.Drills;
@@ -32,6 +33,7 @@ internal static class DrillCommand
         command.Add(new BankDrill().Create(surroundings, script));
         command.Add(new SplitDrill().Create(surroundings, script));
         command.Add(new GrainsDrill().Create(surroundings, script));
+        command.Add(new StreamsDrill().Create(surroundings, script));
         command.Add(new SoakDrill().Create(surroundings, script));
         command.Add(JourneyDrill.Create(surroundings));
         return command;

@@ -4,17 +4,27 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MultiDc.Bank;
+#if !RELEASE_0_3_0
+using MultiDc.Bank.Streams;
+#endif
 using Orleans.Configuration;
 
 // One silo with its callers. The drill gives orders on standard input, and judges the file of events.
-if (args is not [var configuration, var application, var cluster, var endpoint, var eventFile, var mode and ("global" or "plain")])
+if (args is not [var configuration, var application, var cluster, var endpoint, var eventFile, var mode]
+    || mode is not ("global" or "plain" or "streams" or "streams-unchecked"))
 {
-    Console.Error.WriteLine("usage: multidc-bank CONFIGURATION APPLICATION CLUSTER ADDRESS:PORT EVENTS global|plain");
+    Console.Error.WriteLine(
+        "usage: multidc-bank CONFIGURATION APPLICATION CLUSTER ADDRESS:PORT EVENTS global|plain|streams|streams-unchecked");
     return 2;
 }
 
 using var log = new StreamWriter($"{eventFile}.log") { AutoFlush = true };
 Console.SetError(log);
+using var events = TextWriter.Synchronized(new StreamWriter(eventFile) { AutoFlush = true });
+var hasStreams = mode is "streams" or "streams-unchecked";
+
+// The streams drill splits the keyspace, so it creates one for the application.
+var keyspace = hasStreams ? application : "default";
 var builder = Host.CreateEmptyApplicationBuilder(new());
 builder.Configuration.AddJsonFile(Path.GetFullPath(configuration)).AddInMemoryCollection([new("MultiDc:Application", application)]);
 builder.Logging.AddSimpleConsole(static console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "))
@@ -24,25 +34,42 @@ builder.UseOrleans(silo =>
 {
     var address = IPEndPoint.Parse(endpoint);
     silo.ConfigureEndpoints(address.Address, address.Port, gatewayPort: 0).Configure<ClusterOptions>(ids => ids.ClusterId = cluster)
-        .UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().AddStateStorageBasedLogConsistencyProviderAsDefault().UseTransactions();
+        .UseMultiDcClustering(options => options.Keyspace = keyspace)
+        .AddMultiDcGrainStorageAsDefault(options => options.Keyspace = keyspace)
+        .AddStateStorageBasedLogConsistencyProviderAsDefault().UseTransactions();
 #if !RELEASE_0_3_0
-    if (mode == "global")
+    if (mode != "plain")
     {
         // A key such as "dc2/7" names its home. So each fault meets grains, and they return afterwards.
         silo.UseMultiDcGlobalGrains(static options =>
             (options.AllApplicationGrains, options.Home) = (true, static grain => $"{grain.Key}".Split('/')[0]));
     }
+
+    if (hasStreams)
+    {
+        StreamSetup.Add(silo, events, checksTokens: mode == "streams");
+    }
+    else
+    {
+        StreamSetup.RemoveConsumers(silo);
+    }
 #endif
 });
 using var host = builder.Build();
 await host.StartAsync();
-using var events = new StreamWriter(eventFile) { AutoFlush = true };
-var callers = ActivatorUtilities.CreateInstance<Callers>(host.Services, TextWriter.Synchronized(events));
+Func<string[], Task<string>> obey = ActivatorUtilities.CreateInstance<Callers>(host.Services, events).ObeyAsync;
+#if !RELEASE_0_3_0
+if (hasStreams)
+{
+    obey = ActivatorUtilities.CreateInstance<StreamOrders>(host.Services, Path.GetFileName(eventFile)).ObeyAsync;
+}
+#endif
+
 while (await Task.Run(Console.ReadLine) is { } order)
 {
-    Console.WriteLine($"{order}\t{await callers.ObeyAsync(order.Split(' '))}");
+    Console.WriteLine($"{order}\t{await obey(order.Split(' '))}");
 }
 
-await callers.ObeyAsync(["rest"]);
+await obey(["rest"]);
 await host.StopAsync();
 return 0;

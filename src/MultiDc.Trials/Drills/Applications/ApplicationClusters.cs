@@ -12,11 +12,18 @@ namespace MultiDc.Trials.Drills.Applications;
 /// <param name="Work">The line that starts the load, also after a restart. The names of all clusters are appended.</param>
 /// <param name="Progress">The line that asks for counts of successes, separated by spaces. The drill waits until each has grown.</param>
 /// <param name="BriefProgress">Replaces <paramref name="Progress"/> during the faults of a brief drill.</param>
-internal sealed record ApplicationWorkload(string Program, string Mode, string Work, string Progress, string BriefProgress);
+internal sealed record ApplicationWorkload(string Program, string Mode, string Work, string Progress, string BriefProgress)
+{
+    /// <summary>True if the program expects a keyspace with the application's name. The drill creates it, and can split it.</summary>
+    public bool HasOwnKeyspace { get; init; }
+}
 
 /// <summary>Runs an Orleans application with a cluster of one process in each datacenter. A cluster has its datacenter's name.</summary>
 internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillStage stage) : IDisposable
 {
+    /// <summary>The initial number of shards in an application's own keyspace.</summary>
+    public const int Shards = 4;
+
     private const int Successes = 3;
     private static readonly TimeSpan WorkLength = TimeSpan.FromSeconds(5);
 
@@ -25,6 +32,8 @@ internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillSta
     private readonly List<string> eventFiles = [];
 
     public string Application { get; } = $"drill-{Guid.NewGuid():N}"[..14];
+
+    public string Keyspace => workload.HasOwnKeyspace ? Application : DrillWorkload.Keyspace;
 
     public string[] Names { get; } = [.. stage.System.Datacenters];
 
@@ -39,6 +48,13 @@ internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillSta
     {
         stage.StartObserver(Names[0]);
         await stage.UntilWholeAsync();
+        if (workload.HasOwnKeyspace)
+        {
+            await stage.DoAsync("multidc", Names[0], "keyspace", "create", Keyspace, "--shards", $"{Shards}", "--timeout", "120");
+            await stage.ObserveAsync(Keyspace);
+            await stage.UntilWholeAsync();
+        }
+
         stage.Tell($"application {Application} starts; its logs are in {Folder}");
         await Task.WhenAll(Names.Select(StartAsync));
     }

@@ -1,5 +1,14 @@
 namespace MultiDc.Trials.Drills.Applications;
 
+internal enum ClusterFaultKind
+{
+    Kill,
+    Pause,
+    Partition,
+    Drain,
+    Split,
+}
+
 /// <summary>A fault of a cluster, between two timestamps.</summary>
 internal sealed record ClusterFault(string What, string Cluster, long From, long To);
 
@@ -10,10 +19,31 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
 
     public IReadOnlyList<ClusterFault> Caused => caused;
 
+    /// <summary>Runs before each fault, with the name of its victim.</summary>
+    public Func<string, Task> Prepare { get; init; } = static _ => Task.CompletedTask;
+
+    /// <summary>Runs when the other clusters make progress again. The fault lasts until it has finished.</summary>
+    public Func<ClusterFaultKind, Task> Prolong { get; init; } = static _ => Task.CompletedTask;
+
     /// <summary>Each round has a kill, a pause, a partition and a drain. The clusters take turns as the victim.</summary>
-    public async Task PlayAsync(int rounds)
+    public Task PlayAsync(int rounds) => PlayAsync(rounds, [KillAsync, PauseAsync, CutOffAsync, DrainAsync]);
+
+    public Task PlayKillsAsync(int rounds) => PlayAsync(rounds, [KillAsync]);
+
+    /// <summary>Doubles the shards of the application's own keyspace.</summary>
+    public Task SplitAsync()
     {
-        Func<string, Task>[] round = [KillAsync, PauseAsync, CutOffAsync, DrainAsync];
+        const int Shards = 2 * ApplicationClusters.Shards;
+        var name = clusters.Names[0];
+        return CauseAsync(
+            ClusterFaultKind.Split, $"the keyspace is split into {Shards} shards", name,
+            () => stage.DoAsync(
+                "multidc", name, "keyspace", "split", clusters.Keyspace, "--shards", $"{Shards}", "--yes", "--timeout", "180"),
+            () => stage.ObserveAsync(clusters.Keyspace));
+    }
+
+    private async Task PlayAsync(int rounds, Func<string, Task>[] round)
+    {
         await clusters.LetWorkAsync();
         for (var number = 0; number < rounds * round.Length; number++)
         {
@@ -22,8 +52,9 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
     }
 
     /// <summary>Causes a fault in a cluster, heals it, and waits until all clusters make progress.</summary>
-    public async Task CauseAsync(string what, string name, Func<Task> make, Func<Task> undo)
+    private async Task CauseAsync(ClusterFaultKind kind, string what, string name, Func<Task> make, Func<Task> undo)
     {
+        await Prepare(name);
         await stage.FaultAsync(what, name, [], MakeAsync, TimeSpan.Zero, undo);
         await stage.UntilWholeAsync();
         await clusters.LetWorkAsync();
@@ -33,6 +64,7 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
             var from = stage.Time.GetTimestamp();
             await make();
             await clusters.LetWorkAsync(except: name);
+            await Prolong(kind);
             caused.Add(new(what, name, from, stage.Time.GetTimestamp()));
         }
     }
@@ -40,7 +72,8 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
     private Task KillAsync(string name)
     {
         return CauseAsync(
-            $"kill -9 of all of {name}", name, MakeAsync, () => Task.WhenAll(stage.DoAsync("start-dc", name), clusters.StartAsync(name)));
+            ClusterFaultKind.Kill, $"kill -9 of all of {name}", name, MakeAsync,
+            () => Task.WhenAll(stage.DoAsync("start-dc", name), clusters.StartAsync(name)));
 
         Task MakeAsync()
         {
@@ -51,7 +84,9 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
 
     private Task PauseAsync(string name)
     {
-        return CauseAsync($"SIGSTOP of cluster {name} beyond its lease", name, () => SignalAsync("-STOP"), () => SignalAsync("-CONT"));
+        return CauseAsync(
+            ClusterFaultKind.Pause, $"SIGSTOP of cluster {name} beyond its lease", name,
+            () => SignalAsync("-STOP"), () => SignalAsync("-CONT"));
 
         Task SignalAsync(string signal) => stage.DoAsync("exec", name, "bash", "-c", $"kill {signal} {clusters[name].Id}");
     }
@@ -64,13 +99,15 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
             return Task.CompletedTask;
         }
 
-        return CauseAsync($"{name} is cut off", name, () => stage.DoAsync("cut", name), () => stage.DoAsync("heal"));
+        return CauseAsync(
+            ClusterFaultKind.Partition, $"{name} is cut off", name, () => stage.DoAsync("cut", name), () => stage.DoAsync("heal"));
     }
 
     private Task DrainAsync(string name)
     {
-        return CauseAsync($"cluster {name} is drained", name, () => RunAsync("drain"), () => RunAsync("open"));
+        return CauseAsync(ClusterFaultKind.Drain, $"cluster {name} is drained", name, () => RunAsync("drain"), () => RunAsync("open"));
 
-        Task RunAsync(string verb) => stage.DoAsync("multidc", name, "grains", verb, clusters.Application, name, "--timeout", "60");
+        Task RunAsync(string verb) =>
+            stage.DoAsync("multidc", name, "grains", verb, clusters.Application, name, "--keyspace", clusters.Keyspace, "--timeout", "180");
     }
 }

@@ -19,10 +19,7 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
         {
             Description = "Run without global grains, to show that the drill then fails even without a fault.",
         };
-    private readonly Option<FileInfo?> program = new("--program")
-    {
-        Description = "The application. Default: multidc-bank, as built from src/samples/MultiDc.Bank.", HelpName = "file",
-    };
+    private readonly Option<FileInfo?> program = BankProgram.CreateOption();
 
     protected override IEnumerable<Option> Options => [rounds, off, program, Brief];
 
@@ -31,11 +28,7 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
 
     protected override async Task<DrillReport> PlayAsync(GrainsOptions options, DrillStage stage)
     {
-        var file = options.Program ?? stage.System.InClone("src/samples/MultiDc.Bank/bin/Release/net10.0/multidc-bank");
-        if (!File.Exists(file))
-        {
-            throw new DrillFailedException($"there is no {file}. Build it with: dotnet build src/samples/MultiDc.Bank -c Release");
-        }
+        var file = BankProgram.Find(options.Program, stage);
 
         // Transactions that a fault has met hold their locks until Orleans' timeouts, so a brief drill waits only for reads.
         var bank = new ApplicationWorkload(file, options.IsGlobal ? "global" : "plain", "work bank", "successes", BriefProgress: "reads");
