@@ -30,12 +30,25 @@ public sealed class DevelopmentSiloTests(World world)
         await RunSiloAsync(_ => world.ExpectAtLeastOnceAsync(key, "before in dc1", "poison in dc1", "after in dc1"));
     }
 
+    // With enforced permissions, the gateway disconnects a client that responds to anything else.
+    [Fact]
+    public Task A_relayed_call_reaches_an_observer_from_a_grain() => RunSiloAsync(static async client =>
+    {
+        var observer = new RelayedObserver();
+
+        var caller = await client.CreateObjectReference<IRelayedObserver>(observer).FindCallerAsync();
+
+        Assert.Equal("multidc.relay", $"{caller?.Type}");
+        GC.KeepAlive(observer);
+    });
+
     private async Task RunSiloAsync(Func<IClusterClient, Task> use)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Logging.AddProvider(world.Log);
         builder.Services.AddSingleton(world.Journal).AddSingleton<IReplicaStore>(_ => new MemoryReplicaStore(disk));
         builder.UseOrleans(static silo => silo.UseLocalhostClustering(World.FreePort(), World.FreePort()).UseMultiDc()
+            .AddOutgoingGrainCallFilter<RelayedObserver.Relay>()
             .AddMultiDcGrainStorageAsDefault().AddMultiDcStreams("events", static options => options.ParkPoisonEvents = false));
         using var host = builder.Build();
         await host.StartAsync();
