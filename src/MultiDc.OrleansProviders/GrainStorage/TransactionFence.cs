@@ -54,6 +54,7 @@ internal sealed class TransactionFence(IGrainContext grain)
         else if (call.MethodName is OrleansTransactions.Ping)
         {
             await CheckAsync(call, load, load.Writes);
+            await OrleansTransactions.BreakLockAsync(call);
             await call.Invoke();
         }
         else

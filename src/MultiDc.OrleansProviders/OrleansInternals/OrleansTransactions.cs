@@ -52,6 +52,9 @@ internal static class OrleansTransactions
     private static readonly NamedMember NewParticipant =
         Participant.Method(ConstructorInfo.ConstructorName, typeof(string), typeof(GrainReference), null);
 
+    private static readonly NamedMember Commit =
+        Manager.Method(PrepareAndCommit, typeof(string), typeof(Guid), null, typeof(DateTime), null, typeof(int));
+
     // Filters only recognize these.
     static OrleansTransactions()
     {
@@ -60,13 +63,13 @@ internal static class OrleansTransactions
         resource.Call<string>(Confirm, StateArgument);
         Array.ForEach(LastMessages, name => resource.Call<Guid>(name, TransactionArgument));
         Manager.Call<string>(Ping, StateArgument);
-        Manager.Call<Guid>(PrepareAndCommit, TransactionArgument);
+        Manager.Call<Guid>(Ping, TransactionArgument);
     }
 
     /// <summary>The name of the state that a Ping or Confirm is for.</summary>
     public static string StateOf(IGrainCallContext call) => (string)call.Request.GetArgument(StateArgument)!;
 
-    /// <summary>The transaction of a Prepared or PrepareAndCommit.</summary>
+    /// <summary>The transaction of a Ping, Prepared or PrepareAndCommit.</summary>
     public static Guid TransactionOf(IGrainCallContext call) => (Guid)call.Request.GetArgument(TransactionArgument)!;
 
     /// <summary>Null if the request has no part in a transaction.</summary>
@@ -102,6 +105,19 @@ internal static class OrleansTransactions
     public static bool IsNeverChanged(object? state) => state is not null && CommittedSequence.Get<long>(state) == 0
         && !PreparesOf(state).Any()
         && RecordMetadata.Get<object?>(state) is { } metadata && CommitRecords.Get<ICollection?>(metadata) is { Count: 0 };
+
+    /// <summary>Aborts the call's transaction if it still holds the manager's lock. One in the commit queue is not affected.</summary>
+    /// <remarks>
+    /// A manager answers a Ping with an abort if the transaction has not reached its commit queue. But it keeps the lock and the vote of
+    /// the participant, so a slow PrepareAndCommit would still commit, without that participant. This must run before each Ping.
+    /// </remarks>
+    public static Task BreakLockAsync(IIncomingGrainCallContext call)
+    {
+        // Null becomes an access count of zero, which no lock matches. Unlike Abort, this also answers a PrepareAndCommit that waits.
+        var noWriters = Activator.CreateInstance(typeof(List<>).MakeGenericType(Participant.Type));
+        object?[] arguments = [StateOf(call), TransactionOf(call), null, DateTime.MinValue, noWriters, int.MaxValue];
+        return (Task)Commit.Invoke(call.Request.GetTarget(), arguments)!;
+    }
 
     /// <summary>Tells the manager of a prepared transaction, if it names one, that a participant has failed.</summary>
     public static void VoteAgainst(object prepare, GrainReference participant, string stateName)

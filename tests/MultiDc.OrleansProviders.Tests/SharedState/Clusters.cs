@@ -24,6 +24,9 @@ public sealed class Clusters : IAsyncLifetime
 
     public MultiDcKeyspace Keyspace => Store.Client.Keyspace("default");
 
+    /// <summary>Filters for the calls that grains receive, by the grain's key. They run before the storage's filter.</summary>
+    public ConcurrentDictionary<string, Func<IIncomingGrainCallContext, Task>> Filters { get; } = new();
+
     internal AppHost this[string silo] => silos[silo];
 
     /// <summary>Gives faults to a cluster's writes for a grain. They count from 0.</summary>
@@ -56,6 +59,7 @@ public sealed class Clusters : IAsyncLifetime
                 .Value?.Invoke(),
         }));
         silo.Configure<ClusterOptions>(options => options.ClusterId = clusterId)
+            .AddIncomingGrainCallFilter(call => Filters.TryGetValue($"{call.TargetId.Key}", out var filter) ? filter(call) : call.Invoke())
             .UseMultiDcClustering(options => options.Application = cluster)
             .AddMultiDcGrainStorageAsDefault(options => (options.Application, options.Time) = ("bank", SiloTime))
             .AddMultiDcGrainStorage("merging", static options => (options.Application, options.MergeJournals) = ("merging", true))

@@ -1,3 +1,4 @@
+using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Transactions;
 using static MultiDc.OrleansProviders.Tests.Support.Given;
 
@@ -93,6 +94,55 @@ public sealed class TransactionTests(Clusters clusters)
         await UntilAsync(
             async () => (await StoredAsync(a)).Metadata.CommitRecords.Count == 0 || (await StoredAsync(b)).PendingStates.Count == 0,
             clusters["eu"].Log.Warnings);
+        Assert.Equal((900, 1100), await BalancesAsync("eu"));
+    }
+
+    [Fact]
+    public async Task A_manager_does_not_commit_after_it_has_answered_a_ping_with_an_abort()
+    {
+        var pinged = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        clusters.Filters[a] = async call =>
+        {
+            if (call.MethodName is OrleansTransactions.PrepareAndCommit)
+            {
+                await pinged.Task;
+            }
+
+            await call.Invoke();
+            if (call.MethodName is OrleansTransactions.Ping)
+            {
+                pinged.TrySetResult();
+            }
+        };
+        var failure = await Record.ExceptionAsync(() => TransferAsync("eu"));
+        Assert.Equal((1000, 1000), await BalancesAsync("eu"));
+        Assert.IsType<OrleansBrokenTransactionLockException>(failure);
+    }
+
+    [Fact]
+    public async Task Breaking_the_lock_aborts_a_commit_that_has_arrived_but_is_not_queued_yet()
+    {
+        // Orleans queues the commit in a later turn.
+        clusters.Filters[a] = static call => call.MethodName is OrleansTransactions.PrepareAndCommit
+            ? Task.WhenAll(call.Invoke(), OrleansTransactions.BreakLockAsync(call))
+            : call.Invoke();
+        await Assert.ThrowsAsync<OrleansBrokenTransactionLockException>(() => TransferAsync("eu"));
+        Assert.Equal((1000, 1000), await BalancesAsync("eu"));
+    }
+
+    [Fact]
+    public async Task A_ping_does_not_abort_a_commit_that_is_being_stored()
+    {
+        var (transfer, commit) = await TransferUntilCommitAsync();
+        clusters.Filters[a] = async call =>
+        {
+            await call.Invoke();
+            if (call.MethodName is OrleansTransactions.Ping)
+            {
+                commit.TrySetResult();
+            }
+        };
+        await transfer;
         Assert.Equal((900, 1100), await BalancesAsync("eu"));
     }
 
