@@ -112,10 +112,17 @@ public static class MultiDcGlobalGrainExtensions
         return services.GetRequiredService<ClusterDelivery>().CreateRuntime(filters);
     }
 
-    private sealed class FrequentPings<TOptions> : IConfigureOptions<TOptions>
+    private sealed class FrequentPings<TOptions>(IOptions<MultiDcGlobalGrainOptions> global) : IConfigureOptions<TOptions>
         where TOptions : class
     {
-        public void Configure(TOptions options) => OrleansTransactions.PingPeriod.Set(options, TransactionPingPeriod);
+        // An early ping is safe only for state in MultiDc's storage. See OrleansTransactions.BreakLockAsync.
+        public void Configure(TOptions options)
+        {
+            if (global.Value is { AllowUnfencedState: false, IsOnlyForStreams: false })
+            {
+                OrleansTransactions.PingPeriod.Set(options, TransactionPingPeriod);
+            }
+        }
     }
 
     // Orleans creates it while it creates the silo, and the client of a silo with MultiDc needs that silo.

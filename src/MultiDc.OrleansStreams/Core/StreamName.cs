@@ -48,6 +48,11 @@ internal readonly record struct StreamName(string Text)
 
     public static byte[] Unescape(string text)
     {
+        if (!text.Contains('%'))
+        {
+            return Encoding.UTF8.GetBytes(text);
+        }
+
         var parts = text.Split('%');
         List<byte> bytes = [.. Encoding.UTF8.GetBytes(parts[0])];
         foreach (var part in parts.Skip(1))

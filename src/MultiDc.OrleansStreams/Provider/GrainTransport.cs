@@ -12,7 +12,7 @@ internal sealed class GrainTransport(DurableStreamProvider provider) : IStreamTr
     {
         try
         {
-            return await provider.Grains.GetGrain<IStreamGrain>(stream.Grain).HandleAsync(request).ConfigureAwait(false);
+            return await provider.Grains.GetStream(stream.Grain).HandleAsync(request).ConfigureAwait(false);
         }
         catch (Exception refusal) when (refusal is GlobalGrainUnavailableException or MultiDcRejectedException { IsTransient: false })
         {

@@ -60,7 +60,7 @@ internal sealed class StreamHost(StreamName name, Ownership ownership, DurableSt
         {
             if (subscriber.IsClient)
             {
-                return await provider.Grains.GetGrain<IStreamObserver>(subscriber.ToGrainId()).DeliverAsync(delivery);
+                return await provider.Grains.GetClient(subscriber.ToGrainId()).DeliverAsync(delivery);
             }
 
             if (subscriber.Cluster is { } cluster)
@@ -68,7 +68,7 @@ internal sealed class StreamHost(StreamName name, Ownership ownership, DurableSt
                 RequestContext.Set(StreamGrains.ClusterKey, cluster);
             }
 
-            return await provider.Grains.GetGrain<IStreamExtension>(subscriber.ToGrainId()).DeliverAsync(delivery);
+            return await provider.Grains.GetConsumer(subscriber.ToGrainId()).DeliverAsync(delivery);
         }
         catch (TimeoutException timeout) when (!subscriber.IsClient)
         {

@@ -26,12 +26,16 @@ internal sealed class StreamStore(StreamKeyspace keyspace, StreamName stream, ul
 
     private StreamKeys Keys => keyspace.Keys;
 
+    private string HeadKey => field ??= Keys.Head(tag);
+
+    private Compare HasClaim => field ??= Conditions.Is(Keys.Claim(tag), claim);
+
     public Task<StoredStream> LoadAsync() => keyspace.InTurnAsync(async () =>
     {
         var stored = new StoredStream(new(stream.Text), []);
-        await foreach (var entry in keyspace.ScanAsync(KeyInterval.OfPrefix(Keys.Head(tag))))
+        await foreach (var entry in keyspace.ScanAsync(KeyInterval.OfPrefix(HeadKey)))
         {
-            if (StoredValue.KeyOf(entry) == Keys.Head(tag))
+            if (StoredValue.KeyOf(entry) == HeadKey)
             {
                 stored = stored with { Head = StoredValue.JsonOf<StreamHead>(entry) };
                 headRevision = entry.ModifyRevision.Value;
@@ -48,7 +52,7 @@ internal sealed class StreamStore(StreamKeyspace keyspace, StreamName stream, ul
     /// <summary>Returns the commit's revision, or null if the activation no longer owns the stream.</summary>
     public async Task<long?> WriteAsync(Commit commit)
     {
-        Compare[] conditions = [Conditions.Is(Keys.Head(tag), headRevision), Conditions.Is(Keys.Claim(tag), claim)];
+        Compare[] conditions = [Conditions.Is(HeadKey, headRevision), HasClaim];
         var result = await keyspace.Queued.BatchAsync(conditions, OperationsOf(commit));
         if (!result.Succeeded)
         {
@@ -124,7 +128,7 @@ internal sealed class StreamStore(StreamKeyspace keyspace, StreamName stream, ul
 
     private IEnumerable<WriteOperation> OperationsOf(Commit commit)
     {
-        yield return Do.PutBytes(Keys.Head(tag), StoredValue.OfJson(commit.Head), commit.HeadExpires ? EmptyHeadLifetime : null);
+        yield return Do.PutBytes(HeadKey, StoredValue.OfJson(commit.Head), commit.HeadExpires ? EmptyHeadLifetime : null);
         if (commit.Record is { } record)
         {
             yield return Do.PutBytes(Keys.Record(tag, record.Key), EventValue.Of(record.Start, record.Events));
