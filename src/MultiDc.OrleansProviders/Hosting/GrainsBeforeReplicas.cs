@@ -18,6 +18,9 @@ internal sealed class GrainsBeforeReplicas(IServiceProvider services)
 
     private readonly ConcurrentDictionary<IGrainContext, bool> activations = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>Runs when the grains are gone, and the replicas are still there.</summary>
+    public Func<CancellationToken, Task> AfterGrains { get; set; } = static _ => Task.CompletedTask;
+
     public bool TryGetConfigurator(
         GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator)
     {
@@ -67,5 +70,6 @@ internal sealed class GrainsBeforeReplicas(IServiceProvider services)
 
         await Task.WhenAll(grains.Select(static grain => grain.Deactivated)).WaitAsync(cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await AfterGrains(cancellationToken).ConfigureAwait(false);
     }
 }

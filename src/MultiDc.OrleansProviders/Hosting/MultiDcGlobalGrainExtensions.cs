@@ -132,6 +132,7 @@ public static class MultiDcGlobalGrainExtensions
 
         public void Participate(ISiloLifecycle lifecycle)
         {
+            services.GetService<GrainsBeforeReplicas>()?.AfterGrains = StopIfAloneAsync;
             lifecycle.Subscribe(nameof(SiloUpkeep), ServiceLifecycleStage.ApplicationServices, static _ => Task.CompletedTask, StopAsync);
             lifecycle.Subscribe(
                 nameof(SiloUpkeep), ServiceLifecycleStage.Active,
@@ -151,6 +152,16 @@ public static class MultiDcGlobalGrainExtensions
                 // The other silos pause their transactions only briefly, so the announcement must come last.
                 await (services.GetService<OpenTicks>()?.StopAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
                 await services.GetRequiredService<SiloPeers>().PauseTransactionsAsync(cancellationToken).ConfigureAwait(false);
+            }
+        }
+
+        // A development silo has the only replicas, so it could not release its lease after them.
+        private async Task StopIfAloneAsync(CancellationToken cancellationToken)
+        {
+            if (upkeep is { } running && services.GetRequiredService<LocalSilo>().View.Silos.Count == 1)
+            {
+                upkeep = null;
+                await running.StopAsync(cancellationToken).ConfigureAwait(false);
             }
         }
 

@@ -5,6 +5,7 @@ using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.OrleansStreams;
 using MultiDc.OrleansStreams.Core;
@@ -58,6 +59,7 @@ public static class MultiDcStreamExtensions
             TimeProvider.System));
         services.TryAddSingleton<StateOutboxFactory>(static provider => grain =>
             new GrainOutbox(grain.GrainId, grain.GetComponent<Ownership>()?.Revision ?? 0, provider.GetRequiredService<StreamKeyspace>()));
+        services.AddOrderedDeactivation();
         services.TryAddSingleton<GrainStates>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureGrainContextProvider, GrainStates>());
         services.TryAddKeyedTransient<IGrainExtension>(

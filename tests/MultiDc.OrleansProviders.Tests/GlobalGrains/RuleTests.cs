@@ -72,6 +72,14 @@ public sealed class RuleTests : ProviderTests
     }
 
     [Fact]
+    public void Prepared_grains_do_not_ask_soon_if_their_state_may_be_unfenced()
+    {
+        var services = Silo(static silo => silo.UseMultiDcGlobalGrains(static options => options.AllowUnfencedState = true));
+        var ping = services.GetRequiredService<IOptions<TransactionalStateOptions>>().Value.RemoteTransactionPingFrequency;
+        Assert.Equal(new TransactionalStateOptions().RemoteTransactionPingFrequency, ping);
+    }
+
+    [Fact]
     public void Hints_that_nobody_uses_make_room()
     {
         var (hints, unused) = (new OwnerHints(), GrainId.Create("cart", "unused"));

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansStreams.Tests.Clusters;
 using MultiDc.Server.Hosting;
@@ -30,6 +31,18 @@ public sealed class DevelopmentSiloTests(World world)
         await RunSiloAsync(_ => world.ExpectAtLeastOnceAsync(key, "before in dc1", "poison in dc1", "after in dc1"));
     }
 
+    [Fact]
+    public async Task The_silo_gives_up_its_lease_before_its_replicas_stop()
+    {
+        LeaseObserver? observer = null;
+
+        await RunSiloAsync(static _ => Task.CompletedTask, services => services
+            .Configure<MultiDcGlobalGrainOptions>(static options => options.LeaseTime = TimeSpan.FromHours(1))
+            .AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => observer = new(provider, world)));
+
+        Assert.True(observer!.HasLeaseEnded);
+    }
+
     // With enforced permissions, the gateway disconnects a client that responds to anything else.
     [Fact]
     public Task A_relayed_call_reaches_an_observer_from_a_grain() => RunSiloAsync(static async client =>
@@ -42,7 +55,7 @@ public sealed class DevelopmentSiloTests(World world)
         GC.KeepAlive(observer);
     });
 
-    private async Task RunSiloAsync(Func<IClusterClient, Task> use)
+    private async Task RunSiloAsync(Func<IClusterClient, Task> use, Action<IServiceCollection>? configure = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Logging.AddProvider(world.Log);
@@ -50,6 +63,7 @@ public sealed class DevelopmentSiloTests(World world)
         builder.UseOrleans(static silo => silo.UseLocalhostClustering(World.FreePort(), World.FreePort()).UseMultiDc()
             .AddOutgoingGrainCallFilter<RelayedObserver.Relay>()
             .AddMultiDcGrainStorageAsDefault().AddMultiDcStreams("events", static options => options.ParkPoisonEvents = false));
+        configure?.Invoke(builder.Services);
         using var host = builder.Build();
         await host.StartAsync();
         try
@@ -62,5 +76,18 @@ public sealed class DevelopmentSiloTests(World world)
         {
             await host.StopAsync();
         }
+    }
+
+    // Holds up the shutdown in the stage before that of the replicas.
+    private sealed class LeaseObserver(IServiceProvider services, World world) : ILifecycleParticipant<ISiloLifecycle>
+    {
+        public bool HasLeaseEnded { get; private set; }
+
+        public void Participate(ISiloLifecycle lifecycle) =>
+            lifecycle.Subscribe(nameof(LeaseObserver), ServiceLifecycleStage.BecomeActive, static _ => Task.CompletedTask, async stop =>
+            {
+                await world.UntilAsync(() => services.GetRequiredService<LocalSilo>().Lease is null).WaitAsync(stop);
+                HasLeaseEnded = true;
+            });
     }
 }
