@@ -39,7 +39,11 @@ internal sealed class StreamWaker(StreamKeyspace keyspace, StreamCaller caller, 
             .. view.Silos.Values.Where(silo => view.ClassesOf(silo)?.Streams?.Contains(provider) == true)
                 .Select(static silo => silo.Id).Order(StringComparer.Ordinal),
         ];
-        return silos is [var first, ..] && first == lease ? $"{view.Revision} {view.Silos.Count} {string.Join(' ', silos)}" : null;
+
+        // A status outlives its lease, so their number also reveals a silo that has come and gone between two looks.
+        return silos is [var first, ..] && first == lease
+            ? $"{view.Revision} {view.Silos.Count} {view.Statuses.Count} {string.Join(' ', silos)}"
+            : null;
     }
 
     /// <summary>Activates a stream again that has left this silo with work, as in a drain. If that fails, the next scan does it.</summary>
