@@ -7,7 +7,7 @@ namespace MultiDc.OrleansStreams.Hosting;
 
 /// <summary>Warns at a silo's start if backups cannot capture its streams and their consumers at the same moment.</summary>
 internal sealed partial class RestoreWarning(
-    IServiceProvider services, OwnershipOptions place, ILocalSiloDetails silo, ILogger<RestoreWarning> logger)
+    IServiceProvider services, OwnershipOptions place, ILocalSiloDetails silo, TimeProvider time, ILogger<RestoreWarning> logger)
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(30);
@@ -45,7 +45,7 @@ internal sealed partial class RestoreWarning(
         {
             while (!isForDevelopment && !await TryCheckAsync(connection, stop))
             {
-                await Task.Delay(RetryPause, TimeProvider.System, stop);
+                await Task.Delay(RetryPause, time, stop);
             }
         }
         catch (Exception exception)

@@ -28,7 +28,7 @@ public sealed class RestoreWarningTests(World world)
             .AddKeyedSingleton<IMultiDcClient>("production", new ClientOfSilos(store.Client, silos)).BuildServiceProvider();
         using var warning = new RestoreWarning(
             services, new OwnershipOptions { ServiceKey = "production" }, world["eu"].GetRequiredService<ILocalSiloDetails>(),
-            log.For<RestoreWarning>());
+            TimeProvider.System, log.For<RestoreWarning>());
         var lifecycle = new SiloLifecycleSubject(log.For<SiloLifecycleSubject>());
         warning.Participate(lifecycle);
 

@@ -9,6 +9,7 @@ using System.Runtime.InteropServices;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.OrleansProviders;
+using MultiDc.OrleansStreams;
 using MultiDc.Server.Basics;
 using Orleans.Serialization.Invocation;
 
@@ -30,7 +31,7 @@ internal sealed class RandomMessages(int seed)
     public static Assembly[] Product { get; } =
     [
         typeof(IReplicaGrain).Assembly, typeof(IMultiDcClient).Assembly, typeof(SiloCredential).Assembly,
-        typeof(GlobalGrainException).Assembly,
+        typeof(GlobalGrainException).Assembly, typeof(MultiDcStreamException).Assembly,
     ];
 
     /// <summary>All serializable types, and the types that Orleans generates for the arguments of calls.</summary>
@@ -39,6 +40,8 @@ internal sealed class RandomMessages(int seed)
         .. Product.SelectMany(static assembly => assembly.GetTypes())
             .Where(static type => IsGenerated(type) || IsCall(type))
             .Where(static type => !type.IsAbstract)
+            // References to streams need a running host to be deserialized. The streams' ReferenceTests send them.
+            .Where(static type => type.Name is not ("DurableStream`1" or "DurableHandle`1"))
             .OrderBy(static type => type.FullName, StringComparer.Ordinal),
     ];
 
