@@ -71,6 +71,8 @@ internal sealed class TicketedLink(IDatacenterLink inner, ITicketSource tickets)
 
     public TimeSpan? RoundTripTime => inner.RoundTripTime;
 
+    public TimeSpan? Distance => inner.Distance;
+
     public SystemDescription? System => inner.System;
 
     public IReadOnlyList<string> Gateways => inner.Gateways;

@@ -34,6 +34,8 @@ internal sealed class ClientLink(
 
     public TimeSpan? RoundTripTime => Way?.RoundTripTime;
 
+    public TimeSpan? Distance => own?.Distance;
+
     public CancellationToken Lost => Way?.Lost ?? CancellationToken.None;
 
     public SystemDescription? System => own?.System;

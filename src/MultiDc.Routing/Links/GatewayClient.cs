@@ -79,6 +79,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private LinkTrouble? lastTrouble;
     private volatile GrainReferences? references;
     private volatile bool isUp;
+    private readonly LeastRoundTrip leastRoundTrip = new();
     private long roundTripTicks;
     private long answeredAt;
 
@@ -143,6 +144,9 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     /// The round-trip time, smoothed like that of TCP: seven parts old, one part new (RFC 6298). Null before the first answer.
     /// </summary>
     public TimeSpan? RoundTripTime => Volatile.Read(ref roundTripTicks) is > 0 and var ticks ? new TimeSpan(ticks) : null;
+
+    /// <inheritdoc cref="IDatacenterLink.Distance"/>
+    public TimeSpan? Distance => leastRoundTrip.Value;
 
     public async ValueTask DisposeAsync()
     {
@@ -395,6 +399,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private void Answered(TimeSpan roundTrip, long sentAfter)
     {
         Volatile.Write(ref answeredAt, time.GetTimestamp());
+        leastRoundTrip.Add(roundTrip);
         var before = Volatile.Read(ref roundTripTicks);
         Volatile.Write(ref roundTripTicks, Math.Max(1, before == 0 ? roundTrip.Ticks : ((7 * before) + roundTrip.Ticks) / 8));
         lock (stateGate)

@@ -22,6 +22,9 @@ public interface IDatacenterLink
     /// <summary>The measured round-trip time. Null for a datacenter of this process's own cluster, and before the first answer.</summary>
     TimeSpan? RoundTripTime => null;
 
+    /// <summary>The least of the recent round trips, which load hardly changes. Null if it is not known.</summary>
+    internal TimeSpan? Distance => null;
+
     /// <summary>
     /// The system of the datacenter, as its silos report it. Null until they do, in a silo's own cluster, and with silos of release 0.1.0.
     /// </summary>

@@ -47,6 +47,8 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
 
     public TimeSpan? RoundTripTime => Choose().RoundTripTime;
 
+    public TimeSpan? Distance => Choose().Distance;
+
     public CancellationToken Lost => Choose().Lost;
 
     public SystemDescription? System => Choose().System;
