@@ -20,3 +20,13 @@ jobs:
     uses: ./.github/workflows/tests.yml
     with:
       mode: ${{ inputs.mode || (github.event.schedule == '17 6 * * 6' && 'long') || 'all' }}
+
+  models:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    container: buildpack-deps:bookworm # The script installs Debian's SPIN.
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: tests/models/check.sh
