@@ -53,8 +53,9 @@ usage: compare.sh [OPTION...]      measures MultiDc, etcd and others by turns; p
   --systems "multidc etcd"         also: grain (Orleans grains with their state in one PostgreSQL), postgres (two synchronous standbys),
                                    dotnext (the Raft of DotNext.Net.Cluster), kahuna, ping (a no-op call of MultiDc's silos, the ceiling),
                                    grain-redis and grain-multidc (the grains of "grain" with their state in Redis, or in MultiDc),
+                                   grain-waitaof (the same in Redis with two replicas, where each write waits for WAITAOF),
                                    multidc-0.2.0 and multidc-0.3.0 (those releases, each under its own "multidc bench"), and variants,
-                                   each a keyspace: multidc[-RELEASE][+SHARDS][+together|+spread][+large], such as multidc+64+together
+                                   each a keyspace: multidc[-RELEASE][+SHARDS][+together|+spread][+follower-commits][+large]
   --skip PATTERN                   leave out the turns whose WORKLOAD,CLIENTS,SYSTEM matches, such as '*,1,*+*'; repeatable
   --rounds N                       turns of each system; figures are medians; default: 5
   --seconds S  --warm-up S         of each turn; default: 10 and 7
@@ -105,7 +106,7 @@ take_option() {
         --set) [[ $2 == ?*=* ]] || die $wrong_usage "--set '$2' is not of the form Section:Key=Value" ;;
         --networks) require_words "$1" "$2" loopback wan everywhere ;;
         --leaders) is_one_of "$2" auto spread together || die $wrong_usage "$1 '$2' is none of auto, spread and together" ;;
-        --systems) require_words "$1" "$2" multidc "${releases[@]}" etcd grain grain-redis grain-multidc postgres dotnext kahuna ping ;;
+        --systems) require_words "$1" "$2" multidc "${releases[@]}" etcd grain grain-{redis,waitaof,multidc} postgres dotnext kahuna ping ;;
         --workloads) require_words "$1" "$2" put get activate ycsb-a ycsb-b ycsb-c ycsb-e ycsb-f transfer ;;
         --clients)
             [[ $2 =~ ^\ *[1-9][0-9]*(\ +[1-9][0-9]*)*\ *$ ]] || die $wrong_usage "--clients '$2' is no list of positive whole numbers" ;;
@@ -147,25 +148,10 @@ require_words() {
     done
 }
 
-build_all() {
-    command -v dotnet >/dev/null ||
-        die $missing "the .NET SDK $(sed -n 's/.*"version": "\(.*\)".*/\1/p' "$root/global.json") is needed, and dotnet is not on the PATH"
-    say "building"
-    # The last one brings MultiDc.Comparison.Servers with it.
-    local project
-    for project in src/MultiDc.Host infra/wan tests/MultiDc.Comparison; do build_project $project; done
-}
-
-build_project() {
-    (cd "$root" && DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 \
-        dotnet build "$1" --configuration Release --verbosity quiet --nologo -clp:NoSummary -p:RestoreLockedMode=true) >&2 ||
-        die $broken "the build of $1 failed"
-}
-
 main() {
     take_options "$@"
     if is_one_of activate "${workloads[@]}" && [[ " ${systems[*]}" != *" grain"* ]]; then
-        die $wrong_usage "the workload 'activate' needs one of the systems grain, grain-redis and grain-multidc"
+        die $wrong_usage "the workload 'activate' needs one of the systems grain, grain-redis, grain-waitaof and grain-multidc"
     fi
 
     [ "$leaders" != together ] || ! has_system +spread || die $wrong_usage "a variant +spread cannot run with --leaders together"

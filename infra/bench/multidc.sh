@@ -6,7 +6,7 @@ declare -A release_programs=() release_ports=([multidc-0.2.0]=101 [multidc-0.3.0
 
 is_release() { is_one_of "${1%%+*}" "${releases[@]}"; }
 is_multidc() { [ "${1%%+*}" = multidc ] || is_release "$1"; }
-is_variant() { is_multidc "$1" && [[ $1 =~ ^[^+]+(\+[1-9][0-9]{0,3})?(\+together|\+spread)?(\+large)?$ && $1 = *+* ]]; }
+is_variant() { is_multidc "$1" && [[ $1 =~ ^[^+]+(\+[1-9][0-9]{0,3})?(\+together|\+spread)?(\+follower-commits)?(\+large)?$ && $1 = *+* ]]; }
 has_system() { [[ " ${systems[*]} " = *$1* ]]; }
 
 keyspace_of() { if [[ $1 = *+* ]]; then echo "bench-${1#*+}" | tr + -; else echo default; fi; }
@@ -18,6 +18,11 @@ config_of() {
     local folder=$client_dc-a
     ! is_release "$1" || folder=${1%%+*}-$client_dc
     echo "$MULTIDC_LOCAL/$folder/appsettings.json"
+}
+
+# multidc_connection DATACENTER: the gateways and the ClusterId are those of infra/local.
+multidc_connection() {
+    echo "Gateways=dc1=$(address_in 1):21001,dc2=$(address_in 2):22001,dc3=$(address_in 3):23001;Datacenter=$1;ClusterId=multidc-local"
 }
 
 # ask_multidc SYSTEM ARGUMENT...: each release is asked by its own program.
@@ -88,6 +93,7 @@ create_keyspace() {
     [[ $1 != *+together* ]] || options+=(--leaders dc1)
     ask_multidc "$1" keyspace create "$(keyspace_of "$1")" "${options[@]}" >>"$results/progress.log" 2>&1 ||
         die "$broken" "the keyspace of $1 could not be created; see $results/progress.log"
+    [[ $1 != *+follower-commits* ]] || alter_keyspace "$1" --follower-commits on
 }
 
 # alter_keyspace SYSTEM OPTION...

@@ -1,4 +1,4 @@
-# Server processes that compare.sh starts itself, and what they use.
+# Server processes that compare.sh and latency.sh build and start themselves, and what they use.
 
 declare -A server_pids=()
 postgres_pids=()
@@ -67,4 +67,19 @@ ticks_of() {
         BEGIN { split(pids, list, " "); for (i in list) wanted[list[i]] = 1 }
         { id = $1; sub(/^.*\) /, ""); split($0, field, " "); if (id in wanted || field[2] in wanted) ticks += field[12] + field[13] + field[14] + field[15] }
         END { print ticks + 0 }'
+}
+
+build_all() {
+    command -v dotnet >/dev/null ||
+        die $missing "the .NET SDK $(sed -n 's/.*"version": "\(.*\)".*/\1/p' "$root/global.json") is needed, and dotnet is not on the PATH"
+    say "building"
+    # The last one brings MultiDc.Comparison.Servers with it.
+    local project
+    for project in src/MultiDc.Host infra/wan tests/MultiDc.Comparison; do build_project $project; done
+}
+
+build_project() {
+    (cd "$root" && DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 \
+        dotnet build "$1" --configuration Release --verbosity quiet --nologo -clp:NoSummary -p:RestoreLockedMode=true) >&2 ||
+        die $broken "the build of $1 failed"
 }

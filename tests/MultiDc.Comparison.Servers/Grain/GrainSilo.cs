@@ -15,7 +15,9 @@ internal static class GrainSilo
     /// <summary>The cluster's name, and its service's.</summary>
     public const string Cluster = "comparison";
 
-    public static IHost Build(IPEndPoint silo, int gatewayPort, IPEndPoint primary, string connectionString, Store store = Store.Postgres)
+    public static IHost Build(
+        IPEndPoint silo, int gatewayPort, IPEndPoint primary, string connectionString, Store store = Store.Postgres,
+        string keyspace = "default")
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
@@ -27,17 +29,22 @@ internal static class GrainSilo
             // The first silo's memory: memberships take no part in an operation.
             orleans.UseDevelopmentClustering(primary);
             orleans.ConfigureEndpoints(silo.Address, silo.Port, gatewayPort, listenOnAnyHostAddress: false);
-            AddStorage(orleans, store, connectionString);
+            AddStorage(orleans, store, connectionString, keyspace);
             orleans.Services.AddKeyedSingleton<IControllable, SiloUseTeller>(SiloUseTeller.Name);
         });
         return builder.Build();
     }
 
-    private static ISiloBuilder AddStorage(ISiloBuilder silo, Store store, string connection) => store switch
+    private static ISiloBuilder AddStorage(ISiloBuilder silo, Store store, string connection, string keyspace) => store switch
     {
         Store.Redis => silo.AddRedisGrainStorageAsDefault(storage => storage.ConfigurationOptions = ConfigurationOptions.Parse(connection)),
-        Store.MultiDc => silo.AddMultiDcGrainStorageAsDefault(
-            storage => (storage.Application, storage.ConnectionString) = (Cluster, connection)),
+        Store.ReplicatedRedis => ReplicatedRedisStorage.AddAsDefault(silo, connection),
+        Store.MultiDc => silo.AddMultiDcGrainStorageAsDefault(storage =>
+        {
+            storage.Application = Cluster;
+            storage.ConnectionString = connection;
+            storage.Keyspace = keyspace;
+        }),
         _ => silo.AddAdoNetGrainStorageAsDefault(storage => (storage.Invariant, storage.ConnectionString) = ("Npgsql", connection)),
     };
 }
@@ -47,5 +54,6 @@ internal enum Store
 {
     Postgres,
     Redis,
+    ReplicatedRedis,
     MultiDc,
 }

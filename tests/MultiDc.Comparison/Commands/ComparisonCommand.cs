@@ -17,6 +17,7 @@ internal static class ComparisonCommand
         EtcdCommand.Create(),
         GrainCommand.Create(),
         KahunaCommand.Create(),
+        LatencyCommand.Create(),
         PostgresCommand.Create(),
         StreamsCommand.Create(),
         TableCommand.Create(),

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using MultiDc.Client;
 using MultiDc.Comparison.Grain;
 using MultiDc.Comparison.Postgres;
 using MultiDc.Comparison.Servers.Commands;
@@ -21,10 +22,13 @@ internal static class GrainCommand
             HelpName = "id",
             Required = true,
         };
+        var redis = EndPointOption.Several("--redis", "A Redis server of the store, to count its flushes; repeat it for all servers.");
+        redis.Required = false;
+        var multidc = new Option<string?>("--multidc") { Description = "MultiDc's connection string, to count its flushes." };
         var activate = new Option<bool>("--activate") { Description = "Each get activates its grain, which then reads the store." };
         return SystemCommand.Create(
             "grain",
-            [gateway, postgres, storePid, activate],
+            [gateway, postgres, storePid, redis, multidc, activate],
             scans: false,
             async (parsed, timeout, stop) =>
             {
@@ -32,8 +36,14 @@ internal static class GrainCommand
                 var database = parsed.GetValue(postgres) is { } connection ? new PostgresServer(connection, processes[0]) : null;
                 var target = await GrainTarget.ConnectAsync(parsed.GetRequiredValue(gateway), database, timeout, stop);
                 (target.StoreProcesses, target.GetsActivate) = (processes, parsed.GetValue(activate));
+                target.RedisServers = await Task.WhenAll((parsed.GetValue(redis) ?? []).Select(RedisServer.ConnectAsync));
+                if (parsed.GetValue(multidc) is { } store)
+                {
+                    target.MultiDcStore = await MultiDcConnection.ConnectAsync(store, stop);
+                }
+
                 return target;
             },
-            static exception => exception is OrleansException or NpgsqlException or TimeoutException);
+            static exception => exception is OrleansException or NpgsqlException or StackExchange.Redis.RedisException or TimeoutException);
     }
 }

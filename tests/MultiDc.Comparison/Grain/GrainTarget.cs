@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using MultiDc.Client;
 using MultiDc.Comparison.Postgres;
 using MultiDc.Comparison.Processes;
 using MultiDc.Comparison.Servers.Grain;
@@ -29,6 +30,12 @@ internal sealed class GrainTarget : IBenchTarget, IAsyncDisposable
 
     /// <summary>The processes of a store other than PostgreSQL, on this machine.</summary>
     public IReadOnlyList<int> StoreProcesses { get; set; } = [];
+
+    /// <summary>The store's servers if it is Redis. They also report their flushes. This target disposes of them.</summary>
+    public IReadOnlyList<RedisServer> RedisServers { get; set; } = [];
+
+    /// <summary>A connection to the store if it is MultiDc, whose silos also report their flushes. This target disposes of it.</summary>
+    public IMultiDcConnection? MultiDcStore { get; set; }
 
     /// <summary>True if each get activates its grain, which reads the store.</summary>
     public bool GetsActivate { get; set; }
@@ -81,9 +88,7 @@ internal sealed class GrainTarget : IBenchTarget, IAsyncDisposable
         var silos = await client.GetGrain<IManagementGrain>(0)
             .SendControlCommandToProvider<SiloUseTeller>(SiloUseTeller.Name, command: 0, arg: null, cancellationToken)
             .ConfigureAwait(false);
-        ServerUsage[] store = database is null
-            ? [.. StoreProcesses.Select(static id => new ServerUsage($"store {id}", ServerProcess.ReadProcessorTime(id), null, null, null))]
-            : [await database.GetUsageAsync(cancellationToken).ConfigureAwait(false) with { AllocatedBytes = 0 }];
+        var store = await GetStoreUsageAsync(cancellationToken).ConfigureAwait(false);
         return
         [
             // Silos flush nothing themselves, and the database has no managed heap.
@@ -100,6 +105,37 @@ internal sealed class GrainTarget : IBenchTarget, IAsyncDisposable
         {
             await database.DisposeAsync().ConfigureAwait(false);
         }
+
+        if (MultiDcStore is not null)
+        {
+            await MultiDcStore.DisposeAsync().ConfigureAwait(false);
+        }
+
+        foreach (var server in RedisServers)
+        {
+            await server.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task<IReadOnlyList<ServerUsage>> GetStoreUsageAsync(CancellationToken cancellationToken)
+    {
+        if (database is not null)
+        {
+            return [await database.GetUsageAsync(cancellationToken).ConfigureAwait(false) with { AllocatedBytes = 0 }];
+        }
+
+        if (MultiDcStore is { } store)
+        {
+            return await new MultiDcTarget(store, store.Links, "default", timeout).GetUsageAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        if (RedisServers.Count > 0)
+        {
+            return await Task.WhenAll(RedisServers.Select(static server => server.GetUsageAsync())).ConfigureAwait(false);
+        }
+
+        return [.. StoreProcesses.Select(static id =>
+            new ServerUsage($"store {id}", ServerProcess.ReadProcessorTime(id), null, null, null))];
     }
 
     private IEntryGrain GrainOf(ReadOnlyMemory<byte> key) => client.GetGrain<IEntryGrain>(Encoding.ASCII.GetString(key.Span));

@@ -12,10 +12,14 @@ internal static class ServerProcess
     public static TimeSpan ReadProcessorTime(int processId) => ProcessorTimeOf(processId, ReadAll());
 
     /// <summary>Bytes that went to disk, by <c>write_bytes</c> of /proc/PID/io, of the process alone. Null: not told.</summary>
-    public static long? ReadDiskBytes(int processId)
+    public static long? ReadDiskBytes(int processId) => ReadCounter($"/proc/{processId}/io", "write_bytes:");
+
+    /// <summary>How often the main thread has called <c>write</c>, for files and sockets. Null if Linux does not report it.</summary>
+    public static long? ReadMainThreadWrites(int processId) => ReadCounter($"/proc/{processId}/task/{processId}/io", "syscw:");
+
+    private static long? ReadCounter(string file, string name)
     {
-        const string name = "write_bytes:";
-        var line = File.ReadLines($"/proc/{processId}/io").FirstOrDefault(static line => line.StartsWith(name, StringComparison.Ordinal));
+        var line = File.ReadLines(file).FirstOrDefault(line => line.StartsWith(name, StringComparison.Ordinal));
         return line is null ? null : long.Parse(line.AsSpan(name.Length), NumberStyles.AllowLeadingWhite, CultureInfo.InvariantCulture);
     }
 

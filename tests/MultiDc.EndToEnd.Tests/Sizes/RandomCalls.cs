@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using MultiDc.Client;
 
 namespace MultiDc.EndToEnd.Tests.Sizes;
@@ -23,14 +24,17 @@ internal static class RandomCalls
         {
             for (var round = 0; round <= Rounds; round++)
             {
-                var (few, all) = (await MeasureAsync(FewRows, call), await MeasureAsync(rows.Count, call));
+                var few = await MeasureAsync(system, what, FewRows, call);
+                var all = await MeasureAsync(system, what, rows.Count, call);
                 system.Tell($"{(round == 0 ? "cold " : "")}{what} a second: {few:0} for {FewRows} keys, {all:0} for all: {all / few:0.00}");
             }
         }
     }
 
-    private static async Task<double> MeasureAsync(int rows, Func<int, Task<bool>> call)
+    private static async Task<double> MeasureAsync(SizedSystem system, string what, int rows, Func<int, Task<bool>> call)
     {
+        var callsBefore = ReadCounters(system, "syscr");
+        var bytesBefore = ReadCounters(system, "read_bytes");
         var (startedAt, succeeded) = (Stopwatch.GetTimestamp(), 0);
         await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => Task.Run(async () =>
         {
@@ -39,6 +43,22 @@ internal static class RandomCalls
                 Interlocked.Add(ref succeeded, await call(Random.Shared.Next(rows)) ? 1 : 0);
             }
         })));
-        return succeeded / Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
+        var rate = succeeded / Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
+
+        // The calls include those that the page cache serves. The bytes do not. Both include compactions.
+        system.Tell($"{what} of {rows} keys, per operation in {string.Join('/', system.Silos.Select(static silo => silo.Name))}: "
+            + $"{PerOperation("syscr", callsBefore)} read calls, {PerOperation("read_bytes", bytesBefore)} bytes read from disk");
+        return rate;
+
+        string PerOperation(string counter, double[] before) =>
+            string.Join('/', ReadCounters(system, counter).Zip(before, (now, then) => $"{(now - then) / succeeded:0.##}"));
     }
+
+    private static double[] ReadCounters(SizedSystem system, string name) =>
+    [
+        .. system.Silos.SelectMany(static silo => File.ReadLines($"/proc/{silo.Id}/io"))
+            .Select(static line => line.Split(':'))
+            .Where(parts => parts[0] == name)
+            .Select(static parts => double.Parse(parts[1], CultureInfo.InvariantCulture)),
+    ];
 }

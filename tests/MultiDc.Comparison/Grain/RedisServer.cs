@@ -1,0 +1,28 @@
+using System.Globalization;
+using System.Net;
+using MultiDc.Comparison.Processes;
+using MultiDc.Trials.Bench;
+using StackExchange.Redis;
+
+namespace MultiDc.Comparison.Grain;
+
+/// <summary>A Redis server on this machine that runs with <c>appendfsync always</c>.</summary>
+internal sealed class RedisServer(ConnectionMultiplexer connection, IPEndPoint address) : IAsyncDisposable
+{
+    public static async Task<RedisServer> ConnectAsync(IPEndPoint address) =>
+        new(await ConnectionMultiplexer.ConnectAsync(new ConfigurationOptions { EndPoints = { address }, AllowAdmin = true }), address);
+
+    public async Task<ServerUsage> GetUsageAsync()
+    {
+        var info = (await connection.GetServer(address).InfoAsync()).SelectMany(static section => section).ToArray();
+        var id = (int)Read("process_id");
+
+        // Redis does not count its flushes. But one follows each write to its log, and nearly all other writes go to sockets.
+        var flushes = ServerProcess.ReadMainThreadWrites(id) - Read("total_writes_processed");
+        return new($"store {id}", ServerProcess.ReadProcessorTime(id), AllocatedBytes: 0, DiskBytes: null, flushes);
+
+        long Read(string name) => long.Parse(info.First(each => each.Key == name).Value, CultureInfo.InvariantCulture);
+    }
+
+    public ValueTask DisposeAsync() => connection.DisposeAsync();
+}

@@ -1,0 +1,119 @@
+using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using MultiDc.Client;
+using MultiDc.Client.Locks;
+using MultiDc.Comparison.Etcd;
+using MultiDc.Comparison.Servers.Grain;
+using MultiDc.Raft;
+using MultiDc.Trials.Bench;
+
+namespace MultiDc.Comparison.Latency;
+
+/// <summary>Runs an operation on the key with this number, and returns its latency. Throws if the operation fails.</summary>
+internal delegate Task<TimeSpan> TimedOperation(int key);
+
+/// <summary>The operations of one datacenter's load generator, and the connections and silos that they need.</summary>
+internal sealed class LatencyOperations(string datacenter, string connection, Uri etcdLeader, TimeProvider time) : IAsyncDisposable
+{
+    public const int Keys = 128;
+
+    // Each datacenter has its own network namespace.
+    private const int FirstSiloPort = 11700;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    private readonly BenchData data = new(Keys, valueBytes: 256, seed: 1);
+    private readonly List<IHost> silos = [];
+    private IMultiDcConnection? client;
+    private MultiDcLocks? locks;
+    private EtcdTarget? etcd;
+
+    /// <summary>Also writes the keys or activates the grains, so that no turn pays for that.</summary>
+    public async Task<TimedOperation> PrepareAsync(string system, string keyspace, string workload, CancellationToken stop)
+    {
+        if (system == "etcd")
+        {
+            etcd ??= await EtcdTarget.ConnectAsync([new(etcdLeader, null)], leaderOnly: false, connections: 1, Timeout, stop);
+            return await PrepareKeysAsync(etcd, workload, stop);
+        }
+
+        client ??= await MultiDcConnection.ConnectAsync(connection, stop);
+        locks ??= new(client, time, Random.Shared.NextDouble);
+        return workload switch
+        {
+            "grain" => await PrepareGrainsAsync(keyspace, stop),
+            "lock" => key => AcquireAsync(locks, keyspace, key, stop),
+            _ => await PrepareKeysAsync(new MultiDcTarget(client, null, keyspace, Timeout), workload, stop),
+        };
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var silo in silos)
+        {
+            await silo.StopAsync();
+            await ((IAsyncDisposable)silo).DisposeAsync();
+        }
+
+        locks?.Dispose();
+        if (client is not null)
+        {
+            await client.DisposeAsync();
+        }
+
+        if (etcd is not null)
+        {
+            await etcd.DisposeAsync();
+        }
+    }
+
+    private static async Task RequireAsync(ValueTask<OperationOutcome> operation)
+    {
+        if ((await operation).Failure is { } failure)
+        {
+            throw new InvalidOperationException(failure);
+        }
+    }
+
+    private async Task<TimedOperation> PrepareKeysAsync(IBenchTarget target, string workload, CancellationToken stop)
+    {
+        await Task.WhenAll(Enumerable.Range(0, Keys).Select(PutAsync));
+        return Timed(workload == "get" ? GetAsync : PutAsync);
+
+        Task PutAsync(int key) => RequireAsync(target.PutAsync(0, data.Key(key), NextValue(), stop));
+
+        Task GetAsync(int key) => RequireAsync(target.GetAsync(0, data.Key(key), stop));
+    }
+
+    // The silo is a cluster of its own in this process, so only the write of the state crosses the WAN.
+    private async Task<TimedOperation> PrepareGrainsAsync(string keyspace, CancellationToken stop)
+    {
+        var address = new IPEndPoint(IPAddress.Loopback, FirstSiloPort + silos.Count);
+        var silo = GrainSilo.Build(address, gatewayPort: 0, address, connection, Store.MultiDc, keyspace);
+        await silo.StartAsync(stop);
+        silos.Add(silo);
+        var grains = silo.Services.GetRequiredService<IGrainFactory>();
+        await Task.WhenAll(Enumerable.Range(0, Keys).Select(WriteAsync));
+        return Timed(WriteAsync);
+
+        Task WriteAsync(int key) => grains.GetGrain<IEntryGrain>($"{datacenter}-{key}").PutAsync(NextValue().ToArray());
+    }
+
+    // The release is not part of the latency.
+    private async Task<TimeSpan> AcquireAsync(MultiDcLocks from, string keyspace, int key, CancellationToken stop)
+    {
+        var startedAt = time.GetTimestamp();
+        await using var held = await from.TryAcquireAsync(keyspace, $"{datacenter}-{key}", Timeout, TimeSpan.Zero, null, stop)
+            ?? throw new InvalidOperationException("the lock is still held");
+        return time.GetElapsedTime(startedAt);
+    }
+
+    private ReadOnlyMemory<byte> NextValue() => data.Value(new SeededRandomSource((ulong)Random.Shared.NextInt64()));
+
+    private TimedOperation Timed(Func<int, Task> operation) => async key =>
+    {
+        var startedAt = time.GetTimestamp();
+        await operation(key);
+        return time.GetElapsedTime(startedAt);
+    };
+}
