@@ -13,7 +13,7 @@ internal static class TransactionLoop
     // The function always runs in the caller's context, because it may use the state of a grain.
     public static async Task<TransactionResult<T>> RunAsync<T>(
         IMultiDcClient client, string name, Func<MultiDcTransaction, Task<T>> function, TimeSpan? timeout, Guard? guard,
-        CancellationToken cancellationToken, bool mayWrite = true)
+        CancellationToken cancellationToken, bool mayWrite = true, Func<double>? jitter = null)
     {
         var shards = (client as IHasShardAccess)?.Shards ?? new WrapperAccess(client);
         var deadline = new Deadline(shards.Time, timeout ?? shards.DefaultTimeout);
@@ -27,6 +27,7 @@ internal static class TransactionLoop
         KeyRead[] restless = [];
         string? whyNoBatch = null;
         var conflicts = 0;
+        var recent = RecentConflicts.Of(client, name);
         Attempt? corrected = null;
         for (var attempts = 1; ; attempts++)
         {
@@ -69,6 +70,7 @@ internal static class TransactionLoop
                 outcome = last == Attempt.TooLate ? busy : last with { Detail = $"{last.Detail}. Before that, {busy.Detail}" };
             }
 
+            recent.Record(isConflict: outcome is null);
             if (outcome is not null)
             {
                 return new(name, outcome, outcome is Applied ? value : default, attempts);
@@ -79,11 +81,12 @@ internal static class TransactionLoop
 
             // Rivals need about as long as this attempt did. And a batch that is sent in the last moment would end as Unknown.
             var took = shards.Time.GetElapsedTime(startedAt);
-            var longest = LongestPause(attempts, took).Ticks;
-            var pause = TimeSpan.FromTicks(restless.Length > 0 && attempts == 1 ? 0 : Random.Shared.NextInt64(longest));
+            var isImmediate = (restless.Length > 0 && attempts == 1) || recent.AllowsImmediateRetry(conflicts);
+            var backoff = LongestPause(attempts, took) * (jitter?.Invoke() ?? Random.Shared.NextDouble());
+            var pause = isImmediate ? TimeSpan.Zero : backoff;
             if (deadline.Remaining <= pause + (2 * took))
             {
-                return new(name, AfterConflicts(conflicts, whyNoBatch) with { RetryAfter = pause }, default, attempts);
+                return new(name, AfterConflicts(conflicts, whyNoBatch) with { RetryAfter = backoff }, default, attempts);
             }
 
             await Task.Delay(pause, shards.Time, cancellationToken).ConfigureAwait(true);
