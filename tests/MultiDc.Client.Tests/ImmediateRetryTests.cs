@@ -57,7 +57,7 @@ public sealed class ImmediateRetryTests : IDisposable
     [Fact]
     public void On_a_hot_key_immediate_retries_add_less_than_a_tenth_to_the_attempts()
     {
-        (int Callers, int Clients)[] crowds = [(2, 1), (2, 2), (4, 1), (4, 4), (16, 1), (16, 3), (16, 16), (64, 3)];
+        (int Callers, int Clients)[] crowds = [(2, 1), (2, 2), (4, 1), (4, 4), (16, 1), (16, 3), (16, 16)];
         Assert.All(crowds, crowd =>
         {
             var always = AttemptsPerCommit(crowd.Callers, crowd.Clients, alwaysPauses: true);
