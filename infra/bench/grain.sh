@@ -97,5 +97,5 @@ start_grain_multidc() { start_grain_silos grain-multidc MultiDc "$(multidc_conne
 bench_grain_multidc() {
     local file pids=()
     for file in "$MULTIDC_LOCAL"/dc?-a.pid; do pids+=(--store-pid "$(cut -d' ' -f1 "$file")"); done
-    bench_grain_silos grain-multidc "$@" "${pids[@]}" --multidc "$(multidc_connection dc1)"
+    bench_grain_silos grain-multidc "$@" "${pids[@]}" --multidc "$(multidc_connection dc1);Timeout=60"
 }

@@ -100,8 +100,8 @@ start_generators() {
     local dc order answer
     for dc in dc1 dc2 dc3; do
         mkfifo "$MULTIDC_LOCAL/$dc".{orders,answers}
-        DOTNET_EnableDiagnostics=0 "$local_sh" exec $dc "$comparison" latency generate --datacenter $dc \
-            --multidc "$(multidc_connection $dc)" --etcd "$(etcd_client_url 1)" \
+        DOTNET_EnableDiagnostics=0 setsid "$local_sh" exec $dc "$comparison" latency generate --datacenter $dc \
+            --multidc "$(multidc_connection $dc);Timeout=60;PingTimeout=5" --etcd "$(etcd_client_url 1)" \
             <"$MULTIDC_LOCAL/$dc.orders" >"$MULTIDC_LOCAL/$dc.answers" 2>>"$results/progress.log" &
         disown $!
         exec {order}>"$MULTIDC_LOCAL/$dc.orders" {answer}<"$MULTIDC_LOCAL/$dc.answers"

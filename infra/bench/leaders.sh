@@ -31,7 +31,8 @@ place_leaders() {
 
 # Prints how many shards each datacenter leads, as the replicas in dc1 see it: "dc1=3 dc2=3 dc3=2".
 count_leaders() {
-    { ask_multidc "$1" status --json 2>>"$results/progress.log" || true; } | awk -v replica="\"replica\":\"$(keyspace_of "$1")/[^\"]*dc1" '
+    { ask_multidc "$1" status --json --timeout 60 2>>"$results/progress.log" || true; } |
+        awk -v replica="\"replica\":\"$(keyspace_of "$1")/[^\"]*dc1" '
         $0 ~ replica { for (n = 1; n <= 3; n++) count[n] += $0 ~ "\"leader\":\"dc" n "\"" }
         END { printf "dc1=%d dc2=%d dc3=%d\n", count[1], count[2], count[3] }'
 }

@@ -93,7 +93,13 @@ internal sealed class LatencyOperations(string datacenter, string connection, Ur
         await silo.StartAsync(stop);
         silos.Add(silo);
         var grains = silo.Services.GetRequiredService<IGrainFactory>();
-        await Task.WhenAll(Enumerable.Range(0, Keys).Select(WriteAsync));
+
+        // A few at a time, because a new silo on a busy machine would exceed Orleans' timeout.
+        foreach (var keys in Enumerable.Range(0, Keys).Chunk(16))
+        {
+            await Task.WhenAll(keys.Select(WriteAsync));
+        }
+
         return Timed(WriteAsync);
 
         Task WriteAsync(int key) => grains.GetGrain<IEntryGrain>($"{datacenter}-{key}").PutAsync(NextValue().ToArray());
