@@ -6,7 +6,9 @@ declare -A release_programs=() release_ports=([multidc-0.2.0]=101 [multidc-0.3.0
 
 is_release() { is_one_of "${1%%+*}" "${releases[@]}"; }
 is_multidc() { [ "${1%%+*}" = multidc ] || is_release "$1"; }
-is_variant() { is_multidc "$1" && [[ $1 =~ ^[^+]+(\+[1-9][0-9]{0,3})?(\+together|\+spread)?(\+follower-commits)?(\+large)?$ && $1 = *+* ]]; }
+is_variant() {
+    is_multidc "$1" && [[ $1 =~ ^[^+]+(\+[1-9][0-9]{0,3})?(\+together|\+spread)?(\+follower-commits)?(\+large)?$ && $1 = *+* ]]
+}
 has_system() { [[ " ${systems[*]} " = *$1* ]]; }
 
 keyspace_of() { if [[ $1 = *+* ]]; then echo "bench-${1#*+}" | tr + -; else echo default; fi; }
