@@ -37,16 +37,20 @@ count_leaders() {
         END { printf "dc1=%d dc2=%d dc3=%d\n", count[1], count[2], count[3] }'
 }
 
-# Clients in dc1 write without a pause, to all keyspaces at once, until MultiDc has moved the leaders to them.
+# Clients write without a pause, to all keyspaces at once, until MultiDc has moved the leaders to dc1. They write from where the turns will:
+# from dc1, or from everywhere, and then dc1 is the middle.
 gather_leaders() {
-    [ "$network" != everywhere ] || return 0
-    local system began=$SECONDS
+    local system origin pid began=$SECONDS origins=(dc1)
     local -A writers=()
+    [ "$network" != everywhere ] || origins=(dc1 dc2 dc3)
     for system in "${systems[@]}"; do
         if is_multidc "$system" && [ "$(leaders_of "$system")" = auto ]; then
-            "$local_sh" multidc dc1 bench put --keyspace "$(keyspace_of "$system")" --no-load --keys "$(keys_of "$system")" \
-                --value-bytes "$value_bytes" --clients 16 --warm-up 0 --seconds $((gather_seconds + 30)) >>"$results/progress.log" 2>&1 &
-            writers[$system]=$!
+            for origin in "${origins[@]}"; do
+                "$local_sh" multidc "$origin" bench put --keyspace "$(keyspace_of "$system")" --no-load --keys "$(keys_of "$system")" \
+                    --value-bytes "$value_bytes" --clients 16 --warm-up 0 --seconds $((gather_seconds + 30)) \
+                    >>"$results/progress.log" 2>&1 &
+                writers[$system]+=" $!"
+            done
         fi
     done
 
@@ -60,8 +64,11 @@ gather_leaders() {
             sleep 5
         done
 
-        kill "${writers[$system]}" 2>/dev/null || true
-        wait "${writers[$system]}" || true
+        for pid in ${writers[$system]}; do
+            kill "$pid" 2>/dev/null || true
+            wait "$pid" || true
+        done
+
         say "$network $system: waited $((SECONDS - began)) s for the leaders"
     done
 }

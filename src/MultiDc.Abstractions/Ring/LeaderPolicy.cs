@@ -6,7 +6,7 @@ public enum LeaderPolicy
     /// <summary>They stay where they were elected.</summary>
     Stay = 0,
 
-    /// <summary>They gather in a datacenter that sends two thirds of the requests. If none does, they spread.</summary>
+    /// <summary>They gather in a datacenter that sends two thirds of the requests, or else where clients wait least on average.</summary>
     Auto = 1,
 
     /// <summary>Each datacenter gets an equal share.</summary>

@@ -414,8 +414,8 @@ internal static class KeyspaceCommand
         private readonly Option<string?> leaders = new("--leaders")
         {
             Description = "Where to place shard leaders. Specify datacenters in order of preference ('' clears the list), or a policy: "
-                + "'auto' (the default; leaders follow the load), 'spread' or 'stay'. The silo setting PreferredLeaderDatacenters takes "
-                + "precedence over these three policies.",
+                + "'auto' (the default; leaders gather where clients wait least), 'spread' or 'stay'. The silo setting "
+                + "PreferredLeaderDatacenters takes precedence over these three policies.",
             HelpName = "dc,dc...",
         };
 

@@ -67,7 +67,7 @@ internal static class LeaderChecks
                 Severity.Note, Check.Leaders,
                 $"The {spread.ShardCount} shards of keyspace {spread.Name} are led from several datacenters. Leading them from one "
                 + "datacenter uses less CPU, but all of them pause if that datacenter is lost",
-                facts.Command($"keyspace alter {spread.Name} --leaders auto") + "    # leaders move to where most requests come from");
+                facts.Command($"keyspace alter {spread.Name} --leaders auto") + "    # leaders gather where clients wait least");
         }
 
         (ShardId Shard, DatacenterId Datacenter, string Silo)[] free = [.. unbound.SelectMany(one => leaders[one.Group])];

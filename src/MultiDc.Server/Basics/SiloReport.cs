@@ -80,7 +80,15 @@ internal sealed record SiloReport(
     /// <summary>Null if it takes no part in backups.</summary>
     [Id(6)]
     public BackupStatus? Backups { get; init; }
+
+    /// <summary>How far it is from the other datacenters. Null up to release 0.4.0.</summary>
+    [Id(7)]
+    public DistanceReport[]? Distances { get; init; }
 }
+
+/// <summary>The shortest recent round trip from a silo to a datacenter, which is named by its <see cref="Grains.RequestOrigin"/>.</summary>
+[GenerateSerializer, Immutable, Alias("MultiDc.DistanceReport")]
+internal readonly record struct DistanceReport([property: Id(0)] uint To, [property: Id(1)] TimeSpan RoundTrip);
 
 /// <summary>How many requests a silo's leaders of a keyspace have answered to one <see cref="Grains.RequestOrigin"/>.</summary>
 [GenerateSerializer, Immutable, Alias("MultiDc.OriginCount")]

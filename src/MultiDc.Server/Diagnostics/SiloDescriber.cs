@@ -9,7 +9,7 @@ namespace MultiDc.Server.Diagnostics;
 /// <summary>Tells consoles about this silo's process. It never waits for the disk.</summary>
 internal sealed class SiloDescriber(
     ILocalSiloDetails silo, IReplicaStore store, ConnectionSecurity security, SplitFailures splits, TimeProvider time,
-    IBackupReporter? backups = null)
+    DistanceMeter distances, IBackupReporter? backups = null)
 {
     private readonly long startedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -23,6 +23,8 @@ internal sealed class SiloDescriber(
     public BackupStatus? Backups => backups?.Status;
 
     public StalledSplit[]? StalledSplits => splits.FindStalled();
+
+    public DistanceReport[] ReadDistances() => distances.Read();
 
     public long? DiskSpareBytes => store.SpareBytes;
 

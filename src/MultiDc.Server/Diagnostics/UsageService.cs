@@ -51,6 +51,7 @@ internal sealed class UsageService(
         {
             Problem = condition.Problem?.Problem,
             Details = describer.Describe(),
+            Distances = describer.ReadDistances(),
             Backups = describer.Backups,
         });
 

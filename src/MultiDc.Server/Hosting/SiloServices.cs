@@ -228,6 +228,8 @@ internal static class SiloServices
         .AddSingleton<ReplicaStartup>()
         .AddSingleton<SiloReadiness>()
         .AddSingleton<StopSafety>()
+        .AddSingleton<DistanceMeter>()
+        .AddSingleton<IBackgroundJob>(static provider => provider.Get<DistanceMeter>())
         .AddSingleton<SiloDescriber>()
         .AddSingleton<JournalTeller>()
         .AddSingleton<HistoryCollector>()

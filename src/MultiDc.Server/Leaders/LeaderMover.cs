@@ -1,3 +1,4 @@
+using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
@@ -40,7 +41,7 @@ internal sealed partial class LeaderMover(
         var told = (await Task.WhenAll(links.Datacenters.Select(one => AskAsync(one, stoppingToken)))).OfType<Answer>().ToArray();
         reports = told.ToDictionary(static one => one.Datacenter, static one => one.Report);
         var moves = plan.Next(
-            new(free, [.. reports.Keys], [.. FindLeaders()], [.. told.SelectMany(static one => one.Counts)]),
+            new(free, [.. reports.Keys], [.. FindLeaders()], [.. told.SelectMany(static one => one.Counts)], [.. FindTrips()]),
             time.GetElapsedTime(startedAt));
 
         // In any order, so that leaders which cannot move do not use up every round.
@@ -52,9 +53,9 @@ internal sealed partial class LeaderMover(
             begun.AddRange(some.Where((_, at) => answers[at]));
         }
 
-        foreach (var (move, count) in begun.CountBy(static move => (move.Leader.Shard.Keyspace, move.To, move.FollowsLoad)))
+        foreach (var (move, count) in begun.CountBy(static move => (move.Leader.Shard.Keyspace, move.To, move.Gathers)))
         {
-            LogMoved(logger, move.Keyspace, count, move.To, move.FollowsLoad ? "sends most of its requests" : "has too few");
+            LogMoved(logger, move.Keyspace, count, move.To, move.Gathers ? "is best placed for its clients" : "has too few");
         }
     }
 
@@ -70,6 +71,13 @@ internal sealed partial class LeaderMover(
         group new ReplicaAddress(new(replica.Group, replica.Shard), datacenter.Key, replica.Ordinal) by (replica.Group, replica.Shard)
         into rivals
         select rivals.First();
+
+    private IEnumerable<MeasuredTrip> FindTrips() =>
+        from datacenter in reports
+        from silo in datacenter.Value.Silos
+        from distance in silo.Distances ?? []
+        join other in links.Datacenters on distance.To equals RequestOrigin.Of(other)
+        select new MeasuredTrip(datacenter.Key, other, distance.RoundTrip);
 
     private Task<Answer?> AskAsync(DatacenterId datacenter, CancellationToken stop) => CallAsync<IDatacenterReportGrain, Answer?>(
         datacenter, datacenter.Value, async grain =>

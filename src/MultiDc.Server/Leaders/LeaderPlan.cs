@@ -4,16 +4,17 @@ using MultiDc.Server.Basics;
 namespace MultiDc.Server.Leaders;
 
 /// <summary>A handover that shall be tried.</summary>
-internal readonly record struct LeaderMove(ReplicaAddress Leader, DatacenterId To, bool FollowsLoad);
+internal readonly record struct LeaderMove(ReplicaAddress Leader, DatacenterId To, bool Gathers);
 
 /// <summary>What one round has found.</summary>
 /// <param name="Keyspaces">Those for which no operator prefers a datacenter.</param>
 /// <param name="Answering">The datacenters that have answered.</param>
 /// <param name="Leaders">The leader of each shard that has one.</param>
 /// <param name="Counts">The requests since the last round.</param>
+/// <param name="Trips">The round trips that the silos have reported.</param>
 internal sealed record LeaderRound(
     IReadOnlyList<KeyspaceDescriptor> Keyspaces, IReadOnlyList<DatacenterId> Answering, IReadOnlyList<ReplicaAddress> Leaders,
-    IReadOnlyList<OriginCount> Counts);
+    IReadOnlyList<OriginCount> Counts, IReadOnlyList<MeasuredTrip> Trips);
 
 /// <summary>Decides, round after round, which leaders move. It is only advice, so it is not stored: a new plan watches first.</summary>
 internal sealed class LeaderPlan
@@ -21,6 +22,7 @@ internal sealed class LeaderPlan
     /// <summary>A datacenter gets leaders when it has answered in so many rounds in a row.</summary>
     public const int SteadyRounds = 4;
 
+    private readonly Distances distances = new();
     private Dictionary<string, LoadTrend> trends = [];
     private Dictionary<DatacenterId, int> roundsUp = [];
 
@@ -29,13 +31,13 @@ internal sealed class LeaderPlan
         roundsUp = round.Answering.ToDictionary(static one => one, one => roundsUp.GetValueOrDefault(one) + 1);
         trends = round.Keyspaces.Where(static one => one.LeaderPolicy == LeaderPolicy.Auto)
             .ToDictionary(static one => one.Group, one => trends.GetValueOrDefault(one.Group) ?? new());
-        var counts = round.Counts.ToLookup(static count => count.Group);
         var leaders = round.Leaders.ToLookup(static leader => leader.Shard.Keyspace);
+        distances.Observe(round.Trips);
+        ObserveLoads(round, leaders, now);
         var (moves, spread) = (new List<LeaderMove>(), new List<KeyspaceDescriptor>());
         foreach (var keyspace in round.Keyspaces.Where(static one => one.LeaderPolicy is LeaderPolicy.Auto or LeaderPolicy.Spread))
         {
             var trend = trends.GetValueOrDefault(keyspace.Group);
-            trend?.Observe(counts[keyspace.Group], [.. keyspace.Changed.FullDatacenters.Intersect(round.Answering)], now);
             if (keyspace.IsChangingReplicas || trend is { IsPending: true })
             {
                 continue;
@@ -54,6 +56,31 @@ internal sealed class LeaderPlan
         var totals = spread.SelectMany(one => leaders[one.Group]).CountBy(static at => at.Datacenter).ToDictionary();
         return [.. moves, .. spread.SelectMany(keyspace => Spread(keyspace, leaders[keyspace.Group], totals))];
     }
+
+    // Leaders count where they are going, so that keyspaces which decide in the same round do not all pick the same datacenter in a tie.
+    private void ObserveLoads(LeaderRound round, ILookup<string, ReplicaAddress> leaders, TimeSpan now)
+    {
+        var counts = round.Counts.ToLookup(static count => count.Group);
+        var totals = round.Leaders.CountBy(DestinationOf).ToDictionary();
+        foreach (var keyspace in round.Keyspaces.Where(one => trends.ContainsKey(one.Group)))
+        {
+            var own = leaders[keyspace.Group];
+            var places = own.CountBy(static at => at.Datacenter).ToDictionary();
+            AddToTotals(own, -1);
+            trends[keyspace.Group].Observe(counts[keyspace.Group], new(keyspace.Changed, round.Answering, distances, places, totals), now);
+            AddToTotals(own, 1);
+        }
+
+        void AddToTotals(IEnumerable<ReplicaAddress> some, int each)
+        {
+            foreach (var place in some.Select(DestinationOf))
+            {
+                totals[place] = totals.GetValueOrDefault(place) + each;
+            }
+        }
+    }
+
+    private DatacenterId DestinationOf(ReplicaAddress at) => trends.GetValueOrDefault(at.Shard.Keyspace)?.Destination ?? at.Datacenter;
 
     // Evens out the keyspace. Its odd leaders go where the fewest of all are, so keyspaces of one shard spread too.
     private IEnumerable<LeaderMove> Spread(

@@ -17,26 +17,30 @@ internal sealed class LoadTrend
 
     private const double GatherShare = 2.0 / 3;
 
-    // Lower, so that a load near the limit does not move leaders to and fro.
-    private const double StayShare = 0.55;
+    // Lower, so that a load near the limit does not move leaders to and fro. But not much lower: with equally many callers
+    // everywhere, those beside the leaders can send 59% of the requests, only because they wait less.
+    private const double StayShare = 0.6;
 
     private readonly Dictionary<uint, long> sample = [];
     private DatacenterId? candidate;
     private int agreeing;
     private TimeSpan restsUntil;
 
-    /// <summary>Where the leaders belong. Null: they spread.</summary>
+    /// <summary>Where the leaders belong. Null: that is not known, so they spread.</summary>
     public DatacenterId? Target { get; private set; }
 
     /// <summary>True if they may gather in a moment, so that spreading them would be a waste.</summary>
     public bool IsPending { get; private set; }
 
+    /// <summary>Where the leaders belong, or soon will if the next samples agree.</summary>
+    public DatacenterId? Destination => IsPending ? candidate : Target;
+
     /// <param name="counts">The requests since the last call.</param>
-    /// <param name="able">The datacenters that can lead.</param>
+    /// <param name="middle">The datacenters that can lead, and how well they are placed.</param>
     /// <param name="now">A time that never goes back.</param>
-    public void Observe(IEnumerable<OriginCount> counts, IReadOnlyCollection<DatacenterId> able, TimeSpan now)
+    public void Observe(IEnumerable<OriginCount> counts, Middle middle, TimeSpan now)
     {
-        if (Target is { } lost && !able.Contains(lost))
+        if (Target is { } lost && !middle.Able.Contains(lost))
         {
             (Target, agreeing, restsUntil) = (null, 0, now);
         }
@@ -48,7 +52,7 @@ internal sealed class LoadTrend
         }
 
         var total = sample.Values.Sum();
-        var best = total > before ? Judge(able, total) : Target;
+        var best = total > before ? Judge(middle, total) : Target;
         IsPending = best != Target && now >= restsUntil;
         if (total >= MinRequests)
         {
@@ -62,10 +66,27 @@ internal sealed class LoadTrend
     }
 
     // Earlier clients may be anywhere. So they are no reason to come, and none to leave.
-    private DatacenterId? Judge(IReadOnlyCollection<DatacenterId> able, double total)
+    private DatacenterId? Judge(Middle middle, double total)
     {
-        return able.Cast<DatacenterId?>().FirstOrDefault(one => RequestsOf(one!.Value) / total >= GatherShare)
-            ?? (Target is { } at && (RequestsOf(at) + sample.GetValueOrDefault(RequestOrigin.Unknown)) / total >= StayShare ? at : null);
+        if (middle.Able.Cast<DatacenterId?>().FirstOrDefault(one => RequestsOf(one!.Value) / total >= GatherShare) is { } busiest)
+        {
+            return busiest;
+        }
+
+        var unknown = sample.GetValueOrDefault(RequestOrigin.Unknown);
+        if ((total - unknown) / total < GatherShare)
+        {
+            return Target;
+        }
+
+        var present = Target ?? middle.GatheredAt;
+        if (present is { } at && (RequestsOf(at) + unknown) / total >= StayShare)
+        {
+            return at;
+        }
+
+        // The candidate is favored too, or jitter between two equally good places would keep the samples from agreeing.
+        return middle.Find(sample, present, candidate) ?? Target;
 
         long RequestsOf(DatacenterId datacenter) => sample.GetValueOrDefault(RequestOrigin.Of(datacenter));
     }

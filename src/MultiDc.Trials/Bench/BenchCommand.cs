@@ -18,7 +18,7 @@ internal static class BenchCommand
         var leaders = new Option<string?>("--place-leaders")
         {
             Description = "Before measuring, assign the shard leaders to these datacenters round-robin. They stay there until the next "
-                + "election, unless the keyspace prefers other datacenters. Not supported for registers or with access control.",
+                + "election, unless the keyspace's --leaders setting moves them. Not supported for registers or with access control.",
             HelpName = "dc,dc...",
         };
         var command = new Command(

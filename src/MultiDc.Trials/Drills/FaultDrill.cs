@@ -96,6 +96,12 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
         }
 
         var whole = await stage.UntilWholeAsync();
+        await using var leaders = new PinnedLeaders(stage);
+        if (options is { Kind: DrillKind.Quiet, Registers: false })
+        {
+            await leaders.PinAsync();
+        }
+
         var (keyspace, shards) = options.Registers ? (DrillWorkload.Registers, 1) : (DrillWorkload.Keyspace, whole.Shards);
         string[] histories = [.. system.FullDatacenters.Select(datacenter => stage.FileOf($"{datacenter}.ndjson"))];
         var loads = stage.StartParts(

@@ -3,6 +3,7 @@ using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Server.Control;
+using MultiDc.Server.Diagnostics;
 using MultiDc.Server.Leaders;
 using MultiDc.Server.Serving;
 using MultiDc.Testing.Cluster;
@@ -52,8 +53,31 @@ public sealed class LeaderMoverTests(GatheredCluster shared)
 
         async Task<int[]> RoundAsync()
         {
-            await Task.WhenAll(Cluster.Silos.Select(
-                static silo => silo.Services.GetServices<IBackgroundJob>().OfType<LeaderMover>().Single().RunAsync(default)));
+            await RunAsync<LeaderMover>();
+            return await shared.CountLeadersAsync(Name);
+        }
+    }
+
+    [Fact]
+    public async Task A_stretched_cluster_measures_its_distances_and_gathers_under_an_equal_load()
+    {
+        const string Name = "middle";
+        await Cluster.CreateKeyspaceAsync(new KeyspaceDescriptor(Name, 3, default) { LeaderPolicy = LeaderPolicy.Spread });
+        await Cluster.WaitUntilAllRunAsync();
+        await UntilAsync(RoundAsync, static counts => counts is [1, 1, 1]);
+        await shared.AlterAsync(Name, new() { LeaderPolicy = LeaderPolicy.Auto });
+        await UntilAsync(RoundAsync, static counts => counts.Contains(3));
+
+        async Task<int[]> RoundAsync()
+        {
+            var origins = Cluster.Silos[0].Services.GetRequiredService<SiloMetrics>().Origins;
+            foreach (var datacenter in Cluster.Options.Datacenters)
+            {
+                origins.Add(Name, RequestOrigin.Of(new(datacenter)), LoadTrend.MinRequests);
+            }
+
+            await RunAsync<DistanceMeter>();
+            await RunAsync<LeaderMover>();
             return await shared.CountLeadersAsync(Name);
         }
     }
@@ -74,4 +98,8 @@ public sealed class LeaderMoverTests(GatheredCluster shared)
                 .Select(static count => count.Origin),
         ];
     }
+
+    private Task RunAsync<TJob>()
+        where TJob : IBackgroundJob => Task.WhenAll(
+        Cluster.Silos.Select(static silo => silo.Services.GetServices<IBackgroundJob>().OfType<TJob>().Single().RunAsync(default)));
 }

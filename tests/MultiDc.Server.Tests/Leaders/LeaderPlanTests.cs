@@ -6,7 +6,7 @@ using MultiDc.Server.Serving;
 
 namespace MultiDc.Server.Tests.Leaders;
 
-/// <summary>Rounds of 15 s on a fake clock. Every move succeeds.</summary>
+/// <summary>Rounds of 15 s on a fake clock. Every move succeeds. No distances are reported, as by silos of release 0.4.0.</summary>
 public sealed class LeaderPlanTests
 {
     private static readonly DatacenterId[] All = [new("a"), new("b"), new("c")];
@@ -33,7 +33,7 @@ public sealed class LeaderPlanTests
     [InlineData(2, 5)]
     [InlineData(2, 60)]
     [InlineData(3, 60)]
-    public void Equal_loads_move_none_in_a_day(int datacenters, int requestsOfRound)
+    public void Without_distances_equal_loads_move_none_in_a_day(int datacenters, int requestsOfRound)
     {
         Add("aaabbbcc");
         var random = new Random(1);
@@ -45,14 +45,14 @@ public sealed class LeaderPlanTests
     }
 
     [Fact]
-    public void Leaders_rest_for_ten_minutes_and_spread_only_when_the_share_has_clearly_fallen()
+    public void Leaders_rest_for_ten_minutes_and_stay_gathered_when_the_load_evens_out()
     {
         Add("aaabbbcc");
         Run(4, 100);
         Assert.Equal(0, Run(39, 0, 100));
         Assert.Equal(8, Run(1, 0, 100));
         Assert.Equal(0, Run(100, 40, 60));
-        Assert.Equal(5, Run(4, 50, 50));
+        Assert.Equal(0, Run(100, 50, 50));
     }
 
     [Fact]
@@ -157,7 +157,7 @@ public sealed class LeaderPlanTests
     {
         var counts = requests.Select((count, at) => new OriginCount("k0", RequestOrigin.Of(All.ElementAtOrDefault(at)), count));
         var moves = plan.Next(
-            new(keyspaces, up, [.. leaders.Select(static at => new ReplicaAddress(at.Key, at.Value))], [.. counts]),
+            new(keyspaces, up, [.. leaders.Select(static at => new ReplicaAddress(at.Key, at.Value))], [.. counts], []),
             now += TimeSpan.FromSeconds(15));
         moves.ForEach(move => leaders[move.Leader.Shard] = move.To);
         return moves.Count;

@@ -53,6 +53,8 @@ internal sealed class OverloadDrill() : Drill<OverloadOptions>(
     protected override async Task<DrillReport> PlayAsync(OverloadOptions options, DrillStage stage)
     {
         await stage.UntilWholeAsync();
+        await using var leaders = new PinnedLeaders(stage);
+        await leaders.PinAsync();
         var floods = stage.StartParts(FloodPart.Name);
         var (step, capacitySeconds, normalSeconds) =
             stage.IsBrief ? (1, BriefSeconds, BriefSeconds) : (WarmUpSeconds, CapacitySeconds, NormalSeconds);
