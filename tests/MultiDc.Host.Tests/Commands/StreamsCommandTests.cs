@@ -37,6 +37,7 @@ public sealed class StreamsCommandTests : IDisposable
     [InlineData("parked post --limit 1 --json", 0, "^{.*FormatException.*}\nthere are more")]
     [InlineData($"parked post events:orders:b --subscription {Gone}", 0, "^events:orders:b 7.1")]
     [InlineData("parked post events:orders:a", 0, "no events are parked")]
+    [InlineData("parked post events:orders:x", 1, "no stream 'events:orders:x'")]
     [InlineData("parked posts", 1, "has no streams")]
     [InlineData("discard post --yes", 2, "exactly one of")]
     [InlineData("discard post --all --yes", 2, "exactly one of")]
@@ -69,6 +70,20 @@ public sealed class StreamsCommandTests : IDisposable
         Assert.Equal(parked, await Keyspace.CountAsync("post/streams/parked/"));
         Assert.Equal(queued, await Keyspace.CountAsync("post/streams/outbox/"));
         Assert.Equal(Math.Sign(queued), await Keyspace.CountAsync("post/streams/scan"));
+    }
+
+    [Fact]
+    public async Task A_subscription_is_behind_only_until_its_parked_event_is_discarded()
+    {
+        string[] list = ["streams", "list", "post", "events:orders:b", "--behind"];
+        var run = await PrepareAsync(store.Client);
+        Assert.Contains(Second, (await run.RunAsync(list)).Out);
+
+        await run.RunAsync("streams", "discard", "post", "events:orders:b", "7.0", "--subscription", Second);
+
+        var ended = await run.RunAsync(list);
+        Assert.Contains(First, ended.Out);
+        Assert.DoesNotContain(Second, ended.Out);
     }
 
     [Theory]
