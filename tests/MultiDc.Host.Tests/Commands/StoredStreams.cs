@@ -39,13 +39,19 @@ internal static class StoredStreams
 
         void Park(string key, string subscription, int index)
         {
-            var header = new
-            {
-                stream = $"events:orders:{key}", subscription, consumer, isImplicit = subscription == Second, position = At(7, index),
-                at = 5000, error = $"System.FormatException: {text}\n   at Cart.OnNextAsync()",
-            };
-            all[$"{Prefix("parked", key)}{new Guid(subscription):N}/{7:D19}.{index:D5}"] = $"{Json(header)}\n\u0001x\0\0\0";
+            var parked = Parked(text, key, subscription, index);
+            all[parked.Key] = parked.Value;
         }
+    }
+
+    public static KeyValuePair<string, string> Parked(string text, string key, string subscription, int index)
+    {
+        var header = new
+        {
+            stream = $"events:orders:{key}", subscription, consumer = $"cart:{text}", isImplicit = subscription == Second,
+            position = At(7, index), at = 5000, error = $"System.FormatException: {text}\n   at Cart.OnNextAsync()",
+        };
+        return new($"{Prefix("parked", key)}{new Guid(subscription):N}/{7:D19}.{index:D5}", $"{Json(header)}\n\u0001x\0\0\0");
     }
 
     private static object At(long number, int index) => new { number, index };

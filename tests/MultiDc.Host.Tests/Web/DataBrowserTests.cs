@@ -84,6 +84,28 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
     }
 
     [Fact]
+    public async Task Parked_events_of_streams_are_counted_and_listed_across_pages()
+    {
+        // The console reads 500 keys at a time.
+        const int Count = 501;
+        var parked = Enumerable.Range(0, Count).Select(static i => Commands.StoredStreams.Parked("", "a", Commands.StoredStreams.Gone, i));
+        var keyspace = shared.Client.Keyspace("default");
+        await Task.WhenAll(Commands.StoredStreams.Create("", "a").Select(one => keyspace.PutAsync($"busy-{one.Key}", one.Value)));
+        foreach (var some in parked.Chunk(BatchOperation.MaxOperations))
+        {
+            await keyspace.BatchAsync(some.Select(static one => Do.Put($"busy-{one.Key}", one.Value)));
+        }
+
+        using var reader = await shared.AddReaderAsync("postmaster", "default", "busy-post/");
+        var streams = await reader.ListAsync("api/data/streams", "streams", Request);
+        Assert.Equal([Count, 3], streams.Select(static one => (int)one["parked"]!));
+        var events = await reader.ListAsync("api/data/parked", "events", Request);
+        Assert.Equal(Enumerable.Range(0, Count).Select(static i => $"7.{i}"), events.Select(static one => $"{one["token"]}"));
+
+        static object Request(string? after) => new { keyspace = "default", application = "busy-post", stream = "events:orders:a", after };
+    }
+
+    [Fact]
     public async Task Any_bytes_can_be_listed_opened_and_downloaded_and_nothing_is_written()
     {
         byte[] key = [.. "raw/"u8, 0xFF, 0x00];
