@@ -26,6 +26,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
             Survives = (keyspace with { Survives = backup.Survives }).DescribeProblem() is null ? backup.Survives : null,
             SplitAtBytes = (keyspace with { SplitAtBytes = backup.SplitAtBytes }).DescribeProblem() is null ? backup.SplitAtBytes : null,
             HasTransactions = backup.HasTransactions && !keyspace.HasRegisters,
+            HasFollowerCommits = backup.HasFollowerCommits && !keyspace.HasRegisters,
             LeaderPolicy = keyspace.HasRegisters || backup.LeaderPolicy == LeaderPolicy.Auto ? null : backup.LeaderPolicy,
         };
         var wanted = PolicyOf(possible);
@@ -48,6 +49,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
                 PreferredLeaders = possible.PreferredLeaders, ReadDefault = backup.ReadDefault, Survives = possible.Survives,
                 MaxValueBytes = backup.MaxValueBytes, MaxShardBytes = backup.MaxShardBytes, TurnsTransactionsOn = possible.HasTransactions,
                 LeaderPolicy = possible.LeaderPolicy, SplitAtBytes = possible.SplitAtBytes,
+                FollowerCommits = possible.HasFollowerCommits ? true : null,
             };
             var altered = await client.AlterKeyspaceAsync(keyspace.Name, change, cancellationToken).ConfigureAwait(false);
             if (altered is Applied)
@@ -75,5 +77,6 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
         keyspace.SplitAtBytes is { } splitBytes ? $"--split-at {splitBytes}" : null,
         keyspace.Survives is { } goal ? $"--survives {goal.ToString().ToLowerInvariant()}" : null,
         keyspace.HasTransactions ? "--transactions on" : null,
+        keyspace.HasFollowerCommits ? "--follower-commits on" : null,
     }.OfType<string>()];
 }

@@ -26,6 +26,10 @@ internal sealed partial class MultiDcClient
             : keyspace;
         return descriptor.DescribeProblem() is { } problem ? new Rejected(RejectionReason.InvalidArgument, problem)
             : descriptor.HasRegisters ? await CreateRegistersAsync(keyspace, cancellationToken).ConfigureAwait(false)
+            : descriptor.HasFollowerCommits ? await ChangeWithoutEarlierSilosAsync(
+                ReleaseGate.FollowerAnswers, keyspace.Name, grain => grain.DefineKeyspaceAsync(descriptor),
+                earlier => EarlierSilos.RefuseFollowerCommits(keyspace.Name, earlier),
+                static created => FindOtherFollowerCommits(created, true), cancellationToken).ConfigureAwait(false)
             : descriptor.HasTransactions ? await ChangeWithoutEarlierSilosAsync(
                 ReleaseGate.Transactions, keyspace.Name, grain => grain.DefineKeyspaceAsync(descriptor),
                 earlier => EarlierSilos.RefuseCreation(keyspace, earlier), FindLackOfTransactions, cancellationToken).ConfigureAwait(false)
@@ -51,6 +55,11 @@ internal sealed partial class MultiDcClient
     private static Unknown? FindLackOfTransactions(KeyspaceDescriptor keyspace) => keyspace.HasTransactions ? null : new(
         $"keyspace '{keyspace.Name}' has no transactions, as far as this client sees: a silo of an earlier release may have taken the "
         + "request. Upgrade all silos, and turn them on again");
+
+    private static Unknown? FindOtherFollowerCommits(KeyspaceDescriptor keyspace, bool isOn) => keyspace.HasFollowerCommits == isOn
+        ? null
+        : new($"keyspace '{keyspace.Name}' does not show that setting for follower commits: a silo of an earlier release may have taken "
+            + "the request. Upgrade all silos, and set it again");
 
     // A silo of release 0.2.0 or earlier would overlook registers and transactions in a request, and answer that it is applied. If it is
     // unknown whether one runs, the request is sent, and the ring shows afterwards what it has done.
@@ -87,6 +96,33 @@ internal sealed partial class MultiDcClient
     public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(change);
+        return change.FollowerCommits is { } isOn
+            ? AlterWithFollowerCommitsAsync(keyspace, change, isOn, cancellationToken)
+            : SendChangeAsync(keyspace, change, cancellationToken);
+    }
+
+    // Turning the option off is never refused. But an earlier silo would overlook that too, so the result is checked in both cases.
+    private async Task<WriteResult> AlterWithFollowerCommitsAsync(
+        string keyspace, KeyspaceChange change, bool isOn, CancellationToken cancellationToken)
+    {
+        var (known, problem) = await ring.GetAsync(options.DefaultTimeout, cancellationToken).ConfigureAwait(false);
+        if (known is null)
+        {
+            return problem!;
+        }
+
+        if (isOn && ReleaseGate.FollowerAnswers.Ask(known).Earlier is { } earlier)
+        {
+            return EarlierSilos.RefuseFollowerCommits(keyspace, EarlierSilos.Describe(earlier));
+        }
+
+        var result = await SendChangeAsync(keyspace, change, cancellationToken).ConfigureAwait(false);
+        return result is Applied && await ring.RefreshAsync(cancellationToken).ConfigureAwait(false) is { } after
+            && after.TryGetKeyspace(keyspace, out var changed) && FindOtherFollowerCommits(changed, isOn) is { } other ? other : result;
+    }
+
+    private Task<WriteResult> SendChangeAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken)
+    {
         return change.SplitAtBytes > 0
             ? ChangeWithoutEarlierSilosAsync(
                 ReleaseGate.Splits, keyspace, grain => grain.AlterKeyspaceAsync(keyspace, change),

@@ -218,7 +218,8 @@ internal sealed partial class MultiDcClient(
         }
 
         var noted = session?.Begin(shard);
-        var writing = router.WriteAsync(shard, descriptor.FullPlaces, operation, deadline.Remaining, hasPriority, cancellationToken);
+        var writing = router.WriteAsync(
+            shard, descriptor.FullPlaces, operation, deadline.Remaining, hasPriority, cancellationToken, descriptor.HasFollowerCommits);
         if (operation is ForgetGuardOperation forget)
         {
             writing = ForgetInParticipantsAsync(descriptor, forget, writing, deadline, cancellationToken);

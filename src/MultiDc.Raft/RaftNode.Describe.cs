@@ -60,7 +60,7 @@ public sealed partial class RaftNode
 
         leading.Reads.Check();
         var confirmed = followers.RoundConfirmedByQuorum(leading.Round);
-        var isUnconfirmed = leading.Reads.FirstRound is not { } first || first > confirmed;
+        var isUnconfirmed = leading.Reads.FirstRound is not { } first || first > confirmed || leading.Offered > Commit;
         Invariant.Require(isUnconfirmed, "no read waits for answers that are here already");
         Invariant.Require(!IsQuiesced || !leading.Heartbeat.IsDue, "only what is idle is quiesced");
         Invariant.Require(leading.UncommittedBytes == log.BytesBetween(Commit, log.Last.Index), "uncommitted bytes are counted");

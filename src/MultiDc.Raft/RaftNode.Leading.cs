@@ -86,6 +86,7 @@ public sealed partial class RaftNode
                 Hit(RaftProbe.AppendHeldBack);
             }
 
+            SendOffer(leading, to, follower);
             if (IsToldOfCommit(leading, follower))
             {
                 SendHeartbeat(leading, to, follower);

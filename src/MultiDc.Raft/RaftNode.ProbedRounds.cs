@@ -40,7 +40,7 @@ public sealed partial class RaftNode
             }
         }
 
-        leading.Reads.BeginRound(++leading.Round, Commit);
+        leading.Reads.BeginRound(++leading.Round, ReadIndexOf(leading));
         return new(Term, leading.Round, quickest.ToArray());
     }
 

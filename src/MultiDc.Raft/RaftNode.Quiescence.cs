@@ -110,6 +110,7 @@ public sealed partial class RaftNode
         var isIdle = options.QuiesceAfterTicks > 0
             && noVoteTicksLeft == 0
             && !Leader.IsNone
+            && followerReads is not { Count: > 0 }
             && request.Last == log.Last
             && Applied == log.Last.Index
             && snapshotToInstall is null;

@@ -50,7 +50,7 @@ public sealed partial class RaftNode
             AskAll(leading);
         }
 
-        leading.Reads.BeginRound(leading.Round, Commit);
+        leading.Reads.BeginRound(leading.Round, ReadIndexOf(leading));
         ConfirmReads(leading);
     }
 
@@ -144,7 +144,7 @@ public sealed partial class RaftNode
     {
         if (leading.Reads.FirstRound is not null)
         {
-            leading.Reads.Confirm(leading.Followers.RoundConfirmedByQuorum(leading.Round), readStates);
+            leading.Reads.Confirm(leading.Followers.RoundConfirmedByQuorum(leading.Round), Commit, readStates);
         }
     }
 }

@@ -24,6 +24,7 @@ public sealed partial class RaftNode
     {
         Invariant.Require(advanceAppliedTo is null, "a Ready is carried out and advanced before the next is asked for");
         SendAsLeader();
+        AdvanceFollowerReads();
 
         // Only what is durable here is applied, or a state machine could be ahead of its log after a crash. That leaves nothing while a
         // snapshot waits to be installed, since no entry after it can be durable yet.
@@ -76,6 +77,7 @@ public sealed partial class RaftNode
         // All entries that were handed out are durable now, except those that a newer leader has replaced meanwhile.
         log.MarkHandedOutDurable();
         CountOwnVote();
+        CommitOffered();
 
         // A leader counts itself only now that its own entries are durable.
         AdvanceCommit();
@@ -121,9 +123,11 @@ public sealed partial class RaftNode
     /// <summary>
     /// True for messages that may leave during a write. A leader may send entries before it has written them (§10.2.1), and its commit
     /// index covers only entries that are durable here. A heartbeat response and a request to start an election say nothing about the log.
+    /// Offers and read indices cover only durable entries too.
     /// </summary>
     private static bool NeedsNoWrite(RaftMessage message) =>
-        message is AppendRequest or HeartbeatRequest or HeartbeatResponse or TimeoutNowRequest;
+        message is AppendRequest or HeartbeatRequest or HeartbeatResponse or TimeoutNowRequest
+            or ReadIndexRequest or ReadIndexResponse or CommitOffer;
 
     // Most of the lists are empty most of the time.
     private static IReadOnlyList<T> TakeAll<T>(List<T> items)

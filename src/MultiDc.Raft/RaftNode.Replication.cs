@@ -223,6 +223,7 @@ public sealed partial class RaftNode
 
         leading.UncommittedBytes -= log.BytesBetween(Commit, held);
         CommitTo(held);
+        ConfirmReads(leading);
         FollowCommittedConfiguration(leading);
     }
 

@@ -11,6 +11,7 @@ public sealed partial class RaftNode
     /// <see cref="Ready"/>. Late ticks make a follower wait longer for its leader, never shorter. The number is zero for these replicas:
     /// <list type="bullet">
     /// <item>a candidate</item>
+    /// <item>a follower with reads, which may time out</item>
     /// <item>a replica that may soon grant a pre-vote that it held back</item>
     /// <item>a leader that may soon miss a majority</item>
     /// <item>a leader of witnesses, which are told more as soon as a voter has been silent for too long</item>
@@ -20,7 +21,7 @@ public sealed partial class RaftNode
     {
         get
         {
-            if (IsQuiesced || IsOnlyVoter)
+            if (IsQuiesced || IsOnlyVoter || followerReads is { Count: > 0 })
             {
                 return 0;
             }
@@ -46,7 +47,8 @@ public sealed partial class RaftNode
         && log.HandedOut == log.Last.Index
         && !IsOnlyVoter
         && Configuration is { IsJoint: false, Witnesses.IsEmpty: true }
-        && leading.Followers.HoldNothingAfter(Commit);
+        && leading.Followers.HoldNothingAfter(Commit)
+        && !leading.Followers.AnyAwaitsOffer();
 
     /// <summary>
     /// The answers that change nothing now. The host may keep them back until the next tick that may have an effect. When a leader's whole

@@ -94,6 +94,7 @@ public sealed partial class RaftNode
 
         noVoteTicksLeft = Math.Max(0, noVoteTicksLeft - 1);
         missedLeader.Tick();
+        followerReads?.Tick(readsLost);
         ticksSinceLeaderHeard = Math.Min(ticksSinceLeaderHeard + 1, options.ElectionTimeoutTicks);
         if (leadership is { } leading)
         {
@@ -180,6 +181,15 @@ public sealed partial class RaftNode
             case TimeoutNowRequest request:
                 AcceptLeader(request);
                 CampaignForTransfer();
+                break;
+            case ReadIndexRequest request:
+                AnswerReadIndex(request);
+                break;
+            case ReadIndexResponse response:
+                followerReads?.Take(response, readsLost);
+                break;
+            case CommitOffer offer:
+                TakeOffer(offer);
                 break;
             default:
                 StepLeader(message);

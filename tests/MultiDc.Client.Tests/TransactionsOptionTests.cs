@@ -75,6 +75,25 @@ public sealed class TransactionsOptionTests : IDisposable
         Assert.IsType<Applied>(await PutAsync(16));
     }
 
+    [Fact]
+    public async Task An_earlier_silo_cannot_silently_ignore_follower_commits_either()
+    {
+        var on = new KeyspaceChange { FollowerCommits = true };
+        world.AlterKeyspace = (_, _, _) => Adopt(ring);
+        world.DefineKeyspace = (_, keyspace) => Adopt(ring.WithKeyspace(keyspace with { HasFollowerCommits = false }));
+        Assert.IsType<Unknown>(await client.AlterKeyspaceAsync("bank", on));
+        Assert.IsType<Unknown>(await client.CreateKeyspaceAsync(on.ApplyTo(new("new", 2, default))));
+
+        ring = ring.WithMembersOf(B, [new("old", B, 1) { Protocol = 4 }]);
+        Assert.Contains("no follower commits", RefusalOrNull(await client.AlterKeyspaceAsync("bank", on)));
+        Assert.Contains("no follower commits", RefusalOrNull(await client.CreateKeyspaceAsync(on.ApplyTo(new("other", 2, default)))));
+
+        ring = ring.WithChange("bank", on);
+        Assert.IsType<Unknown>(await client.AlterKeyspaceAsync("bank", new() { FollowerCommits = false }));
+
+        static string? RefusalOrNull(WriteResult result) => (result as Rejected)?.Detail;
+    }
+
     private static string RefusalOf(WriteResult result)
     {
         var rejected = Assert.IsType<Rejected>(result);

@@ -141,6 +141,10 @@ public sealed record WriteRequest(
     /// <summary>See <see cref="RequestOrigin"/>.</summary>
     [Id(8)]
     internal uint Origin { get; init; }
+
+    /// <summary>The datacenter whose follower has got an <see cref="AwaitOutcomeOperation"/> for this write. Null if none has.</summary>
+    [Id(9)]
+    internal string? AwaitedIn { get; init; }
 }
 
 /// <summary>Writes of one or more callers, in order.</summary>
@@ -199,6 +203,10 @@ public sealed record ReadRequest([property: Id(0)] ReadOnlyMemory<byte> Key, [pr
     /// </summary>
     [Id(5)]
     internal bool MayBeStale { get; init; }
+
+    /// <summary>True if a follower may serve the read. Silos up to release 0.4.0 name the leader instead.</summary>
+    [Id(6)]
+    internal bool AllowsFollower { get; init; }
 }
 
 /// <summary>A read of a replica's own state.</summary>

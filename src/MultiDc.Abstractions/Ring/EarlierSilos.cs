@@ -20,6 +20,9 @@ internal static class EarlierSilos
     public static Rejected RefuseLeaderPolicy(string keyspace, string silo) =>
         Refuse($"keyspace '{keyspace}' cannot get that policy", silo, "policies for leaders");
 
+    public static Rejected RefuseFollowerCommits(string keyspace, string silo) =>
+        Refuse($"keyspace '{keyspace}' cannot get that option", silo, "follower commits");
+
     private static Rejected Refuse(string what, string silo, string lack) =>
         new(RejectionReason.PreconditionFailed, $"{what}: {silo} runs an earlier release, which has no {lack}. Upgrade all silos first");
 }

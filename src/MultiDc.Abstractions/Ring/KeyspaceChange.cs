@@ -40,6 +40,10 @@ public sealed record KeyspaceChange
     [Id(7)]
     public long? SplitAtBytes { get; init; }
 
+    /// <summary>Turns <see cref="KeyspaceDescriptor.HasFollowerCommits"/> on or off.</summary>
+    [Id(8)]
+    public bool? FollowerCommits { get; init; }
+
     /// <summary>The keyspace with the change.</summary>
     public KeyspaceDescriptor ApplyTo(KeyspaceDescriptor keyspace) => (keyspace ?? throw new ArgumentNullException(nameof(keyspace))) with
     {
@@ -53,5 +57,6 @@ public sealed record KeyspaceChange
         SplitAtBytes = SplitAtBytes is null ? keyspace.SplitAtBytes : SplitAtBytes == 0 ? null : SplitAtBytes,
         Survives = Survives ?? keyspace.Survives,
         HasTransactions = keyspace.HasTransactions || TurnsTransactionsOn,
+        HasFollowerCommits = FollowerCommits ?? keyspace.HasFollowerCommits,
     };
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 
 namespace MultiDc.Ring;
 
@@ -142,6 +143,13 @@ public sealed partial record KeyspaceDescriptor(
     [Id(23)]
     public bool HasTransactions { get; init; }
 
+    /// <summary>
+    /// True if a follower in the client's datacenter confirms a write as soon as it and the leader have it on disk, which saves a round
+    /// trip between datacenters. It can be turned on and off at any time.
+    /// </summary>
+    [Id(29), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasFollowerCommits { get; init; }
+
     /// <summary>With registers: one hidden group for each of <see cref="Datacenters"/>, with one shard and one replica.</summary>
     internal ImmutableArray<KeyspaceDescriptor> Acceptors
     {
@@ -266,7 +274,7 @@ public sealed partial record KeyspaceDescriptor(
     /// <summary>True if all options that can be changed have their defaults.</summary>
     internal bool IsUnaltered =>
         Leaders.IsEmpty && ReadDefault is null && MaxValueBytes is null && MaxShardBytes is null && Survives is null && !HasTransactions
-        && SplitAtBytes is null;
+        && SplitAtBytes is null && !HasFollowerCommits;
 
     /// <summary>A keyspace whose shards are ranges of keys.</summary>
     /// <param name="name">See <see cref="Names"/>.</param>
@@ -407,7 +415,7 @@ public sealed partial record KeyspaceDescriptor(
         && Leaders.SequenceEqual(other.Leaders) && ReadDefault == other.ReadDefault && MaxValueBytes == other.MaxValueBytes
         && MaxShardBytes == other.MaxShardBytes && Survives == other.Survives && HasTransactions == other.HasTransactions
         && AcceptorGeneration == other.AcceptorGeneration && NextAcceptors == other.NextAcceptors
-        && Split == other.Split && SplitAtBytes == other.SplitAtBytes
+        && Split == other.Split && SplitAtBytes == other.SplitAtBytes && HasFollowerCommits == other.HasFollowerCommits
         && ReplicasChange == other.ReplicasChange && (ReplicasAfter.IsDefault ? [] : ReplicasAfter).SequenceEqual(other.ReplicasAfter.IsDefault ? [] : other.ReplicasAfter);
 
     /// <inheritdoc/>
@@ -439,6 +447,7 @@ public sealed partial record KeyspaceDescriptor(
             ? $"whose acceptors keep the data, so none can be in a witness ({Words(KnownWitnesses)}). "
                 + "Name other datacenters; it takes three to survive the loss of one"
         : !Leaders.IsEmpty || LeaderPolicy is not null ? "which have no leaders"
+        : HasFollowerCommits ? "which have no follower commits: there are no leaders or followers"
         : ReadDefault is not null ? "which have no default for reads: all reads are linearizable"
         : MaxShardBytes is not null ? "which have no shards whose size could be limited"
         : HasTransactions ? "which have no transactions: each key is replicated independently"

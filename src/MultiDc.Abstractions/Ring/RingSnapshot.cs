@@ -129,9 +129,12 @@ public sealed partial record RingSnapshot(
                     Split = present.Split,
                     SplitAtBytes = keyspace.SplitAtBytes ?? present.SplitAtBytes,
                     HasTransactions = keyspace.HasTransactions || present.HasTransactions,
+                    HasFollowerCommits = keyspace.HasFollowerCommits || present.HasFollowerCommits,
                 })) ? this
                 : keyspace.HasTransactions && !present.HasTransactions ? throw new ArgumentException(
                     $"keyspace '{keyspace.Name}' exists without transactions. Turn them on with 'keyspace alter'")
+                : keyspace.HasFollowerCommits && !present.HasFollowerCommits ? throw new ArgumentException(
+                    $"keyspace '{keyspace.Name}' exists without follower commits. Turn them on with 'keyspace alter'")
                 : throw new ArgumentException(
                     $"keyspace '{keyspace.Name}' exists with other leaders, reads or limits, or another survival goal. "
                     + "Change them with 'keyspace alter'");

@@ -12,8 +12,8 @@ namespace MultiDc.Ring;
 /// <c>firstIndex</c> and <c>droppedFirstIndex</c>, because a silo that ignored them would found replicas with another log. Format 8 adds
 /// <c>acceptorGeneration</c>, which marks a keyspace of registers, and <c>nextAcceptors</c>. Format 9 adds <c>transactions</c>.
 /// A ring is written in the lowest format that can hold it.
-/// Members can have a <c>protocol</c> in any format, keyspaces a <c>leaderPolicy</c>, and the ring a <c>founding</c>. Silos that do not
-/// know them leave them out.
+/// Members can have a <c>protocol</c> in any format, keyspaces a <c>leaderPolicy</c> and <c>followerCommits</c>, and the ring a
+/// <c>founding</c>. Silos that do not know them leave them out.
 /// </remarks>
 public static class RingSnapshotJson
 {
@@ -44,7 +44,8 @@ public static class RingSnapshotJson
                     || snapshot.Keyspaces.Any(static k => k.IsChangingReplicas) ? FormatWithoutDroppedKeyspaces
                 : snapshot.LastDrop.Value > 0 || snapshot.Keyspaces.Any(static k => k.MaxShardBytes is not null || !k.HasOneReplicaEach)
                     ? FormatWithoutChangingReplicas
-                : snapshot.Keyspaces.Any(static k => !k.HasNoPolicy) ? FormatWithoutDropsQuotasAndReplicas
+                : snapshot.Keyspaces.Any(static k => !(k with { HasFollowerCommits = false }).HasNoPolicy)
+                    ? FormatWithoutDropsQuotasAndReplicas
                 : snapshot.Keyspaces.All(static k => k.Witnesses.IsDefaultOrEmpty) ? FormatWithoutWitnesses : FormatWithoutPolicies,
             snapshot.Version.Value,
             [.. snapshot.Members.Select(static m => new StoredMember(
@@ -138,7 +139,8 @@ public static class RingSnapshotJson
             k.SplitAtBytes,
             k.Split,
             k.Ancestors.IsEmpty ? null : [.. k.Ancestors],
-            k.WasSplit ? true : null);
+            k.WasSplit ? true : null,
+            k.HasFollowerCommits ? true : null);
 
     private static KeyspaceDescriptor FromStored(StoredKeyspace k) => new KeyspaceDescriptor(
         k.Name, k.ShardCount, [.. k.Datacenters.Select(static d => new DatacenterId(d))], [.. (k.Witnesses ?? []).Select(static d => new DatacenterId(d))])
@@ -161,6 +163,7 @@ public static class RingSnapshotJson
         WasSplit = k.WasSplit == true,
         Ancestors = [.. k.Ancestors ?? []],
         HasTransactions = k.Transactions ?? false,
+        HasFollowerCommits = k.FollowerCommits ?? false,
         HasRegisters = k.AcceptorGeneration is not null,
         AcceptorGeneration = k.AcceptorGeneration ?? 0,
         NextAcceptors = k.NextAcceptors is { } next
@@ -235,7 +238,8 @@ public static class RingSnapshotJson
         byte[][]? SplitPoints = null, string[]? PreferredLeaders = null, string? ReadDefault = null, int? MaxValueBytes = null, string? Survives = null, ulong? Incarnation = null, long? MaxShardBytes = null,
         int[]? Replicas = null, int[]? ReplicasAfter = null, ulong? ReplicasChange = null, ulong? FirstIndex = null,
         ulong? AcceptorGeneration = null, StoredAcceptors? NextAcceptors = null, bool? Transactions = null, string? LeaderPolicy = null,
-        long? SplitAtBytes = null, KeyspaceSplit? Split = null, Ancestor[]? Ancestors = null, bool? WasSplit = null);
+        long? SplitAtBytes = null, KeyspaceSplit? Split = null, Ancestor[]? Ancestors = null, bool? WasSplit = null,
+        bool? FollowerCommits = null);
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

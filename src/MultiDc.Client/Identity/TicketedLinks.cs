@@ -73,6 +73,8 @@ internal sealed class TicketedLink(IDatacenterLink inner, ITicketSource tickets)
 
     public TimeSpan? Distance => inner.Distance;
 
+    public bool IsRelayed => inner.IsRelayed;
+
     public SystemDescription? System => inner.System;
 
     public IReadOnlyList<string> Gateways => inner.Gateways;

@@ -478,6 +478,12 @@ internal static class KeyspaceCommand
                 + "are off in a new keyspace. You can turn them on later, but you cannot turn them off again.",
         };
 
+        private readonly Option<string?> followerCommits = new("--follower-commits")
+        {
+            Description = "Set to 'on' to let a follower in the client's datacenter confirm a write as soon as it and the leader have it "
+                + "on disk, which saves a round trip between datacenters. It is 'off' in a new keyspace. You can change it at any time.",
+        };
+
         public void AddTo(Command command)
         {
             maxValue.RequireRange(1, KeyLimits.MaxValueBytes);
@@ -490,6 +496,8 @@ internal static class KeyspaceCommand
             command.Add(survives);
             transactions.AcceptOnlyFromAmong("on", "off");
             command.Add(transactions);
+            followerCommits.AcceptOnlyFromAmong("on", "off");
+            command.Add(followerCommits);
         }
 
         public bool SaysTransactionsOff(ParseResult parsed) => parsed.GetValue(transactions) == "off";
@@ -517,6 +525,7 @@ internal static class KeyspaceCommand
             SplitAtBytes = parsed.GetValue(splitAt),
             Survives = parsed.GetValue(survives),
             TurnsTransactionsOn = parsed.GetValue(transactions) == "on",
+            FollowerCommits = parsed.GetValue(followerCommits) is { } setting ? setting == "on" : null,
         };
     }
 }

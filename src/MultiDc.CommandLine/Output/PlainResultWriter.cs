@@ -191,7 +191,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
         output,
         width,
         ["KEYSPACE", "SHARDS", "BY", "DATACENTERS", "LEADERS", "READ", "MAX VALUE", "MAX SHARD", "SURVIVES",
-            .. IfAnyHasTransactions(keyspaces, "TRANSACTIONS"), "SPLIT AT"],
+            .. IfAnyHasTransactions(keyspaces, "TRANSACTIONS"), .. IfAnyHasFollowerCommits(keyspaces, "FOLLOWER COMMITS"), "SPLIT AT"],
         [.. keyspaces.Select(string[] (k) =>
         [
             k.Name,
@@ -205,6 +205,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
             k.MaxShardBytes?.ToString() ?? "-",
             k.Survives is { } goal ? JsonNamingPolicy.CamelCase.ConvertName(goal.ToString()) : "-",
             .. IfAnyHasTransactions(keyspaces, k.HasTransactions ? "on" : "off"),
+            .. IfAnyHasFollowerCommits(keyspaces, k.HasFollowerCommits ? "on" : "off"),
             k.SplitAtBytes is { } splitAt ? ByteCount.Describe(splitAt)
                 : k.SplitPoints.IsDefaultOrEmpty ? "" : string.Join(", ", k.SplitPoints.Select(static split => Shown.Of(split.Span))),
         ])]);
@@ -212,6 +213,9 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
     // The table is wide already, and scripts may count its columns.
     private static string[] IfAnyHasTransactions(IReadOnlyList<KeyspaceDescriptor> keyspaces, string cell) =>
         keyspaces.Any(static keyspace => keyspace.HasTransactions) ? [cell] : [];
+
+    private static string[] IfAnyHasFollowerCommits(IReadOnlyList<KeyspaceDescriptor> keyspaces, string cell) =>
+        keyspaces.Any(static keyspace => keyspace.HasFollowerCommits) ? [cell] : [];
 
     private static string DescribeRebuild(KeyspaceDescriptor keyspace) =>
         keyspace.NextAcceptors is { } next ? $" (being rebuilt in {string.Join(", ", next.Datacenters)})"

@@ -157,6 +157,11 @@ internal static class RingJson
             json.WriteBoolean("transactions", true);
         }
 
+        if (keyspace.HasFollowerCommits)
+        {
+            json.WriteBoolean("followerCommits", true);
+        }
+
         void WriteCounts(string name, IEnumerable<int> counts)
         {
             json.WriteStartArray(name);

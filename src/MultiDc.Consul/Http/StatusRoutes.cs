@@ -12,9 +12,12 @@ internal sealed class StatusRoutes(Store store, Datacenters datacenters)
     // Clients expect host:port. Nothing listens there.
     private const int ServerPort = 8300;
 
+    private readonly Lock access = new();
+    private Task<ReadResult>? leaderRead;
+
     public async Task<Reply> LeaderAsync(ConsulRequest request)
     {
-        var read = await store.Client.GetAsync(store.Keyspace, StoredKeys.Bytes(StoredKeys.Version), ReadLevel.Linearizable, store.Timeout);
+        var read = await ReadAtLeaderAsync();
         return Reply.Json(read is ReadServed served ? $"{served.Datacenter}:{ServerPort}" : "");
     }
 
@@ -41,6 +44,21 @@ internal sealed class StatusRoutes(Store store, Datacenters datacenters)
         ["Member"] = Member(request, datacenters.Local),
         ["Meta"] = new JsonObject(),
     });
+
+    // No follower serves a read with priority. Callers share one, so that they cannot crowd out the renewals of leases.
+    private Task<ReadResult> ReadAtLeaderAsync()
+    {
+        lock (access)
+        {
+            if (leaderRead is not { IsCompleted: false })
+            {
+                leaderRead = store.Client.WithPriority()
+                    .GetAsync(store.Keyspace, StoredKeys.Bytes(StoredKeys.Version), ReadLevel.Linearizable, store.Timeout);
+            }
+
+            return leaderRead;
+        }
+    }
 
     private JsonObject Member(ConsulRequest request, string name) => new()
     {

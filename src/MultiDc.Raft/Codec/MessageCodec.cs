@@ -9,12 +9,15 @@ namespace MultiDc.Raft;
 /// order of its record. Numbers are shortest-form unsigned LEB128, booleans one byte; entries and snapshot metadata come in their own
 /// formats with their checksums. Version 2 adds the promise of a <see cref="HeartbeatResponse"/>, and the messages of quiescence. A message
 /// is written in the lowest version that can say it, and in no other, so that it has one encoding, and replicas that know only version 1
-/// understand all that version 1 can say.
+/// understand all that version 1 can say. Version 3 adds follower reads and commit offers.
 /// </summary>
 public static class MessageCodec
 {
-    /// <summary>The greatest first byte of an encoded message.</summary>
+    /// <summary>The greatest first byte of a message, unless the host uses follower reads or commit offers.</summary>
     public const byte FormatVersion = 2;
+
+    /// <summary>The first byte of the messages for follower reads and commit offers.</summary>
+    public const byte FollowerFormatVersion = 3;
 
     /// <summary>On the wire: a number once given is never given again.</summary>
     private enum MessageType : byte
@@ -33,6 +36,9 @@ public static class MessageCodec
         QuiesceRequest = 12,
         QuiesceResponse = 13,
         WakeRequest = 14,
+        ReadIndexRequest = 15,
+        ReadIndexResponse = 16,
+        CommitOffer = 17,
     }
 
     /// <summary>Writes the message.</summary>
@@ -98,6 +104,16 @@ public static class MessageCodec
             case QuiesceResponse response:
                 output.WriteVarint(response.Round);
                 break;
+            case ReadIndexRequest request:
+                output.WriteVarint(request.Number);
+                break;
+            case ReadIndexResponse response:
+                output.WriteVarint(response.Number);
+                output.WriteVarint(response.Index.Value);
+                break;
+            case CommitOffer offer:
+                output.WriteVarint(offer.Index.Value);
+                break;
             case TimeoutNowRequest or WakeRequest:
                 break;
             default:
@@ -111,9 +127,9 @@ public static class MessageCodec
     {
         var reader = new CodecReader(input);
         var version = reader.Byte();
-        if (version is < 1 or > FormatVersion)
+        if (version is < 1 or > FollowerFormatVersion)
         {
-            throw new CodecException($"a message: format version {version} is unknown, this program knows 1 to {FormatVersion}");
+            throw new CodecException($"a message: format version {version} is unknown, this program knows 1 to {FollowerFormatVersion}");
         }
 
         var type = (MessageType)reader.Byte();
@@ -136,6 +152,9 @@ public static class MessageCodec
             MessageType.QuiesceRequest => new QuiesceRequest(from, to, term, ReadEntryId(ref reader), reader.Varint()),
             MessageType.QuiesceResponse => new QuiesceResponse(from, to, term, reader.Varint()),
             MessageType.WakeRequest => new WakeRequest(from, to, term),
+            MessageType.ReadIndexRequest => new ReadIndexRequest(from, to, term, reader.Varint()),
+            MessageType.ReadIndexResponse => new ReadIndexResponse(from, to, term, reader.Varint(), ReadIndex(ref reader)),
+            MessageType.CommitOffer => new CommitOffer(from, to, term, ReadIndex(ref reader)),
             _ => throw new CodecException($"a message of unknown type {(byte)type}"),
         };
         reader.End("a message");
@@ -146,6 +165,7 @@ public static class MessageCodec
     {
         HeartbeatResponse response when response.Promise != LeasePromise.None => 2,
         QuiesceRequest or QuiesceResponse or WakeRequest => 2,
+        ReadIndexRequest or ReadIndexResponse or CommitOffer => FollowerFormatVersion,
         _ => 1,
     };
 
@@ -191,6 +211,9 @@ public static class MessageCodec
         QuiesceRequest => MessageType.QuiesceRequest,
         QuiesceResponse => MessageType.QuiesceResponse,
         WakeRequest => MessageType.WakeRequest,
+        ReadIndexRequest => MessageType.ReadIndexRequest,
+        ReadIndexResponse => MessageType.ReadIndexResponse,
+        CommitOffer => MessageType.CommitOffer,
         _ => throw new UnreachableException(),
     };
 

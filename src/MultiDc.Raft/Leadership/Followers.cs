@@ -148,6 +148,19 @@ internal sealed class Followers
         return true;
     }
 
+    public bool AnyAwaitsOffer()
+    {
+        foreach (var (_, follower) in this)
+        {
+            if (follower.AwaitsOffer)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Whether all have been told that the log is committed up to this index.</summary>
     public bool KnowCommit(LogIndex commit)
     {

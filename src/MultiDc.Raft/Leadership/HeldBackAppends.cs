@@ -74,11 +74,11 @@ internal sealed class HeldBackAppends
 
     /// <summary>
     /// Whether a follower is one of those that wait, if <see cref="Decide"/> said so. A follower that lacks more than what is held back is
-    /// catching up, and does not wait. Nor do learners.
+    /// catching up, and does not wait. Nor do learners, or a follower whose clients wait for the entries.
     /// </summary>
     public bool Includes(ReplicaId to, Progress follower) =>
         follower.State == ProgressState.Replicate && follower.Next > sentToAll && log.Configuration.IsVoter(to)
-        && !quickest.First(Needed, followers.IsNoVoter).Contains(to);
+        && follower.Next > follower.Awaited && !quickest.First(Needed, followers.IsNoVoter).Contains(to);
 
     /// <inheritdoc cref="RaftNode.TakeFollowersByQuickness"/>
     public ImmutableArray<ReplicaId> TakeRace()

@@ -42,6 +42,9 @@ internal sealed class Leadership
     /// <summary>Up to here, followers are told of the commit index without delay: see <see cref="RaftNode.TellCommit"/>.</summary>
     public LogIndex CommitToTell { get; set; }
 
+    /// <summary>The greatest index of a <see cref="CommitOffer"/>. A follower may have acknowledged writes up to there.</summary>
+    public LogIndex Offered { get; set; }
+
     /// <summary>Where the leadership is to go.</summary>
     public LeadershipTransfer Transfer { get; }
 

@@ -46,5 +46,6 @@ internal sealed class MissedLeader
     /// </summary>
     public bool IsLateWord(RaftMessage message) =>
         lateTicksLeft > 0 && message.From == Id && message.Term <= lastTerm
-        && (isSlow || message is AppendRequest or HeartbeatRequest or SnapshotRequest or QuiesceRequest);
+        && (isSlow
+            || message is AppendRequest or HeartbeatRequest or SnapshotRequest or QuiesceRequest or ReadIndexResponse or CommitOffer);
 }

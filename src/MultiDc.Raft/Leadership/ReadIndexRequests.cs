@@ -9,8 +9,8 @@ internal sealed class ReadIndexRequests(IRaftProbes? probes)
     private readonly List<ReadRequestId> waiting = [];
     private readonly Queue<Round> underWay = [];
 
-    /// <summary>A round of heartbeats, what was committed when it began, and the reads that came before.</summary>
-    private readonly record struct Round(ulong Number, LogIndex Commit, ReadRequestId[] Reads);
+    /// <summary>A round of heartbeats, the read index when it began, and the reads that came before.</summary>
+    private readonly record struct Round(ulong Number, LogIndex Index, ReadRequestId[] Reads);
 
     /// <summary>How many there are.</summary>
     public int Count { get; private set; }
@@ -29,19 +29,19 @@ internal sealed class ReadIndexRequests(IRaftProbes? probes)
     }
 
     /// <summary>A round begins, for all that wait for one.</summary>
-    public void BeginRound(ulong round, LogIndex commit)
+    public void BeginRound(ulong round, LogIndex index)
     {
         if (waiting.Count > 0)
         {
-            underWay.Enqueue(new(round, commit, [.. waiting]));
+            underWay.Enqueue(new(round, index, [.. waiting]));
             waiting.Clear();
         }
     }
 
-    /// <summary>A quorum has answered this round, and with it all before.</summary>
-    public void Confirm(ulong round, List<ReadState> confirmed)
+    /// <summary>A quorum has answered this round, and with it all before. Reads also wait until their index is committed.</summary>
+    public void Confirm(ulong round, LogIndex commit, List<ReadState> confirmed)
     {
-        while (underWay.TryPeek(out var first) && first.Number <= round)
+        while (underWay.TryPeek(out var first) && first.Number <= round && first.Index <= commit)
         {
             underWay.Dequeue();
             if (first.Number < round)
@@ -52,7 +52,7 @@ internal sealed class ReadIndexRequests(IRaftProbes? probes)
             Count -= first.Reads.Length;
             foreach (var read in first.Reads)
             {
-                confirmed.Add(new(read, first.Commit));
+                confirmed.Add(new(read, first.Index));
             }
         }
     }

@@ -54,6 +54,17 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
     /// <summary>The greatest commit index that the follower was told, as far as it has the entries.</summary>
     public LogIndex CommitTold { get; private set; }
 
+    /// <summary>Clients wait at the follower until it has committed this index.</summary>
+    public LogIndex Awaited { get; private set; }
+
+    /// <summary>The index of its last <see cref="CommitOffer"/>.</summary>
+    public LogIndex Offered { get; set; }
+
+    /// <summary>False while the follower is absent or catching up.</summary>
+    public bool IsCurrent => State == ProgressState.Replicate && !IsLeftOut;
+
+    public bool AwaitsOffer => Awaited > Offered && Awaited > CommitTold;
+
     /// <summary>The greatest round of heartbeats the follower has answered.</summary>
     public ulong ConfirmedRound { get; private set; }
 
@@ -121,6 +132,8 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
             (catchUpTo, catchUpTicks) = (last, 0);
         }
     }
+
+    public void Await(LogIndex index) => Awaited = Max(Awaited, index);
 
     public void TellCommit(LogIndex commit) => CommitTold = Max(CommitTold, commit);
 

@@ -36,6 +36,8 @@ internal sealed class ClientLink(
 
     public TimeSpan? Distance => own?.Distance;
 
+    public bool IsRelayed => own is not { IsUp: true } && Relay is not null;
+
     public CancellationToken Lost => Way?.Lost ?? CancellationToken.None;
 
     public SystemDescription? System => own?.System;

@@ -25,6 +25,9 @@ public interface IDatacenterLink
     /// <summary>The least of the recent round trips, which load hardly changes. Null if it is not known.</summary>
     internal TimeSpan? Distance => null;
 
+    /// <summary>True if another datacenter forwards the calls.</summary>
+    internal bool IsRelayed => false;
+
     /// <summary>
     /// The system of the datacenter, as its silos report it. Null until they do, in a silo's own cluster, and with silos of release 0.1.0.
     /// </summary>

@@ -40,6 +40,9 @@ internal static class AttemptDecision
         _ => throw new System.Diagnostics.UnreachableException(),
     };
 
+    /// <summary>True if a committed entry has decided the write, so that no other attempt can end differently.</summary>
+    public static bool IsRecorded(WriteResult? outcome) => outcome is Applied or Rejected { Revision: not null };
+
     /// <summary>The outcome for the caller when no more attempts follow.</summary>
     public static WriteResult Conclude(WriteResult last, bool mayHaveHappened) => last switch
     {

@@ -20,6 +20,9 @@ internal readonly record struct ReplicaCall(
     /// <summary>True if the request may wait at the replica, so that it must not share a call.</summary>
     public bool IsAlone { get; init; }
 
+    /// <inheritdoc cref="ReadRequest.AllowsFollower"/>
+    public bool AllowsFollower { get; init; }
+
     /// <summary>Writes, together with others.</summary>
     public Task<WriteResult> WriteAsync(WriteRequest request) => IsAlone
         ? Batchers.WriteAloneAsync(Grain, request).WaitAsync(Lost)

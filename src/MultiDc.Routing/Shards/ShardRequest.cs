@@ -41,6 +41,12 @@ internal sealed partial class ShardRequest(
     /// <summary>Finds out whether a late leader has a successor. Null for a request that needs no leader.</summary>
     public LeaderInquiries? Inquiries { get; init; }
 
+    /// <summary>Not null while the current replica is a follower that was chosen for a read.</summary>
+    public LocalFollowers? Followers { get; set; }
+
+    /// <summary>The replica that gets the next attempt.</summary>
+    public ReplicaPlace Replica => search.Current;
+
     /// <summary>Whether the request is a write. Writes have a limit of their own.</summary>
     public bool IsWrite { get; init; }
 
@@ -112,6 +118,11 @@ internal sealed partial class ShardRequest(
 
         grain = Through?.Invoke(grain) ?? grain;
         var roundTrip = link.RoundTripTime.GetValueOrDefault();
+        if (Followers is not null && firstReplicas.Get(shard) is { } leader && links.TryGetLink(leader.Datacenter, out var toLeader))
+        {
+            roundTrip += toLeader.RoundTripTime.GetValueOrDefault();
+        }
+
         usualTimeout = options.AttemptTimeout + (2 * roundTrip);
         var attemptTimeout = isCoordinated && usualTimeout < CoordinationTimeout ? CoordinationTimeout : usualTimeout;
         var patience = Remaining < attemptTimeout ? Remaining : attemptTimeout;
@@ -119,7 +130,11 @@ internal sealed partial class ShardRequest(
         var sentAt = time.GetTimestamp();
         try
         {
-            var call = send(new(grain, batcher, patience, Through is null ? link : null, lost) { IsAlone = IsAlone });
+            var call = send(new(grain, batcher, patience, Through is null ? link : null, lost)
+            {
+                IsAlone = IsAlone,
+                AllowsFollower = Followers is not null,
+            });
             var (left, late) = (patience + ReplyAllowance, usualTimeout - (0.75 * options.AttemptTimeout));
             if (Inquiries is not null && late < patience)
             {
@@ -266,7 +281,13 @@ internal sealed partial class ShardRequest(
         : lastProblem;
 
     /// <summary>Remembers that the current replica has served the request, so that the next request of this kind begins there.</summary>
-    public void Served() => firstReplicas.Set(shard, search.Current);
+    public void Served()
+    {
+        if (Followers is null)
+        {
+            firstReplicas.Set(shard, search.Current);
+        }
+    }
 
     /// <summary>
     /// Forgets the current replica, so that the next request begins elsewhere. Only needed if this request tries no other replica.
@@ -279,6 +300,15 @@ internal sealed partial class ShardRequest(
     /// <param name="retryAfter">How long the replica wants no further attempts.</param>
     public async Task<bool> PrepareNextAsync(AttemptAction action, ReplicaPlace? hint, TimeSpan? retryAfter = null)
     {
+        if (Followers is { } followers)
+        {
+            followers.Avoid(shard);
+            Followers = null;
+            action = AttemptAction.TryNext;
+            hint ??= successor ?? firstReplicas.Get(shard);
+            successor = null;
+        }
+
         if (successor is not null)
         {
             (hint, successor, hasFollowedSuccessor) = (successor, null, true);

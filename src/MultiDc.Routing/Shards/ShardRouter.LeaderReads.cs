@@ -3,7 +3,7 @@ using MultiDc.Grains;
 
 namespace MultiDc.Routing.Shards;
 
-/// <summary>Linearizable reads by the shard's leader.</summary>
+/// <summary>Linearizable reads by the shard's leader. If that is far, the local follower reads single keys instead.</summary>
 public sealed partial class ShardRouter
 {
     /// <summary>Reads one key, linearizably.</summary>
@@ -17,8 +17,8 @@ public sealed partial class ShardRouter
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte> key, TimeSpan timeout, bool hasPriority,
         CancellationToken cancellationToken, bool mayBeStale = false) =>
         ReadFromLeaderAsync<ReadResult>(
-            NewRequest(shard, replicas, timeout, cancellationToken, hasPriority: hasPriority),
-            call => call.ReadAsync(new(key, call.Timeout) { HasPriority = hasPriority, Origin = origin, MayBeStale = mayBeStale }),
+            NewGet(shard, replicas, timeout, hasPriority, cancellationToken),
+            call => call.ReadAsync(GetOf(call, key, hasPriority, mayBeStale)),
             static rejection => rejection);
 
     /// <summary>Reads one page of a shard, linearizably.</summary>
@@ -46,24 +46,41 @@ public sealed partial class ShardRouter
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte>[] keys, bool mayBeStale, TimeSpan timeout,
         CancellationToken cancellationToken) =>
         ReadFromLeaderAsync<ReadManyReply>(
-            NewRequest(shard, replicas, timeout, cancellationToken),
+            NewGet(shard, replicas, timeout, hasPriority: false, cancellationToken),
             call => call.Grain.ReadManyAsync(
-                new(Array.ConvertAll(keys, key => new ReadRequest(key, call.Timeout) { Origin = origin, MayBeStale = mayBeStale }))
+                new(Array.ConvertAll(keys, key => GetOf(call, key, hasPriority: false, mayBeStale)))
                 {
                     MayWait = true,
                 }).WaitAsync(call.Lost),
             static rejection => new([rejection]));
 
-    /// <summary>Reads the next changes of a key from the last known leader, which is the first to have them. It waits for none.</summary>
+    /// <summary>Reads the next changes of a key from the replica that serves gets, which has what they saw. It waits for none.</summary>
     internal Task<WatchReply> ReadChangesAsync(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte> key, Revision after, TimeSpan maxStaleness,
         TimeSpan timeout, CancellationToken cancellationToken) =>
         ReadFromLeaderAsync<WatchReply>(
-            NewRequest(shard, replicas, timeout, cancellationToken),
+            NewGet(shard, replicas, timeout, hasPriority: false, cancellationToken),
             call => call.Grain.WatchAsync(
                 new(WatchFilter.Key(key) with { MayLag = true }, after, 1, maxStaleness, TimeSpan.Zero, call.Timeout) { Ticket = [] })
                 .WaitAsync(call.Lost),
             rejection => new([], after, null, rejection));
+
+    // Leases and membership, which have priority, must not depend on a second replica.
+    private ShardRequest NewGet(
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, bool hasPriority, CancellationToken cancellationToken)
+    {
+        var mayUseFollower = !hasPriority && !Names.IsSystemKeyspace(shard.Keyspace);
+        var follower = mayUseFollower ? followers.Find(shard, replicas, leaders.Get(shard)) : null;
+        return NewRequest(shard, replicas, timeout, cancellationToken, isWrite: false, hasPriority, follower);
+    }
+
+    private ReadRequest GetOf(ReplicaCall call, ReadOnlyMemory<byte> key, bool hasPriority, bool mayBeStale) => new(key, call.Timeout)
+    {
+        HasPriority = hasPriority,
+        Origin = origin,
+        MayBeStale = mayBeStale,
+        AllowsFollower = call.AllowsFollower,
+    };
 
     // "refuse" wraps a rejection in a reply.
     private async Task<TReply> ReadFromLeaderAsync<TReply>(

@@ -110,7 +110,8 @@ public sealed partial class ShardRouter
         if (own.Length > 0 && IsUp(links.Local))
         {
             var request = NewNearRequest(shard, own, timeout, cancellationToken);
-            var attempt = await request.SendAsync(call => call.Grain.ReadByFollowerAsync(new(key, call.Timeout)).WaitAsync(call.Lost))
+            var attempt = await request
+                .SendAsync(call => call.Grain.ReadByFollowerAsync(new(key, call.Timeout) { Origin = origin }).WaitAsync(call.Lost))
                 .ConfigureAwait(false);
             if (attempt.Reply is { } result && (result is not ReadRejected rejected || IsFinal(rejected)))
             {
@@ -120,6 +121,7 @@ public sealed partial class ShardRouter
 
             // The next read tries another replica of this datacenter, if there is one.
             request.Failed();
+            followers.Avoid(shard);
             left = request.Remaining;
         }
 

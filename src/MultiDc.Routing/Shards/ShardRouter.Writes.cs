@@ -23,7 +23,7 @@ public sealed partial class ShardRouter
     /// <summary>Makes a write, perhaps with priority. The renewal of a lease always has it.</summary>
     internal async Task<WriteResult> WriteAsync(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, WriteOperation operation, TimeSpan timeout, bool hasPriority,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken, bool hasFollowerCommits = false)
     {
         hasPriority |= operation is KeepAliveOperation;
         using var span = RequestSpans.Begin("write", shard);
@@ -57,7 +57,9 @@ public sealed partial class ShardRouter
 
                 // All attempts carry the same number, so the shard applies the write once.
                 sequence ??= session.NextSequence();
-                var attempt = await request.SendAsync(call => SendAsync(call, new(id, sequence.Value, operation, call.Timeout)
+                var follower = hasFollowerCommits && !request.IsAlone ? followers.Find(shard, replicas, request.Replica) : null;
+                var awaitedAt = follower is { } place ? ReplicaAddress.Of(shard, place) : (ReplicaAddress?)null;
+                var attempt = await request.SendAsync(call => SendAsync(call, awaitedAt, new(id, sequence.Value, operation, call.Timeout)
                 {
                     SessionProof = session.Proof,
                     HasPriority = hasPriority,
@@ -99,8 +101,9 @@ public sealed partial class ShardRouter
         }
     }
 
-    private Task<WriteResult> SendAsync(ReplicaCall call, WriteRequest write) =>
-        WriteHere?.Invoke(call.Batchers.Key, write) ?? call.WriteAsync(write);
+    private Task<WriteResult> SendAsync(ReplicaCall call, ReplicaAddress? awaitedAt, WriteRequest write) => awaitedAt is { } follower
+        ? WriteAndAskFollowerAsync(call, follower, write)
+        : WriteHere?.Invoke(call.Batchers.Key, write) ?? call.WriteAsync(write);
 
     // Returns null if the session is open. Otherwise the caller's write was never sent. So it is rejected, and not unknown, even if the
     // shard may have opened the session.

@@ -21,6 +21,7 @@ public sealed partial class ShardRouter(
     : IDisposable
 {
     private readonly FirstReplicas leaders = new();
+    private readonly LocalFollowers followers = new(links, time);
     private readonly ConcurrentDictionary<(ShardId Shard, bool HasPriority), ShardAdmission> admissions = new();
     private readonly Batchers batchers = new(time, logger, metrics);
     private readonly Batchers priorityBatchers = new(time, logger, metrics);
@@ -57,13 +58,14 @@ public sealed partial class ShardRouter(
     // A request to the leader. Those with priority share neither places nor calls with the others.
     private ShardRequest NewRequest(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, CancellationToken cancellationToken, bool isWrite = false,
-        bool hasPriority = false) =>
-        new(shard, new LeaderSearch(replicas, links.Local, leaders.Get(shard), isUp ??= IsUp), links, leaders,
+        bool hasPriority = false, ReplicaPlace? follower = null) =>
+        new(shard, new LeaderSearch(replicas, links.Local, follower ?? leaders.Get(shard), isUp ??= IsUp), links, leaders,
             hasPriority ? priorityBatchers : batchers, options, time, jitter, logger, WaitTime.Require(timeout), cancellationToken)
         {
             Admission = admissions.GetOrAdd(
                 (shard, hasPriority), static (_, with) => new ShardAdmission(with.options, with.time), (options, time)),
             Inquiries = inquiries,
+            Followers = follower is null ? null : followers,
             IsWrite = isWrite,
             Ended = Ended,
             Through = Through,

@@ -42,6 +42,12 @@ internal static class OperationRights
             return null;
         }
 
+        // The leader checks the write itself. As for a retry, ReplicaAccess checks whose session it is.
+        if (operation is AwaitOutcomeOperation)
+        {
+            return rights.HasSome(AccessRight.Write) ? null : new(AccessRight.Write, null);
+        }
+
         // All prefixes of a keyspace share the guards of a shard. So a guard counts as a key with its name.
         if (operation.Guard?.Name is { } guard && Find(rights, AccessRight.Write, Encoding.UTF8.GetBytes(guard)) is { } missing)
         {

@@ -31,6 +31,7 @@ internal readonly record struct Promises(ulong Term, ulong VotedFor, ulong LastI
         HeartbeatRequest heartbeat => Held(heartbeat.Term, termAtMatch, heartbeat.Commit),
         AppendRequest append => Held(append.Term, termAtMatch, append.Commit),
         QuiesceRequest quiesce => Held(quiesce.Term, quiesce.Last.Term, quiesce.Last.Index),
+        CommitOffer offer => Held(offer.Term, offer.Term, offer.Index),
         _ => new(message.Term.Value, 0, 0),
     };
 

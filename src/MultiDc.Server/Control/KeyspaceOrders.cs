@@ -111,7 +111,13 @@ internal sealed partial class KeyspaceOrders(
             ? EarlierSilos.RefuseCreation(keyspace, earlier)
         : keyspace.LeaderPolicy == LeaderPolicy.Spread && FindEarlier(ReleaseGate.LeaderPolicies, ring) is { } other
             ? EarlierSilos.RefuseLeaderPolicy(keyspace.Name, other)
-        : KeyspaceAdmission.FindExcess(ring, keyspace) ?? KeyspaceAdmission.FindAbsence(keyspace, IsUp);
+        : FindFollowerCommitsRefusal(ring, keyspace.Name, keyspace.HasFollowerCommits)
+            ?? KeyspaceAdmission.FindExcess(ring, keyspace) ?? KeyspaceAdmission.FindAbsence(keyspace, IsUp);
+
+    private Rejected? FindFollowerCommitsRefusal(RingSnapshot ring, string keyspace, bool turnsOn) =>
+        turnsOn && FindEarlier(ReleaseGate.FollowerAnswers, ring) is { } earlier
+            ? EarlierSilos.RefuseFollowerCommits(keyspace, earlier)
+            : null;
 
     // Names a silo or datacenter that lacks a feature. At the first start, the ring lists no silos, or not those of the other datacenters.
     // Then the membership table and the links tell.
@@ -167,6 +173,7 @@ internal sealed partial class KeyspaceOrders(
                     : altered.SplitAtBytes > 0 && FindEarlier(ReleaseGate.Splits, ring) is { } old ? EarlierSilos.RefuseSplit(keyspace, old)
                     : altered.LeaderPolicy is not null && FindEarlier(ReleaseGate.LeaderPolicies, ring) is { } other
                     ? EarlierSilos.RefuseLeaderPolicy(keyspace, other) : null;
+                refusal ??= FindFollowerCommitsRefusal(ring, keyspace, altered.FollowerCommits == true);
                 return refusal is null ? next : ring;
             });
             return refusal ?? written;

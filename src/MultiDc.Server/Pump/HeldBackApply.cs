@@ -8,7 +8,7 @@ namespace MultiDc.Server.Pump;
 /// follower applies at once in these cases:
 /// <list type="bullet">
 /// <item>A request comes, such as a read of its own state. The pump takes none while entries are held back.</item>
-/// <item>A watcher waits, or a caller waits for an index.</item>
+/// <item>A watcher waits, or a caller waits for an index, such as that of a commit offer or a read.</item>
 /// <item>An entry is more than a write of one key. The clocks of leases and of the shard start when an entry is applied.</item>
 /// <item>A heartbeat comes, or the time of one has passed. Or the entries are many, or large.</item>
 /// </list>
@@ -28,6 +28,13 @@ internal sealed class HeldBackApply(ReplicaPumpSetup setup, RaftNode node, Appli
     {
         if (message is not AppendRequest append)
         {
+            var awaited = message switch
+            {
+                CommitOffer offer => offer.Index,
+                ReadIndexResponse response => response.Index,
+                _ => LogIndex.Zero,
+            };
+            dueUpTo = awaited > dueUpTo ? awaited : dueUpTo;
             Release();
             return;
         }

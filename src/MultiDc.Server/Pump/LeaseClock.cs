@@ -7,7 +7,7 @@ namespace MultiDc.Server.Pump;
 /// <summary>
 /// Computes when the leases of a shard end, by this replica's monotonic clock. A lease ends its time to live after this replica has applied
 /// the last renewal, or has loaded the lease if it started later. Every replica keeps such a clock, so a new leader can continue. It cannot
-/// end a lease early, because it applied the renewal later than the old leader. The clocks of other replicas correct the time by which it
+/// end a lease early, because it applied the renewal after its holder sent it. The clocks of other replicas correct the time by which it
 /// would be late (<see cref="Hear"/>). This class gets readings of the clock, and reads none itself.
 /// </summary>
 internal sealed class LeaseClock(TimeProvider time)

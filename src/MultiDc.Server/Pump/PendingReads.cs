@@ -24,7 +24,7 @@ internal sealed class PendingReads(int maxHeld, TimeSpan retryAfter, ReplicaMetr
     public void Begin(RaftNode node, LinearizableRead read, Func<ReplicaPlace?> leader)
     {
         var id = new ReadRequestId(++lastId);
-        switch (node.ReadIndex(id))
+        switch (read.AllowsFollower ? node.ReadIndexAtAnyVoter(id) : node.ReadIndex(id))
         {
             case ProposalRefusal.None:
                 unconfirmed.Add(id, read);
@@ -89,14 +89,15 @@ internal sealed class PendingReads(int maxHeld, TimeSpan retryAfter, ReplicaMetr
         {
             if (unconfirmed.Remove(id, out var read))
             {
-                read.Refuse(ReadRejected.By(RejectionReason.NotLeader, "this replica is no longer the leader", leader()));
+                var why = read.AllowsFollower ? "no leader has confirmed the read" : "this replica is no longer the leader";
+                read.Refuse(ReadRejected.By(RejectionReason.NotLeader, why, leader()));
             }
         }
     }
 
     /// <summary>
     /// Serves the reads whose index is confirmed and applied. First, after all these reads have arrived, the store must confirm that this
-    /// opening is still the newest. The leader has counted itself in its quorum, and may do so only while no later opening exists. Leases
+    /// opening is still the newest. The replica has counted itself in a quorum, and may do so only while no later opening exists. Leases
     /// are checked after the state was read and before the answer leaves, with a new reading of the clock. So the state was fresh, whatever
     /// has delayed this replica in between. If the lease no longer holds, the read asks a quorum.
     /// </summary>

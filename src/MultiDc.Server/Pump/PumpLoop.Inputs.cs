@@ -89,6 +89,7 @@ internal sealed partial class PumpLoop
         Node.Step(message);
         traces.Hear(message);
         HeldBack.Hear(message);
+        followersAwaitIntents |= message is ReadIndexRequest && Open.HasIntents;
         Keepalive?.NoteHeard(message);
         setup.Heard?.Invoke(message, message switch
         {

@@ -5,6 +5,9 @@ namespace MultiDc.Server.Pump;
 /// <summary>The second half of a round: carries out what the node wants. It persists, sends, applies and answers.</summary>
 internal sealed partial class PumpLoop
 {
+    // True if a read at a follower may wait for the end of an intent.
+    private bool followersAwaitIntents;
+
     private async ValueTask CarryOutAllAsync()
     {
         ObserveTime();
@@ -105,6 +108,8 @@ internal sealed partial class PumpLoop
         var phase = Split.State.Phase;
         Split.Publish(stateMachine.Split, setup.History);
         isWatched |= Split.State.Phase != phase;
+        isWatched |= followersAwaitIntents;
+        followersAwaitIntents &= Open.HasIntents;
         stateMachine.ForgetChanges();
         Size.NoteApplied(entries[^1].Id);
         for (var i = 0; i < results.Length; i++)
@@ -112,6 +117,7 @@ internal sealed partial class PumpLoop
             proposals.Settle(entries[i], results[i]);
         }
 
+        AwaitedWrites.Settle(entries, results);
         setup.Metrics.EntriesApplied.Add(results.Length);
         if (isWatched || stateMachine.HasRenewedLeases)
         {

@@ -50,6 +50,7 @@ internal sealed partial class PumpLoop
         readAhead = new(storage.State, setup.Time);
         reads = new(options.MaxHeldReads, options.RetryAfter, setup.Metrics);
         appliedWaits = new(storage.State, options.MaxHeldReads, setup.Time);
+        AwaitedWrites = new(options.MaxOpenProposals, setup.Time, setup.Metrics);
         HeldBack = new(setup, Node, appliedWaits, Memory, inbox.WakeAgain);
 
         // A follower may take minutes to install a large snapshot. On disk, the log can wait for that.
@@ -93,6 +94,8 @@ internal sealed partial class PumpLoop
     public PumpKeepalive? Keepalive { get; }
 
     public HeldBackApply HeldBack { get; }
+
+    public AwaitedWrites AwaitedWrites { get; }
 
     public RecentWatches WatchesOfOthers { get; } = new();
 

@@ -73,6 +73,9 @@ internal sealed class ProposeTogether(ShardClock clock, ReadOnlyMemory<byte> pay
 /// <summary>A linearizable read.</summary>
 internal abstract class LinearizableRead : PumpRequest
 {
+    /// <summary>True if a follower may serve it, with a read index from its leader.</summary>
+    public bool AllowsFollower { get; init; }
+
     /// <summary>Reads the state now. It is fresh.</summary>
     public async ValueTask ServeAsync(IReplicaState state) => (await ReadAsync(state))();
 

@@ -23,12 +23,13 @@ internal sealed partial class ReplicaPump
     /// <param name="refuse">Makes a refusal.</param>
     /// <param name="patience">The time after which the caller waits no more, so that the read is not started. Null: no limit.</param>
     /// <param name="hasPriority">True if it may use the reserve.</param>
+    /// <param name="allowsFollower">True if a follower may serve it.</param>
     public Task<TReply> ReadAsync<TReply>(
         Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan? patience = null,
-        bool hasPriority = false) =>
+        bool hasPriority = false, bool allowsFollower = false) =>
         loop.Lease.Find() is { } lease
             ? ReadUnderLeaseAsync(lease, read, refuse, hasPriority)
-            : ReadOnTurnAsync(read, refuse, patience, hasPriority);
+            : ReadOnTurnAsync(read, refuse, patience, hasPriority, allowsFollower);
 
     /// <summary>Brings the rows of keys into memory before a read is handed in, so that the pump need not wait for the disk.</summary>
     public Task ReadAheadAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes = long.MaxValue) =>
@@ -135,9 +136,15 @@ internal sealed partial class ReplicaPump
         loop.IsRewound ? "the replica was restarted, and has not applied its log again yet" : null;
 
     private Task<TReply> ReadOnTurnAsync<TReply>(
-        Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan? patience = null, bool hasPriority = false)
+        Func<IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse, TimeSpan? patience = null, bool hasPriority = false,
+        bool allowsFollower = false)
     {
-        var request = new LinearizableRead<TReply>(read, refuse) { GivenUpAt = GivenUpAt(patience), HasPriority = hasPriority };
+        var request = new LinearizableRead<TReply>(read, refuse)
+        {
+            GivenUpAt = GivenUpAt(patience),
+            HasPriority = hasPriority,
+            AllowsFollower = allowsFollower,
+        };
         if (turns.TryAdd(request) is var (reason, detail))
         {
             request.Refuse(new(reason, detail) { RetryAfter = RetryAfterOf(reason) });

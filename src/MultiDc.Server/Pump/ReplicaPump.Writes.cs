@@ -6,6 +6,9 @@ namespace MultiDc.Server.Pump;
 /// <summary>Hands in commands, and changes of the membership.</summary>
 internal sealed partial class ReplicaPump
 {
+    /// <inheritdoc cref="Pump.AwaitedWrites"/>
+    public AwaitedWrites AwaitedWrites => loop.AwaitedWrites;
+
     /// <summary>
     /// Proposes a command. The result comes when the entry at its index is applied: the command itself, or what another leader has put
     /// there.
@@ -35,6 +38,25 @@ internal sealed partial class ReplicaPump
             WaitingBytes = payload.Length,
             HasPriority = hasPriority,
         });
+
+    /// <summary>Lets the followers in a datacenter commit the writes that were handed in before this call.</summary>
+    public void OfferCommitTo(DatacenterId datacenter)
+    {
+        _ = turns.RunAsync(Offer, false);
+
+        bool Offer()
+        {
+            foreach (var voter in loop.Node.Configuration.Voters)
+            {
+                if (setup.Members.DatacenterOf(voter) == datacenter)
+                {
+                    loop.Node.OfferCommitTo(voter);
+                }
+            }
+
+            return true;
+        }
+    }
 
     /// <summary>
     /// Changes the membership (dissertation §4). <see cref="Applied"/> when the first configuration of the change is committed. A joint

@@ -160,7 +160,7 @@ internal sealed class ReplicaWriter(
     {
         for (var i = 0; i < messages.Count; i++)
         {
-            if (messages[i] is AppendAccepted or HeartbeatResponse or VoteResponse or QuiesceResponse)
+            if (messages[i] is AppendAccepted or HeartbeatResponse or VoteResponse or QuiesceResponse or ReadIndexResponse)
             {
                 return true;
             }

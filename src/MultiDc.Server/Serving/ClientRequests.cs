@@ -10,7 +10,7 @@ using MultiDc.Storage;
 
 namespace MultiDc.Server.Serving;
 
-/// <summary>Writes and linearizable reads of clients, one at a time or several together. Only the leader serves them.</summary>
+/// <summary>Writes and linearizable reads of clients, one at a time or several together.</summary>
 internal sealed class ClientRequests(
     ReplicaAddress address, ReplicaActivation activation, RingView policies, TimeProvider time, SiloMetrics metrics,
     LeaseOwners owners)
@@ -25,6 +25,11 @@ internal sealed class ClientRequests(
 
     private static readonly TimeSpan SizeRetryAfter = TimeSpan.FromMilliseconds(20);
     private static readonly ReadRejected Late = new(RejectionReason.Overloaded, "it waited longer here than its caller did");
+
+    private readonly FollowerCommits followerCommits = new(address.Shard, policies, time);
+
+    /// <summary>True if the leader understands a follower's request for a read index.</summary>
+    public bool MayAskLeader => ReleaseGate.FollowerAnswers.Ask(policies.Ring).IsYes;
 
     private ReplicaPump? Pump => activation.Running?.Pump;
 
@@ -76,19 +81,25 @@ internal sealed class ClientRequests(
 
     public async Task<WriteResult> WriteAsync(WriteRequest request)
     {
+        if (FollowerCommits.OnlyAwaits(request))
+        {
+            return (await FollowerCommits.AwaitAsync(Pump, [request]))[0];
+        }
+
         // Wait first: only a leader knows whether the shard is full.
         var startedAt = time.GetTimestamp();
         var left = await WaitForLeaderAsync(request.Timeout, isWrite: true, MayPause(request));
+        await followerCommits.CatchUpIfFullAsync(Pump, left);
         if (RefusalOf(request) is { } refusal)
         {
             CountFailures(IsFailure(refusal) ? 1 : 0);
             return refusal;
         }
 
-        var result = activation.Running is { } replica
-            ? await replica.Transactions.WriteAsync(
-                CommandOf(request, request.Ticket), isAlone: true, left, TraceOf(request), HasPriority(request))
-            : NotServed;
+        var writing = activation.Running?.Transactions.WriteAsync(
+            CommandOf(request, request.Ticket), isAlone: true, left, TraceOf(request), HasPriority(request));
+        followerCommits.Offer(Pump, [request]);
+        var result = writing is null ? NotServed : await writing;
         if (CountsRequests && IsAnswer(result) && request.Operation is not TransactionStep)
         {
             metrics.AnsweredWrites(1, time.GetElapsedTime(startedAt));
@@ -107,9 +118,15 @@ internal sealed class ClientRequests(
             return new([]);
         }
 
+        if (Array.TrueForAll(writes, FollowerCommits.OnlyAwaits))
+        {
+            return new(await FollowerCommits.AwaitAsync(Pump, writes));
+        }
+
         var startedAt = time.GetTimestamp();
         var shortest = writes.Min(static write => write.Timeout);
         var waited = shortest - await WaitForLeaderAsync(shortest, isWrite: true, MayPause(writes[0]));
+        await followerCommits.CatchUpIfFullAsync(Pump, shortest - waited);
         var decisions = new WriteDecisions(writes.Length);
         var refusals = Array.ConvertAll(writes, RefusalInSharedCall);
         var commands = writes.Where((_, i) => refusals[i] is null).Select(write => CommandOf(write, request.Ticket)).ToArray();
@@ -131,6 +148,7 @@ internal sealed class ClientRequests(
             }
         }
 
+        followerCommits.Offer(target, writes);
         try
         {
             await decisions.All.WaitAsync(writes.Max(static write => write.Timeout) - waited, time);
@@ -312,9 +330,10 @@ internal sealed class ClientRequests(
             return Fail(activation.NotServed);
         }
 
+        var allowsFollower = gets is not null && Array.Exists(gets, static get => get.AllowsFollower) && MayAskLeader;
         try
         {
-            if (gets is not null && target is { ReadsFromDisk: true, Status.Role: RaftRole.Leader })
+            if (gets is not null && target.ReadsFromDisk && (allowsFollower || target.Status.Role == RaftRole.Leader))
             {
                 var reading = target.ReadAheadAsync(gets.Select(static get => get.Key), MaxReplyBytesOfPart);
                 await reading.WaitAsync(left, time)
@@ -329,7 +348,7 @@ internal sealed class ClientRequests(
             var reply = await (isUnconfirmed
                 ? target.ReadOwnStateAsync(
                     state => time.GetElapsedTime(startedAt) < timeout ? read(held, state) : new(refuse(Late)), Refuse, mayBeRewound: true)
-                : target.ReadAsync(state => read(held, state), Refuse, left, hasPriority)).WaitAsync(left, time);
+                : target.ReadAsync(state => read(held, state), Refuse, left, hasPriority, allowsFollower)).WaitAsync(left, time);
             return wait is null ? reply : await wait(held, reply, timeout - time.GetElapsedTime(startedAt));
         }
         catch (TimeoutException)
@@ -338,7 +357,7 @@ internal sealed class ClientRequests(
         }
         finally
         {
-            if (!isRefused && CountsRequests)
+            if (!isRefused && (allowsFollower || CountsRequests))
             {
                 metrics.AnsweredReads(gets?.Length ?? 1, time.GetElapsedTime(startedAt));
                 CountOrigin(gets?[0].Origin ?? 0, gets?.Length ?? 0, hasPriority);

@@ -5,7 +5,7 @@ using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Serving;
 
-/// <summary>Counts the requests that this silo's leaders have answered, by keyspace and <see cref="RequestOrigin"/>.</summary>
+/// <summary>Counts the requests that this silo's replicas have answered, by keyspace and <see cref="RequestOrigin"/>.</summary>
 internal sealed class OriginCounts
 {
     /// <summary>Callers choose their origin. So further ones count as unknown, until the next <see cref="Take"/>.</summary>

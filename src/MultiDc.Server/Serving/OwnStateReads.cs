@@ -115,6 +115,13 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
             return await requests.ReadAsync(request);
         }
 
+        var isQuorumWithLeader =
+            replica.Pump.Status is { IsConfigurationCommitted: true, Configuration: { IsJoint: false, Voters.Length: <= 3 } };
+        if (isQuorumWithLeader && requests.MayAskLeader && !options.Value.UnsafeFollowerReadsWithoutReadIndex)
+        {
+            return await requests.ReadAsync(request with { AllowsFollower = true });
+        }
+
         // Every write that was acknowledged before now is covered by the commit index that the leader returns. So wait until this replica
         // has applied that index.
         var begunAt = time.GetTimestamp();

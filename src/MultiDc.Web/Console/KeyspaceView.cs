@@ -65,6 +65,7 @@ internal sealed record KeyspaceView(
         new("largest shard", DescribeBytes(keyspace.MaxShardBytes)),
         new("splits at", DescribeBytes(keyspace.SplitAtBytes)),
         new("transactions", keyspace.HasTransactions ? "on" : null),
+        new("follower commits", keyspace.HasFollowerCommits ? "on" : null),
         new("last backup point", backups.Length == 0 ? null : DescribeBackup(keyspace, backups)),
         new("last verified point", DescribeVerification(keyspace, backups)),
     ];

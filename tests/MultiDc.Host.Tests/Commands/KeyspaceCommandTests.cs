@@ -46,6 +46,8 @@ public sealed class KeyspaceCommandTests
     [InlineData(2, "alter", "a", "--transactions", "yes")]
     [InlineData(2, "alter", "a", "--replicas", "dc1=2", "--transactions", "on")]
     [InlineData(2, "alter", "a", "--replicas", "dc1=2", "--transactions", "off")]
+    [InlineData(2, "alter", "a", "--follower-commits", "yes")]
+    [InlineData(2, "alter", "a", "--replicas", "dc1=2", "--follower-commits", "off")]
     [InlineData(3, "alter", "a", "--shards", "4")]
     [InlineData(3, "alter", "a", "--split", "x")]
     public async Task What_cannot_be_is_refused_before_anybody_is_asked(int exitCode, params string[] arguments)
@@ -67,6 +69,25 @@ public sealed class KeyspaceCommandTests
         await command.RunAsync("keyspace", "alter", "a", "--leaders", leaders);
         var change = command.Client.Altered[0].Change;
         Assert.Equal((policy, policy is not null), (change.LeaderPolicy, change.PreferredLeaders.IsDefault));
+    }
+
+    [Theory]
+    [InlineData("on", true)]
+    [InlineData("off", false)]
+    public async Task Follower_commits_are_set_and_are_listed_only_when_on(string setting, bool isOn)
+    {
+        await command.RunAsync("keyspace", "create", "a", "--follower-commits", setting);
+        await command.RunAsync("keyspace", "alter", "a", "--follower-commits", setting);
+        await command.RunAsync("keyspace", "alter", "a", "--read", "local");
+        Assert.Equal(isOn, command.Client.Created[0].HasFollowerCommits);
+        Assert.Equal(isOn, command.Client.Altered[0].Change.FollowerCommits);
+        Assert.Null(command.Client.Altered[1].Change.FollowerCommits);
+
+        command.Client.Keyspaces = [new("a", 1, [new("dc1")]) { HasFollowerCommits = isOn }];
+        var table = await command.RunAsync("keyspace", "list");
+        var json = await command.RunAsync("keyspace", "list", "--json");
+        Assert.Equal(isOn, table.Out.Contains("FOLLOWER COMMITS", StringComparison.Ordinal));
+        Assert.Equal(isOn, json.Out.Contains("\"followerCommits\":true", StringComparison.Ordinal));
     }
 
     [Fact]

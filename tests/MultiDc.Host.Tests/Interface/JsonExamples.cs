@@ -87,6 +87,7 @@ internal static class JsonExamples
                 MaxShardBytes = 1_000,
                 Survives = SurvivalGoal.Silo,
                 HasTransactions = true,
+                HasFollowerCommits = true,
             },
             KeyspaceDescriptor.OfRegisters("r", [new("dc1")]) with { AcceptorGeneration = 2, NextAcceptors = new(3, [new("dc2")]) },
         ];

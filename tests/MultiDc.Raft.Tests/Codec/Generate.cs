@@ -67,6 +67,9 @@ internal static class Generate
         Snapshot.Select(snapshot => (RaftMessage)new SnapshotRequest(from, to, term, snapshot)),
         Gen.Select(Id, Number, (last, round) => (RaftMessage)new QuiesceRequest(from, to, term, last, round)),
         Number.Select(round => (RaftMessage)new QuiesceResponse(from, to, term, round)),
+        Number.Select(number => (RaftMessage)new ReadIndexRequest(from, to, term, number)),
+        Gen.Select(Number, Number, (number, index) => (RaftMessage)new ReadIndexResponse(from, to, term, number, new(index))),
+        Number.Select(index => (RaftMessage)new CommitOffer(from, to, term, new(index))),
         Gen.Const((RaftMessage)new WakeRequest(from, to, term)),
         Gen.Const((RaftMessage)new TimeoutNowRequest(from, to, term))));
 

@@ -44,6 +44,9 @@ public sealed class GoldenTests
         new QuiesceRequest(One, Two, new Term(7), Last, Round: 1000),
         new QuiesceResponse(One, Two, new Term(7), Round: 1000),
         new WakeRequest(One, Two, new Term(7)),
+        new ReadIndexRequest(One, Two, new Term(7), Number: 1000),
+        new ReadIndexResponse(One, Two, new Term(7), Number: 1000, new LogIndex(300)),
+        new CommitOffer(One, Two, new Term(7), new LogIndex(300)),
     ];
 
     public static TheoryData<string> MessageNames => [.. Messages.Select(message => message.GetType().Name)];

@@ -11,13 +11,13 @@ public sealed class ReadIndexRequestsTests
         Add(1);
         reads.BeginRound(5, new(10));
         Add(2);
-        reads.Confirm(4, confirmed);
+        reads.Confirm(4, new(100), confirmed);
         Assert.Empty(confirmed);
-        reads.Confirm(5, confirmed);
+        reads.Confirm(5, new(100), confirmed);
         Assert.Equal([new(new(1), new(10))], confirmed);
 
         reads.BeginRound(6, new(11));
-        reads.Confirm(7, confirmed);
+        reads.Confirm(7, new(100), confirmed);
         Assert.Equal([new(new(1), new(10)), new(new(2), new(11))], confirmed);
         Assert.Equal((0, null), (reads.Count, reads.FirstRound));
     }
@@ -41,7 +41,7 @@ public sealed class ReadIndexRequestsTests
         Add(2, 3);
         reads.BeginRound(6, new(10));
         Add(4);
-        reads.Confirm(5, confirmed);
+        reads.Confirm(5, new(100), confirmed);
         var lost = new List<ReadRequestId>();
         reads.Lose(lost);
         Assert.Equal([new(2), new(3), new(4)], lost);

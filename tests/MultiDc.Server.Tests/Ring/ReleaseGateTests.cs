@@ -71,6 +71,26 @@ public sealed class ReleaseGateTests
         Assert.Single(ring.Keyspaces);
     }
 
+    [Fact]
+    public async Task Beside_an_earlier_silo_follower_commits_can_be_turned_off_but_not_on()
+    {
+        var east = new DatacenterId("east");
+        var ring = RingSnapshot.Empty.WithKeyspace(new("k", 1, [east]) { HasFollowerCommits = true })
+            .WithMembersOf(east, [new("old", east, 1) { Protocol = 4 }]);
+        var orders = new KeyspaceOrders(
+            new FakeLinks(east, [east]), null!, null!, new EarlierTopology(), Options.Create(new MultiDcOptions()), TimeProvider.System,
+            NullLogger<KeyspaceOrders>.Instance);
+        Assert.IsType<Unknown>(await SetAsync(false));
+        Assert.Contains("silo old of datacenter east runs an earlier release", Assert.IsType<Rejected>(await SetAsync(true)).Detail);
+        Assert.False(ring.Keyspaces[0].HasFollowerCommits);
+
+        Task<WriteResult> SetAsync(bool isOn) => orders.AlterAsync("k", new() { FollowerCommits = isOn }, change =>
+        {
+            ring = change(ring);
+            return Task.FromResult<WriteResult>(new Unknown("late"));
+        });
+    }
+
     private sealed class EarlierTopology : ISiloTopology
     {
         public long View => 1;

@@ -28,6 +28,7 @@ internal sealed class DurableBeforeSpoken(Violations violations)
             case VoteRequest when hard.Term == message.Term && hard.VotedFor != message.From:
                 Report(process, message, $"its durable vote is {hard.VotedFor}");
                 break;
+            case CommitOffer offer when hard.Term == message.Term && offer.Index.Value > durable.LastIndex:
             case AppendAccepted accepted when hard.Term == message.Term && accepted.Match.Value > durable.LastIndex:
                 Report(process, message, $"its durable log ends at {durable.LastIndex}");
                 break;

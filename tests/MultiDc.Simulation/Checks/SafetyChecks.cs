@@ -204,6 +204,7 @@ internal sealed class SafetyChecks : IDiskWitness
             world.RareEvents.HitIf(Committed[Committed.Last - (ulong)added + 1].Term < node.Term, RareEvent.EarlierTermCommittedByLater);
         }
 
+        world.RareEvents.HitIf(world.Plan.UsesFollowers && node.Role == RaftRole.Follower, RareEvent.FollowerCommittedFirst);
         completeness.Committed(node.Term, world.Processes);
     }
 

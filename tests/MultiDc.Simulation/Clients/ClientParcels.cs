@@ -1,3 +1,4 @@
+using MultiDc.Routing.Shards;
 using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Simulation;
@@ -20,6 +21,12 @@ internal sealed class RequestParcel(SimulatedWorld world, ShardCaller client, in
     /// <summary>What was committed when the read began, and must be seen by it.</summary>
     public ulong MustSee { get; init; }
 
+    /// <summary>True if a follower may serve the read, or if it is only asked for the outcome of the write.</summary>
+    public bool IsForFollower { get; init; }
+
+    /// <summary>Where the client waits for the outcome too.</summary>
+    public DatacenterId? AwaitedIn { get; init; }
+
     public override ulong Fingerprint => ((ulong)client.Number << 32) | (uint)attempt;
 
     public override bool MayBeDoubled => false;
@@ -37,8 +44,14 @@ internal sealed class RequestParcel(SimulatedWorld world, ShardCaller client, in
         }
     }
 
-    /// <summary>Sends the answer back.</summary>
-    public void Reply(ClientReply reply) => world.Network.Send(to.Number, client.Endpoint, new ReplyParcel(client, attempt, reply));
+    /// <summary>Sends the answer back, unless it is one of a follower that the router would ignore.</summary>
+    public void Reply(ClientReply reply)
+    {
+        if (!IsForFollower || Command is null || AttemptDecision.IsRecorded(reply.Outcome))
+        {
+            world.Network.Send(to.Number, client.Endpoint, new ReplyParcel(client, attempt, reply));
+        }
+    }
 
     public override string Describe() => $"{client} asks (attempt {attempt}): {(Command is null ? $"get {System.Text.Encoding.UTF8.GetString(Key!)}" : ClientText.Of(Command))}";
 }

@@ -16,6 +16,9 @@ internal sealed class ShardCaller(SimulatedWorld world, int number, int endpoint
     private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(100);
 
+    // Shorter than in LocalFollowers, so that more reads meet faults.
+    private static readonly TimeSpan TimeAvoided = TimeSpan.FromSeconds(2);
+
     private Request? current;
     private LeaderSearch search = null!;
     private IReadOnlyList<ReplicaPlace> asking = [];
@@ -30,6 +33,8 @@ internal sealed class ShardCaller(SimulatedWorld world, int number, int endpoint
     private int attempt;
     private int attempts;
     private bool isAnswered = true;
+    private bool readsAtFollower;
+    private TimeSpan avoidsFollowerUntil;
 
     /// <param name="Write">Null: a read.</param>
     /// <param name="Key">What is read.</param>
@@ -87,6 +92,7 @@ internal sealed class ShardCaller(SimulatedWorld world, int number, int endpoint
         Invariant.Require(current is null, "a client asks for one thing at a time");
         current = request;
         BeganAt = world.Events.Now;
+        readsAtFollower = world.Plan.UsesFollowers && request.Write is null && BeganAt >= avoidsFollowerUntil;
         BeginSearch();
         (backoff, hasReopened, mayHaveHappened, sequence, attempts) = (MinBackoff, false, false, null, 0);
         Attempt();
@@ -95,7 +101,7 @@ internal sealed class ShardCaller(SimulatedWorld world, int number, int endpoint
     private void BeginSearch()
     {
         asking = world.Places;
-        search = new(asking, nearest, leaderSeen, static _ => true);
+        search = new(asking, nearest, readsAtFollower ? null : leaderSeen, static _ => true);
     }
 
     private void Attempt()
@@ -111,6 +117,18 @@ internal sealed class ShardCaller(SimulatedWorld world, int number, int endpoint
 
         var mine = attempt;
         var to = world.ReplicaAt(search.Current);
+        var asksFollower = world.Plan.UsesFollowers && current.Write is not null && !isOpeningSession
+            && search.Current.Datacenter != nearest;
+        if (asksFollower)
+        {
+            var follower = world.ReplicaAt(nearest);
+            world.Network.Send(endpoint, follower.Number, new RequestParcel(world, this, attempt, follower)
+            {
+                Command = new WriteCommand(session!.Value, sequence!.Value, current.Write!),
+                IsForFollower = true,
+            });
+        }
+
         world.Network.Send(endpoint, to.Number, new RequestParcel(world, this, attempt, to)
         {
             Command = current.Write is not { } write ? null
@@ -118,6 +136,8 @@ internal sealed class ShardCaller(SimulatedWorld world, int number, int endpoint
                 : new WriteCommand(session!.Value, sequence!.Value, write),
             Key = current.Key,
             MustSee = current.MustSee,
+            IsForFollower = readsAtFollower,
+            AwaitedIn = asksFollower ? nearest : null,
         });
         var wait = (Remaining < AttemptTimeout ? Remaining : AttemptTimeout) + ReplyAllowance;
         world.Events.After(wait, () => Take(mine, NoAnswer));
@@ -176,8 +196,13 @@ internal sealed class ShardCaller(SimulatedWorld world, int number, int endpoint
         switch (result)
         {
             case ReadServed served:
-                leaderSeen = search.Current;
+                leaderSeen = readsAtFollower ? leaderSeen : search.Current;
                 End(served);
+                break;
+            case ReadRejected rejected when readsAtFollower:
+                readsAtFollower = false;
+                avoidsFollowerUntil = world.Events.Now + TimeAvoided;
+                PrepareNext(AttemptAction.TryNext, rejected.LeaderPlace ?? leaderSeen, () => End((ReadServed?)null));
                 break;
             case ReadRejected { Reason: RejectionReason.Overloaded } rejected:
                 PrepareNext(AttemptAction.BackOff, rejected.LeaderPlace, () => End((ReadServed?)null));

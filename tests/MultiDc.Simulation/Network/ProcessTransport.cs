@@ -21,7 +21,7 @@ internal sealed class ProcessTransport(SimulatedWorld world, ReplicaProcess proc
             together.Clear();
             for (var j = i; j < messages.Count; j++)
             {
-                if (messages[j].To == to)
+                if (messages[j].To == to && world.IsDropped?.Invoke(messages[j]) != true)
                 {
                     together.Add(messages[j]);
                 }

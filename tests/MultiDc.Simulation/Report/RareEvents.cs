@@ -164,6 +164,12 @@ internal enum RareEvent
 
     /// <summary>A read found a damaged entry in a backlog.</summary>
     BacklogDamaged,
+
+    /// <summary>A follower served a linearizable read.</summary>
+    FollowerServedRead,
+
+    /// <summary>A follower knew before its leader that an entry was committed.</summary>
+    FollowerCommittedFirst,
 }
 
 /// <summary>Counts them.</summary>

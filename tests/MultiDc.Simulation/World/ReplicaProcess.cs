@@ -203,9 +203,16 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
             return;
         }
 
+        if (request is { IsForFollower: true, Command: WriteCommand awaited })
+        {
+            var question = new WriteRequest(awaited.Session, awaited.Sequence, AwaitOutcomeOperation.Instance, TimeSpan.FromSeconds(1));
+            Ask(pump => pump.AwaitedWrites.WaitAsync([question]), results => request.Reply(new(results[0], null, null)));
+            return;
+        }
+
         if (request.Command is { } command)
         {
-            Ask(pump => pump.ProposeAsync(KeyValueCommandCodec.Encode(command)), applied =>
+            Ask(pump => ProposeAsync(pump, command, request.AwaitedIn), applied =>
             {
                 world.RareEvents.HitIf(applied.Result is Unknown { Detail: "the session has already made later writes" }, RareEvent.LateCopyMetSession);
                 request.Reply(new(applied.Result, applied.Session, null));
@@ -222,12 +229,14 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
                     applied = state.Applied;
                     return new ReadServed(await KeyValueReader.GetAsync(state, request.Key));
                 },
-                static rejected => rejected),
+                static rejected => rejected,
+                allowsFollower: request.IsForFollower),
             result =>
             {
                 if (result is ReadServed)
                 {
                     world.Checks.Reads.Serving(this, applied, request.MustSee);
+                    world.RareEvents.HitIf(request.IsForFollower && Pump?.Node.Role == RaftRole.Follower, RareEvent.FollowerServedRead);
                 }
 
                 request.Reply(new(null, null, result));
@@ -258,6 +267,17 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
     public void Tell(SimulatedReplica to, Parcel parcel) => world.Network.Send(Replica.Number, to.Number, parcel);
 
     public override string ToString() => $"{Replica}#{Storage?.Epoch.Value ?? 0}";
+
+    private static Task<ApplyResult> ProposeAsync(ReplicaPump pump, KeyValueCommand command, DatacenterId? awaitedIn)
+    {
+        var result = pump.ProposeAsync(KeyValueCommandCodec.Encode(command));
+        if (awaitedIn is { } datacenter)
+        {
+            pump.OfferCommitTo(datacenter);
+        }
+
+        return result;
+    }
 
     private Task<ImmutableArray<RemainingLease>> AskAboutLeasesAsync(ReplicaPlace place, CancellationToken stop)
     {

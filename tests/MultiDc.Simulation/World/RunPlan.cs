@@ -56,6 +56,9 @@ internal sealed record RunPlan
     /// <summary>Null: no replica keeps a backlog.</summary>
     public BacklogPlan? Backlog { get; init; }
 
+    /// <summary>Whether clients read at their nearest replica, and wait there for the outcomes of their writes too.</summary>
+    public bool UsesFollowers { get; init; }
+
     public required FaultPlan Faults { get; init; }
 
     /// <summary>
@@ -72,6 +75,9 @@ internal sealed record RunPlan
 
     /// <summary>Replicas keep backlogs in most runs of the seeds after this one.</summary>
     public const ulong LastSeedWithoutBacklog = 60_000;
+
+    /// <summary>Clients use followers in the 20,000 seeds after this one, and in odd seeds after <see cref="LastSeedOfTests"/>.</summary>
+    public const ulong LastSeedWithoutFollowers = 80_000;
 
     /// <summary>Most seeds of the tests after this one compact, apply and send snapshots as silos do.</summary>
     public const ulong LastSeedWithoutSiloOptions = 1_798_000_000_000;
@@ -159,6 +165,8 @@ internal sealed record RunPlan
                 random.PickOf(0, 0, 0.002, 0.02),
                 random.PickOf(0, 0, 0.01, 0.05),
                 random.PickOf(0, 0, 0.02, 0.2)),
+            UsesFollowers = seed is > LastSeedWithoutFollowers and <= LastSeedWithoutFollowers + 20_000
+                || (seed > LastSeedOfTests && seed % 2 == 1),
             LateParcelOneIn = random.PickOf(0, 2_000, 20_000),
             MaxDriftPpm = drift,
             Workload = WorkloadPlan.Draw(random, quiesceAfterTicks * tick),
@@ -258,7 +266,7 @@ internal sealed record RunPlan
         $"turns: delay up to {Turns.MaxDelay.TotalMilliseconds:0.##} ms, hiccup one in {Turns.HiccupOneIn} up to {Turns.Hiccup.TotalMilliseconds:0} ms{(Turns.ShufflesTasks ? ", tasks in any order" : "")}",
         $"disk: flush {Disk.MinFlush.TotalMilliseconds:0.##}..{Disk.MaxFlush.TotalMilliseconds:0.##} ms, {Disk.SpikeChance:0.###} up to {Disk.MaxSpike.TotalMilliseconds:0} ms",
         $"links between datacenters: {Between}, one in {LateParcelOneIn} minutes late; within: {Within}",
-        $"clients: {Workload}",
+        $"clients: {Workload}{(UsesFollowers ? ", answered by followers too" : "")}",
         $"besides: {Coordination?.ToString() ?? "nobody"}",
         $"faults: {Faults}",
     ];

@@ -112,6 +112,9 @@ internal sealed class SimulatedWorld : IDisposable
     /// <summary>The network's endpoints: the replicas, then the clients of each datacenter.</summary>
     public IReadOnlyList<int> Endpoints { get; }
 
+    /// <summary>Lets a scenario lose chosen messages.</summary>
+    public Predicate<RaftMessage>? IsDropped { get; set; }
+
     /// <summary>Whether clients begin further operations.</summary>
     public bool ClientsMayBegin { get; set; } = true;
 

@@ -28,7 +28,8 @@ namespace MultiDc.Server.Replicas.Openings;
 /// restarted replica does not vote in the first election timeout, which gives the others time to answer. Some rollbacks cannot be detected:
 /// if all who heard the missing part have forgotten it, because every other silo has crashed since; if they cannot be asked, because they
 /// are down or cut off (with the rolled-back store, these are two failures at a time); if a copy of a store runs beside the original; or if
-/// only entries are missing that a leader wrote in the last heartbeat interval before it stopped.
+/// only entries are missing that a leader wrote in the last heartbeat interval before it stopped, or that a follower
+/// committed on an offer without its acknowledgement reaching the leader.
 /// </para>
 /// </summary>
 internal sealed partial class RollbackDetector(
