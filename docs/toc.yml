@@ -25,6 +25,8 @@
     href: concepts/guarantees.md
   - name: Topologies
     href: concepts/topologies.md
+  - name: Latency between datacenters
+    href: concepts/latency.md
   - name: Registers
     href: concepts/registers.md
 - name: Develop

@@ -15,8 +15,8 @@ public readonly record struct ReadLevel
     /// <summary>
     /// As fresh as <see cref="Linearizable"/>, but served by the local datacenter's replica (a follower read). That replica asks the leader
     /// for the commit index and waits until it has applied it. The value does not travel between datacenters, and the leader reads nothing.
-    /// This helps with large values, and with shards whose leader is busy with reads. It saves no round trip, and for small values a plain
-    /// linearizable read is faster. If the local replica cannot serve the read, the leader does.
+    /// This helps with large values, and with shards whose leader is busy with reads. A plain linearizable read does the same only if
+    /// the leader is far away. If the local replica cannot serve the read, the leader does.
     /// </summary>
     public static ReadLevel LinearizableFollower => new(null, prefersOwnReplica: true);
 

@@ -34,6 +34,9 @@ internal sealed class FakeDatacenters : IDatacenterLinks
     /// <summary>What the links have measured.</summary>
     public Dictionary<DatacenterId, TimeSpan> RoundTrips { get; } = [];
 
+    /// <summary>The least round trips.</summary>
+    public Dictionary<DatacenterId, TimeSpan> Distances { get; } = [];
+
     /// <summary>Cancelled by a test: the connection to the datacenter is closed.</summary>
     public Dictionary<DatacenterId, CancellationToken> Lost { get; } = [];
 
@@ -109,6 +112,8 @@ internal sealed class FakeDatacenters : IDatacenterLinks
 
         public TimeSpan? RoundTripTime => world.RoundTrips.TryGetValue(datacenter, out var roundTrip) ? roundTrip : null;
 
+        public TimeSpan? Distance => world.Distances.TryGetValue(datacenter, out var distance) ? distance : null;
+
         public CancellationToken Lost => world.Lost.GetValueOrDefault(datacenter);
 
         public void NoteUnanswered() => world.Unanswered.Add(datacenter);
@@ -154,8 +159,12 @@ internal sealed class FakeDatacenters : IDatacenterLinks
 
         public Task<ReadResult> ReadAsync(ReadRequest request)
         {
-            world.Reads.Add(address.Datacenter);
-            world.Asked.Add(address.Place);
+            lock (world.Reads)
+            {
+                world.Reads.Add(address.Datacenter);
+                world.Asked.Add(address.Place);
+            }
+
             return world.NotReady.Contains(address.Place) ? Refused : world.Read(address.Datacenter, request);
         }
 

@@ -78,6 +78,22 @@ public sealed class RoundTripTests(ITestOutputHelper output)
         Assert.Equal([revision, revision], reads.Select(static read => read!.Entry!.ModifyRevision));
     }
 
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public void A_follower_read_needs_the_newest_activations_of_both_leader_and_follower(int fenced, bool isServed)
+    {
+        using var triangle = new Triangle(10, 25, 40);
+        var isConfirmed = false;
+
+        triangle.Fence(fenced);
+        triangle.Confirm(1, confirmed => isConfirmed = confirmed);
+        triangle.Run(TimeSpan.FromMilliseconds(100));
+
+        Assert.Equal(isServed, isConfirmed);
+    }
+
     private static double MedianOf(List<double> values) => values.Order().ElementAt(values.Count / 2);
 
     private static string Describe(List<double> values) => $"{MedianOf(values):0.0} ms (at most {values.Max():0.0}, {values.Count} times)";

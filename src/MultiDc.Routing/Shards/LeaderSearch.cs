@@ -42,6 +42,9 @@ internal sealed class LeaderSearch
             ?? Next(static (search, replica) => search.IsUpElsewhere(replica))
             ?? Next(static (search, replica) => search.isUp(replica.Datacenter))) is { } other ? replicas[other] : null;
 
+    /// <summary>Begins with one of the replicas, which has got the request already.</summary>
+    public void BeginAt(ReplicaPlace replica) => position = IndexOf(replica);
+
     /// <summary>There is a new leader, so replicas that have refused the request may serve it now.</summary>
     public void ForgetRefusals() => asked?.Clear();
 

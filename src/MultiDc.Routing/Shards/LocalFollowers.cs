@@ -18,7 +18,7 @@ internal sealed class LocalFollowers(IDatacenterLinks links, TimeProvider time)
     public ReplicaPlace? Find(ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReplicaPlace? leader)
     {
         if (leader is not { Datacenter: var leading } || leading == links.Local || replicas.Count > MaxReplicas || !IsFar(leading)
-            || (avoided.TryGetValue(shard, out var abstention) && abstention.IsOn))
+            || Names.IsSystemKeyspace(shard.Keyspace) || (avoided.TryGetValue(shard, out var abstention) && abstention.IsOn))
         {
             return null;
         }

@@ -108,6 +108,21 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
         }
     }
 
+    /// <summary>Takes a place if one is free.</summary>
+    public bool TryEnter(bool isWrite)
+    {
+        lock (access)
+        {
+            if (!HasPlace(isWrite))
+            {
+                return false;
+            }
+
+            Start(isWrite);
+            return true;
+        }
+    }
+
     /// <summary>Frees the place of a request.</summary>
     public void Leave(bool isWrite)
     {

@@ -25,7 +25,9 @@ internal sealed partial class ShardRequest(
     // Orleans ends a client's call after 10 s.
     private static readonly TimeSpan CoordinationTimeout = TimeSpan.FromSeconds(8);
 
-    private readonly long startedAt = time.GetTimestamp();
+    private long startedAt = time.GetTimestamp();
+    private ReplicaCall firstCall;
+    private Task? firstReply;
     private TimeSpan usualTimeout;
     private bool hasReopened;
     private bool isAside;
@@ -77,9 +79,29 @@ internal sealed partial class ShardRequest(
     /// <summary>True if the remaining time is less than the last replica may take for a put.</summary>
     public bool IsShortOfTime => Remaining < usualTimeout;
 
+    /// <summary>True if it continues a <see cref="FirstAttempt"/>.</summary>
+    public bool WasTakenOver { get; private set; }
+
+    /// <summary>Inherits the place and the start of a first attempt. The next <see cref="SendAsync"/> only waits for its reply.</summary>
+    /// <param name="first">The attempt.</param>
+    /// <param name="reply">Null if nothing was sent.</param>
+    public void TakeOver(in FirstAttempt first, Task? reply)
+    {
+        WasTakenOver = true;
+        startedAt = first.SentAt;
+        firstCall = first.Call;
+        firstReply = reply;
+        search.BeginAt(first.Replica);
+    }
+
     /// <summary>Waits until it is this request's turn, see <see cref="ShardAdmission.EnterOrRefuseAsync"/>.</summary>
     public ValueTask<TimeSpan?> EnterOrRefuseAsync()
     {
+        if (WasTakenOver)
+        {
+            return default;
+        }
+
         ThrowIfEnded();
         return Admission?.EnterOrRefuseAsync(IsWrite, Remaining, cancellationToken, Ended) ?? ValueTask.FromResult<TimeSpan?>(null);
     }
@@ -107,13 +129,21 @@ internal sealed partial class ShardRequest(
     public async Task<Attempt<TReply>> SendAsync<TReply>(Func<ReplicaCall, Task<TReply>> send, bool isCoordinated = false)
         where TReply : class
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        ThrowIfEnded();
+        // The first attempt may have arrived, whatever has become of its connection since.
+        var call = (Task<TReply>?)firstReply;
+        firstReply = null;
         var replica = search.Current;
         var batcher = batchers.Of(ReplicaAddress.Of(shard, replica));
-        if (!links.TryGetLink(replica.Datacenter, out var link) || !link.TryGetGrain<IReplicaGrain>(batcher.Key, out var grain))
+        var link = firstCall.Link!;
+        var grain = firstCall.Grain;
+        if (call is null)
         {
-            return new(null, $"datacenter {replica.Datacenter} is not connected", MayHaveArrived: false);
+            cancellationToken.ThrowIfCancellationRequested();
+            ThrowIfEnded();
+            if (!links.TryGetLink(replica.Datacenter, out link) || !link.TryGetGrain(batcher.Key, out grain))
+            {
+                return new(null, $"datacenter {replica.Datacenter} is not connected", MayHaveArrived: false);
+            }
         }
 
         grain = Through?.Invoke(grain) ?? grain;
@@ -128,27 +158,34 @@ internal sealed partial class ShardRequest(
         var patience = Remaining < attemptTimeout ? Remaining : attemptTimeout;
         var lost = link.Lost;
         var sentAt = time.GetTimestamp();
+        if (call is not null)
+        {
+            patience = attemptTimeout = usualTimeout = firstCall.Timeout;
+            lost = firstCall.Lost;
+            sentAt = startedAt;
+        }
+
         try
         {
-            var call = send(new(grain, batcher, patience, Through is null ? link : null, lost)
+            call ??= send(new(grain, batcher, patience, Through is null ? link : null, lost)
             {
                 IsAlone = IsAlone,
                 AllowsFollower = Followers is not null,
             });
-            var (left, late) = (patience + ReplyAllowance, usualTimeout - (0.75 * options.AttemptTimeout));
+            var late = usualTimeout - (0.75 * options.AttemptTimeout);
             if (Inquiries is not null && late < patience)
             {
-                await ((Task)call).WaitAsync(late, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await ((Task)call).WaitAsync(WaitTime.Left(late, time.GetElapsedTime(sentAt)), time, cancellationToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (!call.IsCompleted
                     && await WatchLeaderAsync(Inquiries, call, sentAt, patience, link, lost).ConfigureAwait(false) is { } next)
                 {
                     successor = next;
                     return new(null, $"the replica in {replica} did not answer before {next} led", MayHaveArrived: true);
                 }
-
-                left = WaitTime.Left(left, time.GetElapsedTime(sentAt));
             }
 
+            var left = WaitTime.Left(patience + ReplyAllowance, time.GetElapsedTime(sentAt));
             var reply = await call.WaitAsync(left, time, cancellationToken).ConfigureAwait(false);
             if (MustWait(reply))
             {

@@ -33,13 +33,13 @@ public sealed partial class ShardRouter
     private async Task<WriteResult?> AskForOutcomeAsync(ReplicaAddress follower, WriteRequest write)
     {
         var batcher = outcomeBatchers.Of(follower);
-        if (!links.TryGetLink(follower.Datacenter, out var link) || !link.TryGetGrain<IReplicaGrain>(batcher.Key, out var grain))
-        {
-            return null;
-        }
-
         try
         {
+            if (!links.TryGetLink(follower.Datacenter, out var link) || !link.TryGetGrain<IReplicaGrain>(batcher.Key, out var grain))
+            {
+                return null;
+            }
+
             var question = new WriteRequest(write.Session, write.Sequence, AwaitOutcomeOperation.Instance, write.Timeout / 2)
             {
                 SessionProof = write.SessionProof,

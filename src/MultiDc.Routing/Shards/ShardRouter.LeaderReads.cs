@@ -16,10 +16,9 @@ public sealed partial class ShardRouter
     internal Task<ReadResult> ReadAsync(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte> key, TimeSpan timeout, bool hasPriority,
         CancellationToken cancellationToken, bool mayBeStale = false) =>
-        ReadFromLeaderAsync<ReadResult>(
-            NewGet(shard, replicas, timeout, hasPriority, cancellationToken),
-            call => call.ReadAsync(GetOf(call, key, hasPriority, mayBeStale)),
-            static rejection => rejection);
+        !hasPriority && TryBeginFirst(shard, replicas, timeout, isWrite: false, cancellationToken, out var first)
+            ? GetFirstAsync(first, shard, replicas, GetOf(first.Call, key, hasPriority, mayBeStale), timeout, cancellationToken)
+            : GetWithRetriesAsync(NewGet(shard, replicas, timeout, hasPriority, cancellationToken), key, hasPriority, mayBeStale);
 
     /// <summary>Reads one page of a shard, linearizably.</summary>
     /// <remarks>The request's own timeout is ignored. The replica gets the remaining part of <paramref name="timeout"/>.</remarks>
@@ -65,12 +64,32 @@ public sealed partial class ShardRouter
                 .WaitAsync(call.Lost),
             rejection => new([], after, null, rejection));
 
+    private async Task<ReadResult> GetFirstAsync(
+        FirstAttempt first, ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadRequest get, TimeSpan timeout,
+        CancellationToken cancellationToken)
+    {
+        using var span = RequestSpans.Begin("read", shard);
+        var reply = first.Call.ReadAsync(get);
+        await lateCalls.WaitAsync(reply, cancellationToken).ConfigureAwait(false);
+        if (reply is { IsCompletedSuccessfully: true, Result: ReadServed served } && TryReportPrompt(first))
+        {
+            first.Admission.Leave(isWrite: false);
+            return span.Tell(served);
+        }
+
+        var request = TakeOver(first, reply, shard, replicas, timeout, isWrite: false, cancellationToken);
+        return span.Tell(await GetWithRetriesAsync(request, get.Key, hasPriority: false, get.MayBeStale).ConfigureAwait(false));
+    }
+
+    private Task<ReadResult> GetWithRetriesAsync(ShardRequest request, ReadOnlyMemory<byte> key, bool hasPriority, bool mayBeStale) =>
+        ReadFromLeaderAsync<ReadResult>(
+            request, call => call.ReadAsync(GetOf(call, key, hasPriority, mayBeStale)), static rejection => rejection);
+
     // Leases and membership, which have priority, must not depend on a second replica.
     private ShardRequest NewGet(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, bool hasPriority, CancellationToken cancellationToken)
     {
-        var mayUseFollower = !hasPriority && !Names.IsSystemKeyspace(shard.Keyspace);
-        var follower = mayUseFollower ? followers.Find(shard, replicas, leaders.Get(shard)) : null;
+        var follower = hasPriority ? null : followers.Find(shard, replicas, leaders.Get(shard));
         return NewRequest(shard, replicas, timeout, cancellationToken, isWrite: false, hasPriority, follower);
     }
 
@@ -87,7 +106,7 @@ public sealed partial class ShardRouter
         ShardRequest request, Func<ReplicaCall, Task<TReply>> send, Func<ReadRejected, TReply> refuse)
         where TReply : class
     {
-        using var span = RequestSpans.Begin("read", request.Shard);
+        using var span = request.WasTakenOver ? null : RequestSpans.Begin("read", request.Shard);
 
         // If this returns a time, the request is refused, and may be tried again after that time.
         if (await request.EnterOrRefuseAsync().ConfigureAwait(false) is { } retryAfter)

@@ -27,28 +27,54 @@ public sealed partial class ShardRouter
     {
         hasPriority |= operation is KeepAliveOperation;
         using var span = RequestSpans.Begin("write", shard);
-        var request = NewRequest(shard, replicas, timeout, cancellationToken, isWrite: true, hasPriority);
-        var isCoordinated = request.IsAlone = operation is BatchOperation { SpansShards: true };
-
-        // If this returns a time, the request is refused, and may be tried again after that time.
-        if (await request.EnterOrRefuseAsync().ConfigureAwait(false) is { } retryAfter)
+        var write = new ShardWrite(shard, replicas, operation, hasPriority, hasFollowerCommits, RequestSpans.ParentOf(span));
+        if (hasPriority || write.IsCoordinated || !TryBeginFirst(shard, replicas, timeout, isWrite: true, cancellationToken, out var first))
         {
-            return span.Tell<WriteResult>(new Rejected(RejectionReason.Overloaded, DescribeRefusal(shard)) { RetryAfter = retryAfter });
+            var request = NewRequest(shard, replicas, timeout, cancellationToken, isWrite: true, hasPriority);
+
+            // If this returns a time, the request is refused, and may be tried again after that time.
+            return span.Tell(await request.EnterOrRefuseAsync().ConfigureAwait(false) is { } retryAfter
+                ? new Rejected(RejectionReason.Overloaded, DescribeRefusal(shard)) { RetryAfter = retryAfter }
+                : await WriteWithRetriesAsync(request, write, TakeSession(shard), null).ConfigureAwait(false));
         }
 
-        var idle = idleSessions.GetOrAdd(shard, static _ => []);
-        var session = idle.TryTake(out var used) ? used : new ShardSession();
+        var session = TakeSession(shard);
+        SessionSequence? firstSequence = null;
+        Task<WriteResult>? reply = null;
+        if (session.Id is not null)
+        {
+            firstSequence = session.NextSequence();
+            reply = SendAsync(first.Call, first.Replica, write, session, firstSequence.Value);
+            await lateCalls.WaitAsync(reply, cancellationToken).ConfigureAwait(false);
+            if (reply is { IsCompletedSuccessfully: true, Result: Applied applied } && TryReportPrompt(first))
+            {
+                idleSessions[shard].Add(session);
+                first.Admission.Leave(isWrite: true);
+                return span.Tell(applied);
+            }
+        }
+
+        var retrying = TakeOver(first, reply, shard, replicas, timeout, isWrite: true, cancellationToken);
+        return span.Tell(await WriteWithRetriesAsync(retrying, write, session, firstSequence).ConfigureAwait(false));
+    }
+
+    private ShardSession TakeSession(ShardId shard) => idleSessions.GetOrAdd(shard, static _ => []).TryTake(out var used) ? used : new();
+
+    // The request has its place. "sequence" is null unless a first attempt has been sent.
+    private async Task<WriteResult> WriteWithRetriesAsync(
+        ShardRequest request, ShardWrite write, ShardSession session, SessionSequence? sequence)
+    {
+        var isCoordinated = request.IsAlone = write.IsCoordinated;
         try
         {
-            SessionSequence? sequence = null;
             var mayHaveHappened = false;
             while (true)
             {
-                if (session.Id is not { } id)
+                if (session.Id is null)
                 {
-                    if (await OpenAsync(session, request, hasPriority).ConfigureAwait(false) is { } rejected)
+                    if (await OpenAsync(session, request, write.HasPriority).ConfigureAwait(false) is { } rejected)
                     {
-                        return span.Tell(rejected);
+                        return rejected;
                     }
 
                     sequence = null;
@@ -57,15 +83,9 @@ public sealed partial class ShardRouter
 
                 // All attempts carry the same number, so the shard applies the write once.
                 sequence ??= session.NextSequence();
-                var follower = hasFollowerCommits && !request.IsAlone ? followers.Find(shard, replicas, request.Replica) : null;
-                var awaitedAt = follower is { } place ? ReplicaAddress.Of(shard, place) : (ReplicaAddress?)null;
-                var attempt = await request.SendAsync(call => SendAsync(call, awaitedAt, new(id, sequence.Value, operation, call.Timeout)
-                {
-                    SessionProof = session.Proof,
-                    HasPriority = hasPriority,
-                    Origin = origin,
-                    TraceParent = RequestSpans.ParentOf(span),
-                }), isCoordinated).ConfigureAwait(false);
+                var attempt = await request
+                    .SendAsync(call => SendAsync(call, request.Replica, write, session, sequence.Value), isCoordinated)
+                    .ConfigureAwait(false);
                 var outcome = attempt.Reply ?? attempt.WriteResultWithoutReply;
                 mayHaveHappened |= outcome is Unknown;
                 var rejection = outcome as Rejected;
@@ -84,26 +104,40 @@ public sealed partial class ShardRouter
                 if (action == AttemptAction.Return || (isCoordinated && rejection is { MustWait: true } && request.IsShortOfTime))
                 {
                     request.Served();
-                    return span.Tell(AttemptDecision.Conclude(outcome, mayHaveHappened));
+                    return AttemptDecision.Conclude(outcome, mayHaveHappened);
                 }
 
                 if (!await request.PrepareNextAsync(action, rejection?.LeaderPlace, rejection?.RetryAfter).ConfigureAwait(false))
                 {
-                    return span.Tell(AttemptDecision.Conclude(request.Explain(outcome), mayHaveHappened));
+                    return AttemptDecision.Conclude(request.Explain(outcome), mayHaveHappened);
                 }
             }
         }
         finally
         {
             // Leave lets the next write start, which should find this session idle.
-            idle.Add(session);
+            idleSessions[write.Shard].Add(session);
             request.Leave();
         }
     }
 
-    private Task<WriteResult> SendAsync(ReplicaCall call, ReplicaAddress? awaitedAt, WriteRequest write) => awaitedAt is { } follower
-        ? WriteAndAskFollowerAsync(call, follower, write)
-        : WriteHere?.Invoke(call.Batchers.Key, write) ?? call.WriteAsync(write);
+    private Task<WriteResult> SendAsync(
+        ReplicaCall call, ReplicaPlace leader, in ShardWrite write, ShardSession session, SessionSequence sequence)
+    {
+        var request = new WriteRequest(session.Id!.Value, sequence, write.Operation, call.Timeout)
+        {
+            SessionProof = session.Proof,
+            HasPriority = write.HasPriority,
+            Origin = origin,
+            TraceParent = write.TraceParent,
+        };
+        if (write.HasFollowerCommits && !call.IsAlone && followers.Find(write.Shard, write.Replicas, leader) is { } follower)
+        {
+            return WriteAndAskFollowerAsync(call, ReplicaAddress.Of(write.Shard, follower), request);
+        }
+
+        return WriteHere?.Invoke(call.Batchers.Key, request) ?? call.WriteAsync(request);
+    }
 
     // Returns null if the session is open. Otherwise the caller's write was never sent. So it is rejected, and not unknown, even if the
     // shard may have opened the session.
@@ -133,5 +167,12 @@ public sealed partial class ShardRouter
                         request.Explain($"cannot open a session with shard {request.Shard} within the timeout"));
             }
         }
+    }
+
+    private readonly record struct ShardWrite(
+        ShardId Shard, IReadOnlyList<ReplicaPlace> Replicas, WriteOperation Operation, bool HasPriority, bool HasFollowerCommits,
+        string? TraceParent)
+    {
+        public bool IsCoordinated => Operation is BatchOperation { SpansShards: true };
     }
 }

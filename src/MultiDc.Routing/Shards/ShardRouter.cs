@@ -62,8 +62,7 @@ public sealed partial class ShardRouter(
         new(shard, new LeaderSearch(replicas, links.Local, follower ?? leaders.Get(shard), isUp ??= IsUp), links, leaders,
             hasPriority ? priorityBatchers : batchers, options, time, jitter, logger, WaitTime.Require(timeout), cancellationToken)
         {
-            Admission = admissions.GetOrAdd(
-                (shard, hasPriority), static (_, with) => new ShardAdmission(with.options, with.time), (options, time)),
+            Admission = AdmissionOf(shard, hasPriority),
             Inquiries = inquiries,
             Followers = follower is null ? null : followers,
             IsWrite = isWrite,
@@ -71,6 +70,9 @@ public sealed partial class ShardRouter(
             Through = Through,
             DoubtPlaces = DoubtPlaces,
         };
+
+    private ShardAdmission AdmissionOf(ShardId shard, bool hasPriority) =>
+        admissions.GetOrAdd((shard, hasPriority), static (_, with) => new ShardAdmission(with.options, with.time), (options, time));
 
     private bool IsUp(DatacenterId datacenter) => links.TryGetLink(datacenter, out var link) && link.IsUp;
 

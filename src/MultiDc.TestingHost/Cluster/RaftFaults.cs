@@ -10,10 +10,14 @@ internal sealed class RaftFaults
     private readonly ConcurrentDictionary<ReplicaAddress, byte> replicas = new();
     private readonly ConcurrentDictionary<ReplicaAddress, byte> unelectable = new();
     private readonly ConcurrentDictionary<ReplicaAddress, bool> unaware = new();
+    private readonly ConcurrentDictionary<ShardId, byte> offering = new();
     private long dropped;
 
     /// <summary>How many messages were lost so far.</summary>
     public long Dropped => Interlocked.Read(ref dropped);
+
+    /// <summary>Whether a leader of the shard has sent a commit offer.</summary>
+    public bool HasSeenOffer(ShardId shard) => offering.ContainsKey(shard);
 
     /// <summary>Loses what one datacenter sends to another; the other direction stays.</summary>
     public void CutOneWay(DatacenterId from, DatacenterId to) => links[(from, to)] = 0;
@@ -57,6 +61,11 @@ internal sealed class RaftFaults
 
     internal void Watch(ReplicaAddress from, RaftMessage message)
     {
+        if (message is CommitOffer)
+        {
+            offering[from.Shard] = 0;
+        }
+
         if (message is AppendRequest append && unaware.ContainsKey(from)
             && append.Entries.Any(entry => entry.Kind == EntryKind.Configuration
                 && ConfigurationCodec.Decode(entry.Payload) is { IsJoint: false } next && !next.Contains(append.From)))

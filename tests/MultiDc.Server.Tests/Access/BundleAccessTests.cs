@@ -70,6 +70,33 @@ public sealed class BundleAccessTests(AccessCluster shared)
     }
 
     [Fact]
+    public async Task A_user_with_one_prefix_learns_the_outcomes_of_only_their_own_sessions()
+    {
+        await GrantAsync();
+        var ticket = shared.Office.Issue(TicketHolder.User, User);
+        await Cluster.WhileLedAsync(Cluster.ShardOf("eu/{b}"), async leader =>
+        {
+            var replica = Cluster.Replica(leader);
+            var opened = await replica.OpenSessionAsync(new(Patience) { Ticket = ticket });
+            var write = new WriteRequest(opened.Session!.Value, new(1), Put("eu/{b}"), Patience)
+            {
+                SessionProof = opened.Proof,
+                Ticket = ticket,
+            };
+            var question = write with { Operation = AwaitOutcomeOperation.Instance };
+
+            var refusal = Assert.IsType<Rejected>(await replica.WriteAsync(question with { SessionProof = null }));
+            Assert.Equal(RejectionReason.SessionExpired, refusal.Reason);
+
+            // The write may overtake the question. Its retry has the same outcome.
+            var both = await Leaders.GatheredCluster.UntilAsync(
+                () => Task.WhenAll(replica.WriteAsync(question), replica.WriteAsync(write)),
+                static results => !results.OfType<Unknown>().Any());
+            Assert.Equal(Assert.IsType<Applied>(both[1]), both[0]);
+        });
+    }
+
+    [Fact]
     public async Task A_bundle_for_the_system_or_with_a_wrong_part_is_refused()
     {
         var ticket = shared.Office.Issue(TicketHolder.User, "root");

@@ -53,6 +53,22 @@ public sealed class OneGatewayTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Its_own_follower_gets_commit_offers_and_serves_its_reads()
+    {
+        var shard = new ShardId("follower-commits", 0);
+        await Cluster.CreateKeyspaceAsync(new KeyspaceDescriptor(shard.Keyspace, 1, [new("dc1"), new("dc2"), new("dc3")])
+        {
+            PreferredLeaders = [new("dc2")],
+            HasFollowerCommits = true,
+        });
+
+        await Leaders.GatheredCluster.UntilAsync(
+            () => Client.PutAsync(shard.Keyspace, "key", "value"), result => result is Applied && Cluster.Raft.HasSeenOffer(shard));
+        await Leaders.GatheredCluster.UntilAsync(
+            () => Client.GetAsync(shard.Keyspace, "key"), static read => read is ReadServed { Datacenter.Value: "dc1", Entry: not null });
+    }
+
+    [Fact]
     public async Task A_keyspace_that_it_creates_is_in_all_datacenters()
     {
         Assert.IsType<Applied>(await Cluster.SettledAsync(() => Client.CreateKeyspaceAsync("by-one-gateway", 1)));

@@ -75,6 +75,17 @@ internal sealed class Triangle : IDisposable
         }
     }
 
+    /// <summary>Opens a replica's store a second time, without telling the replica or its group.</summary>
+    public void Fence(int datacenter)
+    {
+        var replica = world.Replicas[datacenter];
+        replica.Process!.Run(async () => await new SimulatedStore(replica.Disk).OpenAsync(replica.StoreName, null));
+    }
+
+    /// <summary>Tells whether a replica confirms a read. It reads no row, which a fenced store would refuse by itself.</summary>
+    public void Confirm(int datacenter, Action<bool> then) => world.Replicas[datacenter].Process!.Ask(
+        static pump => pump.ReadAsync(static _ => ValueTask.FromResult(true), static _ => false, allowsFollower: true), then);
+
     /// <summary>Drops the messages for which the condition is true. Null: none.</summary>
     public void Drop(Predicate<RaftMessage>? isDropped) => world.IsDropped = isDropped;
 

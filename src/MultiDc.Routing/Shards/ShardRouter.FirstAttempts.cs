@@ -1,0 +1,72 @@
+using MultiDc.Grains;
+
+namespace MultiDc.Routing.Shards;
+
+/// <summary>An attempt that has its place in the <see cref="ShardAdmission"/>, but no <see cref="ShardRequest"/> yet.</summary>
+internal readonly record struct FirstAttempt(ReplicaPlace Replica, ReplicaCall Call, ShardAdmission Admission, long SentAt);
+
+/// <summary>
+/// Nearly every get and write is answered promptly by the first replica that it asks. So if the leader is known and a place is free, the
+/// first attempt needs neither a timer nor the state for retries. After a refusal or a delay, a <see cref="ShardRequest"/> takes it over.
+/// </summary>
+public sealed partial class ShardRouter
+{
+    private readonly LateCalls lateCalls = new(options.AttemptTimeout / 4, time);
+
+    // False if the request must begin as a ShardRequest.
+    private bool TryBeginFirst(
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, bool isWrite, CancellationToken cancellationToken,
+        out FirstAttempt first)
+    {
+        first = default;
+        if (Through is not null || WriteHere is not null || cancellationToken.IsCancellationRequested || ended.IsCancellationRequested
+            || leaders.Get(shard) is not { } leader || !replicas.Contains(leader)
+            || !links.TryGetLink(leader.Datacenter, out var link) || !link.IsUp)
+        {
+            return false;
+        }
+
+        // The shared timer cannot keep a shorter time limit.
+        var patience = options.AttemptTimeout + (2 * link.RoundTripTime.GetValueOrDefault());
+        if (WaitTime.Require(timeout) < patience)
+        {
+            return false;
+        }
+
+        var follower = isWrite ? null : followers.Find(shard, replicas, leader);
+        var replica = follower ?? leader;
+        var batcher = batchers.Of(ReplicaAddress.Of(shard, replica));
+        if ((follower is not null && !links.TryGetLink(replica.Datacenter, out link))
+            || !link.TryGetGrain<IReplicaGrain>(batcher.Key, out var grain))
+        {
+            return false;
+        }
+
+        var call = new ReplicaCall(grain, batcher, patience, link, link.Lost) { AllowsFollower = follower is not null };
+        first = new(replica, call, AdmissionOf(shard, hasPriority: false), time.GetTimestamp());
+        return first.Admission.TryEnter(isWrite);
+    }
+
+    // False if the answer was late. Then a ShardRequest judges whether that means overload.
+    private bool TryReportPrompt(in FirstAttempt first)
+    {
+        var took = time.GetElapsedTime(first.SentAt);
+        if (took > lateCalls.Limit)
+        {
+            return false;
+        }
+
+        first.Admission.Answered(took, lateCalls.Limit);
+        return true;
+    }
+
+    private ShardRequest TakeOver(
+        in FirstAttempt first, Task? call, ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, bool isWrite,
+        CancellationToken cancellationToken)
+    {
+        var follower = first.Call.AllowsFollower ? first.Replica : (ReplicaPlace?)null;
+        var request = NewRequest(shard, replicas, timeout, cancellationToken, isWrite, hasPriority: false, follower);
+        request.TakeOver(first, call);
+        return request;
+    }
+}
