@@ -35,10 +35,15 @@ public sealed class CallGoldenTests : IDisposable
         + "02410121E80029E021E8002BE0010521E80001E0E021E8003FE0C10121E8C027E0090301E0E0E0";
 
     // After release 0.3.0, each write and read ends with its priority and origin, and a read says whether it may be stale.
-    private const string ReadsHex =
+    private const string ReadsOf040Hex =
         "20E820000521E84005010281002D310100000000C101010101010101E020E840050102818096980000000000C101010101010101E0E0C1010101E0";
-    private static readonly string WritesHex =
+    private static readonly string WritesOf040Hex =
         WritesOf030Hex.Replace("C101C101C101E0", "C101C101C10101010101E0", StringComparison.Ordinal);
+
+    // After release 0.4.0, each says whether a follower may answer it.
+    private static readonly string ReadsHex =
+        ReadsOf040Hex.Replace("C101010101010101E0", "C1010101010101010101E0", StringComparison.Ordinal);
+    private static readonly string WritesHex = WritesOf040Hex.Replace("C10101010101E0", "C10101010101C101E0", StringComparison.Ordinal);
 
     private readonly ServiceProvider services = new ServiceCollection().AddSerializer().BuildServiceProvider();
 
@@ -91,6 +96,8 @@ public sealed class CallGoldenTests : IDisposable
         ReadAsNow<ReadManyRequest>(ReadsOf020Hex, ReadsHex);
         ReadAsNow<WriteManyRequest>(WritesOf030Hex, WritesHex);
         ReadAsNow<ReadManyRequest>(ReadsOf030Hex, ReadsHex);
+        ReadAsNow<WriteManyRequest>(WritesOf040Hex, WritesHex);
+        ReadAsNow<ReadManyRequest>(ReadsOf040Hex, ReadsHex);
         ReadAsNow<WriteManyReply>(OutcomesOf020Hex, OutcomesHex);
         ReadAsNow<ReadManyReply>(EntriesOf020Hex, EntriesHex);
 
