@@ -44,24 +44,34 @@ internal sealed class LateCalls(TimeSpan limit, TimeProvider time)
 
     private void ReportLate()
     {
-        var late = new List<Watched>();
+        while (TakeLate() is { } late)
+        {
+            late.TrySetResult();
+        }
+    }
+
+    // The timer is set again each time, because the caller of a late call continues on this thread and may keep it.
+    private Watched? TakeLate()
+    {
         lock (access)
         {
-            var now = time.GetTimestamp();
-            while (open.First is { Value: var oldest } && time.GetElapsedTime(oldest.Since, now) >= limit)
+            if (open.First is not { Value: var oldest })
             {
-                open.RemoveFirst();
-                late.Add(oldest);
+                isTimerSet = false;
+                return null;
             }
 
-            isTimerSet = open.Count > 0;
-            if (open.First is { Value: var next })
+            // Timers round down to whole milliseconds.
+            var left = limit - time.GetElapsedTime(oldest.Since);
+            timer!.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(left.TotalMilliseconds))), Timeout.InfiniteTimeSpan);
+            if (left > TimeSpan.Zero)
             {
-                timer!.Change(limit - time.GetElapsedTime(next.Since, now), Timeout.InfiniteTimeSpan);
+                return null;
             }
+
+            open.RemoveFirst();
+            return oldest;
         }
-
-        late.ForEach(static one => one.TrySetResult());
     }
 
     private sealed class Watched(LateCalls owner, long since) : TaskCompletionSource

@@ -28,6 +28,7 @@ internal sealed partial class ShardRequest(
     private long startedAt = time.GetTimestamp();
     private ReplicaCall firstCall;
     private Task? firstReply;
+    private bool hasPlace;
     private TimeSpan usualTimeout;
     private bool hasReopened;
     private bool isAside;
@@ -79,15 +80,12 @@ internal sealed partial class ShardRequest(
     /// <summary>True if the remaining time is less than the last replica may take for a put.</summary>
     public bool IsShortOfTime => Remaining < usualTimeout;
 
-    /// <summary>True if it continues a <see cref="FirstAttempt"/>.</summary>
-    public bool WasTakenOver { get; private set; }
-
     /// <summary>Inherits the place and the start of a first attempt. The next <see cref="SendAsync"/> only waits for its reply.</summary>
     /// <param name="first">The attempt.</param>
     /// <param name="reply">Null if nothing was sent.</param>
     public void TakeOver(in FirstAttempt first, Task? reply)
     {
-        WasTakenOver = true;
+        hasPlace = true;
         startedAt = first.SentAt;
         firstCall = first.Call;
         firstReply = reply;
@@ -97,7 +95,7 @@ internal sealed partial class ShardRequest(
     /// <summary>Waits until it is this request's turn, see <see cref="ShardAdmission.EnterOrRefuseAsync"/>.</summary>
     public ValueTask<TimeSpan?> EnterOrRefuseAsync()
     {
-        if (WasTakenOver)
+        if (hasPlace)
         {
             return default;
         }
@@ -339,7 +337,12 @@ internal sealed partial class ShardRequest(
     {
         if (Followers is { } followers)
         {
-            followers.Avoid(shard);
+            // A wait for a transaction is not the follower's fault.
+            if (!isAside)
+            {
+                followers.Avoid(shard);
+            }
+
             Followers = null;
             action = AttemptAction.TryNext;
             hint ??= successor ?? firstReplicas.Get(shard);

@@ -16,9 +16,7 @@ public sealed partial class ShardRouter
     internal Task<ReadResult> ReadAsync(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte> key, TimeSpan timeout, bool hasPriority,
         CancellationToken cancellationToken, bool mayBeStale = false) =>
-        !hasPriority && TryBeginFirst(shard, replicas, timeout, isWrite: false, cancellationToken, out var first)
-            ? GetFirstAsync(first, shard, replicas, GetOf(first.Call, key, hasPriority, mayBeStale), timeout, cancellationToken)
-            : GetWithRetriesAsync(NewGet(shard, replicas, timeout, hasPriority, cancellationToken), key, hasPriority, mayBeStale);
+        GetAsync(shard, replicas, key, WaitTime.Require(timeout), hasPriority, mayBeStale, cancellationToken);
 
     /// <summary>Reads one page of a shard, linearizably.</summary>
     /// <remarks>The request's own timeout is ignored. The replica gets the remaining part of <paramref name="timeout"/>.</remarks>
@@ -64,12 +62,18 @@ public sealed partial class ShardRouter
                 .WaitAsync(call.Lost),
             rejection => new([], after, null, rejection));
 
-    private async Task<ReadResult> GetFirstAsync(
-        FirstAttempt first, ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadRequest get, TimeSpan timeout,
+    private async Task<ReadResult> GetAsync(
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte> key, TimeSpan timeout, bool hasPriority, bool mayBeStale,
         CancellationToken cancellationToken)
     {
         using var span = RequestSpans.Begin("read", shard);
-        var reply = first.Call.ReadAsync(get);
+        if (hasPriority || !TryBeginFirst(shard, replicas, timeout, isWrite: false, cancellationToken, out var first))
+        {
+            var get = NewGet(shard, replicas, timeout, hasPriority, cancellationToken);
+            return span.Tell(await GetWithRetriesAsync(get, key, hasPriority, mayBeStale).ConfigureAwait(false));
+        }
+
+        var reply = first.Call.ReadAsync(GetOf(first.Call, key, hasPriority, mayBeStale));
         await lateCalls.WaitAsync(reply, cancellationToken).ConfigureAwait(false);
         if (reply is { IsCompletedSuccessfully: true, Result: ReadServed served } && TryReportPrompt(first))
         {
@@ -78,12 +82,12 @@ public sealed partial class ShardRouter
         }
 
         var request = TakeOver(first, reply, shard, replicas, timeout, isWrite: false, cancellationToken);
-        return span.Tell(await GetWithRetriesAsync(request, get.Key, hasPriority: false, get.MayBeStale).ConfigureAwait(false));
+        return span.Tell(await GetWithRetriesAsync(request, key, hasPriority, mayBeStale).ConfigureAwait(false));
     }
 
     private Task<ReadResult> GetWithRetriesAsync(ShardRequest request, ReadOnlyMemory<byte> key, bool hasPriority, bool mayBeStale) =>
         ReadFromLeaderAsync<ReadResult>(
-            request, call => call.ReadAsync(GetOf(call, key, hasPriority, mayBeStale)), static rejection => rejection);
+            request, call => call.ReadAsync(GetOf(call, key, hasPriority, mayBeStale)), static rejection => rejection, hasSpan: true);
 
     // Leases and membership, which have priority, must not depend on a second replica.
     private ShardRequest NewGet(
@@ -103,10 +107,10 @@ public sealed partial class ShardRouter
 
     // "refuse" wraps a rejection in a reply.
     private async Task<TReply> ReadFromLeaderAsync<TReply>(
-        ShardRequest request, Func<ReplicaCall, Task<TReply>> send, Func<ReadRejected, TReply> refuse)
+        ShardRequest request, Func<ReplicaCall, Task<TReply>> send, Func<ReadRejected, TReply> refuse, bool hasSpan = false)
         where TReply : class
     {
-        using var span = request.WasTakenOver ? null : RequestSpans.Begin("read", request.Shard);
+        using var span = hasSpan ? null : RequestSpans.Begin("read", request.Shard);
 
         // If this returns a time, the request is refused, and may be tried again after that time.
         if (await request.EnterOrRefuseAsync().ConfigureAwait(false) is { } retryAfter)

@@ -89,7 +89,11 @@ internal sealed class ClientRequests(
         // Wait first: only a leader knows whether the shard is full.
         var startedAt = time.GetTimestamp();
         var left = await WaitForLeaderAsync(request.Timeout, isWrite: true, MayPause(request));
-        await followerCommits.CatchUpIfFullAsync(Pump, left);
+        if (followerCommits.MayOverestimateSize(Pump) && ExceedsQuota(request))
+        {
+            left = await followerCommits.CatchUpAsync(Pump, left);
+        }
+
         if (RefusalOf(request) is { } refusal)
         {
             CountFailures(IsFailure(refusal) ? 1 : 0);
@@ -126,7 +130,11 @@ internal sealed class ClientRequests(
         var startedAt = time.GetTimestamp();
         var shortest = writes.Min(static write => write.Timeout);
         var waited = shortest - await WaitForLeaderAsync(shortest, isWrite: true, MayPause(writes[0]));
-        await followerCommits.CatchUpIfFullAsync(Pump, shortest - waited);
+        if (followerCommits.MayOverestimateSize(Pump) && Array.Exists(writes, ExceedsQuota))
+        {
+            waited = shortest - await followerCommits.CatchUpAsync(Pump, shortest - waited);
+        }
+
         var decisions = new WriteDecisions(writes.Length);
         var refusals = Array.ConvertAll(writes, RefusalInSharedCall);
         var commands = writes.Where((_, i) => refusals[i] is null).Select(write => CommandOf(write, request.Ticket)).ToArray();
@@ -289,6 +297,8 @@ internal sealed class ClientRequests(
     private static bool HasPriority(WriteRequest request) => request.HasPriority || request.Operation is KeepAliveOperation;
 
     private WriteTrace? TraceOf(WriteRequest request) => WriteTrace.Begin(request.TraceParent, address, time);
+
+    private bool ExceedsQuota(WriteRequest request) => RefusalOfContent(request) is { Reason: RejectionReason.QuotaExceeded };
 
     private Rejected? RefusalInSharedCall(WriteRequest request) => RefusalOf(request)
         ?? (activation.Running is { } here ? ShardTransactions.RefusalInSharedCall(here.Transactions.Route(request.Operation)) : null);

@@ -1,6 +1,7 @@
 using MultiDc.Grains;
 using MultiDc.Server.Pump;
 using MultiDc.Server.Ring;
+using MultiDc.Server.Transactions;
 
 namespace MultiDc.Server.Serving;
 
@@ -28,15 +29,16 @@ internal sealed class FollowerCommits(ShardId shard, RingView policies, TimeProv
         }
     }
 
-    /// <summary>Before a full shard refuses writes, it must apply the deletions that a follower may have acknowledged already.</summary>
-    public async ValueTask CatchUpIfFullAsync(ReplicaPump? pump, TimeSpan timeout)
+    /// <summary>True if a shard with a quota may not have applied a deletion that a follower has acknowledged already.</summary>
+    public bool MayOverestimateSize(ReplicaPump? pump) =>
+        pump is { Size.MaxBytes: not null, Status: { Role: RaftRole.Leader } status } && status.Applied < status.Last && IsEnabled();
+
+    /// <summary>Waits until the leader has applied all acknowledged writes, for at most half of the time. Returns the rest.</summary>
+    public async Task<TimeSpan> CatchUpAsync(ReplicaPump? pump, TimeSpan timeout)
     {
-        if (pump is { Status: { Role: RaftRole.Leader } status, Size.MaxBytes: { } max } && status.Applied < status.Last
-            && timeout > TimeSpan.Zero && IsEnabled() && pump.Size.FindUsedBytes(status.Term, max) >= max)
-        {
-            await ((Task)pump.ReadIndexAsync()).WaitAsync(timeout / 2, time)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        }
+        var limit = new TimeLimit(time, timeout);
+        await limit.WaitAsync(pump?.ReadIndexAsync() ?? Task.CompletedTask, limit.Left / 2);
+        return limit.Left;
     }
 
     private bool IsEnabled() => policies.Ring.TryGetGroup(shard.Keyspace, out var keyspace) && keyspace.HasFollowerCommits
