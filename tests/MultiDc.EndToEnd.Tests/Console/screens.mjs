@@ -69,7 +69,8 @@ await withPage('screens', '#/', async page => {
   await shows(table('Parked events'), 'at Cart.OnNextAsync()');
   await check('streams');
   await button(page, 'Behind').click();
-  await page.getByText(markup('stream')).waitFor({ state: 'detached' });
+  // The table is also empty while it loads.
+  await table('Streams').filter({ hasText: 'events:orders:b', hasNotText: markup('stream') }).waitFor();
   await button(table('Streams'), 'events:orders:b').click();
   await shows(table('Subscriptions'), markup('text'));
   await check('subscriptions');
