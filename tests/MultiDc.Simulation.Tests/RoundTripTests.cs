@@ -87,6 +87,9 @@ public sealed class RoundTripTests(ITestOutputHelper output)
         using var triangle = new Triangle(10, 25, 40);
         var isConfirmed = false;
 
+        // The answer to a heartbeat would check the epoch too.
+        triangle.Drop(static message => message is HeartbeatRequest);
+        triangle.Run(TimeSpan.FromMilliseconds(100));
         triangle.Fence(fenced);
         triangle.Confirm(1, confirmed => isConfirmed = confirmed);
         triangle.Run(TimeSpan.FromMilliseconds(100));
