@@ -84,17 +84,21 @@ public sealed class RoundTripTests(ITestOutputHelper output)
     [InlineData(2, true)]
     public void A_follower_read_needs_the_newest_activations_of_both_leader_and_follower(int fenced, bool isServed)
     {
-        using var triangle = new Triangle(10, 25, 40);
-        var isConfirmed = false;
+        // Replicas also check their epochs periodically, which could hide a missing check at one of these times.
+        for (var delay = 100; delay <= 500; delay += 200)
+        {
+            using var triangle = new Triangle(10, 25, 40);
+            var isConfirmed = false;
 
-        // The answer to a heartbeat would check the epoch too.
-        triangle.Drop(static message => message is HeartbeatRequest);
-        triangle.Run(TimeSpan.FromMilliseconds(100));
-        triangle.Fence(fenced);
-        triangle.Confirm(1, confirmed => isConfirmed = confirmed);
-        triangle.Run(TimeSpan.FromMilliseconds(100));
+            // The answer to a heartbeat would check the epoch too.
+            triangle.Drop(static message => message is HeartbeatRequest);
+            triangle.Run(TimeSpan.FromMilliseconds(delay));
+            triangle.Fence(fenced);
+            triangle.Confirm(1, confirmed => isConfirmed = confirmed);
+            triangle.Run(TimeSpan.FromMilliseconds(100));
 
-        Assert.Equal(isServed, isConfirmed);
+            Assert.Equal(isServed, isConfirmed);
+        }
     }
 
     private static double MedianOf(List<double> values) => values.Order().ElementAt(values.Count / 2);
