@@ -70,7 +70,12 @@ internal static class TransactionLoop
                 outcome = last == Attempt.TooLate ? busy : last with { Detail = $"{last.Detail}. Before that, {busy.Detail}" };
             }
 
-            recent.Record(isConflict: outcome is null);
+            // An outage or an overload says nothing about conflicts.
+            if (outcome is null or Applied)
+            {
+                recent.Record(isConflict: outcome is null);
+            }
+
             if (outcome is not null)
             {
                 return new(name, outcome, outcome is Applied ? value : default, attempts);

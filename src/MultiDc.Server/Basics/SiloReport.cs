@@ -83,7 +83,7 @@ internal sealed record SiloReport(
 
     /// <summary>How far it is from the other datacenters. Null up to release 0.4.0.</summary>
     [Id(7)]
-    public DistanceReport[]? Distances { get; init; }
+    public DistanceReport[]? LeastRoundTrips { get; init; }
 }
 
 /// <summary>The shortest recent round trip from a silo to a datacenter, which is named by its <see cref="Grains.RequestOrigin"/>.</summary>

@@ -51,7 +51,7 @@ internal sealed class UsageService(
         {
             Problem = condition.Problem?.Problem,
             Details = describer.Describe(),
-            Distances = describer.ReadDistances(),
+            LeastRoundTrips = describer.ReadDistances(),
             Backups = describer.Backups,
         });
 

@@ -75,7 +75,7 @@ internal sealed partial class LeaderMover(
     private IEnumerable<MeasuredTrip> FindTrips() =>
         from datacenter in reports
         from silo in datacenter.Value.Silos
-        from distance in silo.Distances ?? []
+        from distance in silo.LeastRoundTrips ?? []
         join other in links.Datacenters on distance.To equals RequestOrigin.Of(other)
         select new MeasuredTrip(datacenter.Key, other, distance.RoundTrip);
 

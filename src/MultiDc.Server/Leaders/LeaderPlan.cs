@@ -28,11 +28,13 @@ internal sealed class LeaderPlan
 
     public List<LeaderMove> Next(LeaderRound round, TimeSpan now)
     {
+        // Leaders leave a slow datacenter by themselves, and must not be sent back while its earlier distances still count.
+        distances.Observe(round.Trips);
+        round = round with { Answering = [.. round.Answering.Where(one => !distances.IsSlow(one))] };
         roundsUp = round.Answering.ToDictionary(static one => one, one => roundsUp.GetValueOrDefault(one) + 1);
         trends = round.Keyspaces.Where(static one => one.LeaderPolicy == LeaderPolicy.Auto)
             .ToDictionary(static one => one.Group, one => trends.GetValueOrDefault(one.Group) ?? new());
         var leaders = round.Leaders.ToLookup(static leader => leader.Shard.Keyspace);
-        distances.Observe(round.Trips);
         ObserveLoads(round, leaders, now);
         var (moves, spread) = (new List<LeaderMove>(), new List<KeyspaceDescriptor>());
         foreach (var keyspace in round.Keyspaces.Where(static one => one.LeaderPolicy is LeaderPolicy.Auto or LeaderPolicy.Spread))

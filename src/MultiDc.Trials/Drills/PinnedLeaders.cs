@@ -17,23 +17,29 @@ internal sealed class PinnedLeaders(DrillStage stage) : IAsyncDisposable
         wasAuto = shown.RootElement.TryGetProperty("leaderPolicy", out var policy) && policy.ValueEquals("auto");
         if (wasAuto)
         {
-            stage.Tell($"keyspace '{stage.Keyspace}' has --leaders stay until the drill ends");
-            await RunAsync("alter", ["--leaders", "stay"], stage.Stop);
+            stage.Tell($"keyspace '{stage.Keyspace}' has --leaders stay until the drill ends. If it is killed, set --leaders auto again");
+            await SetPolicyAsync("stay");
         }
     }
 
     public async ValueTask DisposeAsync()
     {
+        if (wasAuto)
+        {
+            await SetPolicyAsync("auto");
+        }
+    }
+
+    // It cannot be canceled, or the two changes could overtake each other. Beside silos of release 0.3.0 it is refused, and not needed.
+    private async Task SetPolicyAsync(string policy)
+    {
         try
         {
-            if (wasAuto)
-            {
-                await RunAsync("alter", ["--leaders", "auto"], CancellationToken.None);
-            }
+            await RunAsync("alter", ["--leaders", policy], CancellationToken.None);
         }
         catch (DrillFailedException exception)
         {
-            stage.Tell($"keyspace '{stage.Keyspace}' may still have --leaders stay: {exception.Message}");
+            stage.Tell($"could not set --leaders {policy} for keyspace '{stage.Keyspace}': {exception.Message}");
         }
     }
 

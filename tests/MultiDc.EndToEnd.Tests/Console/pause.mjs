@@ -2,20 +2,22 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkAccess, withPage } from './browser.mjs';
-import { ask, eventually, paused, reset } from './playground.mjs';
+import { ask, eventually, paused, readOverview, reset } from './playground.mjs';
 
 const pauseMs = 20_000;
 
 // Less than half of the pause, so that its end, or the time of the visit, cannot pass for its start.
 const slackMs = 9_000;
 
-const { datacenters } = await reset();
-const [{ name }] = datacenters.toSorted((a, b) => b.leaders - a.leaders);
+await reset();
 await ask('api/playground/load/start', 'POST');
 
 // An earlier test may have restarted it. Those are two incidents only if the first is over.
 await eventually(async () => assert.deepEqual((await ask('api/incidents')).incidents.filter(one => one.caughtUp === null), []));
 
+// The load may have moved the leaders by now.
+const { datacenters } = await readOverview();
+const [{ name }] = datacenters.toSorted((a, b) => b.leaders - a.leaders);
 const { stoppedAt, continuedAt } = await paused(name, () => sleep(pauseMs));
 
 const between = (what, at, from, to) => assert.ok(from <= at && at <= to,

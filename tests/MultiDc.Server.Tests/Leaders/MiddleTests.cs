@@ -129,6 +129,22 @@ public sealed class MiddleTests
     }
 
     [Fact]
+    public void Leaders_that_have_left_a_slow_middle_are_not_sent_back()
+    {
+        var world = new Triangle(65, 75, 135) { Requests = EqualLoad }.With("abc");
+        Settle(world);
+        world.Sides = [465, 475, 135];
+        world.Run(2);
+        world.Elect("bcc");
+
+        for (var round = 0; round < Hour; round++)
+        {
+            world.Run(1);
+            Assert.DoesNotContain('a', world.Places);
+        }
+    }
+
+    [Fact]
     public void A_missed_report_moves_no_leader()
     {
         var world = new Triangle(1, 1, 1) { Requests = EqualLoad }.With("abc");

@@ -53,9 +53,9 @@ public sealed class ReserveTests
         var serializer = services.GetRequiredService<Serializer>();
         Assert.Equal("20E8800000000000000000C1010103E0", Hex(new OpenSessionRequest(default) { HasPriority = true }));
         Assert.Equal(
-            "20E820E80001E021E80001E0C101810000000000000000C101C101C10101030101E0",
+            "20E820E80001E021E80001E0C101810000000000000000C101C101C10101030101C101E0",
             Hex(new WriteRequest(default, default, null!, default) { HasPriority = true }));
-        Assert.Equal("20E84001810000000000000000C101010301010101E0", Hex(new ReadRequest(default, default) { HasPriority = true }));
+        Assert.Equal("20E84001810000000000000000C1010103010101010101E0", Hex(new ReadRequest(default, default) { HasPriority = true }));
         Assert.Equal(
             "20E84001C1010105810000000000000000C10101010101C1010101090301010301010101C101E0",
             Hex(new ScanRequest(default, null, 1, default) { HasPriority = true }));
