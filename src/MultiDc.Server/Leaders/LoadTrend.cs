@@ -12,6 +12,9 @@ internal sealed class LoadTrend
     /// <summary>A sample lasts until it has so many requests. Among fewer, chance would often decide.</summary>
     public const int MinRequests = 50;
 
+    /// <summary>A keyspace is idle after this many rounds in a row without requests.</summary>
+    public const int IdleRounds = 4;
+
     /// <summary>The least time between two decisions.</summary>
     public static readonly TimeSpan Rest = TimeSpan.FromMinutes(10);
 
@@ -24,6 +27,8 @@ internal sealed class LoadTrend
     private readonly Dictionary<uint, long> sample = [];
     private DatacenterId? candidate;
     private int agreeing;
+    private int emptyRounds;
+    private bool wasChosenForLoad;
     private TimeSpan restsUntil;
 
     /// <summary>Where the leaders belong. Null: that is not known, so they spread.</summary>
@@ -52,7 +57,17 @@ internal sealed class LoadTrend
         }
 
         var total = sample.Values.Sum();
-        var best = total > before ? Judge(middle, total) : Target;
+        if (total == before)
+        {
+            // A short pause must not spread leaders that are about to be confirmed where they are.
+            emptyRounds++;
+            IsPending &= emptyRounds < IdleRounds;
+            return;
+        }
+
+        emptyRounds = 0;
+        var busiest = middle.Able.Cast<DatacenterId?>().FirstOrDefault(one => (double)RequestsOf(one!.Value) / total >= GatherShare);
+        var best = busiest ?? JudgeMixedLoad(middle, total);
         IsPending = best != Target && now >= restsUntil;
         if (total >= MinRequests)
         {
@@ -61,33 +76,28 @@ internal sealed class LoadTrend
             if (IsPending && agreeing >= Samples)
             {
                 (Target, restsUntil, IsPending) = (best, now + Rest, false);
+                wasChosenForLoad = busiest is not null;
             }
         }
     }
 
     // Earlier clients may be anywhere. So they are no reason to come, and none to leave.
-    private DatacenterId? Judge(Middle middle, double total)
+    private DatacenterId? JudgeMixedLoad(Middle middle, double total)
     {
-        if (middle.Able.Cast<DatacenterId?>().FirstOrDefault(one => RequestsOf(one!.Value) / total >= GatherShare) is { } busiest)
-        {
-            return busiest;
-        }
-
         var unknown = sample.GetValueOrDefault(RequestOrigin.Unknown);
         if ((total - unknown) / total < GatherShare)
         {
             return Target;
         }
 
-        var present = Target ?? middle.GatheredAt;
-        if (present is { } at && (RequestsOf(at) + unknown) / total >= StayShare)
+        if (wasChosenForLoad && Target is { } at && (RequestsOf(at) + unknown) / total >= StayShare)
         {
             return at;
         }
 
         // The candidate is favored too, or jitter between two equally good places would keep the samples from agreeing.
-        return middle.Find(sample, present, candidate) ?? Target;
-
-        long RequestsOf(DatacenterId datacenter) => sample.GetValueOrDefault(RequestOrigin.Of(datacenter));
+        return middle.Find(sample, Target ?? middle.GatheredAt, candidate) ?? Target;
     }
+
+    private long RequestsOf(DatacenterId datacenter) => sample.GetValueOrDefault(RequestOrigin.Of(datacenter));
 }

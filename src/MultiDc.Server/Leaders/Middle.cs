@@ -13,6 +13,12 @@ internal sealed class Middle(
     KeyspaceDescriptor keyspace, IReadOnlyList<DatacenterId> answering, Distances distances,
     IReadOnlyDictionary<DatacenterId, int> ownLeaders, IReadOnlyDictionary<DatacenterId, int> otherLeaders)
 {
+    // With more, a follower and the leader are not a quorum.
+    private const int MaxReplicasForFollowers = 3;
+
+    // An assumption, because gets and writes are counted together.
+    private const double WriteShare = 0.5;
+
     private const double CallerShare = 0.05;
     private const double GatheredShare = 2.0 / 3;
     private const double MinGainShare = 0.1;
@@ -40,11 +46,14 @@ internal sealed class Middle(
         var waits = new Dictionary<DatacenterId, TimeSpan>();
         foreach (var place in Able)
         {
-            var wait = TripToQuorum(place);
+            var toQuorum = TripToQuorum(place);
+            TimeSpan? wait = TimeSpan.Zero;
             foreach (var caller in callers)
             {
+                var latency = distances.Between(caller, place) + (toQuorum * ShareAnsweredByLeader(caller, place));
+
                 // All count equally. Callers near the leaders send more, so with weights a wrong place would confirm itself.
-                wait += distances.Between(caller, place) / callers.Length;
+                wait += latency / callers.Length;
             }
 
             // The place that cannot be judged may be the best one.
@@ -77,6 +86,17 @@ internal sealed class Middle(
             .OrderBy(place => otherLeaders.GetValueOrDefault(place))
             .ThenByDescending(place => ownLeaders.GetValueOrDefault(place))
             .First();
+    }
+
+    // The caller's own follower answers the other requests, after one round trip to the leader.
+    private double ShareAnsweredByLeader(DatacenterId caller, DatacenterId leader)
+    {
+        if (caller == leader || !Able.Contains(caller) || keyspace.Places.Length > MaxReplicasForFollowers)
+        {
+            return 1;
+        }
+
+        return keyspace.HasFollowerCommits ? 0 : WriteShare;
     }
 
     // As in Raft's CommitQuorum: a commit waits for replicas with data. Witnesses are asked afterwards, and only if those are too few.

@@ -5,6 +5,8 @@ namespace MultiDc.Client.Tests.Shards;
 
 public sealed class LocalFollowerTests
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
     [Theory]
     [InlineData(65, false, "a")]
     [InlineData(3, false, "c")]
@@ -34,7 +36,7 @@ public sealed class LocalFollowerTests
 
         for (var i = 0; i < 3; i++)
         {
-            Assert.IsType<ReadServed>(await known.GetAsync());
+            Assert.IsType<ReadServed>(await known.GetAsync().WaitAsync(Patience));
             known.Time.Advance(TimeSpan.FromSeconds(6));
         }
 
@@ -47,7 +49,7 @@ public sealed class LocalFollowerTests
         using var known = await KnownLeader.CreateAsync(65);
         known.World.Write = static (at, _) => at == C ? Never<WriteResult>() : Task.FromResult<WriteResult>(new Applied(new(7)));
 
-        Assert.Equal(new Applied(new(7)), await known.PutAsync(hasFollowerCommits: true).WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Equal(new Applied(new(7)), await known.PutAsync(hasFollowerCommits: true).WaitAsync(Patience));
 
         var (toLeader, toFollower) = (known.World.Writes[0].Request, known.World.Writes[1].Request);
         Assert.Equal("a", toLeader.AwaitedIn);
@@ -70,7 +72,7 @@ public sealed class LocalFollowerTests
         var put = known.PutAsync(hasFollowerCommits: true);
         fromLeader.SetResult(new Applied(new(7)));
 
-        Assert.Equal(new Applied(new(7)), await put);
+        Assert.Equal(new Applied(new(7)), await put.WaitAsync(Patience));
         Assert.Equal(2, known.World.Writes.Count);
     }
 }

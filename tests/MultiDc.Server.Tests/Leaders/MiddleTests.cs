@@ -13,17 +13,72 @@ public sealed class MiddleTests
     [InlineData(10, 25, 40, "aaa")]
     [InlineData(65, 75, 135, "aaa")]
     [InlineData(135, 75, 65, "ccc")]
+    [InlineData(10, 25, 40, "aaa", true)]
+    [InlineData(65, 75, 135, "aaa", true)]
+    [InlineData(10, 25, 40, "aaa", true, true)]
+    [InlineData(65, 75, 135, "aaa", true, true)]
     public void Equally_many_callers_everywhere_end_in_the_middle_from_any_start_and_jitter_moves_nothing_more(
-        int ab, int ac, int bc, string middle)
+        int ab, int ac, int bc, string middle, bool followersAnswer = false, bool hasFollowerCommits = false)
     {
         var starts = from first in All from second in All from third in All select $"{first}{second}{third}";
         Assert.All(starts, (start, seed) =>
         {
-            var world = new Triangle(ab, ac, bc, seed) { Jitter = 0.05 }.With(start);
+            var world = new Triangle(ab, ac, bc, seed) { Jitter = 0.05, FollowersAnswer = followersAnswer }
+                .With(start, one => one with { HasFollowerCommits = hasFollowerCommits });
             world.Run(15 * Minute);
             Assert.Equal(middle, world.Places);
             Assert.Equal(0, world.Run(Hour));
         });
+    }
+
+    [Theory]
+    [InlineData(135, false, "aaa")]
+    [InlineData(110, false, "bbb")]
+    [InlineData(110, true, "aaa")]
+    public void Leaders_move_between_two_callers_if_their_followers_gain_enough(int bc, bool hasFollowerCommits, string places)
+    {
+        var world = new Triangle(65, 75, bc) { Requests = [0, 100, 100] };
+        Assert.Equal(places, Settle(world.With("bbb", one => one with { HasFollowerCommits = hasFollowerCommits })));
+    }
+
+    [Fact]
+    public void Followers_among_five_replicas_save_no_trip()
+    {
+        var world = new Triangle(65, 75, 135) { Requests = [0, 100, 100] };
+        Assert.Equal("bbb", Settle(world.With("bbb", static one => one with { Replicas = [2, 2, 1] })));
+    }
+
+    [Fact]
+    public void A_witness_saves_its_callers_no_trip()
+    {
+        // The move would gain 10 ms of 105, or of 75 if the witness answered gets.
+        var world = new Triangle(60, 35, 45) { Requests = [0, 0, 100] };
+        Assert.Equal("bbb", Settle(world.With("bbb", static one => one with { Witnesses = [All[2]] })));
+    }
+
+    [Fact]
+    public void A_share_of_60_percent_keeps_no_leaders_that_came_for_another_reason()
+    {
+        var world = new Triangle(65, 75, 135) { Requests = [19, 19, 62] }.With("ccc");
+        Assert.Equal("aaa", Settle(world));
+        world.Requests = [62, 19, 19];
+        world.Sides = [135, 75, 65];
+        Assert.Equal("ccc", Settle(world));
+    }
+
+    [Fact]
+    public void A_new_plan_spreads_gathered_leaders_only_after_a_minute_without_requests()
+    {
+        var world = new Triangle(65, 75, 135).With("aaa");
+        for (var burst = 1; burst < LoadTrend.Samples; burst++)
+        {
+            world.Requests = EqualLoad;
+            Assert.Equal(0, world.Run(1));
+            world.Requests = [];
+            Assert.Equal(0, world.Run(Minute - 1));
+        }
+
+        Assert.Equal(2, world.Run(1));
     }
 
     [Theory]
@@ -53,8 +108,8 @@ public sealed class MiddleTests
     }
 
     [Theory]
-    [InlineData(60, 60, 90, "bbb")]
-    [InlineData(60, 60, 96, "aaa")]
+    [InlineData(60, 60, 84, "bbb")]
+    [InlineData(60, 60, 90, "aaa")]
     [InlineData(1, 1, 6, "bbb")]
     [InlineData(1, 1, 8, "aaa")]
     public void Leaders_leave_a_place_only_to_gain_10_percent_and_2_ms(int ab, int ac, int bc, string places) =>

@@ -31,6 +31,9 @@ internal sealed class Triangle(double ab, double ac, double bc, int seed = 1)
     /// <summary>The requests of a, b, c and earlier clients in a round. Null: each datacenter has a caller that never pauses.</summary>
     public int[]? Requests { get; set; }
 
+    /// <summary>True if the callers that never pause are answered by their own followers.</summary>
+    public bool FollowersAnswer { get; init; }
+
     /// <summary>The share by which round trips and request counts vary.</summary>
     public double Jitter { get; init; }
 
@@ -65,8 +68,10 @@ internal sealed class Triangle(double ab, double ac, double bc, int seed = 1)
     private IEnumerable<OriginCount> CountsOf(KeyspaceDescriptor keyspace) => (Requests ?? All.Select(RequestsOfCaller))
         .Select((count, at) => new OriginCount(keyspace.Group, RequestOrigin.Of(All.ElementAtOrDefault(at)), (long)Vary(count)));
 
-    private int RequestsOfCaller(DatacenterId caller) =>
-        (int)(15_000 / leaders.Values.Average(at => Between(caller, at) + All.Except([at]).Min(other => Between(at, other))));
+    private int RequestsOfCaller(DatacenterId caller) => (int)(15_000 / leaders.Values.Average(at => LatencyOf(caller, at)));
+
+    private double LatencyOf(DatacenterId caller, DatacenterId leader) =>
+        Between(caller, leader) + (FollowersAnswer && caller != leader ? 0 : All.Except([leader]).Min(other => Between(leader, other)));
 
     // A silo reports the shortest of its pings.
     private MeasuredTrip Measure(DatacenterId one, DatacenterId other) => new(
