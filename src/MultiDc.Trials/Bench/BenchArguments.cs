@@ -38,7 +38,8 @@ internal sealed class BenchArguments
         HelpName = "count",
     };
 
-    private readonly Option<int> keys = Number("--keys", "The number of keys. They are written before the measurement.", 10_000, 1, 10_000_000, "count");
+    private readonly Option<int> keys = Number("--keys",
+        "The number of keys. They are written before the measurement.", 10_000, 1, 20_000_000, "count");
     private readonly Option<int> valueBytes = Number("--value-bytes",
         "The size of each value, in bytes.", 256, 0, KeyLimits.MaxValueBytes, "count");
 

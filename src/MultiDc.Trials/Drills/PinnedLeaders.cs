@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace MultiDc.Trials.Drills;
 
 /// <summary>
@@ -12,9 +10,7 @@ internal sealed class PinnedLeaders(DrillStage stage) : IAsyncDisposable
 
     public async Task PinAsync()
     {
-        // More lines follow while the keyspace's replicas change.
-        using var shown = JsonDocument.Parse((await RunAsync("show", ["--json"], stage.Stop)).Split('\n')[0]);
-        wasAuto = shown.RootElement.TryGetProperty("leaderPolicy", out var policy) && policy.ValueEquals("auto");
+        wasAuto = (await KeyspaceSettings.ReadAsync(stage, stage.Keyspace)).HasAutoLeaders;
         if (wasAuto)
         {
             stage.Tell($"keyspace '{stage.Keyspace}' has --leaders stay until the drill ends. If it is killed, set --leaders auto again");
@@ -35,14 +31,13 @@ internal sealed class PinnedLeaders(DrillStage stage) : IAsyncDisposable
     {
         try
         {
-            await RunAsync("alter", ["--leaders", policy], CancellationToken.None);
+            await stage.System.AskAsync(
+                CancellationToken.None,
+                ["multidc", stage.System.FullDatacenters[0], "keyspace", "alter", stage.Keyspace, "--leaders", policy, "--timeout", "120"]);
         }
         catch (DrillFailedException exception)
         {
             stage.Tell($"could not set --leaders {policy} for keyspace '{stage.Keyspace}': {exception.Message}");
         }
     }
-
-    private Task<string> RunAsync(string command, string[] options, CancellationToken stop) => stage.System.AskAsync(
-        stop, ["multidc", stage.System.FullDatacenters[0], "keyspace", command, stage.Keyspace, .. options, "--timeout", "120"]);
 }

@@ -50,7 +50,10 @@ internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillSta
         await stage.UntilWholeAsync();
         if (workload.HasOwnKeyspace)
         {
-            await stage.DoAsync("multidc", Names[0], "keyspace", "create", Keyspace, "--shards", $"{Shards}", "--timeout", "120");
+            var usual = await KeyspaceSettings.ReadAsync(stage, DrillWorkload.Keyspace);
+            string[] same = usual.FollowerCommits ? ["--follower-commits", "on"] : [];
+            await stage.DoAsync(
+                ["multidc", Names[0], "keyspace", "create", Keyspace, "--shards", $"{Shards}", "--timeout", "120", .. same]);
             await stage.ObserveAsync(Keyspace);
             await stage.UntilWholeAsync();
         }

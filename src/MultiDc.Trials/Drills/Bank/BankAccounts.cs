@@ -43,7 +43,7 @@ internal sealed class BankAccounts(IMultiDcClient client, string keyspace, strin
     {
         for (var attempt = 1; ; attempt++)
         {
-            var result = await client.CreateKeyspaceAsync(new(keyspace, shards, default) { HasTransactions = true }, stop);
+            var result = await CreateAsync();
             result = result is Applied ? await client.TransactAsync(keyspace, FillAsync, Patience, stop) : result;
             if (result is Applied)
             {
@@ -54,6 +54,18 @@ internal sealed class BankAccounts(IMultiDcClient client, string keyspace, strin
             {
                 throw new DrillFailedException($"the accounts were not opened: {result}".ReplaceLineEndings(" "));
             }
+        }
+
+        async Task<WriteResult> CreateAsync()
+        {
+            if (await client.ListKeyspacesAsync(stop) is not { } existing)
+            {
+                return new Rejected(RejectionReason.Unavailable, "no datacenter returned its keyspaces");
+            }
+
+            var hasFollowerCommits = existing.Any(static one => one is { Name: DrillWorkload.Keyspace, HasFollowerCommits: true });
+            return await client.CreateKeyspaceAsync(
+                new(keyspace, shards, default) { HasTransactions = true, HasFollowerCommits = hasFollowerCommits }, stop);
         }
 
         async Task FillAsync(MultiDcTransaction transaction)
