@@ -212,6 +212,15 @@ public interface IReplicaState
     /// <param name="maxBytes">The rest is left out when about so much was read.</param>
     Task ReadAheadAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes) => Task.CompletedTask;
 
+    /// <summary>
+    /// Like <see cref="ReadAheadAsync"/>, for the rows that entries will read when they are applied. The store may keep the results, so
+    /// that it need not look the rows up again. Default: calls <see cref="ReadAheadAsync"/>.
+    /// </summary>
+    /// <param name="keys">The rows. They are enumerated before this returns, and their bytes must not change.</param>
+    /// <param name="maxBytes">The rest is left out when about so much was read.</param>
+    /// <param name="until">The last of these entries.</param>
+    Task FetchAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes, LogIndex until) => ReadAheadAsync(keys, maxBytes);
+
     /// <summary>A consistent view of all rows at one applied index, for scans and snapshots. The writer can continue meanwhile.</summary>
     IReplicaStateView OpenView();
 

@@ -12,12 +12,17 @@ namespace MultiDc.Server.Pump;
 /// <item>An entry is more than a write of one key. The clocks of leases and of the shard start when an entry is applied.</item>
 /// <item>A heartbeat comes, or the time of one has passed. Or the entries are many, or large.</item>
 /// </list>
+/// While the rows of the next entry are read from disk, applying would keep the follower from acknowledging appends. Then the kind and the
+/// number of the entries are no reason to apply.
 /// Only the pump's own turns use this class, except <see cref="IsHolding"/>.
 /// </summary>
-internal sealed class HeldBackApply(ReplicaPumpSetup setup, RaftNode node, AppliedWaits waits, LogBudget.Share memory, Action wake)
+internal sealed class HeldBackApply(
+    ReplicaPumpSetup setup, RaftNode node, AppliedWaits waits, LogBudget.Share memory, ReadAhead readAhead, Action wake)
 {
     private LogIndex dueUpTo = node.LastEntry.Index;
     private int ticks;
+    private LogIndex lastComplexEntry;
+    private Task? awaitedRead;
     private volatile bool isHolding;
 
     /// <summary>True if committed entries are held back. A watcher that has begun to wait must then wake the pump.</summary>
@@ -41,9 +46,9 @@ internal sealed class HeldBackApply(ReplicaPumpSetup setup, RaftNode node, Appli
 
         foreach (var entry in append.Entries)
         {
-            if (entry.Index > dueUpTo && !(entry.Kind == EntryKind.Command && KeyValueCommandCodec.IsOfOneKey(entry.Payload.Span)))
+            if (entry.Index > lastComplexEntry && !(entry.Kind == EntryKind.Command && KeyValueCommandCodec.IsOfOneKey(entry.Payload.Span)))
             {
-                dueUpTo = entry.Index;
+                lastComplexEntry = entry.Index;
             }
         }
     }
@@ -71,11 +76,14 @@ internal sealed class HeldBackApply(ReplicaPumpSetup setup, RaftNode node, Appli
             return true;
         }
 
-        return node.Applied < dueUpTo
-            || node.Commit.Value - node.Applied.Value >= (ulong)setup.Options.ApplyTogetherEntries
-            || node.BytesAfter(node.Applied) > Math.Min(memory.KeptBytes, setup.Node.MaxAppendBytes)
-            || waits.Count > 0
-            || setup.History.Waiting > 0;
+        var isTooLarge = node.BytesAfter(node.Applied) > Math.Min(memory.KeptBytes, setup.Node.MaxAppendBytes);
+        if (isTooLarge || node.Applied < dueUpTo || waits.Count > 0 || setup.History.Waiting > 0)
+        {
+            return true;
+        }
+
+        var areMany = node.Commit.Value - node.Applied.Value >= (ulong)setup.Options.ApplyTogetherEntries;
+        return (areMany || node.Applied < lastComplexEntry) && !AwaitsRows();
     }
 
     /// <summary>The pump has done what <see cref="Decide"/> said.</summary>
@@ -94,5 +102,23 @@ internal sealed class HeldBackApply(ReplicaPumpSetup setup, RaftNode node, Appli
         {
             wake();
         }
+    }
+
+    private bool AwaitsRows()
+    {
+        var read = readAhead.FindPending(node.Applied);
+        if (read is not null && read != awaitedRead)
+        {
+            awaitedRead = read;
+            _ = WakeAfterAsync(read);
+        }
+
+        return read is not null;
+    }
+
+    private async Task WakeAfterAsync(Task read)
+    {
+        await read;
+        wake();
     }
 }

@@ -51,7 +51,7 @@ internal sealed partial class PumpLoop
         reads = new(options.MaxHeldReads, options.RetryAfter, setup.Metrics);
         appliedWaits = new(storage.State, options.MaxHeldReads, setup.Time);
         AwaitedWrites = new(options.MaxOpenProposals, setup.Time, setup.Metrics);
-        HeldBack = new(setup, Node, appliedWaits, Memory, inbox.WakeAgain);
+        HeldBack = new(setup, Node, appliedWaits, Memory, readAhead, inbox.WakeAgain);
 
         // A follower may take minutes to install a large snapshot. On disk, the log can wait for that.
         var patience = (setup.KeepsBacklog ? 10 : 1) * options.SnapshotChunkAttempts * options.SnapshotChunkTimeout;

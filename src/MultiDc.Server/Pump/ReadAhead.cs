@@ -6,8 +6,8 @@ namespace MultiDc.Server.Pump;
 
 /// <summary>
 /// A write reads the row that it replaces. If that is on disk, the state machine would wait for one row after the other. So the store reads
-/// the rows of appended entries together, while these are replicated. That only fills its cache: the state machine still reads for itself.
-/// Nothing happens while the store seldom needs the disk. Only the pump's own turns use this class.
+/// the rows of appended entries together, while these are replicated. While the store seldom needs the disk, that pays only for the large
+/// batches of bulk loads. Only the pump's own turns use this class.
 /// </summary>
 internal sealed class ReadAhead(IReplicaState state, TimeProvider time)
 {
@@ -17,6 +17,9 @@ internal sealed class ReadAhead(IReplicaState state, TimeProvider time)
     // More could push the first rows out of the cache before they are used.
     private const long MaxBytesOfBatch = 4 * 1024 * 1024;
 
+    private const int LeastBytesOfLargeBatch = 2048;
+    private const int LeastKeysOfLargeBatch = 32;
+
     // In the order of the log. Each has entries that are not applied yet, so the limits of the log are also the limits of this queue.
     private readonly Queue<(LogIndex First, LogIndex Last, Task Reading)> begun = new();
     private LogIndex lastBegun;
@@ -24,7 +27,7 @@ internal sealed class ReadAhead(IReplicaState state, TimeProvider time)
     /// <summary>Begins to read for entries that were appended to the log.</summary>
     public void Begin(IReadOnlyList<LogEntry> entries)
     {
-        if (entries.Count == 0 || !state.ReadsFromDisk)
+        if (entries.Count == 0)
         {
             return;
         }
@@ -36,7 +39,17 @@ internal sealed class ReadAhead(IReplicaState state, TimeProvider time)
         }
 
         lastBegun = entries[^1].Index;
-        begun.Enqueue((entries[0].Index, lastBegun, ReadAsync(entries)));
+        if (state.ReadsFromDisk || HasLargeBatch(entries))
+        {
+            begun.Enqueue((entries[0].Index, lastBegun, ReadAsync(entries)));
+        }
+    }
+
+    /// <summary>Returns the unfinished read that the first entry after <paramref name="applied"/> would wait for, if any.</summary>
+    public Task? FindPending(LogIndex applied)
+    {
+        ForgetBefore(applied.Next());
+        return begun.TryPeek(out var next) && next.First <= applied.Next() && !next.Reading.IsCompleted ? next.Reading : null;
     }
 
     /// <summary>Waits for the rows of the entries that are applied next.</summary>
@@ -71,11 +84,7 @@ internal sealed class ReadAhead(IReplicaState state, TimeProvider time)
     private List<Task> TakeReadings(IReadOnlyList<LogEntry> entries)
     {
         var (first, last, readings) = (entries[0].Index, entries[^1].Index, new List<Task>());
-        while (begun.TryPeek(out var passed) && passed.Last < first)
-        {
-            begun.Dequeue();
-        }
-
+        ForgetBefore(first);
         if (state.ReadsFromDisk && (begun.Count == 0 || begun.Peek().First > first))
         {
             // These entries were appended before a restart, or while all rows were in memory.
@@ -96,8 +105,30 @@ internal sealed class ReadAhead(IReplicaState state, TimeProvider time)
         return readings;
     }
 
-    private Task ReadAsync(IReadOnlyList<LogEntry> entries) =>
-        KeyValueReader.ReadAheadAsync(state, entries.SelectMany(KeysOf), MaxBytesOfBatch);
+    private void ForgetBefore(LogIndex first)
+    {
+        while (begun.TryPeek(out var passed) && passed.Last < first)
+        {
+            begun.Dequeue();
+        }
+    }
+
+    private Task ReadAsync(IReadOnlyList<LogEntry> entries) => state.FetchAsync(
+        entries.SelectMany(KeysOf).Select(static key => StateRows.EntryKey(key.Span)), MaxBytesOfBatch, entries[^1].Index);
+
+    private static bool HasLargeBatch(IReadOnlyList<LogEntry> entries)
+    {
+        for (var i = 0; i < entries.Count; i++)
+        {
+            // Decoding takes time, so the first large entry decides.
+            if (entries[i].Payload.Length >= LeastBytesOfLargeBatch && !KeyValueCommandCodec.IsOfOneKey(entries[i].Payload.Span))
+            {
+                return KeysOf(entries[i]).Count() >= LeastKeysOfLargeBatch;
+            }
+        }
+
+        return false;
+    }
 
     public static IEnumerable<ReadOnlyMemory<byte>> KeysOf(LogEntry entry)
     {

@@ -264,7 +264,7 @@ internal sealed class AppliedRows(AppliedRowsBudget budget)
         budget.Count(more);
     }
 
-    private sealed class ByContent : IEqualityComparer<ReadOnlyMemory<byte>>
+    internal sealed class ByContent : IEqualityComparer<ReadOnlyMemory<byte>>
     {
         public static readonly ByContent Instance = new();
 
@@ -305,6 +305,9 @@ internal sealed class AppliedRowsBudget(long maxBytes)
 
     /// <summary>The size below which the rows of a replica are not worth a write.</summary>
     public long LeastBytesOfOne => Math.Min(32 * 1024, maxBytes / 2);
+
+    /// <summary>The separate limit for <see cref="FetchedRows"/>.</summary>
+    public FetchedRowsBudget Fetched { get; } = new(maxBytes / 2);
 
     /// <summary>The limit for rows that RocksDB has.</summary>
     public long MaxHandedOverBytes => maxBytes;

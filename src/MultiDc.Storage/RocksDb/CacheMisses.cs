@@ -1,7 +1,7 @@
 namespace MultiDc.Storage;
 
 /// <summary>
-/// Decides whether it pays to read a replica's rows ahead, which looks up each key twice. It pays if rows are on disk. It does not pay for
+/// Decides whether it pays to read a replica's rows ahead, which involves other threads. It pays if rows are on disk. It does not pay for
 /// new keys, which need the disk only when a filter errs. This is a hint, so threads may overwrite each other.
 /// </summary>
 internal sealed class CacheMisses(bool isCold)
@@ -15,7 +15,9 @@ internal sealed class CacheMisses(bool isCold)
 
     public bool AreFrequent => score > RareScore;
 
-    public void NoteHit() => score = Math.Max(0, score - 1);
+    public void NoteHit() => NoteHits(1);
+
+    public void NoteHits(int count) => score = Math.Max(0, score - count);
 
     public void NoteMiss() => score = Math.Min(ColdScore, score + HitsPerMiss);
 

@@ -2,7 +2,7 @@ namespace MultiDc.Storage;
 
 /// <summary>
 /// The threads that read rows from files. So the threads of callers never wait for the disk, and the disk gets several reads at once. The
-/// threads begin with the first read. A store whose rows are all in memory has none.
+/// threads begin with the first read.
 /// <para>
 /// A caller that awaits a result goes on in its own context, without the thread pool, which busy grains may block.
 /// </para>
@@ -69,22 +69,31 @@ internal sealed class DiskReaders(StoreMetrics metrics, Action? beforeRead)
     /// <param name="read">Reads a row, and returns its size.</param>
     public Task ReadAheadAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes, Func<ReadOnlyMemory<byte>, int> read)
     {
+        var bytes = 0L;
+        return RunAheadAsync([.. keys.Chunk(RowsOfJob)], part =>
+        {
+            for (var i = 0; i < part.Length && Interlocked.Read(ref bytes) < maxBytes; i++)
+            {
+                Interlocked.Add(ref bytes, read(part[i]));
+            }
+        });
+    }
+
+    /// <summary>Reads each of one or more parts in a job of its own. Does nothing if too many such jobs wait. Never fails.</summary>
+    public Task RunAheadAsync<TRow>(TRow[][] parts, Action<TRow[]> read)
+    {
         // Not Task.WhenAll, which would need the thread pool to end.
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var parts = keys.Chunk(RowsOfJob).ToArray();
-        var (openParts, bytes) = (parts.Length, 0L);
+        var openParts = parts.Length;
         var isQueued = TryQueue(ahead, Array.ConvertAll(parts, part => (Action)(() => Read(part))));
         metrics.ReadFromDisk(parts.Sum(static part => part.Length), isQueued ? "ahead" : "not_ahead");
         return isQueued ? done.Task : Task.CompletedTask;
 
-        void Read(ReadOnlyMemory<byte>[] part)
+        void Read(TRow[] part)
         {
             try
             {
-                for (var i = 0; i < part.Length && Interlocked.Read(ref bytes) < maxBytes; i++)
-                {
-                    Interlocked.Add(ref bytes, read(part[i]));
-                }
+                read(part);
             }
             catch (Exception)
             {

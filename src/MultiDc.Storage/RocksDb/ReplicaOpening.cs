@@ -55,6 +55,8 @@ internal sealed class ReplicaOpening(ReplicaSlot slot, Epoch epoch, AppliedRowsB
     /// <summary>Applied rows that RocksDB does not have yet.</summary>
     public AppliedRows Rows { get; } = new(budget);
 
+    public FetchedRows Fetched { get; } = new(budget.Fetched);
+
     /// <summary>The applied index of the rows in RocksDB. Guarded by the slot's lock for writing.</summary>
     public ulong Written { get; set; }
 

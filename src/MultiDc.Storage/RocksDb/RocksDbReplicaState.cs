@@ -17,6 +17,8 @@ internal sealed class RocksDbReplicaState(
     /// <summary>For tests of what waits in memory.</summary>
     internal AppliedRows Rows => opening.Rows;
 
+    private RowFetcher Fetcher => field ??= new(opening, database, readers, misses);
+
     public ValueTask ApplyAsync(StateBatch batch, LogIndex applied, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -29,6 +31,7 @@ internal sealed class RocksDbReplicaState(
             writer.RequireTaking();
             try
             {
+                opening.Fetched.Discard(batch, applied);
                 opening.Rows.Add(batch);
 
                 // In this order, so that a flush that begins after the new index can be seen contains these rows.
@@ -72,6 +75,9 @@ internal sealed class RocksDbReplicaState(
 
         return new(value);
     }
+
+    public Task FetchAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes, LogIndex until) =>
+        Fetcher.FetchAsync(keys, maxBytes, until);
 
     public Task ReadAheadAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes)
     {
@@ -121,7 +127,7 @@ internal sealed class RocksDbReplicaState(
         while (true)
         {
             var generation = opening.Generation;
-            if (opening.Rows.TryGet(key, out value))
+            if (opening.Rows.TryGet(key, out value) || opening.Fetched.TryGet(key, out value))
             {
                 using var lease = database.Enter();
             }
@@ -233,6 +239,7 @@ internal sealed class RocksDbReplicaState(
         {
             Invariant.Require(!opening.IsLatest, "rows that are applied are forgotten only when nobody may read or write them any more");
             opening.Rows.Clear();
+            opening.Fetched.Clear();
         }
     }
 

@@ -74,6 +74,7 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
             () => appliedRows.HeldBytes,
             () => appliedRows.HandedOverBytes,
             () => space.Measured);
+        metrics.WatchFetched(() => appliedRows.Fetched.HeldBytes);
         metrics.WatchReads(() => readers.Waiting);
         metrics.WatchReserve(() => space.ReserveBytes);
         space.Measure();

@@ -79,7 +79,8 @@ public sealed record RocksDbReplicaStoreOptions
     /// <summary>
     /// Memory for applied rows that RocksDB does not have yet, of all replicas together, in bytes. When three quarters of it are used,
     /// replicas with more than 32 KiB hand their rows over. The store uses as much again for rows that were handed over recently, because a
-    /// write reads the row that it replaces. Not part of <see cref="CacheBytes"/>. Default: a 48th of the heap's limit, at most 16 MiB.
+    /// write reads the row that it replaces, and half as much for rows that it has fetched for such writes.
+    /// Not part of <see cref="CacheBytes"/>. Default: a 48th of the heap's limit, at most 16 MiB.
     /// </summary>
     public long MaxAppliedBytes { get; init; } = ProcessLimits.PartOfHeap(48, mostMiB: 16);
 

@@ -66,6 +66,7 @@ internal sealed class RocksDbStagedSnapshot(
         lock (opening.Slot.Writing)
         {
             var old = opening.Generation;
+            opening.Fetched.Clear();
             opening.Generation = Generation;
             opening.Rows.Clear();
             (opening.Applied, opening.Written) = (Index, Index);

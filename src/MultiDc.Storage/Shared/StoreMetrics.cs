@@ -30,6 +30,7 @@ internal sealed class StoreMetrics : IDisposable
     private Func<int>? waitingReads;
     private Func<long>? appliedBytes;
     private Func<long>? handedOverBytes;
+    private Func<long>? fetchedBytes;
     private Func<long>? reserveBytes;
     private Func<double>? viewAgeSeconds;
     private Func<StoreHealth>? health;
@@ -56,10 +57,10 @@ internal sealed class StoreMetrics : IDisposable
         scannedRows = meter.CreateCounter<long>("multidc.store.rows.scanned", "{row}", "Rows that scans have read from RocksDB.");
         diskReads = meter.CreateCounter<long>(
             "multidc.store.disk.reads", "{read}",
-            "RocksDB cache misses, by how they were read: 'ahead', 'awaited' or, if the queue was full, 'not_ahead', 'by_caller'.");
+            "Lookups for disk read threads, by kind: 'ahead', 'awaited' or, if the queue was full, 'not_ahead', 'by_caller'.");
         meter.CreateObservableUpDownCounter(
             "multidc.store.disk.reads.waiting", () => Observe(waitingReads), "{job}",
-            "Jobs waiting for a disk read thread. Each job reads up to 8 rows, or one page of a scan.");
+            "Jobs waiting for a disk read thread. Each job reads up to 16 rows, or one page of a scan.");
         meter.CreateObservableUpDownCounter(
             "multidc.store.queue.depth", () => Observe(queueDepth), "{write}", "Writes that wait for a commit.");
         meter.CreateObservableUpDownCounter(
@@ -69,6 +70,8 @@ internal sealed class StoreMetrics : IDisposable
             () => Observe(handedOverBytes),
             "By",
             "Applied rows already in RocksDB, kept in memory for writes that read the previous value.");
+        meter.CreateObservableUpDownCounter(
+            "multidc.store.fetched.size", () => Observe(fetchedBytes), "By", "Rows that were read for writes which are not applied yet.");
         meter.CreateObservableGauge(
             "multidc.store.health",
             () => Observe<int>(health is { } read ? () => (int)read() : null),
@@ -84,6 +87,8 @@ internal sealed class StoreMetrics : IDisposable
         meter.CreateObservableGauge(
             "multidc.store.disk.size", () => ObserveDisk(static one => one.Size), "By", "Size of the disk of the data folder.");
     }
+
+    public void WatchFetched(Func<long> bytes) => fetchedBytes = bytes;
 
     /// <summary>Sets the sources of the metrics that are read on demand.</summary>
     public void Watch(
@@ -127,6 +132,7 @@ internal sealed class StoreMetrics : IDisposable
         meter.Dispose();
         (reserveBytes, viewAgeSeconds) = (null, null);
         (pressure, stalls) = (null, null);
+        fetchedBytes = null;
     }
 
     private IEnumerable<Measurement<long>> ObserveDisk(Func<(long Free, long Size), long> read) =>

@@ -15,13 +15,7 @@ public sealed class PumpReadAheadTests
     public void Rows_are_read_while_the_entry_is_replicated_and_applying_waits_for_them()
     {
         using var group = new PumpGroup();
-        var disks = group.Replicas.ToDictionary(static replica => replica, replica =>
-        {
-            PumpGroup.Stop(replica);
-            var disk = new ColdStorage(PumpGroup.Take(replica.Store.OpenAsync(replica.Name, null))!);
-            group.StartPump(replica, disk);
-            return disk;
-        });
+        var disks = RestartCold(group);
         var leader = group.ElectLeader();
         var session = group.OpenSession(leader);
         Assert.IsType<Applied>(group.Put(leader, session, 1, "warm", "v"));
@@ -85,6 +79,85 @@ public sealed class PumpReadAheadTests
         ]);
         Assert.Equal(["a", "b"], disk.Asked.Distinct());
     }
+
+    [Theory]
+    [InlineData(64, true)]
+    [InlineData(8, false)]
+    public void A_large_batch_is_read_ahead_even_if_the_disk_is_seldom_needed(int keys, bool isRead)
+    {
+        var disk = new ColdStorage(null!);
+        var puts = Enumerable.Range(0, keys).Select(static number => new PutOperation(Bytes($"{number}"), new byte[500]));
+        var batch = BatchOperation.Of([], [.. puts]);
+
+        new ReadAhead(disk, new FakeTimeProvider()).Begin(
+            [new(new(new(1), new(1)), EntryKind.Command, KeyValueCommandCodec.Encode(new WriteCommand(new(1), new(1), batch)))]);
+
+        Assert.Equal(isRead ? keys : 0, disk.Asked.Distinct().Count());
+    }
+
+    [Fact]
+    public void Followers_acknowledge_appends_while_they_read_rows_and_apply_when_these_have_come()
+    {
+        using var group = new PumpGroup(options: new() { ApplyTogetherEntries = 0 });
+        var read = new TaskCompletionSource();
+        var session = BlockReadsOfFollowers(group, read.Task);
+
+        var answered = CountAnsweredPuts(group, session, valueBytes: 1);
+        var last = group.Leader.Pump!.Status.Applied;
+        var behind = group.Followers.Count(follower => follower.Pump!.Status.Applied < last);
+        read.SetResult();
+        group.Run();
+
+        Assert.Equal((20, 2), (answered, behind));
+        Assert.All(group.Followers, follower => Assert.Equal(last, follower.Pump!.Status.Applied));
+    }
+
+    [Fact]
+    public void The_entries_that_followers_take_while_they_read_rows_are_bounded()
+    {
+        using var group = new PumpGroup(nodeOptions: PumpGroup.PlainNode with { MaxAppendBytes = 10_000 });
+        var read = new TaskCompletionSource();
+
+        var answered = CountAnsweredPuts(group, BlockReadsOfFollowers(group, read.Task), valueBytes: 1_000);
+
+        read.SetResult();
+        Assert.InRange(answered, 9, 11);
+    }
+
+    private static int CountAnsweredPuts(PumpGroup group, SessionId session, int valueBytes)
+    {
+        var puts = new List<Task>();
+        for (var sequence = 1UL; sequence <= 20; sequence++)
+        {
+            puts.Add(PumpGroup.Propose(group.Leader, Put(session, sequence, $"{sequence}", new('v', valueBytes))));
+            group.Run();
+        }
+
+        return puts.Count(static put => put.IsCompleted);
+    }
+
+    private static SessionId BlockReadsOfFollowers(PumpGroup group, Task read)
+    {
+        var disks = RestartCold(group);
+        var session = group.OpenSession(group.ElectLeader());
+        group.Run();
+        foreach (var follower in group.Followers)
+        {
+            disks[follower].ReadsFromDisk = true;
+            disks[follower].Reading = read;
+        }
+
+        return session;
+    }
+
+    private static Dictionary<Replica, ColdStorage> RestartCold(PumpGroup group) =>
+        group.Replicas.ToDictionary(static replica => replica, replica =>
+        {
+            PumpGroup.Stop(replica);
+            var disk = new ColdStorage(PumpGroup.Take(replica.Store.OpenAsync(replica.Name, null))!);
+            group.StartPump(replica, disk);
+            return disk;
+        });
 
     private static LogEntry Entry(ulong index, string key) =>
         new(new(new(1), new(index)), EntryKind.Command, KeyValueCommandCodec.Encode(Put(new(1), index, key, "v")));

@@ -10,6 +10,8 @@ internal sealed class DiskTiming(EventQueue events, RunRandom random, DiskShape 
 
     public EventQueue Events => events;
 
+    public bool IsCold => shape.IsCold;
+
     public TimeSpan NextFlush()
     {
         var usual = random.Chance(shape.SpikeChance)
@@ -34,4 +36,8 @@ internal sealed class DiskTiming(EventQueue events, RunRandom random, DiskShape 
 /// <param name="MaxFlush">The longest usual one.</param>
 /// <param name="SpikeChance">How often a flush takes unusually long.</param>
 /// <param name="MaxSpike">How long at most.</param>
-internal sealed record DiskShape(TimeSpan MinFlush, TimeSpan MaxFlush, double SpikeChance, TimeSpan MaxSpike);
+internal sealed record DiskShape(TimeSpan MinFlush, TimeSpan MaxFlush, double SpikeChance, TimeSpan MaxSpike)
+{
+    /// <summary>True if it takes time to read rows ahead.</summary>
+    public bool IsCold { get; init; }
+}

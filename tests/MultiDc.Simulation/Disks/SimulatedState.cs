@@ -13,6 +13,20 @@ internal sealed class SimulatedState(SimulatedStorage opening, SimulatedStore st
 
     public LogIndex DurableApplied => new(image.DurableState.Applied);
 
+    public bool ReadsFromDisk => opening.Disk.Timing is { IsCold: true };
+
+    public Task FetchAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes, LogIndex until)
+    {
+        if (opening.Disk.Timing is not { IsCold: true } timing)
+        {
+            return Task.CompletedTask;
+        }
+
+        var ended = new TaskCompletionSource();
+        timing.Events.After(timing.NextRead(), ended.SetResult);
+        return ended.Task;
+    }
+
     public ValueTask ApplyAsync(StateBatch batch, LogIndex applied, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();

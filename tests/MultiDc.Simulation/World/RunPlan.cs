@@ -79,6 +79,9 @@ internal sealed record RunPlan
     /// <summary>Clients use followers in the 20,000 seeds after this one, and in odd seeds after <see cref="LastSeedOfTests"/>.</summary>
     public const ulong LastSeedWithoutFollowers = 80_000;
 
+    /// <summary>Replicas wait for their rows in the 10,000 seeds after this one.</summary>
+    public const ulong LastSeedWithoutColdDisks = 90_000;
+
     /// <summary>Most seeds of the tests after this one compact, apply and send snapshots as silos do.</summary>
     public const ulong LastSeedWithoutSiloOptions = 1_798_000_000_000;
 
@@ -177,6 +180,8 @@ internal sealed record RunPlan
         plan = seed > LastRecordedSeed ? plan.WithoutJam() : plan;
         plan = seed > LastSeedOfMoves && random.Branch(31).OneIn(2) ? plan.WithProbes(random.Branch(32)) : plan;
         plan = seed > LastSeedWithoutBacklog && !random.Branch(50).OneIn(5) ? plan.WithBacklog(random.Branch(51)) : plan;
+        var isCold = seed is > LastSeedWithoutColdDisks and <= LastSeedWithoutColdDisks + 10_000;
+        plan = plan with { Disk = plan.Disk with { IsCold = isCold } };
         var hasSiloOptions = seed is > LastSeedWithoutSiloOptions and <= LastSeedOfTests && !random.Branch(60).OneIn(4);
         plan = hasSiloOptions ? plan.WithSiloOptions(random.Branch(61)) : plan;
         var hasMoves = seed is > LastSeedWithoutMoves and <= LastSeedOfMoves || (seed > LastSeedOfTests && random.Branch(10).OneIn(3));
