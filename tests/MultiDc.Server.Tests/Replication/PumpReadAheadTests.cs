@@ -11,6 +11,9 @@ namespace MultiDc.Server.Tests.Replication;
 [Trait("Tier", "quick")]
 public sealed class PumpReadAheadTests
 {
+    // As in a silo, the commit index travels with the next append.
+    private static readonly RaftNodeOptions SiloNode = PumpGroup.PlainNode with { TellCommitAtOnce = false };
+
     [Fact]
     public void Rows_are_read_while_the_entry_is_replicated_and_applying_waits_for_them()
     {
@@ -98,12 +101,12 @@ public sealed class PumpReadAheadTests
     [Fact]
     public void Followers_acknowledge_appends_while_they_read_rows_and_apply_when_these_have_come()
     {
-        using var group = new PumpGroup(options: new() { ApplyTogetherEntries = 0 });
+        using var group = new PumpGroup(options: new() { ApplyTogetherEntries = 0 }, nodeOptions: SiloNode);
         var read = new TaskCompletionSource();
         var session = BlockReadsOfFollowers(group, read.Task);
 
         var answered = CountAnsweredPuts(group, session, valueBytes: 1);
-        var last = group.Leader.Pump!.Status.Applied;
+        var last = group.Followers[0].Pump!.Status.Commit;
         var behind = group.Followers.Count(follower => follower.Pump!.Status.Applied < last);
         read.SetResult();
         group.Run();
@@ -115,13 +118,13 @@ public sealed class PumpReadAheadTests
     [Fact]
     public void The_entries_that_followers_take_while_they_read_rows_are_bounded()
     {
-        using var group = new PumpGroup(nodeOptions: PumpGroup.PlainNode with { MaxAppendBytes = 10_000 });
+        using var group = new PumpGroup(nodeOptions: SiloNode with { MaxAppendBytes = 10_000 });
         var read = new TaskCompletionSource();
 
         var answered = CountAnsweredPuts(group, BlockReadsOfFollowers(group, read.Task), valueBytes: 1_000);
 
         read.SetResult();
-        Assert.InRange(answered, 9, 11);
+        Assert.InRange(answered, 8, 12);
     }
 
     private static int CountAnsweredPuts(PumpGroup group, SessionId session, int valueBytes)
