@@ -143,7 +143,7 @@ public sealed class PumpReadAheadTests
     {
         var disks = RestartCold(group);
         var session = group.OpenSession(group.ElectLeader());
-        group.Run();
+        group.Tick(4, group.Replicas);
         foreach (var follower in group.Followers)
         {
             disks[follower].ReadsFromDisk = true;
