@@ -31,7 +31,7 @@ source "$here/kahuna.sh"
 source "$here/leaders.sh"
 source "$here/turns.sh"
 
-rounds=5 seconds=10 warm_up=7 settle=1 load_seconds=20 gather_seconds=120 keys=10000 value_bytes=256 shards=8
+rounds=5 seconds=10 warm_up=20 settle=1 load_seconds=20 gather_seconds=120 keys=10000 value_bytes=256 shards=8
 connections=3 silo_connections=32 postgres_connections=64 build=1 leaders=auto large_keys=10000000 heap_mib=
 skipped=()
 networks=(loopback wan everywhere)
@@ -58,7 +58,7 @@ usage: compare.sh [OPTION...]      measures MultiDc, etcd and others by turns; p
                                    each a keyspace: multidc[-RELEASE][+SHARDS][+together|+spread][+follower-commits][+large]
   --skip PATTERN                   leave out the turns whose WORKLOAD,CLIENTS,SYSTEM matches, such as '*,1,*+*'; repeatable
   --rounds N                       turns of each system; figures are medians; default: 5
-  --seconds S  --warm-up S         of each turn; default: 10 and 7
+  --seconds S  --warm-up S         of each turn; default: 10 and 20
   --load-seconds S                 of each workload on each system before the first turn; default: 20
   --settle S                       pause after each turn, for what is written behind; default: 1
   --keys N  --value-bytes N        default: 10000 and 256
