@@ -119,6 +119,25 @@ public sealed class CacheTests : IDisposable
         Assert.Null(await cache.GetAsync("a"));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(365 * 24)]
+    public async Task A_sliding_entry_from_a_clock_that_was_ahead_lives_while_it_is_read(int hours)
+    {
+        var ahead = new FakeTimeProvider(clock.GetUtcNow().AddHours(hours));
+        var other = farm.Build(host => host.Services.AddSingleton<TimeProvider>(ahead).AddMultiDcCache()).Get<IDistributedCache>();
+        await other.SetAsync("a", [1], Sliding);
+        for (var i = 0; i < 4; i++)
+        {
+            clock.Advance(Window / 2);
+            Assert.NotNull(await cache.GetAsync("a"));
+        }
+
+        Assert.NotNull(await other.GetAsync("a"));
+        clock.Advance(Window * 2);
+        Assert.Null(await cache.GetAsync("a"));
+    }
+
     [Fact]
     public async Task Reads_within_a_second_slide_once()
     {

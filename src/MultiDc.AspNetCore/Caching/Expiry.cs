@@ -26,19 +26,28 @@ internal readonly record struct Expiry(long EndTicks, long LatestEndTicks, long 
 
     public bool HasEnded(DateTimeOffset now) => now.UtcTicks >= EndTicks;
 
-    /// <summary>The expiry after a read. Null if it stays.</summary>
+    /// <summary>The expiry after a read. Null if the entry need not be written.</summary>
     public Expiry? SlidAt(DateTimeOffset now)
     {
         // Each slide is a write. A request reads and refreshes its session within milliseconds, and must not write twice.
         var leastStep = Math.Clamp(WindowTicks / 100, 1, TimeSpan.TicksPerSecond);
         var end = Math.Min(LatestEndTicks, After(now, WindowTicks));
+
+        // After a writer whose clock was ahead, no read would move the end, and the key would expire while it is in use.
+        // Only the key is renewed, because the wrong clock may be ours. With an absolute expiration, that could overrun it.
+        if (WindowTicks > 0 && LatestEndTicks == Never && EndTicks - end > WindowTicks / 2)
+        {
+            return this;
+        }
+
         return WindowTicks > 0 && end - EndTicks >= leastStep ? this with { EndTicks = end } : null;
     }
 
     /// <summary>The time after which MultiDc may delete the key. Null if it cannot count that far, so that the key must stay.</summary>
     public TimeSpan? TimeToLiveAt(DateTimeOffset now)
     {
-        var left = TimeSpan.FromTicks(Math.Max(EndTicks - now.UtcTicks, TimeToLive.MinLength.Ticks));
+        var end = WindowTicks > 0 ? Math.Min(EndTicks, After(now, WindowTicks)) : EndTicks;
+        var left = TimeSpan.FromTicks(Math.Max(end - now.UtcTicks, TimeToLive.MinLength.Ticks));
         return left <= TimeToLive.MaxLength ? left : null;
     }
 

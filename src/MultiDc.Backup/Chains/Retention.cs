@@ -14,6 +14,9 @@ internal sealed class Retention(ChainWork work, TimeSpan keep)
     // A policy can refuse a deletion for weeks. What replaces the chain is not read again at each attempt.
     private readonly ConcurrentDictionary<ChainName, (DateTimeOffset At, SegmentName Point, string? Damage)> verified = [];
 
+    // One reading for each run, oldest first. They reach back as far as backups are kept.
+    private readonly List<(DateTimeOffset Wall, long Timestamp)> readings = [(work.Time.GetUtcNow(), work.Time.GetTimestamp())];
+
     // The latest time that the service has given to a segment. One in the future would make all chains old.
     private DateTimeOffset now = DateTimeOffset.UnixEpoch;
 
@@ -36,6 +39,7 @@ internal sealed class Retention(ChainWork work, TimeSpan keep)
     {
         BackupException? problem = null;
         var keyspaces = await work.Bucket.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false);
+        RecordClocks();
         var options = new ParallelOptions { MaxDegreeOfParallelism = KeyspacesAtOnce, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(keyspaces, options, async (keyspace, cancellationToken) =>
         {
@@ -43,8 +47,9 @@ internal sealed class Retention(ChainWork work, TimeSpan keep)
                 .Where(chain => chain.Name.System == work.SystemId).ToList();
             lock (verified)
             {
+                var latest = TimeWithoutForwardSteps();
                 now = chains.SelectMany(static chain => chain.Segments).Select(static one => one.StoredAt.ToUniversalTime())
-                    .Where(at => at <= work.Time.GetUtcNow()).Append(now).Max();
+                    .Append(now).Where(at => at <= latest).Append(DateTimeOffset.UnixEpoch).Max();
             }
 
             foreach (var chain in chains.FindAll(chain => !isUsed(chain.Name)))
@@ -72,6 +77,20 @@ internal sealed class Retention(ChainWork work, TimeSpan keep)
         }
     }
 
+    private void RecordClocks()
+    {
+        readings.Add((work.Time.GetUtcNow(), work.Time.GetTimestamp()));
+        while (readings.Count > 1 && work.Time.GetElapsedTime(readings[1].Timestamp) >= keep)
+        {
+            readings.RemoveAt(0);
+        }
+    }
+
+    // A folder often has the writer's own clock, so a step forward would make all chains old by both clocks.
+    // The step counts only when everything that was stored before it has really become old enough.
+    private DateTimeOffset TimeWithoutForwardSteps() =>
+        readings.Select(one => one.Wall + work.Time.GetElapsedTime(one.Timestamp)).Append(work.Time.GetUtcNow()).Min();
+
     private async Task<bool> IsNeedlessAsync(ListedChain chain, List<ListedChain> all, CancellationToken cancellationToken)
     {
         string? damage = null;
@@ -95,7 +114,7 @@ internal sealed class Retention(ChainWork work, TimeSpan keep)
     private async Task<string?> FindDamageAsync(ChosenPoint point, CancellationToken cancellationToken)
     {
         if (verified.TryGetValue(point.Chain.Name, out var known) && known.Point.Number >= point.Segment.Number
-            && now - known.At < TimeSpan.FromDays(1))
+            && (now - known.At).Duration() < TimeSpan.FromDays(1))
         {
             return known.Damage;
         }

@@ -7,7 +7,8 @@ namespace MultiDc.Backup.Scheduling;
 internal sealed class KeyspaceHealth(TimeProvider time)
 {
     private bool hasPoint;
-    private DateTimeOffset storedUpTo = time.GetUtcNow();
+    private long storedAt = time.GetTimestamp();
+    private TimeSpan ageWhenStored;
     private DateTimeOffset? latestPoint;
     private bool isVerified;
     private long verifiedAt = time.GetTimestamp();
@@ -16,12 +17,19 @@ internal sealed class KeyspaceHealth(TimeProvider time)
     /// <summary>The time of a restore point that is dated in the future. Null if none is known.</summary>
     public DateTimeOffset? FuturePoint => latestPoint - time.GetUtcNow() > PointOrder.Tolerance ? latestPoint : null;
 
+    // By the monotonic clock, so that a step of the wall clock neither raises nor silences the alert.
+    private TimeSpan Age => ageWhenStored + time.GetElapsedTime(storedAt);
+
     public void NoteStored(DateTimeOffset upTo)
     {
-        if (!hasPoint || storedUpTo < upTo || storedUpTo > time.GetUtcNow())
+        var timestamp = time.GetTimestamp();
+        var now = time.GetUtcNow();
+        var age = upTo < now ? now - upTo : TimeSpan.Zero;
+        if (!hasPoint || age < Age)
         {
             hasPoint = true;
-            storedUpTo = upTo;
+            storedAt = timestamp;
+            ageWhenStored = age;
         }
 
         if (latestPoint is null || latestPoint < upTo)
@@ -41,20 +49,10 @@ internal sealed class KeyspaceHealth(TimeProvider time)
 
     public void NoteDamage() => isVerified = false;
 
-    public BackupAge Describe(KeyspaceDescriptor keyspace, BackupPlan plan)
+    public BackupAge Describe(KeyspaceDescriptor keyspace, BackupPlan plan) => new(keyspace.Name, hasPoint, Age, plan.MaxAgeOf(keyspace))
     {
-        // A time from a clock that was ahead would keep the age at zero, and the alert silent.
-        var now = time.GetUtcNow();
-        if (storedUpTo > now)
-        {
-            storedUpTo = now;
-        }
-
-        return new(keyspace.Name, hasPoint, now - storedUpTo, plan.MaxAgeOf(keyspace))
-        {
-            IsVerified = isVerified,
-            VerifiedAge = ageWhenVerified + time.GetElapsedTime(verifiedAt),
-            VerifiedLimit = plan.MaxVerifiedAgeOf(keyspace),
-        };
-    }
+        IsVerified = isVerified,
+        VerifiedAge = ageWhenVerified + time.GetElapsedTime(verifiedAt),
+        VerifiedLimit = plan.MaxVerifiedAgeOf(keyspace),
+    };
 }

@@ -12,7 +12,9 @@ namespace MultiDc.OrleansProviders.GrainStorage;
 internal sealed partial class JournalFailure(IGrainContext grain, ILogger logger)
 {
     private readonly TaskCompletionSource failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly LinkedList<DateTime> callStarts = [];
+
+    // For each running call, the newest event that was unconfirmed when it began. Timestamps would be wrong after a clock step.
+    private readonly LinkedList<object?> callStarts = [];
     private (StateETag ETag, bool Bit)? failedWrite;
     private bool wasCalled;
 
@@ -23,9 +25,7 @@ internal sealed partial class JournalFailure(IGrainContext grain, ILogger logger
     public async Task WatchAsync(Func<Task> call)
     {
         wasCalled = true;
-
-        // Orleans stamps events with this clock.
-        var start = callStarts.AddLast(DateTime.UtcNow);
+        var start = callStarts.AddLast(OrleansJournals.UnconditionalEventsOf(grain.GrainInstance)?.FirstOrDefault());
         try
         {
             var running = call();
@@ -67,11 +67,11 @@ internal sealed partial class JournalFailure(IGrainContext grain, ILogger logger
     }
 
     // Orleans refuses conditional events itself. An event whose call has returned must not be dropped, because nobody would learn of it.
-    private bool MustMerge() => OrleansJournals.UnconditionalEventsOf(grain.GrainInstance) switch
+    private bool MustMerge() => OrleansJournals.UnconditionalEventsOf(grain.GrainInstance)?.ToArray() switch
     {
         null => false,
         [] => true,
-        [var oldest, ..] => wasCalled && callStarts.All(start => start > oldest),
+        var events => wasCalled && callStarts.All(earlier => earlier is not null && events.Contains(earlier)),
     };
 
     [LoggerMessage(6330, LogLevel.Error, "The journaled grain {Grain} is deactivated, and drops its unconfirmed events: {Reason}")]

@@ -19,7 +19,6 @@ internal static class OrleansJournals
     private static readonly NamedMember CurrentBatch = Adaptor.Method("GetCurrentBatchOfUpdates");
     private static readonly NamedType Submission = Package.Declare("Orleans.EventSourcing.Common.SubmissionEntry`1");
     private static readonly NamedMember Position = Submission.Value<int>("ConditionalPosition");
-    private static readonly NamedMember SubmissionTime = Submission.Value<DateTime>("SubmissionTime");
 
     /// <summary>The type that a grain storage gets. Null if the provider stores the journal in its own way.</summary>
     /// <param name="journaled">A <c>JournaledGrain</c> with its two type arguments.</param>
@@ -38,8 +37,8 @@ internal static class OrleansJournals
     public static bool WriteBitOf(object? journal, string clusterId) =>
         journal is not null && (bool)(StoredLog.Is(journal.GetType()) ? LogBit : ViewBit).Invoke(journal, clusterId)!;
 
-    /// <summary>When a grain's unconfirmed events without a condition were raised. Null if it has no adaptor of Orleans.</summary>
-    public static DateTime[]? UnconditionalEventsOf(object? grain)
+    /// <summary>A grain's unconfirmed events without a condition, newest first. Null if it has no adaptor of Orleans.</summary>
+    public static IEnumerable<object>? UnconditionalEventsOf(object? grain)
     {
         var adaptor = JournaledGrain.FindIn(grain?.GetType()) is null ? null : GrainAdaptor.Get<object?>(grain);
         if (Adaptor.FindIn(adaptor?.GetType()) is null)
@@ -48,6 +47,6 @@ internal static class OrleansJournals
         }
 
         var events = (object[])CurrentBatch.Invoke(adaptor)!;
-        return [.. events.Where(static one => Position.Get<int>(one) < 0).Select(SubmissionTime.Get<DateTime>)];
+        return Enumerable.Reverse(events).Where(static one => Position.Get<int>(one) < 0);
     }
 }

@@ -16,8 +16,11 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     private ILocalSiloDetails? silo;
     private MissedTicks? missedTicks;
 
+    private TimerRestart? timerRestart;
+
     public void Participate(ISiloLifecycle lifecycle)
     {
+        timerRestart = new(services, services.GetKeyedService<TimeProvider>("Orleans.Reminders") ?? TimeProvider.System);
         if (options.Value.ClaimTicks)
         {
             silo = services.GetRequiredService<ILocalSiloDetails>();
@@ -48,6 +51,7 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     public Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
     {
         var reading = ReadAsync(IntervalsOf(begin, end), cancellationToken);
+        reading = timerRestart?.MarkAsync(reading) ?? reading;
         return missedTicks?.ObserveAsync(reading) ?? reading;
     }
 

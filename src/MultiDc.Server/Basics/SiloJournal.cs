@@ -30,7 +30,7 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
     private readonly Guid process = Guid.NewGuid();
     private readonly long startedAt = time.GetTimestamp();
     private readonly NoteShelf shelf = new(MaxNotes);
-    private readonly Queue<FigureStep> steps = [];
+    private readonly List<FigureStep> steps = [];
     private readonly Dictionary<HistoryParty, Heard> heard = [];
     private readonly Dictionary<string, long> lastElections = [];
     private TaskCompletionSource returned = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -63,12 +63,18 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
             totalsAtStep ??= totals;
             if (totals.AtMs > totalsAtStep.AtMs)
             {
-                steps.Enqueue(totals.Minus(totalsAtStep) with { AtMs = totalsAtStep.AtMs });
+                steps.Add(totals.Minus(totalsAtStep) with { AtMs = totalsAtStep.AtMs });
                 totalsAtStep = totals;
                 if (steps.Count > FigureStep.Kept)
                 {
-                    steps.Dequeue();
+                    steps.RemoveAt(0);
                 }
+            }
+            else if (totals.AtMs < totalsAtStep.AtMs)
+            {
+                // The clock was set back. Recording continues from here, and the steps must stay in order.
+                steps.RemoveAll(step => step.AtMs >= totals.AtMs);
+                totalsAtStep = totals;
             }
         }
     }
@@ -97,7 +103,7 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
                 TellReturn();
             }
 
-            heard[party] = new(at, 0);
+            heard[party] = new(at, time.GetElapsedTime(startedAt) - ago, 0);
         }
     }
 
@@ -117,9 +123,10 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
                     Put(silence with { Text = text });
                 }
             }
-            else if (heard.TryGetValue(party, out var last) && NowMs - last.AtMs >= patience.TotalMilliseconds && !isPardoned)
+            else if (heard.TryGetValue(party, out var last) && AgeOf(last) >= patience && !isPardoned)
             {
-                var begun = Put(new(NoteKind.Silence, last.AtMs, null, party.Datacenter, party.Silo) { Text = text });
+                var fromMs = NowMs - (long)AgeOf(last).TotalMilliseconds;
+                var begun = Put(new(NoteKind.Silence, fromMs, null, party.Datacenter, party.Silo) { Text = text });
                 heard[party] = last with { Silence = begun };
             }
         }
@@ -161,7 +168,8 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
         lock (access)
         {
             var now = NowMs;
-            var note = shelf.Find(process, lastElections.GetValueOrDefault(former ?? "")) is { } last && now - last.ToMs < ElectionGapMs
+            var note = shelf.Find(process, lastElections.GetValueOrDefault(former ?? "")) is { } last
+                && now >= last.ToMs && now - last.ToMs < ElectionGapMs
                 ? last with { ToMs = now }
                 : new(NoteKind.Elections, now, now, former);
             var hashes = note.ShardHashes ?? [];
@@ -227,6 +235,8 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
 
     private static string? Shorten(string? text) => text?.Length > MaxTextLength ? $"{text[..MaxTextLength]}..." : text;
 
+    private TimeSpan AgeOf(Heard last) => time.GetElapsedTime(startedAt) - last.Uptime;
+
     private HistoryNote? SilenceOf(HistoryParty party) => shelf.Find(process, heard.GetValueOrDefault(party).Silence);
 
     // After a stall everybody seems silent, and connections must be made again. That is not the fault of the others.
@@ -271,6 +281,6 @@ internal sealed class SiloJournal(HistoryParty self, TimeProvider time)
         return number;
     }
 
-    /// <summary>When somebody was last heard, and the number of the note on his silence, or 0.</summary>
-    private readonly record struct Heard(long AtMs, long Silence);
+    /// <summary>When somebody was last heard, by both clocks, and the number of the note on his silence, or 0.</summary>
+    private readonly record struct Heard(long AtMs, TimeSpan Uptime, long Silence);
 }

@@ -30,14 +30,15 @@ internal sealed class DowntimeRecorder(SiloJournal journal)
         {
             if (noted is not null)
             {
-                journal.NoteDowntime(noted with { ToMs = Math.Min(at, lastMs + LookHoldsMs) });
+                // The clock may have been set back since it began.
+                journal.NoteDowntime(noted with { ToMs = Math.Max(noted.FromMs, Math.Min(at, lastMs + LookHoldsMs)) });
                 noted = null;
             }
 
             return;
         }
 
-        (fromMs, lastMs) = (wasDown && at - lastMs <= LookHoldsMs ? fromMs : at, at);
+        (fromMs, lastMs) = (wasDown && at >= lastMs && at - lastMs <= LookHoldsMs ? fromMs : at, at);
         if (noted is null ? at - fromMs >= PatienceMs : picture.Table.Down > noted.Count)
         {
             var note = noted ?? new(NoteKind.ShardsDown, fromMs, null, null);

@@ -26,6 +26,7 @@ internal sealed class HistoryArchive(TimeProvider time)
     private readonly Dictionary<(string Datacenter, long AtMs), FigureStep> steps = [];
     private HistoryStory? story;
     private long completeUntilMs;
+    private long lastAddedMs;
     private int? mostShards;
 
     /// <summary>The incidents and events.</summary>
@@ -61,6 +62,12 @@ internal sealed class HistoryArchive(TimeProvider time)
         lock (access)
         {
             var (process, author, now) = (history.Mark.Process, new HistoryParty(datacenter, history.Silo), NowMs);
+            if (now < lastAddedMs)
+            {
+                RewindTo(now);
+            }
+
+            lastAddedMs = now;
             var had = sources.GetValueOrDefault(process).Mark;
             foreach (var note in history.Notes.Where(note => note.Version > had.Version))
             {
@@ -73,8 +80,9 @@ internal sealed class HistoryArchive(TimeProvider time)
                 steps[(datacenter, step.AtMs)] = (steps.GetValueOrDefault((datacenter, step.AtMs)) ?? new(step.AtMs, [], [], 0)).Plus(step);
             }
 
-            sources[process] = new(
-                author, new(process, Math.Max(had.Version, history.Mark.Version), Math.Max(had.StepMs, history.Mark.StepMs)), now);
+            // A mark in the future would hide the silo's steps after its clock is corrected.
+            var stepMs = Math.Max(had.StepMs, Math.Min(history.Mark.StepMs, now + AheadMs - 1));
+            sources[process] = new(author, new(process, Math.Max(had.Version, history.Mark.Version), stepMs), now);
         }
     }
 
@@ -125,6 +133,21 @@ internal sealed class HistoryArchive(TimeProvider time)
         lock (access)
         {
             return (completeUntilMs, steps.Where(step => step.Key.AtMs < completeUntilMs).ToDictionary());
+        }
+    }
+
+    // This clock was set back. Later steps are collected again, and must not count twice.
+    private void RewindTo(long now)
+    {
+        foreach (var future in steps.Keys.Where(key => key.AtMs > now).ToArray())
+        {
+            steps.Remove(future);
+        }
+
+        foreach (var (process, source) in sources.ToArray())
+        {
+            var mark = source.Mark with { StepMs = Math.Min(source.Mark.StepMs, now) };
+            sources[process] = new(source.Silo, mark, Math.Min(source.HeardMs, now));
         }
     }
 

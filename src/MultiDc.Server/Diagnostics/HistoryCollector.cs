@@ -11,6 +11,7 @@ internal sealed partial class HistoryCollector(
     IDatacenterLinks links, SiloAuthenticator gate, SiloJournal journal, TimeProvider time, ILogger<HistoryCollector> logger)
 {
     private const long CloseWatchMs = 60_000;
+    private const long CatchUpWatchMs = 600_000;
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CallPatience = TimeSpan.FromSeconds(1.5);
@@ -19,7 +20,7 @@ internal sealed partial class HistoryCollector(
     private static readonly TimeSpan SilencePatience = 2 * Period;
     private static readonly TimeSpan SizesWanted = TimeSpan.FromSeconds(15);
 
-    private readonly long startedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+    private readonly long startedAt = time.GetTimestamp();
     private readonly DowntimeRecorder downtimes = new(journal);
     private long sizesWantedUntilMs;
     private volatile bool hasSeenAllServe;
@@ -27,27 +28,29 @@ internal sealed partial class HistoryCollector(
     public HistoryArchive Archive { get; } = new(time);
 
     /// <summary>True while somebody is back, and the moment at which he has caught up is worth a look each second.</summary>
-    public bool AwaitsCatchingUp => CatchingUp.Any(incident => NowMs - incident.Back < TimeSpan.FromMinutes(10).TotalMilliseconds);
+    public bool AwaitsCatchingUp => CatchingUp.Any(incident => incident.Back is { } back && IsRecent(back, CatchUpWatchMs));
 
     /// <summary>See <see cref="SiloJournal.IsAfterStall"/>.</summary>
     public bool IsAfterStall => journal.IsAfterStall();
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
+    private long UptimeMs => (long)time.GetElapsedTime(startedAt).TotalMilliseconds;
+
     // Also while nobody watches. Only shards that were seen to serve can be seen to stop.
-    private bool MaySeeDowntime => downtimes.IsDown || (!hasSeenAllServe && NowMs - startedMs < CloseWatchMs)
-        || Archive.Story.Incidents.Any(incident => incident.Back is null && NowMs - incident.LastHeard < CloseWatchMs);
+    private bool MaySeeDowntime => downtimes.IsDown || (!hasSeenAllServe && UptimeMs < CloseWatchMs)
+        || Archive.Story.Incidents.Any(incident => incident.Back is null && IsRecent(incident.LastHeard, CloseWatchMs));
 
     // A console that has started much later cannot tell when it happened.
-    private IEnumerable<SystemIncident> CatchingUp =>
-        Archive.Story.Incidents.Where(incident => incident is { CaughtUp: null, HasLeft: false } && incident.Back > startedMs - 30_000);
+    private IEnumerable<SystemIncident> CatchingUp => Archive.Story.Incidents
+        .Where(incident => incident is { CaughtUp: null, HasLeft: false } && incident.Back > NowMs - UptimeMs - 30_000);
 
     /// <summary>Lets the leaders count the bytes of their shards for a while. Each does that once, and not in an outage.</summary>
     public void WantSizes(SystemPicture picture)
     {
         if (picture.Table.IsWhole)
         {
-            Volatile.Write(ref sizesWantedUntilMs, NowMs + (long)SizesWanted.TotalMilliseconds);
+            Volatile.Write(ref sizesWantedUntilMs, UptimeMs + (long)SizesWanted.TotalMilliseconds);
         }
     }
 
@@ -110,6 +113,9 @@ internal sealed partial class HistoryCollector(
         }
     }
 
+    // A time from a clock that was ahead must not stay recent until this clock reaches it.
+    private bool IsRecent(long atMs, long limitMs) => Math.Abs(NowMs - atMs) < limitMs;
+
     // A silo that this one does not know is not awaited any more when its datacenter answers.
     private bool IsAwaited(HistoryParty party, IReadOnlyDictionary<HistoryParty, long> heard, long askedAtMs) =>
         links.Datacenters.Contains(new(party.Datacenter)) && (heard.TryGetValue(party, out var at) ? at < askedAtMs
@@ -169,7 +175,7 @@ internal sealed partial class HistoryCollector(
             // The gateway of an earlier release cannot even read the call.
             return link.IsUp && (link is not RemoteClusterLink || ReleaseGate.History.Admits(link.System?.Protocol) == true)
                 && link.TryGetGrain<IDatacenterReportGrain>(name, out var grain)
-                ? await grain.TellHistoryAsync(Archive.MarksOf(name), NowMs < Volatile.Read(ref sizesWantedUntilMs), gate.Own)
+                ? await grain.TellHistoryAsync(Archive.MarksOf(name), UptimeMs < Volatile.Read(ref sizesWantedUntilMs), gate.Own)
                     .WaitAsync(CallPatience, time, stoppingToken)
                 : null;
         }

@@ -101,6 +101,12 @@ internal sealed record ShardCondition
         var isAsleep = leader is null && shard.Replicas.Any(static one => CanLead(one) && one.Is(GroupPart.HasLeader));
         var isBeingCreated = !now.HasServed && now.Lost.All(lost => picture.Answers(new(lost.Datacenter)));
         var stoppedAt = isAsleep ? (DateTimeOffset?)null : past.StoppedAt ?? picture.At;
+        if (stoppedAt > picture.At)
+        {
+            // The clock was set back.
+            stoppedAt = picture.At;
+        }
+
         var isDown = (past.State == ServiceState.Down && past.HasServed && !isAsleep)
             || picture.At - stoppedAt >= (isBeingCreated && now.IsNew ? CreationPatience : ElectionPatience)
             || !(now.HasMajority(shard) || isBeingCreated);

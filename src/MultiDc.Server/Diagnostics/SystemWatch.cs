@@ -163,10 +163,13 @@ internal sealed partial class SystemWatch(
     private Seen? Observe()
     {
         attention.TrySetResult();
-        return current is { } seen && time.GetUtcNow() - seen.Overview.At <= 2 * IdlePeriod ? seen : null;
+        return current is { } seen && AgeOf(seen) <= 2 * IdlePeriod ? seen : null;
     }
 
-    private bool IsFresh(Seen seen) => time.GetUtcNow() - seen.Overview.At <= Fresh;
+    private bool IsFresh(Seen seen) => AgeOf(seen) <= Fresh;
+
+    // After the clock was set back, a result from the future counts as old.
+    private TimeSpan AgeOf(Seen seen) => (time.GetUtcNow() - seen.Overview.At).Duration();
 
     private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -301,6 +301,42 @@ public sealed class ChainTests : IAsyncLifetime
         Assert.Equal((3, chains[2].Name), (await CleanAsync(), (await Bench.ListAsync())[0].Name));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_step_forward_of_both_clocks_does_not_make_chains_old(bool isCorrected)
+    {
+        Bench.Now = DateTimeOffset.UtcNow.AddDays(-1);
+        await RunAsync();
+        await BeginChainAsync(afterDays: 0);
+        var first = (await Bench.ListAsync())[0].Name;
+        await using var writer = Bench.Start(system);
+        await writer.CatchUpAsync();
+        var retention = new Retention(writer.Work, TimeSpan.FromDays(7));
+        var brief = new Retention(writer.Work, TimeSpan.FromTicks(1));
+
+        var year = TimeSpan.FromDays(365);
+        Bench.Clock.Shift = year;
+        Bench.Now += year;
+        await ChangeUntilAsync("-point", 3);
+        if (isCorrected)
+        {
+            // This one has never seen the right time.
+            retention = new Retention(writer.Work, TimeSpan.FromDays(7));
+            await retention.RunAsync(static _ => true, default);
+            Bench.Clock.Shift = default;
+        }
+
+        await retention.RunAsync(chain => chain != first, default);
+        Assert.NotEqual(0, Bench.Count(first.Log));
+
+        // A step that lasts for as long as chains are kept is accepted.
+        Bench.Clock.Shift = year;
+        await brief.RunAsync(static _ => true, default);
+        await brief.RunAsync(chain => chain != first, default);
+        Assert.Equal(0, Bench.Count(first.Log));
+    }
+
     [Fact]
     public async Task After_a_new_founding_a_restore_asks_which_system_is_meant()
     {

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Orleans.Concurrency;
 using Orleans.EventSourcing;
 using Orleans.Placement;
@@ -55,6 +56,8 @@ public interface IDiaryGrain : IGrainWithStringKey
     /// <summary>Adds an item, whose id it takes from the state.</summary>
     Task AddAsync(int length = 1);
 
+    Task AddAfterClockStepAsync();
+
     Task AddUnconfirmedAsync(int number);
 
     Task<bool> TryAddAsync();
@@ -78,6 +81,17 @@ public abstract class DiaryGrain : JournaledGrain<Diary, DiaryItem>, IDiaryGrain
     {
         RaiseEvent(new DiaryItem(State.Items.Count, new('x', length)));
         return ConfirmEvents();
+    }
+
+    // Orleans dates events by the system's clock, which a test cannot set back.
+    public Task AddAfterClockStepAsync()
+    {
+        const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
+        var confirmed = AddAsync();
+        var adaptor = GetType().GetProperty("LogViewAdaptor", Hidden)!.GetValue(this)!;
+        var raised = ((object[])adaptor.GetType().GetMethod("GetCurrentBatchOfUpdates", Hidden)!.Invoke(adaptor, null)!).Single();
+        raised.GetType().GetField("SubmissionTime")!.SetValue(raised, DateTime.UtcNow.AddHours(-1));
+        return confirmed;
     }
 
     public Task AddUnconfirmedAsync(int number)

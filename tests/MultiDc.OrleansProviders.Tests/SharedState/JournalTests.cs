@@ -59,6 +59,14 @@ public sealed class JournalTests(Clusters clusters)
     }
 
     [Fact]
+    public async Task A_clock_step_does_not_hide_a_conflict()
+    {
+        await Diary("eu").AddAsync();
+        await Diary("us").AddAsync();
+        await Assert.ThrowsAsync<InconsistentStateException>(() => Diary("eu").AddAfterClockStepAsync());
+    }
+
+    [Fact]
     public async Task A_conflict_drops_no_event_whose_call_has_returned()
     {
         await Diary("eu").AddAsync();

@@ -11,6 +11,7 @@ internal sealed class Journals : TimeProvider
 
     private readonly Dictionary<string, DurationCounts> answered = [];
     private readonly Dictionary<SiloJournal, (DowntimeRecorder Recorder, SystemPicture? Seen)> consoles = [];
+    private long steppedMs;
 
     public Journals()
     {
@@ -34,7 +35,14 @@ internal sealed class Journals : TimeProvider
 
     public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(NowMs);
 
-    public override long GetTimestamp() => NowMs;
+    public override long GetTimestamp() => NowMs - steppedMs;
+
+    /// <summary>Moves only the wall clock.</summary>
+    public void StepClock(int hours)
+    {
+        NowMs += hours * TimeSpan.MillisecondsPerHour;
+        steppedMs += hours * TimeSpan.MillisecondsPerHour;
+    }
 
     /// <summary>A new process, without the memory of the one before.</summary>
     public void Start(string datacenter) => (Of[datacenter], answered[datacenter]) = (new(new(datacenter, $"{datacenter}-a"), this), new());

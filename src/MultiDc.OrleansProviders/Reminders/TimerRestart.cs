@@ -1,0 +1,87 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace MultiDc.OrleansProviders.Reminders;
+
+/// <summary>
+/// Orleans' reminder timers wait for a time of the wall clock, so setting the clock back by a year would stop them for a year. Orleans
+/// restarts a timer when a refresh brings another ETag. It only compares those ETags, and never passes them to a grain or to the table.
+/// </summary>
+internal sealed partial class TimerRestart(IServiceProvider services, TimeProvider time)
+{
+    private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
+
+    private DateTimeOffset lastTime = time.GetUtcNow();
+    private long lastTimestamp = time.GetTimestamp();
+    private int stepsBack;
+    private Task? refreshing;
+
+    /// <summary>Gives the rows other ETags after each step back, if the reminder service is reading them.</summary>
+    public async Task<ReminderTableData> MarkAsync(Task<ReminderTableData> reading)
+    {
+        if (services.GetRequiredService<IGrainContextAccessor>().GrainContext is not (IReminderService and GrainService service)
+            || services.GetRequiredService<IReminderTable>() is not MultiDcReminderTable)
+        {
+            return await reading;
+        }
+
+        refreshing ??= RefreshWhileBehindAsync(service);
+        var rows = await reading;
+        var now = time.GetUtcNow();
+        if (time.GetElapsedTime(lastTimestamp) - (now - lastTime) > Tolerance)
+        {
+            stepsBack++;
+        }
+
+        lastTime = now;
+        lastTimestamp = time.GetTimestamp();
+        if (stepsBack > 0)
+        {
+            foreach (var row in rows.Reminders)
+            {
+                row.ETag = $"{row.ETag}/{stepsBack}";
+            }
+        }
+
+        return rows;
+    }
+
+    // Orleans' own refresh sleeps through a step back too, so this replaces it. It runs on the service's scheduler.
+    private async Task RefreshWhileBehindAsync(GrainService service)
+    {
+        var period = services.GetRequiredService<IOptions<ReminderOptions>>().Value.RefreshReminderListPeriod;
+        var stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var logger = services.GetRequiredService<ILogger<TimerRestart>>();
+        var latest = time.GetUtcNow();
+        while (!stopping.IsCancellationRequested)
+        {
+            await Task.Delay(period, time, stopping);
+            try
+            {
+                var now = time.GetUtcNow();
+                if (now >= latest)
+                {
+                    latest = now;
+                }
+                else
+                {
+                    await service.OnRangeChange(RangeOf(service), RangeOf(service), increased: false);
+                }
+            }
+            catch (Exception exception) when (!stopping.IsCancellationRequested)
+            {
+                LogNotRefreshed(logger, exception);
+            }
+        }
+    }
+
+    // A protected property of Orleans' public base class.
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_RingRange")]
+    private static extern IRingRange RangeOf(GrainService service);
+
+    [LoggerMessage(6490, LogLevel.Warning, "Cannot reload the reminders after the clock was set back. It will be retried")]
+    private static partial void LogNotRefreshed(ILogger logger, Exception exception);
+}
