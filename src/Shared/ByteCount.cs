@@ -2,24 +2,31 @@ using System.Globalization;
 
 #if MULTIDC_BACKUP
 namespace MultiDc.Backup.Shared;
+#elif MULTIDC_ROUTING
+namespace MultiDc.Routing.Shared;
 #else
 namespace MultiDc.CommandLine;
 #endif
 
-/// <summary>Numbers of bytes as people write them, such as <c>32MB</c>. A kilobyte has 1,000 bytes.</summary>
+/// <summary>Numbers of bytes as people write them, such as <c>32MB</c> or <c>4Gi</c>. A kB has 1,000 bytes, and a KiB 1,024.</summary>
 internal static class ByteCount
 {
     private static readonly string[] Units = ["B", "kB", "MB", "GB", "TB"];
-    private static readonly char[] UnitLetters = [.. "BbKkMmGgTt"];
+    private static readonly char[] UnitLetters = [.. "BbKkMmGgTtIi"];
 
     /// <summary>Reads a number with an optional unit.</summary>
     public static bool TryParse(string text, out long bytes)
     {
+        const NumberStyles Styles = NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent | NumberStyles.AllowTrailingWhite;
         bytes = 0;
+        text = text.Trim();
         var digits = text.TrimEnd(UnitLetters);
-        var unit = text[digits.Length..];
-        var power = unit.Length == 0 ? 0 : Array.FindIndex(Units, one => one.Equals(unit, StringComparison.OrdinalIgnoreCase));
-        if (power < 0 || !decimal.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var count))
+        var unit = text[digits.Length..].ToUpperInvariant();
+        var power = unit.Length == 0 ? 0 : "KMGT".IndexOf(unit[0], StringComparison.Ordinal) + 1;
+        var isKnown = power == 0 ? unit is "" or "B" : unit[1..] is "" or "B" or "I" or "IB";
+
+        // In Kubernetes, a lone "m" means thousandths.
+        if (!isKnown || text.EndsWith('m') || !decimal.TryParse(digits, Styles, CultureInfo.InvariantCulture, out var count))
         {
             return false;
         }
@@ -27,7 +34,7 @@ internal static class ByteCount
         var all = count;
         for (var i = 0; i < power && all <= long.MaxValue; i++)
         {
-            all *= 1_000;
+            all *= unit.Contains('I', StringComparison.Ordinal) ? 1_024 : 1_000;
         }
 
         bytes = all <= long.MaxValue ? (long)all : 0;

@@ -22,11 +22,13 @@ internal static class SettingsSection
     {
         Type[] types = [.. WithProviders(options.GetType()), .. others];
         var problems = section.GetChildren().SelectMany(setting => Mistakes(setting, types, DescribeWithAllKnown)).ToList();
+        var own = SettingsOf(section, options.GetType());
+        problems.AddRange(SizeSettings.Expand(own, options.GetType()));
         if (problems.Count == 0)
         {
             try
             {
-                EmptySetting.RemoveAll(SettingsOf(section, options.GetType()), options).Bind(options, Strict);
+                EmptySetting.RemoveAll(own, options).Bind(options, Strict);
             }
             catch (InvalidOperationException exception)
             {
