@@ -33,7 +33,7 @@ internal sealed record ConsulSettings(ConsulApiOptions Options, IPEndPoint Endpo
         {
             settings = WebAddress.Parse(options.Address, ConsulApiOptions.DefaultAddress) is { } endpoint ? new(options, endpoint) : null;
             problems = settings is not null ? [.. settings.FindProblems(multiDc)]
-                : [$"{AddressName} '{options.Address}' is not an address with a port, such as {ConsulApiOptions.DefaultAddress}"];
+                : [WebAddress.DescribeInvalid(AddressName, options.Address, ConsulApiOptions.DefaultAddress)];
         }
 
         return problems.Count > 0 ? throw new OptionsValidationException(Section, typeof(ConsulApiOptions), problems) : settings;

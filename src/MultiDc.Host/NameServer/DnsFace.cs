@@ -34,7 +34,7 @@ internal static class DnsFace
         var logger = silo.GetRequiredService<ILoggerFactory>().CreateLogger("MultiDc.Dns");
         var store = StoreOf(silo.GetRequiredService<IMultiDcClient>(), keyspace);
         var catalog = new DnsCatalog(store, options.Zone, RightsNow, !IPAddress.IsLoopback(siloAddress), logger);
-        using var port = Open(options, catalog, silo.GetRequiredService<IMeterFactory>().Create("MultiDc"), logger);
+        using var port = Open(options, catalog, siloAddress, silo.GetRequiredService<IMeterFactory>().Create("MultiDc"), logger);
         var serving = Task.WhenAll(ReadAsync(port.Endpoint), port.RunAsync(stop.Token));
         await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await (serving.IsCanceled ? Task.CompletedTask : serving);
@@ -71,12 +71,18 @@ internal static class DnsFace
         var (options, store) = (new DnsOptions { Address = $"{endpoint}" }, StoreOf(client, ConsulApiOptions.DefaultKeyspace));
         var catalog = new DnsCatalog(store, options.Zone, static () => Rights.OfAnybody, isOnNetwork: false, NullLogger.Instance);
         return Task.WhenAll(
-            Open(options, catalog, null, NullLogger.Instance).RunAsync(stop), catalog.RunAsync(stop), Task.Delay(Timeout.Infinite, stop));
+            Open(options, catalog, IPAddress.Loopback, null, NullLogger.Instance).RunAsync(stop), catalog.RunAsync(stop),
+            Task.Delay(Timeout.Infinite, stop));
     }
 
     private static Store StoreOf(IMultiDcClient client, string keyspace) =>
         new(client, keyspace, new MultiDcRegistryOptions().RequestTimeout);
 
-    private static DnsPort Open(DnsOptions options, DnsCatalog catalog, Meter? meter, ILogger logger) =>
-        new(options.Endpoint, new(options.Zone, catalog.Find), new(options.MaxQueriesPerSecond, TimeProvider.System), meter, logger);
+    private static DnsPort Open(DnsOptions options, DnsCatalog catalog, IPAddress siloAddress, Meter? meter, ILogger logger)
+    {
+        var address = options.Endpoint.Address;
+        var isWildcard = address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+        var responder = new DnsResponder(options.Zone, catalog.Find) { OwnAddress = isWildcard ? siloAddress : address };
+        return new(options.Endpoint, responder, new(options.MaxQueriesPerSecond, TimeProvider.System), meter, logger);
+    }
 }

@@ -63,14 +63,26 @@ internal sealed record DnsLookup(Registry? Services, Registry? Nodes, Rights? Ri
         }
     }
 
+    // This datacenter may have a node of the same name as the one that a remote instance means.
+    private string[] Qualify(string[] alias, string datacenter, string[] zone)
+    {
+        if (datacenter != Datacenters[0] && DnsName.Parse(alias, zone) is { Kind: DnsNameKind.Node, Datacenter: "" } node
+            && ByNode[node.Subject].Any(one => one.Registration.Datacenter == datacenter))
+        {
+            return [.. alias[..^zone.Length], datacenter, .. zone];
+        }
+
+        return alias;
+    }
+
     // Null if DNS cannot carry its address. Nobody could resolve "localhost" here.
-    private static DnsTarget? TargetOf(PlacedInstance placed, string[] zone)
+    private DnsTarget? TargetOf(PlacedInstance placed, string[] zone)
     {
         var (service, text) = (placed.Service, placed.Address.ToLowerInvariant().TrimEnd('.'));
         var address = !IPAddress.TryParse(text == "localhost" ? "127.0.0.1" : text, out var ip) ? []
             : (ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip).GetAddressBytes();
         var digits = Convert.ToHexStringLower(address);
-        var name = address.Length == 0 ? DnsResponse.EncodeName(text.Split('.'))
+        var name = address.Length == 0 ? DnsResponse.EncodeName(Qualify(text.Split('.'), service.Datacenter, zone))
             : DnsResponse.EncodeName([digits, "addr", service.Datacenter, .. zone]) ?? DnsResponse.EncodeName([digits, "addr", .. zone]);
         var weight = placed.Status == CheckStatus.Passing ? service.PassingWeight : service.WarningWeight;
         return name is null ? null : new(address, name, (ushort)service.Port, ushort.CreateSaturating(weight));

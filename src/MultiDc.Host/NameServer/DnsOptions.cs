@@ -53,8 +53,7 @@ internal sealed class DnsOptions
 
     private IEnumerable<string> FindProblems(MultiDcOptions multiDc) => new[]
     {
-        WebAddress.Parse(Address, DefaultAddress) is null
-            ? $"{AddressName} '{Address}' is not an address with a port, such as {DefaultAddress}" : null,
+        WebAddress.Parse(Address, DefaultAddress) is null ? WebAddress.DescribeInvalid(AddressName, Address, DefaultAddress) : null,
         Domain.Length > 100 || DnsResponse.EncodeName(Zone) is null
             ? $"{Section}:Domain '{Domain}' is not a name of at most 100 letters, digits, '-' and '.', such as consul" : null,
         MaxQueriesPerSecond < 1 ? $"{Section}:MaxQueriesPerSecond must be at least 1" : null,

@@ -62,6 +62,12 @@ internal sealed partial class DnsPort : IDisposable
         var tcp = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
+            if (endpoint.Address.Equals(IPAddress.IPv6Any))
+            {
+                udp.DualMode = true;
+                tcp.DualMode = true;
+            }
+
             tcp.Bind(endpoint);
             udp.Bind(tcp.LocalEndPoint!);
             tcp.Listen();

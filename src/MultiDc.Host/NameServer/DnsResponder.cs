@@ -1,3 +1,4 @@
+using System.Net;
 using ARSoft.Tools.Net.Dns;
 
 namespace MultiDc.Host.NameServer;
@@ -10,11 +11,15 @@ internal sealed class DnsResponder(string[] zone, Func<DnsName, DnsRecords> find
     private const int HeaderBytes = DnsResponse.HeaderBytes;
     private const int PlainUdpBytes = 512;
     private const int TypeAndClassBytes = 4;
+    private const int MaxAliases = 8;
 
     // Serial, refresh, retry, expiry, and a minimum of 0, so that no cache keeps an absence.
     private static readonly byte[] SoaNumbers = Convert.FromHexString("00000001" + "00000E10" + "00000258" + "00015180" + "00000000");
 
     private readonly int zoneBytes = DnsResponse.EncodeName(zone)!.Length;
+
+    /// <summary>The address of this server, which the zone's NS and SOA records call <c>ns</c>.</summary>
+    public IPAddress OwnAddress { get; init; } = IPAddress.Loopback;
 
     /// <param name="query">What has come.</param>
     /// <param name="buffer">For the response.</param>
@@ -41,15 +46,12 @@ internal sealed class DnsResponder(string[] zone, Func<DnsName, DnsRecords> find
         var records = edns?.Version > 0 ? DnsRecords.None(ReturnCode.BadVersion)
             : !isAdmitted || question.RecordClass is not (RecordClass.INet or RecordClass.Any)
                 || question.RecordType is RecordType.Axfr or RecordType.Ixfr ? DnsRecords.None(ReturnCode.Refused)
-            : find(DnsName.Parse(Array.ConvertAll(question.Name.Labels, static label => label.ToLowerInvariant()), zone));
+            : Find(Array.ConvertAll(question.Name.Labels, static label => label.ToLowerInvariant()));
         var isWhole = question.RecordType == RecordType.Srv ? AddInstances(ref response, Shuffled(records.Instances))
-            : AddHosts(ref response, Shuffled(records.Hosts), question.RecordType);
+            : AddHosts(ref response, records.Hosts, question.RecordType);
         if (isWhole && response.Length == end && records.Code is ReturnCode.NoError or ReturnCode.NxDomain)
         {
-            var zoneAt = end - TypeAndClassBytes - zoneBytes;
-            var section = zoneAt == HeaderBytes && question.RecordType == RecordType.Soa ? DnsSection.Answer : DnsSection.Authority;
-            byte[] pointer = [(byte)(0xC0 | (zoneAt >> 8)), (byte)(zoneAt & 0xFF)];
-            response.TryAdd(section, zoneAt, RecordType.Soa, [2, .. "ns"u8, .. pointer, 10, .. "hostmaster"u8, .. pointer], SoaNumbers);
+            AddZone(ref response, end - TypeAndClassBytes - zoneBytes, question.RecordType);
         }
 
         return (response.End(records.Code, isTruncated: isUdp && !isWhole), records.Code);
@@ -81,18 +83,62 @@ internal sealed class DnsResponder(string[] zone, Func<DnsName, DnsRecords> find
         }
     }
 
-    // A CNAME must stand alone. So it is used only if no instance has an address.
-    private static bool AddHosts(ref DnsResponse response, DnsTarget[] hosts, RecordType type)
+    private DnsRecords Find(string[] labels)
     {
-        if (hosts is [var first, ..] && Array.TrueForAll(hosts, static one => one.Address.Length == 0))
+        if (labels is ["ns", ..] && labels.AsSpan(1).SequenceEqual(zone))
         {
-            return response.TryAdd(DnsSection.Answer, HeaderBytes, RecordType.CName, first.Name);
+            return new(ReturnCode.NoError, [new(OwnAddress.GetAddressBytes(), [], 0, 0)], []);
         }
 
-        foreach (var host in hosts)
+        return find(DnsName.Parse(labels, zone));
+    }
+
+    // The zone's own records, or the SOA record that accompanies an empty answer.
+    private void AddZone(ref DnsResponse response, int zoneAt, RecordType type)
+    {
+        byte[] pointer = [(byte)(0xC0 | (zoneAt >> 8)), (byte)(zoneAt & 0xFF)];
+        byte[] server = [2, .. "ns"u8, .. pointer];
+        if (zoneAt == HeaderBytes && type == RecordType.Ns)
+        {
+            var own = new DnsTarget(OwnAddress.GetAddressBytes(), server, 0, 0);
+            response.TryAdd(DnsSection.Answer, zoneAt, RecordType.Ns, server);
+            response.TryAdd(DnsSection.Additional, response.Length - server.Length, TypeOf(own)!.Value, own.Address);
+            return;
+        }
+
+        var section = zoneAt == HeaderBytes && type == RecordType.Soa ? DnsSection.Answer : DnsSection.Authority;
+        response.TryAdd(section, zoneAt, RecordType.Soa, [.. server, 10, .. "hostmaster"u8, .. pointer], SoaNumbers);
+    }
+
+    // A CNAME must stand alone, so it is used only if no instance has an address. Forwarders such as dnsmasq do not follow it themselves.
+    private bool AddHosts(ref DnsResponse response, DnsTarget[] hosts, RecordType type)
+    {
+        var nameAt = HeaderBytes;
+        List<string>? followed = null;
+        while (hosts.Length > 0 && Array.TrueForAll(hosts, static one => one.Address.Length == 0))
+        {
+            var alias = hosts[Random.Shared.Next(hosts.Length)].Name;
+            var labels = DnsResponse.DecodeName(alias);
+            followed ??= [];
+            if (followed.Count == MaxAliases || followed.Contains(string.Join('.', labels)))
+            {
+                return true;
+            }
+
+            if (!response.TryAdd(DnsSection.Answer, nameAt, RecordType.CName, alias))
+            {
+                return false;
+            }
+
+            followed.Add(string.Join('.', labels));
+            nameAt = response.Length - alias.Length;
+            hosts = type == RecordType.CName ? [] : Find(labels).Hosts;
+        }
+
+        foreach (var host in Shuffled(hosts))
         {
             if (TypeOf(host) is { } own && (type == own || type == RecordType.Any)
-                && !response.TryAdd(DnsSection.Answer, HeaderBytes, own, host.Address))
+                && !response.TryAdd(DnsSection.Answer, nameAt, own, host.Address))
             {
                 return false;
             }
@@ -102,7 +148,7 @@ internal sealed class DnsResponder(string[] zone, Func<DnsName, DnsRecords> find
     }
 
     // Addresses that have no room are no loss: the client asks for them.
-    private static bool AddInstances(ref DnsResponse response, DnsTarget[] instances)
+    private bool AddInstances(ref DnsResponse response, DnsTarget[] instances)
     {
         var named = new List<(DnsTarget Target, int At)>();
         foreach (var one in instances)
@@ -117,11 +163,14 @@ internal sealed class DnsResponder(string[] zone, Func<DnsName, DnsRecords> find
             named.Add((one, response.Length - one.Name.Length));
         }
 
-        foreach (var (target, at) in named.DistinctBy(static one => Convert.ToHexString(one.Target.Address)))
+        foreach (var (target, at) in named.DistinctBy(static one => Convert.ToHexString(one.Target.Name)))
         {
-            if (TypeOf(target) is { } type && !response.TryAdd(DnsSection.Additional, at, type, target.Address))
+            foreach (var host in target.Address.Length > 0 ? [target] : Find(DnsResponse.DecodeName(target.Name)).Hosts)
             {
-                break;
+                if (TypeOf(host) is { } type && !response.TryAdd(DnsSection.Additional, at, type, host.Address))
+                {
+                    return true;
+                }
             }
         }
 

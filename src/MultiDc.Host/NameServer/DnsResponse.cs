@@ -46,6 +46,18 @@ internal ref struct DnsResponse
         && labels.All(static label => label.Length is > 0 and < 64 && label.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_'))
             ? [.. labels.SelectMany(static label => Encoding.ASCII.GetBytes(label).Prepend((byte)label.Length)), 0] : null;
 
+    /// <summary>The labels of a name from <see cref="EncodeName"/>.</summary>
+    public static string[] DecodeName(byte[] name)
+    {
+        var labels = new List<string>();
+        for (var at = 0; name[at] > 0; at += 1 + name[at])
+        {
+            labels.Add(Encoding.ASCII.GetString(name, at + 1, name[at]));
+        }
+
+        return [.. labels];
+    }
+
     /// <summary>Adds a record that no cache may keep. Its name is the one at an offset of this response. False if it has no room.</summary>
     public bool TryAdd(DnsSection section, int nameAt, RecordType type, scoped ReadOnlySpan<byte> data, ReadOnlySpan<byte> rest = default)
     {

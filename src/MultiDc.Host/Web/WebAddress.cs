@@ -29,9 +29,14 @@ internal static class WebAddress
             : null;
     }
 
+    /// <summary>Explains why <see cref="Parse"/> has returned null.</summary>
+    public static string DescribeInvalid(string setting, string text, string example) =>
+        $"{setting} '{text}' is not an address with a port, such as {example}"
+        + (text.Count(static one => one == ':') > 1 ? ". Put an IPv6 address in brackets: [ADDRESS]:PORT" : "");
+
     /// <summary>Why the web face must not listen there. Null if it may.</summary>
     public static string? DescribeProblem(WebOptions web, MultiDcOptions multiDc) => Parse(web.Address) is not { } endpoint
-            ? $"Web:Address '{web.Address}' is not an address with a port, such as {WebOptions.DefaultAddress}"
+            ? DescribeInvalid("Web:Address", web.Address, WebOptions.DefaultAddress)
         : IPAddress.IsLoopback(endpoint.Address) || web.Open || IsGuarded(multiDc) ? null
         : $"other machines can reach Web:Address {web.Address}, and visitors would not have to authenticate. Turn on MultiDc:Tls and set "
             + "MultiDc:Access:Mode to Enforce, or listen on 127.0.0.1. If everybody may see the console, set Web:Open to true";

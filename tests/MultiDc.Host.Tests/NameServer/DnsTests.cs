@@ -24,6 +24,10 @@ public sealed class DnsTests
         Add("dc2", "Web", "10.2.0.1", tag: "v2");
         Add("dc1", "six", "2001:db8::1");
         Add("dc1", "named", "host.example");
+        Add("dc1", "vault", "10.0.0.3.node.consul");
+        Add("dc2", "vault", "10.2.0.1.node.consul");
+        Add("dc1", "safe", "Vault.service.consul.");
+        Add("dc1", "loop", "loop.service.consul");
         Add("dc1", "odd", "no name");
         Add("dc1", "far", "10.0.0.4", CheckStatus.Critical);
         Add("dc2", "far", "10.2.0.4");
@@ -47,6 +51,14 @@ public sealed class DnsTests
     [InlineData("six.service.consul", RecordType.Aaaa, "NoError 2001:db8::1")]
     [InlineData("named.service.consul", RecordType.A, "NoError host.example.")]
     [InlineData("named.service.consul", RecordType.Srv, "NoError 1 300 80 host.example.")]
+    [InlineData("vault.service.consul", RecordType.A, "NoError 10.0.0.3 10.0.0.3.node.consul.")]
+    [InlineData("vault.service.consul", RecordType.Aaaa, "NoError 10.0.0.3.node.consul.")]
+    [InlineData("safe.service.consul", RecordType.A, "NoError 10.0.0.3 10.0.0.3.node.consul. vault.service.consul.")]
+    [InlineData("safe.service.consul", RecordType.CName, "NoError vault.service.consul.")]
+    [InlineData("vault.service.dc2.consul", RecordType.A, "NoError 10.2.0.1 10.2.0.1.node.dc2.consul.")]
+    [InlineData("loop.service.consul", RecordType.A, "NoError loop.service.consul.")]
+    [InlineData("consul", RecordType.Ns, "NoError ns.consul.")]
+    [InlineData("NS.consul", RecordType.A, "NoError 127.0.0.1")]
     [InlineData("odd.service.consul", RecordType.A, "NxDomain SOA")]
     [InlineData("far.service.consul", RecordType.A, "NoError 10.3.0.4")]
     [InlineData("far.service.dc1.consul", RecordType.A, "NxDomain SOA")]
@@ -58,6 +70,28 @@ public sealed class DnsTests
     [InlineData("consul", RecordType.Axfr, "Refused")]
     public void A_name_has_its_records(string name, RecordType type, string answer) =>
         Assert.Equal(answer, Show(DnsMessage.Parse(Respond(Of(name, type)))));
+
+    [Theory]
+    [InlineData("vault.service.consul", RecordType.A, "10.0.0.3.node.consul.")]
+    [InlineData("vault.service.consul", RecordType.Srv, "10.0.0.3.node.consul.")]
+    [InlineData("consul", RecordType.Ns, "ns.consul.")]
+    public void The_address_of_a_target_comes_under_its_own_name(string name, RecordType type, string target)
+    {
+        var response = DnsMessage.Parse(Respond(Of(name, type)));
+        Assert.Equal(target, $"{Assert.Single(response.AnswerRecords.Concat(response.AdditionalRecords).OfType<ARecord>()).Name}");
+    }
+
+    [Fact]
+    public async Task The_IPv6_wildcard_serves_IPv4_too()
+    {
+        using var stop = new CancellationTokenSource();
+        using var port = new DnsPort(new(IPAddress.IPv6Any, 0), responder, new(10, TimeProvider.System), null, NullLogger.Instance);
+        var running = port.RunAsync(stop.Token);
+        using var connection = new TcpClient("127.0.0.1", port.Endpoint.Port);
+        Assert.Equal("NoError 10.3.0.4", Show(await AskAsync(new(IPAddress.Loopback, port.Endpoint.Port), Of("far.service.consul"))));
+        await stop.CancelAsync();
+        await running;
+    }
 
     [Fact]
     public void A_response_keeps_its_bytes() => Assert.Equal(
