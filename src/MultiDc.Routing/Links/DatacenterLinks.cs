@@ -43,7 +43,10 @@ public sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposable
     internal DatacenterLinks(
         MultiDcTopologyOptions options, IGrainFactory? grains, ConnectionSecurity security, TimeProvider time, LinkMetrics metrics,
         ILoggerFactory loggers)
-        : this(options, grains, SurroundingsOf(options, options.ClusterId, security, time, metrics, loggers), isClient: false)
+        : this(
+            options, grains,
+            SurroundingsOf(options, options.ClusterId, security, time, metrics, loggers) with { Cpu = CpuPressure.OfProcess },
+            isClient: false)
     {
     }
 

@@ -20,6 +20,8 @@ namespace MultiDc.Routing.Links;
 internal sealed class GatewayAddress(string host, int port, TimeSpan refreshPeriod, INameResolver names, TimeProvider time)
     : IGatewayListProvider
 {
+    private static readonly TimeSpan LookupPause = TimeSpan.FromSeconds(1);
+
     private readonly Lock access = new();
     private readonly IPAddress? literal = IPAddress.TryParse(host, out var address) ? address : null;
     private IPAddress[] known = [];
@@ -82,22 +84,45 @@ internal sealed class GatewayAddress(string host, int port, TimeSpan refreshPeri
             return [new IPEndPoint(literal, port).ToGatewayUri()];
         }
 
-        if (IsLookupDue())
-        {
-            try
-            {
-                Learn(await names.ResolveAsync(host).ConfigureAwait(false), "it has no address");
-            }
-            catch (SocketException exception)
-            {
-                Learn([], exception.Message);
-            }
-        }
-
+        await LookUpIfDueAsync().ConfigureAwait(false);
         lock (access)
         {
             given = known.Length == 0 ? throw new OrleansException(problem) : known[current];
             return [new IPEndPoint(given, port).ToGatewayUri()];
+        }
+    }
+
+    /// <summary>Waits until the name has an address that has not failed yet, but no longer than the limit.</summary>
+    public async Task WaitForUntriedAsync(TimeSpan limit, CancellationToken cancellationToken)
+    {
+        for (var waited = TimeSpan.Zero; waited < limit; waited += LookupPause)
+        {
+            await Task.Delay(LookupPause, time, cancellationToken).ConfigureAwait(false);
+            await LookUpIfDueAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            lock (access)
+            {
+                if (failures < known.Length)
+                {
+                    return;
+                }
+            }
+        }
+    }
+
+    private async Task LookUpIfDueAsync()
+    {
+        if (literal is not null || !IsLookupDue())
+        {
+            return;
+        }
+
+        try
+        {
+            Learn(await names.ResolveAsync(host).ConfigureAwait(false), "it has no address");
+        }
+        catch (SocketException exception)
+        {
+            Learn([], exception.Message);
         }
     }
 

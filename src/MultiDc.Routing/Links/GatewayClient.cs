@@ -5,36 +5,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MultiDc.Grains;
-using MultiDc.Routing.Tls;
 
 namespace MultiDc.Routing.Links;
-
-/// <summary>The settings and services that all gateways of a process share.</summary>
-/// <param name="ClusterId">The name of the system. Null: accept any system.</param>
-/// <param name="ServiceId">The Orleans service id, unless a datacenter has its own.</param>
-/// <param name="Options">The options of the connections.</param>
-/// <param name="Time">The clock.</param>
-/// <param name="Metrics">The metrics of the gateways.</param>
-/// <param name="Loggers">The application's.</param>
-/// <param name="Names">Looks names up.</param>
-internal sealed record GatewaySurroundings(
-    string? ClusterId,
-    string ServiceId,
-    LinkOptions Options,
-    TimeProvider Time,
-    LinkMetrics Metrics,
-    ILoggerFactory Loggers,
-    INameResolver Names)
-{
-    /// <summary>True if this process is a client. With every ping, a client asks which datacenters the gateway can reach.</summary>
-    public bool IsClient { get; init; }
-
-    /// <summary>True for a further connection to a gateway. The gauges show only the first one.</summary>
-    public bool IsLane { get; init; }
-
-    /// <summary>Encrypts the connections. Null: nobody does.</summary>
-    public ConnectionSecurity? Security { get; init; }
-}
 
 /// <summary>
 /// An Orleans client for one gateway of another datacenter. It connects in the background, without a time limit, and reconnects when
@@ -51,6 +23,9 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     // The other side logs every attempt, so do not try often.
     private static readonly TimeSpan MistakePause = TimeSpan.FromSeconds(30);
 
+    // Another system logs nothing, and a load balancer may lead to the right one at any moment.
+    private static readonly TimeSpan OtherSystemPause = TimeSpan.FromSeconds(3);
+
     /// <summary>After this many errors in a row, the gateway is used although it has not reported its system.</summary>
     private const int MaxUntold = 3;
 
@@ -59,6 +34,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private readonly LinkLoggers clientLoggers;
     private readonly SystemProbe probe;
     private readonly bool isClient;
+    private readonly CpuPressure? cpu;
     private readonly LinkOptions options;
     private readonly TimeProvider time;
     private readonly LinkMetrics metrics;
@@ -105,9 +81,11 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         clientLoggers = new(surroundings.Loggers);
         probe = new(surroundings.ClusterId);
         isClient = surroundings.IsClient;
+        cpu = surroundings.Cpu;
         address = new(name, port, GatewayHost.RetryDelay, surroundings.Names, time);
         var secure = surroundings.Security?.OpenTo(datacenter) ?? (static next => next);
-        buildHost = () => GatewayHost.Build(datacenter, surroundings.ServiceId, address, clientLoggers, Track, secure, RetryAsync);
+        buildHost = () => GatewayHost.Build(
+            datacenter, surroundings.ServiceId, new(address, () => !connections.IsEmpty, time), clientLoggers, Track, secure, RetryAsync);
         host = buildHost();
         if (!surroundings.IsLane)
         {
@@ -304,6 +282,8 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         var wasClosed = false;
         do
         {
+            // This keeps the measurement recent, for the moment when a ping times out.
+            cpu?.DescribeStarvation();
             var (sentAt, sentAfter, closed) = (time.GetTimestamp(), Volatile.Read(ref closings), Lost);
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(closed, stopping.Token);
             try
@@ -344,7 +324,10 @@ internal sealed partial class GatewayClient : IAsyncDisposable
                 Report(trouble);
                 if (trouble.IsMistake)
                 {
-                    await Task.Delay(MistakePause, time, stopping.Token).ConfigureAwait(false);
+                    // The name is resolved again only after its address has failed.
+                    address.MoveOn();
+                    Renew();
+                    await PauseAsync(trouble, stopping.Token).ConfigureAwait(false);
                 }
                 else if (connections.IsEmpty)
                 {
@@ -478,7 +461,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stopping.Token);
         try
         {
-            await Task.Delay(trouble.IsMistake ? MistakePause : GatewayHost.RetryDelay, time, either.Token).ConfigureAwait(false);
+            await PauseAsync(trouble, either.Token).ConfigureAwait(false);
             BeginAttempt();
             return true;
         }
@@ -486,6 +469,16 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         {
             return false;
         }
+    }
+
+    private Task PauseAsync(LinkTrouble trouble, CancellationToken cancellationToken)
+    {
+        if (!trouble.IsMistake)
+        {
+            return Task.Delay(GatewayHost.RetryDelay, time, cancellationToken);
+        }
+
+        return address.WaitForUntriedAsync(trouble.IsOtherSystem ? OtherSystemPause : MistakePause, cancellationToken);
     }
 
     private sealed class OtherSystemException(LinkTrouble trouble) : Exception(trouble.Text)

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
+using Orleans.GrainReferences;
 using Orleans.Messaging;
 
 namespace MultiDc.Routing.Links;
@@ -30,7 +31,7 @@ internal static class GatewayHost
     public static IHost Build(
         DatacenterOptions datacenter,
         string serviceId,
-        IGatewayListProvider address,
+        TranslatedGateway address,
         ILoggerFactory loggers,
         Func<ConnectionDelegate, ConnectionDelegate> track,
         Func<ConnectionDelegate, ConnectionDelegate> secure,
@@ -39,8 +40,11 @@ internal static class GatewayHost
         var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = $"link to {datacenter.Name}" });
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton<IHostLifetime, OwnersLifetime>();
-        var translated = new TranslatedGateway(address);
-        builder.Services.AddSingleton<IGatewayListProvider>(translated);
+        builder.Services.AddSingleton<IGatewayListProvider>(address);
+        builder.Services.AddSingleton<GatewayGreeting>();
+
+        // Orleans asks the providers in the order of their registration.
+        builder.Services.AddSingleton<IGrainReferenceActivatorProvider, GreetedTargets>();
         builder.UseOrleansClient(orleans =>
         {
             orleans.Configure<ClusterOptions>(cluster =>
@@ -57,10 +61,11 @@ internal static class GatewayHost
 
             // Callers set much shorter time limits. This one only frees what they have left behind.
             orleans.Configure<ClientMessagingOptions>(static messaging => messaging.ResponseTimeout = TimeSpan.FromSeconds(10));
-            orleans.Configure<ClientConnectionOptions>(connection => connection.ConfigureConnection(pipe => pipe.Use(track).Use(secure)));
+            orleans.Configure<ClientConnectionOptions>(connection => connection.ConfigureConnection(
+                pipe => pipe.Use(track).Use(secure).Use(pipe.ApplicationServices.GetRequiredService<GatewayGreeting>().Watch)));
             orleans.UseConnectionRetryFilter(retry);
         });
-        translated.AddTo(builder.Services);
+        address.AddTo(builder.Services);
         return builder.Build();
     }
 

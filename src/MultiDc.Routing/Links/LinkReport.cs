@@ -10,13 +10,15 @@ namespace MultiDc.Routing.Links;
 /// <param name="datacenter">The datacenter.</param>
 /// <param name="gateways">Its gateways, as in the options.</param>
 /// <param name="logger">The log.</param>
-internal sealed partial class LinkReport(DatacenterId datacenter, IReadOnlyList<string> gateways, ILogger logger)
+/// <param name="cpu">Knows whether a timeout may be this process's own fault.</param>
+internal sealed partial class LinkReport(DatacenterId datacenter, IReadOnlyList<string> gateways, ILogger logger, CpuPressure? cpu = null)
 {
     private readonly Lock access = new();
     private readonly State[] states = new State[gateways.Count];
     private readonly LinkTrouble?[] troubles = new LinkTrouble?[gateways.Count];
     private readonly string?[] mistakesTold = new string?[gateways.Count];
     private State told;
+    private bool isStarvationTold;
 
     private enum State
     {
@@ -61,6 +63,7 @@ internal sealed partial class LinkReport(DatacenterId datacenter, IReadOnlyList<
             }
 
             told = State.Up;
+            isStarvationTold = false;
         }
     }
 
@@ -69,7 +72,12 @@ internal sealed partial class LinkReport(DatacenterId datacenter, IReadOnlyList<
         lock (access)
         {
             (states[gateway], troubles[gateway]) = (State.Down, trouble);
-            if (told != State.Down && Array.TrueForAll(states, static state => state == State.Down))
+            var areAllDown = Array.TrueForAll(states, static state => state == State.Down);
+            if (areAllDown && trouble.IsTimeout && cpu?.DescribeStarvation() is { } starvation)
+            {
+                ReportStarvation(starvation);
+            }
+            else if (areAllDown && told != State.Down)
             {
                 told = State.Down;
                 LogDown(logger, datacenter, Describe());
@@ -83,6 +91,15 @@ internal sealed partial class LinkReport(DatacenterId datacenter, IReadOnlyList<
                 mistakesTold[gateway] = trouble.Text;
                 LogMistake(logger, gateways[gateway], datacenter, trouble.Text);
             }
+        }
+    }
+
+    private void ReportStarvation(string starvation)
+    {
+        if (!isStarvationTold)
+        {
+            isStarvationTold = true;
+            LogStarved(logger, starvation, datacenter);
         }
     }
 
@@ -107,6 +124,12 @@ internal sealed partial class LinkReport(DatacenterId datacenter, IReadOnlyList<
 
     [LoggerMessage(3004, LogLevel.Warning, "Datacenter {Datacenter} is down: {Reasons}")]
     private static partial void LogDown(ILogger logger, DatacenterId datacenter, string reasons);
+
+    [LoggerMessage(
+        3036, LogLevel.Warning,
+        "This silo is starved of CPU: {Starvation}. That may be why calls to datacenter {Datacenter} time out. Raise its CPU request or "
+        + "limit, or reduce the load on the machine")]
+    private static partial void LogStarved(ILogger logger, string starvation, DatacenterId datacenter);
 
     [LoggerMessage(3006, LogLevel.Error, "Gateway {Gateway} of datacenter {Datacenter} cannot be used: {Reason}")]
     private static partial void LogMistake(ILogger logger, string gateway, DatacenterId datacenter, string reason);

@@ -26,9 +26,14 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
     /// <summary>The gateway answers, but knows none of MultiDc's grains.</summary>
     public static readonly LinkTrouble NoActiveSilo = new("its cluster has no active silo with MultiDc: perhaps the silo is stopping");
 
+    /// <summary>True if nothing is known except that the answer is late, which may be this process's own fault.</summary>
+    public bool IsTimeout { get; private init; }
+
+    public bool IsOtherSystem { get; private init; }
+
     /// <summary>The gateway belongs to another system.</summary>
     public static LinkTrouble OtherSystem(string theirs, string ours) =>
-        new($"it belongs to system '{theirs}', and MultiDc:ClusterId is '{ours}' here", true);
+        new($"it belongs to system '{theirs}', and MultiDc:ClusterId is '{ours}' here", true) { IsOtherSystem = true };
 
     /// <summary>
     /// The gateway belongs to another datacenter, for example because two datacenters have the same address in the options.
@@ -41,7 +46,7 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
     public static string? OtherClusterIn(string text) => text.Split(OtherClusterMark, 2) is [_, var rest] ? rest.Split('\'')[0] : null;
 
     /// <summary>No answer came.</summary>
-    public static LinkTrouble Silence(TimeSpan patience) => new($"no answer within {patience.TotalSeconds:0.###} s");
+    public static LinkTrouble Silence(TimeSpan patience) => new($"no answer within {patience.TotalSeconds:0.###} s") { IsTimeout = true };
 
     /// <summary>True if Orleans did not try to connect, because the last attempt was only a moment ago. That is no news.</summary>
     public static bool IsRepetition(Exception exception) =>
@@ -83,7 +88,9 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
 
         var isTimeout = innermost is TimeoutException or OperationCanceledException
             || innermost.Message.Contains(" timed out after ", StringComparison.Ordinal);
-        return new(isTimeout ? TextOf(SocketError.TimedOut) : innermost.Message.Split('\n', 2)[0].TrimEnd('\r', ' ', '.'));
+        return isTimeout
+            ? new(TextOf(SocketError.TimedOut)) { IsTimeout = true }
+            : new(innermost.Message.Split('\n', 2)[0].TrimEnd('\r', ' ', '.'));
     }
 
     private static string TextOf(SocketError error) => error switch

@@ -31,7 +31,7 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
         Datacenter = new(datacenter.Name);
         Gateways = [.. datacenter.Gateways];
         logger = surroundings.Loggers.CreateLogger<RemoteClusterLink>();
-        report = new(Datacenter, Gateways, logger);
+        report = new(Datacenter, Gateways, logger, surroundings.Cpu);
         choice = new(datacenter.Gateways.Count, surroundings.Time);
         isUp = i => gateways[i].IsUp;
         wasReached = i => gateways[i].Grains is not null;

@@ -7,15 +7,18 @@ using Orleans.Runtime;
 namespace MultiDc.Routing.Links;
 
 /// <summary>
-/// Lets an Orleans client reach a gateway under any address, such as that of a load balancer before containers. The client asks the silo
-/// which grains there are, and names it by the address of its gateway. A silo that advertises another address takes this for the name of
-/// another silo, and does not answer. But every silo recognizes itself by a loopback address with the port of its gateway. So the client is
-/// given a loopback address, and this class connects to the real one. Only the port must be the silo's own.
+/// Gives an Orleans client a loopback address as an alias for a gateway, and connects to the real address. A silo recognizes itself by any
+/// loopback address with the port of its gateway, which matters for calls that begin before <see cref="GatewayGreeting"/> knows the silo.
 /// </summary>
 /// <param name="gateway">The real address.</param>
-internal sealed class TranslatedGateway(IGatewayListProvider gateway) : IGatewayListProvider
+/// <param name="isConnected">Whether the client has a connection, which a new alias would close.</param>
+/// <param name="time">The wall clock.</param>
+internal sealed class TranslatedGateway(IGatewayListProvider gateway, Func<bool> isConnected, TimeProvider time) : IGatewayListProvider
 {
+    private readonly Lock access = new();
     private volatile IPEndPoint? real;
+    private DateTimeOffset latest;
+    private byte stepsBack;
 
     public TimeSpan MaxStaleness => gateway.MaxStaleness;
 
@@ -28,9 +31,10 @@ internal sealed class TranslatedGateway(IGatewayListProvider gateway) : IGateway
         var uri = (await gateway.GetGateways().ConfigureAwait(false)).Single();
         var endpoint = uri.ToIPEndPoint()!;
         real = endpoint;
-        return IPAddress.IsLoopback(endpoint.Address)
+        var steps = CountStepsBack();
+        return IPAddress.IsLoopback(endpoint.Address) && steps == 0
             ? [uri]
-            : [new IPEndPoint(LoopbackOf(endpoint.Address), endpoint.Port).ToGatewayUri()];
+            : [new IPEndPoint(LoopbackOf(endpoint.Address, steps), endpoint.Port).ToGatewayUri()];
     }
 
     /// <summary>Makes the Orleans client of these services connect to the real address.</summary>
@@ -45,7 +49,31 @@ internal sealed class TranslatedGateway(IGatewayListProvider gateway) : IGateway
     }
 
     // Orleans remembers for each address that it has failed, so different ones should stay different.
-    private static IPAddress LoopbackOf(IPAddress address) => new([127, .. address.GetAddressBytes()[^3..]]);
+    private static IPAddress LoopbackOf(IPAddress address, byte steps)
+    {
+        var bytes = address.GetAddressBytes();
+        return new([127, (byte)(bytes[^3] ^ steps), bytes[^2], bytes[^1]]);
+    }
+
+    // Orleans does not retry an address until the wall clock has passed its last failure. So each step back needs a new alias.
+    private byte CountStepsBack()
+    {
+        lock (access)
+        {
+            var now = time.GetUtcNow();
+            if (now >= latest)
+            {
+                latest = now;
+            }
+            else if (!isConnected())
+            {
+                latest = now;
+                stepsBack = unchecked((byte)(stepsBack + 1));
+            }
+
+            return stepsBack;
+        }
+    }
 
     private sealed class Dialer(TranslatedGateway gateway, IConnectionFactory network) : IConnectionFactory
     {

@@ -112,6 +112,7 @@ internal sealed class ConnectionSecurity : IDisposable
             var cause = handshake.Failure?.GetBaseException();
             throw cause as TlsException ?? new TlsException(
                 "it closed the connection instead of encrypting it: perhaps TLS is off there (MultiDc:Tls)"
+                + ", or it is a load balancer whose silos are down"
                 + (cause is null ? "" : $", or: {cause.Message.Trim()}"), isMistake: false);
         }
     }

@@ -198,6 +198,17 @@ public sealed class RemoteLinkTests(RemoteLinkTests.TwoSilos shared) : IClassFix
     }
 
     [Fact]
+    public async Task A_name_that_leads_to_another_system_is_resolved_again()
+    {
+        string[] addresses = ["127.0.0.1"];
+        var link = OpenWith(new() { ClusterId = "staging", Names = new Names(addresses) }, $"gateways.example:{First.Port}");
+        await RefusalOfAsync(link);
+        addresses[0] = "127.0.0.2";
+        await UntilAsync(() => link.Trouble == "connection refused");
+        Assert.Null(link.Refusal);
+    }
+
+    [Fact]
     public async Task Another_datacenters_gateway_is_named_as_that()
     {
         var link = OpenWith(new() { OrleansClusterId = "dc1" }, First.Address);
