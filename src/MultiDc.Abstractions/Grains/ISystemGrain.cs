@@ -44,6 +44,14 @@ public sealed record SystemDescription(
     /// <summary>True if clients may call <see cref="IBundleGrain"/> through any gateway of the silo's cluster.</summary>
     [Id(10)]
     internal bool TakesBundles { get; init; }
+
+    /// <summary>The datacenters whose <c>SiloKey</c> differs from the silo's. Null up to release 0.4.0.</summary>
+    [Id(12)]
+    internal DatacenterId[]? WithOtherKey { get; init; }
+
+    /// <summary>How little CPU time the silo gets. Null if it gets enough, and up to release 0.4.0.</summary>
+    [Id(13)]
+    internal string? Starvation { get; init; }
 }
 
 /// <summary>How a silo protects the system. Silos should not differ in it, except while an operator changes it.</summary>

@@ -99,7 +99,13 @@ internal sealed partial class CertificateTickets(
         try
         {
             var login = await LogInAsync().WaitAsync(RenewalPatience, time, cancellationToken).ConfigureAwait(false);
-            return login.Ticket is { } renewed && renewed != refused ? new(renewed, null) : new(null, login.Problem, login.IsAnswered);
+            if (login.Ticket is not null && login.Ticket == refused)
+            {
+                // The last login was only a moment ago, perhaps just before a clock step.
+                return new(null, "a silo has refused the latest login", IsFinal: false);
+            }
+
+            return login.Ticket is { } renewed ? new(renewed, null) : new(null, login.Problem, login.IsAnswered);
         }
         catch (TimeoutException)
         {

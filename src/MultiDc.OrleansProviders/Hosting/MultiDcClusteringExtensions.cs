@@ -24,7 +24,10 @@ public static class MultiDcClusteringExtensions
     public static ISiloBuilder UseMultiDcClustering(
         this ISiloBuilder builder, Action<OptionsBuilder<MultiDcClusteringOptions>> configureOptions) =>
         builder.ConfigureServices(services =>
-            AddStore(services, configureOptions).AddSingleton<IMembershipTable, MultiDcMembershipTable>());
+        {
+            AddStore(services, configureOptions).AddSingleton<IMembershipTable, MultiDcMembershipTable>();
+            OrleansClocks.AddTo(services);
+        });
 
     /// <summary>Finds the cluster's gateways in its membership table in MultiDc.</summary>
     public static IClientBuilder UseMultiDcClustering(this IClientBuilder builder) =>

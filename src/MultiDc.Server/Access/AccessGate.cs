@@ -7,7 +7,8 @@ namespace MultiDc.Server.Access;
 /// <summary>
 /// Finds out who calls and what he may do, and refuses what he may not. With <see cref="AccessMode.Report"/> it only says so.
 /// </summary>
-internal sealed class AccessGate(AccessKeeper keeper, TicketIssuer tickets, SessionProofs sessions, SiloAuthenticator silos, AuditLog audit)
+internal sealed class AccessGate(
+    AccessKeeper keeper, TicketIssuer tickets, SessionProofs sessions, SiloAuthenticator silos, AuditLog audit, LoginClock clock)
 {
     /// <summary>Whether rights are checked.</summary>
     public AccessMode Mode => keeper.Mode;
@@ -44,7 +45,7 @@ internal sealed class AccessGate(AccessKeeper keeper, TicketIssuer tickets, Sess
 
         return ticket is null ? Caller.Nobody
             : tickets.TryRead(ticket, out var read, out var problem) ? new(read.Holder, read.Name) { Address = read.Origin?.Address }
-            : new(null, "", problem);
+            : new(null, "", problem) { IsUntimely = read?.DescribeProblem(clock.GetUtcNow()) is not null };
     }
 
     /// <summary>What a caller may do in a keyspace. Null if he has not logged in.</summary>
@@ -68,6 +69,11 @@ internal sealed class AccessGate(AccessKeeper keeper, TicketIssuer tickets, Sess
         {
             // Another silo knows, and this one will soon. So clients try again.
             return isServed ? null : new(RejectionReason.Unavailable, "this silo has not read the permissions of users yet");
+        }
+
+        if (caller.IsUntimely && !clock.IsSettled)
+        {
+            return isServed ? null : new(RejectionReason.Unavailable, LoginClock.NotSettled);
         }
 
         audit.Refused(caller, right, keyspace, isServed);

@@ -11,7 +11,7 @@ namespace MultiDc.Server.Access;
 /// <remarks>Every silo has an activation of its own, as with <c>PingGrain</c>.</remarks>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
 internal sealed class AccessGrain(
-    AccessKeeper keeper, AccessGate gate, LoginHandler desk, TicketIssuer tickets, AuditLog audit, TimeProvider time)
+    AccessKeeper keeper, AccessGate gate, LoginHandler desk, TicketIssuer tickets, AuditLog audit, LoginClock time)
     : Grain, IAccessGrain
 {
     public Task<LoginChallenge> BeginLoginAsync() => Task.FromResult(desk.Begin());

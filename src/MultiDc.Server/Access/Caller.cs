@@ -20,6 +20,9 @@ internal readonly record struct Caller(TicketHolder? Holder, string Name, string
     /// <summary>The sender of the call, by which <see cref="ClientAddresses"/> may know where he is now.</summary>
     public GrainId? Source { get; init; }
 
+    /// <summary>True if the ticket is genuine, but has ended or is from the future by this silo's clock.</summary>
+    public bool IsUntimely { get; init; }
+
     /// <summary>True for silos, which may do everything.</summary>
     public bool IsSilo => Holder == TicketHolder.Silo;
 

@@ -13,7 +13,7 @@ namespace MultiDc.Server.Access;
 /// Checks who a client is, by its certificate. The client signs a nonce, which any silo of the system can check: it holds the time, random
 /// bytes and an HMAC, so silos remember nothing.
 /// </summary>
-internal sealed class CertificateLogin(string clusterId, string siloKey, TimeProvider time)
+internal sealed class CertificateLogin(string clusterId, string siloKey, TimeProvider time, LoginClock? agreed = null)
 {
     private const byte Version = 1;
     private const int RandomBytes = 16;
@@ -28,12 +28,18 @@ internal sealed class CertificateLogin(string clusterId, string siloKey, TimePro
     private readonly byte[] key = HMACSHA256.HashData(
         Encoding.UTF8.GetBytes(siloKey), Encoding.UTF8.GetBytes($"multidc login key 1\n{clusterId}"));
 
+    /// <summary>Lists the DNS names in the certificates of this system's silos.</summary>
+    public Func<IEnumerable<string>> SiloNames { get; init; } = static () => [];
+
+    // Another silo may check the nonce. Certificates are checked by this machine's clock, as in the TLS handshake.
+    private DateTimeOffset NonceTime => (agreed ?? time).GetUtcNow();
+
     /// <summary>Creates a nonce.</summary>
     public byte[] CreateNonce()
     {
         var nonce = new byte[SignedBytes + HMACSHA256.HashSizeInBytes];
         nonce[0] = Version;
-        BinaryPrimitives.WriteInt64LittleEndian(nonce.AsSpan(1), time.GetUtcNow().ToUnixTimeSeconds());
+        BinaryPrimitives.WriteInt64LittleEndian(nonce.AsSpan(1), NonceTime.ToUnixTimeSeconds());
         RandomNumberGenerator.Fill(nonce.AsSpan(1 + sizeof(long), RandomBytes));
         HMACSHA256.HashData(key, nonce.AsSpan(..SignedBytes), nonce.AsSpan(SignedBytes..));
         return nonce;
@@ -100,7 +106,21 @@ internal sealed class CertificateLogin(string clusterId, string siloKey, TimePro
 
     private (string User, string? Problem) UserOf(X509Certificate2 own, X509Certificate2Collection others, Authorities authorities) =>
         CertificateCheck.Find(own, others, authorities, CertificateUsage.Client, [], time.GetUtcNow()) is { } problem
-            ? ("", $"the certificate {problem.Text}") : NameOf(own);
+            ? ("", $"the certificate {problem.Text}") : UserOrSiloNameOf(own);
+
+    // Commands that run beside a silo use its certificate, which may have no subject. The name has no permissions unless they are granted.
+    private (string User, string? Problem) UserOrSiloNameOf(X509Certificate2 own)
+    {
+        var named = NameOf(own);
+        if (named.Problem is not null
+            && SiloNames().FirstOrDefault(name => own.MatchesHostname(name, allowWildcards: false, allowCommonName: false)) is { } silo
+            && AccessRole.DescribeUserProblem(silo) is null)
+        {
+            return (silo, null);
+        }
+
+        return named;
+    }
 
     private string? DescribeNonceProblem(ReadOnlySpan<byte> nonce)
     {
@@ -110,7 +130,7 @@ internal sealed class CertificateLogin(string clusterId, string siloKey, TimePro
             return "the nonce is not from this system";
         }
 
-        var age = time.GetUtcNow() - DateTimeOffset.FromUnixTimeSeconds(BinaryPrimitives.ReadInt64LittleEndian(nonce[1..]));
+        var age = NonceTime - DateTimeOffset.FromUnixTimeSeconds(BinaryPrimitives.ReadInt64LittleEndian(nonce[1..]));
         return age > NonceLifetime + Ticket.ClockTolerance || age < -Ticket.ClockTolerance ? "the nonce is too old. Try again" : null;
     }
 

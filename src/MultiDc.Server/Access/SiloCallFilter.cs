@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using MultiDc.Server.Basics;
+using Orleans.Concurrency;
 using Orleans.Serialization.Invocation;
 using Orleans.Services;
 
@@ -18,7 +19,17 @@ internal sealed class SiloCallFilter(SiloAuthenticator authenticator) : IIncomin
 
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        Require(context.Request);
+        try
+        {
+            Require(context.Request);
+        }
+        catch (UnauthorizedAccessException) when (context.InterfaceMethod.IsDefined(typeof(OneWayAttribute), inherit: false))
+        {
+            // The authenticator has counted and logged the refusal. Orleans would add a stack trace for every Raft message.
+            context.Response = Response.Completed;
+            return Task.CompletedTask;
+        }
+
         return context.Invoke();
     }
 

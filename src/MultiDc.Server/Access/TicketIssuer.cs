@@ -45,7 +45,7 @@ internal sealed class TicketIssuer(string clusterId, string siloKey, TimeProvide
         ticket = shown.Length < HMACSHA256.HashSizeInBytes ? null : Find(shown);
         if (ticket is null)
         {
-            problem = "the ticket was not issued by this system, or was altered";
+            problem = "the ticket was not issued by this system, or was altered. Check that all silos have the same MultiDc:SiloKey";
             return false;
         }
 

@@ -12,6 +12,7 @@ internal sealed class VisitorTickets(TicketIssuer issuer, string user, TicketHol
 
     public ValueTask<byte[]?> GetFirstAsync() => ValueTask.FromResult(Current);
 
-    // The clocks of the two silos differ too much. Another ticket would not help.
-    public ValueTask<Renewal> RenewAsync(byte[]? refused, CancellationToken cancellationToken) => ValueTask.FromResult(default(Renewal));
+    // The clock may have stepped since the refused ticket was issued.
+    public ValueTask<Renewal> RenewAsync(byte[]? refused, CancellationToken cancellationToken) =>
+        ValueTask.FromResult(new Renewal(Current, null));
 }

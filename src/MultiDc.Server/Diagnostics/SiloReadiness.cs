@@ -14,7 +14,7 @@ namespace MultiDc.Server.Diagnostics;
 /// </summary>
 internal sealed class SiloReadiness(
     ISiloCondition condition, ReplicaStartup startup, RingView policies, SystemShards shards, IDatacenterLinks links,
-    ILocalSiloDetails silo, IHostApplicationLifetime lifetime, BrokenReplicas broken, TimeProvider time) : IDisposable
+    ILocalSiloDetails silo, IHostApplicationLifetime lifetime, BrokenReplicas broken, SiloKeyCheck keys, TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan SettingsPeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SettingsPatience = TimeSpan.FromMilliseconds(500);
@@ -43,6 +43,11 @@ internal sealed class SiloReadiness(
         if (condition.Problem is { } trouble)
         {
             return trouble.Problem;
+        }
+
+        if (keys.IsLockedOut)
+        {
+            return "the other datacenters have a different MultiDc:SiloKey";
         }
 
         if (broken.Describe(replica => !policies.HasDropped(replica.Shard.Keyspace)) is { } down)

@@ -15,8 +15,8 @@ namespace MultiDc.Server.Diagnostics;
 /// <remarks>Every silo has an activation of its own, as with <see cref="PingGrain"/>.</remarks>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
 internal sealed class SystemGrain(
-    IOptions<MultiDcOptions> options, IDatacenterLinks links, ISiloTopology topology, OpenPorts ports, IBackupIdentityStore backupIdentity)
-    : Grain, ISystemGrain, IBackupIdentityGrain
+    IOptions<MultiDcOptions> options, IDatacenterLinks links, ISiloTopology topology, OpenPorts ports, IBackupIdentityStore backupIdentity,
+    SiloKeyCheck keys) : Grain, ISystemGrain, IBackupIdentityGrain
 {
     public Task<string?> ReadBackupIdentityAsync() => backupIdentity.ReadAsync();
 
@@ -30,6 +30,8 @@ internal sealed class SystemGrain(
             && links.Datacenters.SelectMany(topology.SilosOf).All(static silo => ReleaseGate.Bundles.Admits(silo.Protocol) == true),
         PreferredLeaders = [.. options.Value.PreferredLeaderDatacenters.Select(static name => new DatacenterId(name))],
         Open = ports.Describe(),
+        WithOtherKey = keys.WithOtherKey,
+        Starvation = CpuPressure.OfProcess.DescribeStarvation(),
         Silos = [.. topology.SilosOf(links.Local).Select(static silo => silo.Security).OfType<SiloSecurity>()],
     });
 }

@@ -53,6 +53,7 @@ public static class MultiDcSiloBuilderExtensions
         builder.AddGrainService<UsageService>();
         builder.AddGrainService<Serving.BundleService>();
         AddNames(builder.Services, settings);
+        OrleansClocks.AddTo(builder.Services);
         GrainCalls.AddTo(builder.Services, options);
         MultiDcClientServices.AddToSilo(builder.Services, settings.Client);
         builder.Services

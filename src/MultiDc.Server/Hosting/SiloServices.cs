@@ -145,9 +145,15 @@ internal static class SiloServices
             () => provider.Get<ConnectionSecurity>().Files?.Current.Authorities));
         services
             .AddSingleton<IIncomingGrainCallFilter, SiloCallFilter>()
+            .AddSingleton<LoginClock>()
             .AddSingleton(provider => new TicketIssuer(
-                options.ClusterId, options.SiloKey, provider.Get<TimeProvider>(), provider.Get<TrustedAuthorities>()))
-            .AddSingleton(provider => new CertificateLogin(options.ClusterId, options.SiloKey, provider.Get<TimeProvider>()))
+                options.ClusterId, options.SiloKey, provider.Get<LoginClock>(), provider.Get<TrustedAuthorities>()))
+            .AddSingleton(provider => new CertificateLogin(
+                options.ClusterId, options.SiloKey, provider.Get<TimeProvider>(), provider.Get<LoginClock>())
+            {
+                SiloNames = () => provider.Get<IDatacenterLinks>().Datacenters
+                    .Select(datacenter => new ServerNames(options.Tls.ServerName).Of(datacenter.Value)),
+            })
             .AddSingleton(new SessionProofs(options.ClusterId, options.SiloKey))
             .AddSingleton<StoredAccess>()
             .AddSingleton<AuditLog>()
@@ -163,6 +169,7 @@ internal static class SiloServices
             .AddHostedService(static provider => provider.Get<AccessKeeper>())
             .AddHostedService(static provider => provider.Get<TokenKeeper>())
             .AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>()
+            .AddSingleton<IBackgroundJob, ClockPoll>()
             .AddSingleton<ITicketSource, SiloTickets>();
     }
 
@@ -226,6 +233,8 @@ internal static class SiloServices
         .AddSingleton<StoreCondition>()
         .AddSingleton<ISiloCondition, MembershipCondition>()
         .AddSingleton<ReplicaStartup>()
+        .AddSingleton<SiloKeyCheck>()
+        .AddSingleton<IBackgroundJob>(static provider => provider.Get<SiloKeyCheck>())
         .AddSingleton<SiloReadiness>()
         .AddSingleton<StopSafety>()
         .AddSingleton<DistanceMeter>()

@@ -24,6 +24,12 @@ internal sealed partial class SiloValidator(
             Client.Hosting.ClientSettings.LogEmpty(logger, empty.Warning);
         }
 
+        // Trimming the key would lock an upgraded silo out of a system in which all keys have the same white space.
+        if (settings.Options.SiloKey != settings.Options.SiloKey.Trim().TrimStart('\uFEFF'))
+        {
+            LogPaddedKey(logger);
+        }
+
         var own = endpoints.Value;
         if (settings.IsForDevelopment)
         {
@@ -82,6 +88,12 @@ internal sealed partial class SiloValidator(
         1125, LogLevel.Warning,
         "MultiDc is not configured. This silo runs for development, as the only silo of datacenter {Datacenter}. Its data is in {Folder}")]
     private static partial void LogForDevelopment(ILogger logger, string datacenter, string folder);
+
+    [LoggerMessage(
+        1815, LogLevel.Warning,
+        "MultiDc:SiloKey begins or ends with white space or a byte-order mark, as often happens when it comes from a file. These "
+        + "characters are part of the key, so they must be the same on all silos")]
+    private static partial void LogPaddedKey(ILogger logger);
 
     [LoggerMessage(1130, LogLevel.Warning, "This silo is open: {Reason}. See docs/security.md")]
     private static partial void LogOpen(ILogger logger, string reason);

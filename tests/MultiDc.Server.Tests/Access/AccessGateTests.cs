@@ -42,7 +42,7 @@ public sealed class AccessGateTests : IAsyncDisposable
         var audit = new AuditLog(null!, new(), TimeProvider.System, NullLoggerFactory.Instance);
         parts.AddRange([stored, keeper, audit]);
         await keeper.StartingAsync(default);
-        return new(keeper, new("multidc", "k", TimeProvider.System), new("multidc", "k"), TestGate.Open, audit);
+        return new(keeper, new("multidc", "k", TimeProvider.System), new("multidc", "k"), TestGate.Open, audit, new(TimeProvider.System));
     }
 
     public async ValueTask DisposeAsync()

@@ -24,6 +24,16 @@ public sealed class CertificateLoginTests : IDisposable
         Assert.Equal(("shop", null), LogIn(certificate));
     }
 
+    [Theory]
+    [InlineData("east.dc.multidc", "east.dc.multidc")]
+    [InlineData("*.dc.multidc", "")]
+    [InlineData("admin", "")]
+    public void Only_the_certificate_of_a_silo_needs_no_subject(string dnsName, string user)
+    {
+        using var certificate = authority.Issue("", dnsName: dnsName);
+        Assert.Equal(user, LogIn(certificate).User);
+    }
+
     [Fact]
     public void A_certificate_of_an_intermediate_authority_brings_that_one_along()
     {
@@ -119,7 +129,7 @@ public sealed class CertificateLoginTests : IDisposable
         Assert.Contains(reason, login.Problem, StringComparison.Ordinal);
     }
 
-    private CertificateLogin Login() => new("multidc", Key, time);
+    private CertificateLogin Login() => new("multidc", Key, time) { SiloNames = static () => ["east.dc.multidc"] };
 
     private (string User, string? Problem) LogIn(X509Certificate2 certificate, X509Certificate2? and = null)
     {

@@ -33,13 +33,21 @@ internal sealed class TestAuthority : IDisposable
 
     /// <summary>Issues a certificate, with its key.</summary>
     public X509Certificate2 Issue(
-        string subject, string usage = ForClients, DateTimeOffset? from = null, DateTimeOffset? until = null, bool isRsa = false)
+        string subject, string usage = ForClients, DateTimeOffset? from = null, DateTimeOffset? until = null, bool isRsa = false,
+        string? dnsName = null)
     {
         using var elliptic = isRsa ? null : ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var rsa = isRsa ? RSA.Create(2048) : null;
         var request = elliptic is not null ? new CertificateRequest(subject, elliptic, HashAlgorithmName.SHA256)
             : new CertificateRequest(subject, rsa!, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(usage)], false));
+        if (dnsName is not null)
+        {
+            var names = new SubjectAlternativeNameBuilder();
+            names.AddDnsName(dnsName);
+            request.CertificateExtensions.Add(names.Build(critical: true));
+        }
+
         using var signed = Sign(request, from ?? From, until ?? From.AddYears(4));
         return elliptic is not null ? signed.CopyWithPrivateKey(elliptic) : signed.CopyWithPrivateKey(rsa!);
     }

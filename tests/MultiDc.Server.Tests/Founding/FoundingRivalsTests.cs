@@ -155,7 +155,8 @@ public sealed class FoundingRivalsTests
         var known = Member(1, "api", SiloStatus.Active);
         var unknown = Member(2, "web", SiloStatus.Active);
         var dead = Member(3, "dc1/x", SiloStatus.Dead);
-        ClusterMember[] members = [known, unknown, dead, Member(4, "self", SiloStatus.Active)];
+        var beforeClockStep = new ClusterMember(SiloAddress.New(IPAddress.Loopback, 2, 3600), SiloStatus.Dead, "web");
+        ClusterMember[] members = [known, unknown, dead, beforeClockStep, Member(4, "self", SiloStatus.Active)];
         var cluster = new ClusterMembershipSnapshot(members.ToImmutableDictionary(static member => member.SiloAddress), new(1));
         var rivals = FoundingRivals.In(
             cluster,

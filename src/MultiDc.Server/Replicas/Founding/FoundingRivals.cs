@@ -168,7 +168,9 @@ internal sealed class FoundingRivals(Func<Task<IReadOnlyList<Rival>>> find, Func
         string self) =>
         [.. cluster.Members.Values.Where(member => member.Name != self).GroupBy(static member => member.Name).Select(same =>
         {
-            var last = same.MaxBy(static member => member.SiloAddress.Generation)!;
+            // After a clock was set back, a dead run can have the highest generation.
+            var last = same.OrderBy(static member => member.Status != SiloStatus.Dead)
+                .ThenBy(static member => member.SiloAddress.Generation).Last();
             var metadata = metadataOf(last.SiloAddress);
             return new Rival(
                 NameOf(datacenter, last.Name), last.SiloAddress, last.Status == SiloStatus.Dead,
