@@ -270,7 +270,8 @@ internal sealed class ConnectOptions
         // A silo need not list its own gateways, so its configuration tells them elsewhere.
         if (topology.Datacenters.FirstOrDefault(d => d.Name == topology.Datacenter) is { Gateways.Count: 0 } host)
         {
-            host.Gateways.Add($"{silo.Address}:{silo.GatewayPort}");
+            var address = silo.ListenAddress is null or "" or "::" or "0.0.0.0" ? silo.Address : silo.ListenAddress;
+            host.Gateways.Add($"{address}:{silo.GatewayPort}");
         }
 
         if (own is not null && topology.Datacenters.FirstOrDefault(d => d.Name == own) is { Gateways.Count: 0 })
@@ -298,6 +299,8 @@ internal sealed class ConnectOptions
     private sealed class SiloGateway
     {
         public string Address { get; set; } = "127.0.0.1";
+
+        public string? ListenAddress { get; set; }
 
         public int GatewayPort { get; set; } = 30000;
     }

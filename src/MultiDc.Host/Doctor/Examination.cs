@@ -4,18 +4,33 @@ namespace MultiDc.Host.Doctor;
 internal static class Examination
 {
     /// <summary>All findings, worst first.</summary>
-    public static Diagnosis Of(SystemFacts facts) => new(
+    public static Diagnosis Of(SystemFacts facts)
+    {
+        Finding[] symptoms =
         [
-            .. ConfigurationChecks.Of(facts)
-                .Concat(SurvivalChecks.Of(facts))
-                .Concat(LeaderChecks.Of(facts))
-                .Concat(BalanceChecks.Of(facts))
-                .Concat(SiloChecks.Of(facts))
-                .Concat(ShardChecks.Of(facts))
-                .Concat(BackupChecks.Of(facts))
-                .OrderBy(static finding => finding.Severity),
-        ],
-        [.. facts.Unchecked, .. DescribeUntold(facts)]);
+            .. ConfigurationChecks.Of(facts),
+            .. SurvivalChecks.Of(facts),
+            .. LeaderChecks.Of(facts),
+            .. BalanceChecks.Of(facts),
+            .. SiloChecks.Of(facts),
+            .. ShardChecks.Of(facts),
+            .. BackupChecks.Of(facts),
+            .. DescribeFailedChecks(facts),
+        ];
+        return new(
+            [.. CauseChecks.Of(facts, symptoms).Concat(symptoms).OrderBy(static finding => finding.Severity)],
+            [.. facts.Unchecked, .. DescribeUntold(facts)]);
+    }
+
+    private static IEnumerable<Finding> DescribeFailedChecks(SystemFacts facts)
+    {
+        if (facts.Unchecked.Any(static one => one.HasFailed))
+        {
+            yield return new(
+                Severity.Warning, Check.Incomplete, "Some checks failed to run, so the system may have problems that are not listed",
+                "Fix the causes under 'not checked', and run doctor again");
+        }
+    }
 
     private static IEnumerable<Unchecked> DescribeUntold(SystemFacts facts)
     {

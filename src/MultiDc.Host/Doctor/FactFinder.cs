@@ -199,7 +199,7 @@ internal sealed class FactFinder(
     {
         if (!work.Links!.TryGetLink(name, out var link) || !link.IsUp)
         {
-            return (new(name, false, link?.Trouble), []);
+            return (new(name, false, link?.Trouble) { Starvation = link?.System?.Starvation }, []);
         }
 
         var balance = TryAsync(
@@ -274,14 +274,15 @@ internal sealed class FactFinder(
         catch (Exception exception)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            unknown.Enqueue(new(check, exception switch
+            var reason = exception switch
             {
                 TimeoutException => $"no answer within {limit.TotalSeconds:0.###} s",
 
                 // Orleans knows no such grain there.
                 ArgumentException => "the silos run an earlier release, which does not report it",
                 _ => exception.Message.Split('\n', 2)[0].TrimEnd(),
-            }));
+            };
+            unknown.Enqueue(new(check, reason) { HasFailed = exception is not ArgumentException });
             return null;
         }
     }

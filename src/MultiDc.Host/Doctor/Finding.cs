@@ -23,7 +23,11 @@ internal sealed record Finding(Severity Severity, string Check, string Text, str
 /// <summary>A check that could not be made.</summary>
 /// <param name="Check">The check.</param>
 /// <param name="Reason">Why not, and what would help.</param>
-internal sealed record Unchecked(string Check, string Reason);
+internal sealed record Unchecked(string Check, string Reason)
+{
+    /// <summary>True if the check was attempted and failed. False if it was not requested, or the silos' release lacks it.</summary>
+    public bool HasFailed { get; init; }
+}
 
 /// <summary>What the doctor says.</summary>
 /// <param name="Findings">What would hurt, worst first.</param>
@@ -55,4 +59,6 @@ internal static class Check
     public const string Access = "access";
     public const string Redis = "redis";
     public const string Backups = "backups";
+    public const string Cpu = "cpu";
+    public const string Incomplete = "incomplete";
 }

@@ -68,6 +68,9 @@ internal sealed record DatacenterFacts(DatacenterId Name, bool IsUp, string? Tro
     /// <summary>What one of its silos says about the system.</summary>
     public SystemDescription? System { get; init; }
 
+    /// <summary>The CPU starvation that a silo last reported, even if it has missed a ping since then.</summary>
+    public string? Starvation { get => field ?? System?.Starvation; init; }
+
     /// <summary>How its replicas are spread.</summary>
     public BalanceReport? Balance { get; init; }
 }

@@ -12,8 +12,8 @@ internal static class ListeningPorts
     /// <exception cref="CommandException">A port is in use, or cannot be opened.</exception>
     public static void Require(SiloOptions silo)
     {
-        Require(new(IPAddress.Parse(silo.Address), silo.SiloPort), $"Silo:{nameof(SiloOptions.SiloPort)}");
-        Require(new(IPAddress.Parse(silo.Address), silo.GatewayPort), $"Silo:{nameof(SiloOptions.GatewayPort)}");
+        Require(new(silo.ListensOn, silo.SiloPort), $"Silo:{nameof(SiloOptions.SiloPort)}");
+        Require(new(silo.ListensOn, silo.GatewayPort), $"Silo:{nameof(SiloOptions.GatewayPort)}");
     }
 
     /// <exception cref="CommandException">The port is in use, or cannot be opened.</exception>

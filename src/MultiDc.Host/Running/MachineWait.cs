@@ -12,7 +12,7 @@ internal static class MachineWait
     public static Task UntilAddressAsync(this StartWait wait, IPAddress address, string setting, CancellationToken cancellationToken) =>
         wait.UntilAsync(
             () => Task.FromResult(ListeningPort.Try(new(address, 0)) is { SocketErrorCode: SocketError.AddressNotAvailable }
-                ? $"the address {address} ({setting}), which this machine does not have" : null),
+                ? $"the address {address} ({setting}), which this machine does not have{HintAtBrackets(address)}" : null),
             $"this machine has the address {address} ({setting})", cancellationToken);
 
     /// <summary>Returns when the clock has reached the first day of the silo's certificate.</summary>
@@ -20,6 +20,19 @@ internal static class MachineWait
         wait.UntilAsync(
             () => Task.FromResult(DescribeEarlyClock(silo, time.GetUtcNow())), "the clock has reached the certificate's start",
             cancellationToken);
+
+    // "$(POD_IP):8600" expands to a valid IPv6 address whose last group was meant as the port.
+    private static string HintAtBrackets(IPAddress address)
+    {
+        var text = address.ToString();
+        var colon = text.LastIndexOf(':');
+        if (colon < 0 || !text[(colon + 1)..].All(char.IsAsciiDigit) || !IPAddress.TryParse(text[..colon], out var shorter))
+        {
+            return "";
+        }
+
+        return $". If {text[(colon + 1)..]} is a port, put the address in brackets: [{shorter}]{text[colon..]}";
+    }
 
     private static string? DescribeEarlyClock(MultiDcOptions silo, DateTimeOffset now)
     {

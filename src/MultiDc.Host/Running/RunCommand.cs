@@ -136,7 +136,8 @@ internal static class RunCommand
             await output.WriteLineAsync($"memory: {memory}").ConfigureAwait(false);
         }
 
-        await wait.UntilAddressAsync(IPAddress.Parse(silo.Address), "Silo:Address", cancellationToken).ConfigureAwait(false);
+        var listenSetting = silo.ListenAddress.Length > 0 ? "Silo:ListenAddress" : "Silo:Address";
+        await wait.UntilAddressAsync(silo.ListensOn, listenSetting, cancellationToken).ConfigureAwait(false);
         ListeningPorts.Require(silo);
         if (web is not null)
         {
@@ -163,11 +164,18 @@ internal static class RunCommand
             await wait.UntilRedisAsync(silo.Redis, cancellationToken).ConfigureAwait(false);
         }
 
+        var single = silo.Clustering == SiloClustering.Single ? new SingleSilo(multiDc, host.Services) : null;
+        if (single is not null)
+        {
+            await single.RequireSilentGatewaysAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         await host.StartAsync(cancellationToken).ConfigureAwait(false);
         surroundings.HasStarted();
         await FoundingWait.UntilRingAsync(host.Services, multiDc, cancellationToken).ConfigureAwait(false);
         var name = silo.Name.Length > 0 ? silo.Name : $"{multiDc.Datacenter}/silo-1";
-        await output.WriteLineAsync($"silo {name} of datacenter {multiDc.Datacenter} serves on gateway {silo.Address}:{silo.GatewayPort}").ConfigureAwait(false);
+        var gateway = new IPEndPoint(IPAddress.Parse(silo.Address), silo.GatewayPort);
+        await output.WriteLineAsync($"silo {name} of datacenter {multiDc.Datacenter} serves on gateway {gateway}").ConfigureAwait(false);
         if (face.Address is { } address)
         {
             await output.WriteLineAsync($"the console is at {address}").ConfigureAwait(false);
@@ -175,19 +183,22 @@ internal static class RunCommand
 
         await output.FlushAsync(cancellationToken).ConfigureAwait(false);
         var (own, shared) = (IPAddress.Parse(silo.Address), TextWriter.Synchronized(output));
-        Task[] faces =
+        Task[] parts =
         [
             consul is null ? Task.CompletedTask : ConsulFace.RunAsync(consul, host.Services, own, shared, cancellationToken),
             dns is null ? Task.CompletedTask : DnsFace.RunAsync(dns, host.Services, own, shared, cancellationToken),
+            single is null ? Task.CompletedTask : single.RequireOwnReplicasAsync(cancellationToken),
         ];
         try
         {
-            await await Task.WhenAny(faces).ConfigureAwait(false);
-            await Task.WhenAll(faces).ConfigureAwait(false);
+            await foreach (var ended in Task.WhenEach(parts).ConfigureAwait(false))
+            {
+                await ended.ConfigureAwait(false);
+            }
         }
         catch (CommandException)
         {
-            // A port was taken while the silo started. The silo leaves its cluster as usual.
+            // A port was taken while the silo started, or it is a second silo. It leaves its cluster as usual.
             await host.StopAsync(CancellationToken.None).ConfigureAwait(false);
             throw;
         }

@@ -52,9 +52,24 @@ internal static class SiloConfiguration
 
     private static IEnumerable<string> Problems(SiloOptions options)
     {
-        if (!IPAddress.TryParse(options.Address, out _))
+        if (!IPAddress.TryParse(options.Address, out var address))
         {
             yield return $"Silo:Address '{options.Address}' is not an IP address";
+        }
+        else if (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any))
+        {
+            yield return $"Silo:Address '{options.Address}' is not an address that other silos can reach. Set it to this machine's "
+                + $"address, and set Silo:ListenAddress to {options.Address}";
+        }
+
+        if (options.ListenAddress.Length > 0 && !IPAddress.TryParse(options.ListenAddress, out _))
+        {
+            yield return $"Silo:ListenAddress '{options.ListenAddress}' is not an IP address, such as 0.0.0.0 or ::";
+        }
+
+        if (options.Clustering == SiloClustering.Single && options.PrimarySiloPort is { } primary && primary != options.SiloPort)
+        {
+            yield return $"Silo:PrimarySiloPort names another silo, but {SingleSilo.Remedy}";
         }
 
         foreach (var (name, port) in new[] { ("SiloPort", options.SiloPort), ("GatewayPort", options.GatewayPort), ("PrimarySiloPort", options.PrimarySiloPort ?? 1) })
@@ -121,7 +136,7 @@ internal static class SiloConfiguration
 
     private static string? DescribeRedisProblem(string redis)
     {
-        const string Empty = "Silo:Redis is empty: give Redis' host:port, or set Silo:Clustering to Localhost";
+        const string Empty = "Silo:Redis is empty: give Redis' host:port, or set Silo:Clustering to Single";
         if (string.IsNullOrWhiteSpace(redis))
         {
             return Empty;

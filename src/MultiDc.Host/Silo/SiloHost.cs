@@ -141,6 +141,11 @@ internal static class SiloHost
             cluster.ServiceId = datacenter.OrleansServiceId ?? multiDc.ClusterId;
         });
         orleans.ConfigureEndpoints(address, silo.SiloPort, silo.GatewayPort, listenOnAnyHostAddress: false);
+        orleans.Configure<EndpointOptions>(endpoints =>
+        {
+            endpoints.SiloListeningEndpoint = new(silo.ListensOn, silo.SiloPort);
+            endpoints.GatewayListeningEndpoint = new(silo.ListensOn, silo.GatewayPort);
+        });
         if (silo.Clustering == SiloClustering.Redis)
         {
             orleans.UseRedisClustering(redis => redis.ConfigurationOptions = ConfigurationOptions.Parse(silo.Redis));

@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace MultiDc.Host.Silo;
 
 /// <summary>The configuration section <c>Silo</c>: how the silo joins its Orleans cluster, and where it stores its data.</summary>
@@ -6,8 +8,14 @@ internal sealed class SiloOptions
     /// <summary>The silo's name. It must stay the same after a restart. Default: <c>datacenter/silo-1</c>.</summary>
     public string Name { get; set => field = value ?? ""; } = "";
 
-    /// <summary>The address on which the silo listens, and which it reports to others. Default: the loopback address.</summary>
+    /// <summary>The IP address at which the datacenter's other silos reach this one. Default: the loopback address.</summary>
     public string Address { get; set => field = value ?? ""; } = "127.0.0.1";
+
+    /// <summary>
+    /// The IP address on which the silo port and the gateway listen. <c>::</c> means all IPv6 and IPv4 addresses, and <c>0.0.0.0</c> all
+    /// IPv4 addresses. Default: <c>Silo:Address</c>.
+    /// </summary>
+    public string ListenAddress { get; set => field = value ?? ""; } = "";
 
     /// <summary>The port for other silos of the cluster. Default: 11111.</summary>
     public int SiloPort { get; set; } = 11111;
@@ -16,8 +24,8 @@ internal sealed class SiloOptions
     public int GatewayPort { get; set; } = 30000;
 
     /// <summary>
-    /// Where the cluster keeps its membership table: <c>Localhost</c> (for development on this machine, without a table) or <c>Redis</c>.
-    /// Default: Localhost.
+    /// How the silos of a datacenter find each other: <c>Single</c> (this is the only one), <c>Redis</c> (any number of silos) or
+    /// <c>Localhost</c> (for development on this machine). Default: Localhost.
     /// </summary>
     public SiloClustering Clustering { get; set; } = SiloClustering.Localhost;
 
@@ -75,6 +83,8 @@ internal sealed class SiloOptions
     /// three times as long. So a datacenter can serve after that time, even if only some of its silos return. Default: 5 s.
     /// </summary>
     public TimeSpan IAmAlivePeriod { get; set; } = TimeSpan.FromSeconds(5);
+
+    internal IPAddress ListensOn => IPAddress.Parse(ListenAddress.Length > 0 ? ListenAddress : Address);
 }
 
 /// <summary>Where the membership table is kept.</summary>
@@ -85,6 +95,9 @@ internal enum SiloClustering
 
     /// <summary>In Redis.</summary>
     Redis,
+
+    /// <summary>In this silo, which is the only one of its datacenter.</summary>
+    Single,
 }
 
 /// <summary>Where replicas are stored.</summary>

@@ -88,7 +88,8 @@ public sealed class DoctorCommandTests : IDisposable
         operators.Usages.Remove(SampleFacts.East);
         operators.Answers[SampleFacts.North] = null;
         var (exitCode, output, _) = await command.RunAsync("doctor");
-        Assert.Equal(0, exitCode);
+        Assert.Equal(8, exitCode);
+        Assert.DoesNotContain("nothing to mend", output);
         Assert.Contains("machines, clocks, releases and certificates of east: ", output);
         Assert.Contains("balance of north: the silos of datacenter north run release 0.1.0", output);
         Assert.DoesNotContain("balance of west", output);

@@ -1,0 +1,91 @@
+using System.Net;
+using MultiDc.Client;
+using MultiDc.Testing.Links;
+
+namespace MultiDc.Host.Tests.Running;
+
+[Collection(Alone.Name)]
+[Trait("Tier", "system")]
+public sealed class TranslatedAddressTests : IDisposable
+{
+    private readonly TemporaryFolder folder = new();
+
+    public void Dispose() => folder.Dispose();
+
+    [Theory]
+    [InlineData("127.0.0.2", "0.0.0.0", "127.0.0.1")]
+    [InlineData("::1", "::", "127.0.0.1")]
+    [InlineData("::1", "", "[::1]")]
+    public async Task A_silo_answers_wherever_it_listens(string address, string listenAddress, string dialed)
+    {
+        var ports = FreePorts.Find();
+        await using var silo = await StartAsync(ports, $"Silo:Address={address}", $"Silo:ListenAddress={listenAddress}");
+        await AddAsync($"{dialed}:{ports.Gateway}");
+    }
+
+    [Fact]
+    public async Task Two_silos_work_behind_one_load_balancer_on_another_port()
+    {
+        var (first, second) = (FreePorts.Find(), FreePorts.Find());
+        await using var primary = await StartAsync(first, "Silo:ProbeTimeout=00:00:30");
+        await using var other = await StartAsync(second, "Silo:ProbeTimeout=00:00:30", "Silo:Name=b", $"Silo:PrimarySiloPort={first.Silo}");
+        await using var balancer = new TcpBalancer(
+            new(IPAddress.Loopback, 0), () => [new(IPAddress.Loopback, first.Gateway), new(IPAddress.Loopback, second.Gateway)]);
+        await AddAsync($"{balancer.Endpoint}");
+        await AddAsync($"{balancer.Endpoint}");
+
+        await using var client = await MultiDcConnection.ConnectAsync($"Gateways=dc1={balancer.Endpoint};Timeout=60");
+        Assert.Equal("2", await client.Keyspace("default").GetStringAsync("count"));
+    }
+
+    [Fact]
+    public async Task A_client_leaves_another_system_when_its_address_leads_to_the_right_one()
+    {
+        var (wrong, right) = (FreePorts.Find(), FreePorts.Find());
+        await using var staging = await StartAsync(wrong, "MultiDc:ClusterId=staging");
+        await using var shop = await StartAsync(right, "MultiDc:ClusterId=shop");
+        var target = wrong;
+        await using var balancer = new TcpBalancer(new(IPAddress.Loopback, 0), () => [new(IPAddress.Loopback, target.Gateway)]);
+        await using var client = MultiDcConnection.Create(
+            new() { ClusterId = "shop", Datacenter = "dc1", Datacenters = [new() { Name = "dc1", Gateways = [$"{balancer.Endpoint}"] }] });
+        await PutUntilAsync(static result => $"{result}".Contains("belongs to system 'staging'"));
+
+        target = right;
+        await PutUntilAsync(static result => result is Applied);
+
+        Task PutUntilAsync(Func<WriteResult, bool> good) => Testing.Cluster.Poll.UntilAsync(
+            "a put", async () => await client.PutAsync("default", "a", "1"), good, static result => $"{result}", TimeSpan.FromMinutes(1));
+    }
+
+    [Theory]
+    [InlineData("Silo:Address=0.0.0.0", "set Silo:ListenAddress to 0.0.0.0")]
+    [InlineData("Silo:Address=::", "set Silo:ListenAddress to ::")]
+    [InlineData("Silo:ListenAddress=any", "Silo:ListenAddress 'any' is not an IP address")]
+    [InlineData("Web:Address=fd00::5:18090", "in brackets")]
+    [InlineData("Dns:Address=fd00:1:2:3:4:5:6:7:8600", "in brackets")]
+    public async Task A_wrong_address_is_explained(string setting, string remedy)
+    {
+        var (exitCode, _, error) = await RunningSilo.FailAsync(folder.Path, RunningSilo.Settings(FreePorts.Find(), folder.New(), setting));
+        Assert.Equal(78, exitCode);
+        Assert.Contains(remedy, error);
+    }
+
+    [Fact]
+    public async Task A_port_that_looks_like_the_end_of_an_IPv6_address_gets_a_hint()
+    {
+        await using var silo = RunningSilo.Begin(
+            folder.Path, RunningSilo.Settings(FreePorts.Find(), folder.New(), "Dns:Address=2001:db8::5:8600"));
+        await silo.SaysAsync("does not have");
+        await silo.StopAsync();
+        Assert.Contains("[2001:db8::5]:8600", silo.Out);
+    }
+
+    private Task<RunningSilo> StartAsync(FreePorts ports, params string[] settings) =>
+        RunningSilo.StartAsync(folder.Path, RunningSilo.Settings(ports, folder.New(), settings));
+
+    private async Task AddAsync(string gateway)
+    {
+        var (exitCode, _, error) = await RealCommand.RunAsync(folder.Path, "add", "count", "1", "--gateway", gateway, "--timeout", "60");
+        Assert.True(exitCode == 0, error);
+    }
+}
