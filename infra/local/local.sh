@@ -39,6 +39,7 @@ usage: local.sh [-q] VERB [ARGUMENT...]            -q: no output but errors and 
      --witness                  dc3 is a witness with one silo: it votes and holds no data
      --tls                      all connections of MultiDc use TLS, with certificates of its own
      --secure                   the same, and users need rights; "admin" has all of them, by the certificate certs/admin.pem
+     --clocks                   run the silos under libfaketime, so that "clock" can step their wall clocks
      --shop                     the sample web app too, in dc1 and dc2
      --set SECTION:KEY=VALUE    a setting of every silo, as "multidc run --set" takes it
      --program DC=FILE          the silos of DC run this multidc, such as that of an earlier release
@@ -57,6 +58,8 @@ usage: local.sh [-q] VERB [ARGUMENT...]            -q: no output but errors and 
   slow DC MS               every round trip to and from DC takes MS ms longer
   link FROM TO OPTION...   other rules of one direction: --loss 0.01 --duplicate 0.01 --reorder 0.05 --delay-ms 80 --jitter-ms 5
   heal [DC]                the links (of DC) are again as after up
+
+  clock DC SECONDS         offset the wall clock of DC's silos from this machine's: 3600 is an hour ahead, -3600 behind, 0 correct
 
   tls off|accept|dial|require   restart all silos one by one with another MultiDc:Tls:Mode, while everything serves
   access off|report|enforce     the same with another MultiDc:Access:Mode; it takes "tls require"
@@ -91,6 +94,7 @@ main() {
         down) down "$@" ;;
         check) check "$@" ;;
         status) is_up "$verb" && status "$@" ;;
+        clock) is_up "$verb" && change_clock "$@" ;;
         tls) is_up "$verb" && change_tls "$@" ;;
         access) is_up "$verb" && change_access "$@" ;;
         multidc) is_up "$verb" && run_multidc "$@" ;;

@@ -38,12 +38,16 @@ find_postgres_user() { [ "$(id -u)" -ne 0 ] || postgres_user=(setpriv --reuid=po
 
 find_postgres() { postgres_programs=$(find /usr/lib/postgresql -path '*/bin/initdb' -printf '%h\n' 2>/dev/null | sort -V | tail -n 1); [ -n "$postgres_programs" ]; }
 
+# The MT variant is the thread-safe one.
+find_faketime() { compgen -G "/usr/lib/$(uname -m)-linux-gnu/faketime/libfaketimeMT.so.1"; }
+
 require_packages() {
     local wanted=()
     [ "$mode" = loopback ] || command -v ip >/dev/null || wanted+=(iproute2)
     if [ "$wan_only" -eq 0 ]; then
         command -v redis-server >/dev/null && command -v redis-cli >/dev/null || wanted+=(redis-server redis-tools)
         [ "$store" != postgres ] || { find_postgres && command -v psql >/dev/null; } || wanted+=(postgresql)
+        [ "$clocks" -eq 0 ] || find_faketime >/dev/null || wanted+=(libfaketime)
     fi
 
     [ ${#wanted[@]} -eq 0 ] || install_packages "${wanted[@]}"

@@ -65,6 +65,9 @@ kill_process() {
         for each in $pid $victims; do
             while stat=$(process_stat "$each") && [ -n "$stat" ] && [ "${stat%% *}" != Z ]; do sleep 0.02; done
         done
+
+        # libfaketime deletes these only on a normal exit.
+        rm -f "/dev/shm/faketime_shm_$pid" "/dev/shm/sem.faketime_sem_$pid" 2>/dev/null || true
     fi
 
     rm -f "$(pid_file "$1")"

@@ -82,6 +82,38 @@ restart_silos() {
     write_settings up
 }
 
+clock_file() { echo "$run/$1.clock"; }
+clock_offset_of() { printf '%d' "$(<"$(clock_file "$1")")"; }
+
+# The rename keeps silos from reading a half-written file.
+write_clock() {
+    printf '%+d\n' "$2" >"$(clock_file "$1").new"
+    mv "$(clock_file "$1").new" "$(clock_file "$1")"
+}
+
+# Extends the prefix of "inside", so that a program gets the wall clock of a datacenter.
+use_clock() {
+    local library
+    library=$(find_faketime) || die $missing "Debian's libfaketime is missing"
+    prefix+=(
+        env -u FAKETIME "LD_PRELOAD=$library${LD_PRELOAD:+:$LD_PRELOAD}" "FAKETIME_TIMESTAMP_FILE=$(clock_file "$1")"
+        FAKETIME_CACHE_DURATION=0 # caches the offset until the next full second
+        FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1
+        FAKETIME_FORCE_MONOTONIC_FIX=0 # otherwise the timed waits of .NET return at once, and its threads spin
+    )
+}
+
+change_clock() {
+    local dc=${1:-} seconds=${2:-}
+    require_datacenter clock "$dc"
+    no_more_than 2 clock "$@"
+    [[ $seconds =~ ^[+-]?(0|[1-9][0-9]{0,8})$ ]] || die $wrong_usage "clock: '$seconds' is not an offset in seconds, such as 3600 or -3600"
+    [ "$clocks" -eq 1 ] || die $wrong_state "clock: the silos use this machine's clock; start them with \"up --clocks\""
+    write_clock "$dc" "$seconds"
+    sleep 1 # until no silo has the old offset in its cache
+    say "the clock of $dc has an offset of $seconds s"
+}
+
 # As JSON, one datacenter a line.
 gateways_of_all() {
     local dc silo addresses role lines=()
@@ -107,6 +139,7 @@ launch_silo() {
     [ ! -f "$chosen" ] || program=$(<"$chosen")
     for setting in "${settings[@]}"; do arguments+=(--set "$setting"); done
     inside "$(datacenter_of "$silo")"
+    [ "$clocks" -eq 0 ] || use_clock "$(datacenter_of "$silo")"
     launch "$silo" "$folder/silo.log" "${prefix[@]}" "$program" run --config "$folder/appsettings.json" "${arguments[@]}"
 }
 

@@ -15,7 +15,9 @@ is_up() {
 
 write_settings() {
     phase=$1
-    printf '%s\n' "phase=$phase" "mode=$mode" "store=$store" "silos_per_datacenter=$silos_per_datacenter" "added_later=$added_later" "shards=$shards" "wan_only=$wan_only" "shop=$shop" "witness=$witness" "tls=$tls" "access=$access" >"$run/settings.new"
+    printf '%s\n' "phase=$phase" "mode=$mode" "store=$store" "silos_per_datacenter=$silos_per_datacenter" "added_later=$added_later" \
+        "shards=$shards" "wan_only=$wan_only" "shop=$shop" "witness=$witness" "tls=$tls" "access=$access" "clocks=$clocks" \
+        >"$run/settings.new"
     mv "$run/settings.new" "$run/settings"
 }
 
@@ -52,6 +54,10 @@ print_status() {
         for dc in "${shop_datacenters[@]}"; do echo "the shop of $dc, $(shop_url "$dc"), $(state_of "$dc-shop")"; done
     fi
 
+    if [ "$clocks" -eq 1 ]; then
+        for dc in "${datacenters[@]}"; do echo "the clock of $dc has an offset of $(clock_offset_of "$dc") s"; done
+    fi
+
     if [ "$mode" = namespaces ]; then
         ask_wan state || echo "the WAN does not answer: nothing gets from one datacenter to another; its log is $run/wan.log"
     fi
@@ -61,6 +67,7 @@ print_status() {
 #  "redis":PROCESS,"postgres":PROCESS|null,"shop":PROCESS|null,"silos":[PROCESS...]}],"wan":REPLY|null}; REPLY is what "multidc-wan state --json" says.
 # PROCESS: {"name":"...","state":"running|paused|stopped","pid":n|null,"port":n,"log":"..."}; of a silo, port is its gateway's, and there is "siloPort"; of a shop
 # there is "url".
+# After "up --clocks", each datacenter also has "clockOffsetSeconds":n.
 print_json() {
     local dc silo separator='' namespace role wan=null
     printf '{"version":1,"mode":"%s","store":"%s","folder":"%s","datacenters":[' "$mode" "$store" "$run"
@@ -69,6 +76,7 @@ print_json() {
         if is_witness "$dc"; then role=true; else role=false; fi
         printf '%s{"name":"%s","address":"%s","namespace":%s,"witness":%s' "$separator" "$dc" "$(address_of "$dc")" "$namespace" "$role"
         separator=,
+        [ "$clocks" -eq 0 ] || printf ',"clockOffsetSeconds":%s' "$(clock_offset_of "$dc")"
         if [ "$wan_only" -eq 1 ]; then
             printf ',"redis":null,"postgres":null,"shop":null,"silos":[]}'
             continue

@@ -1,6 +1,7 @@
 # Bringing everything up, and taking everything down whatever state it is in.
 
 mode=namespaces store=rocksdb silos_per_datacenter=2 added_later=0 shards=8 wan_only=0 shop=0 witness=0 tls=off access=off jitter_ms=0
+clocks=0
 declare -A round_trip_ms=([dc1:dc2]=10 [dc1:dc3]=25 [dc2:dc3]=40)
 declare -A programs=()
 settings=()
@@ -16,6 +17,7 @@ up() {
             --wan-only) wan_only=1 ;;
             --shop) shop=1 ;;
             --witness) witness=1 ;;
+            --clocks) clocks=1 ;;
             --tls) tls=require ;;
             --secure) tls=require access=enforce ;;
             --add-later) added_later=1 ;;
@@ -32,6 +34,7 @@ up() {
 
     [ "$mode" != loopback ] || [ $wan_only -eq 0 ] || die $wrong_usage "up: --loopback and --wan-only exclude each other"
     [ $shop -eq 0 ] || [ $wan_only -eq 0 ] || die $wrong_usage "up: --shop and --wan-only exclude each other"
+    [ $clocks -eq 0 ] || [ $wan_only -eq 0 ] || die $wrong_usage "up: --clocks and --wan-only exclude each other"
     [ $added_later -lt "$silos_per_datacenter" ] || die $wrong_usage "up: --add-later needs --silos 2 or 3: a datacenter begins with at least one silo"
     [ $added_later -eq 0 ] || [ $witness -eq 0 ] || die $wrong_usage "up: --add-later and --witness exclude each other"
     local pair
@@ -147,6 +150,7 @@ bring_up() {
     [ $wan_only -eq 0 ] || return 0
     say "starting Redis$([ "$store" != postgres ] || echo " and PostgreSQL") and $(case $((silos_per_datacenter - added_later)) in 1) echo "one silo" ;; 2) echo "two silos" ;; *) echo "three silos" ;; esac) in each datacenter"
     for dc in "${datacenters[@]}"; do
+        [ $clocks -eq 0 ] || write_clock "$dc" 0
         start_redis "$dc"
         [ "$store" != postgres ] || start_postgres "$dc"
     done

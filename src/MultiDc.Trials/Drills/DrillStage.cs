@@ -136,7 +136,7 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     {
         if (openFault is not null)
         {
-            Tell($"this fault stays: {openFault}. 'local.sh status' shows it, and 'local.sh heal', 'resume' or 'start-dc' ends it");
+            Tell($"this fault stays: {openFault}. 'local.sh status' shows it; 'local.sh heal', 'resume', 'start-dc' or 'clock' ends it");
         }
 
         processes.ForEach(static process => process.Dispose());
@@ -292,12 +292,13 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     {
         Tell(AcceptorGeneration is null && shards.Count > 0 ? $"{what}; watching shards {string.Join(' ', shards)}" : what);
         var beganAt = Now;
-        openFault = what;
+        var outerFault = openFault;
+        openFault = outerFault is null ? what : $"{outerFault}, and {what}";
         await make();
         await WaitAsync(length);
         var healingFrom = Now;
         await undo();
-        openFault = null;
+        openFault = outerFault;
 
         // All registers count as one shard.
         faults.Add(new(what, datacenter, AcceptorGeneration is null ? shards : [0], beganAt, Now) { HealingFrom = healingFrom });

@@ -27,6 +27,9 @@ internal sealed class LocalSystem(string script)
     /// <summary>The configured round-trip time from each datacenter to the nearest other one. Empty without a WAN.</summary>
     public IReadOnlyDictionary<string, double> NearestRoundTripMs { get; private set; } = new Dictionary<string, double>();
 
+    /// <summary>True after <c>up --clocks</c>.</summary>
+    public bool CanStepClocks { get; private set; }
+
     /// <summary>The datacenters that only vote.</summary>
     public IEnumerable<string> Witnesses => Datacenters.Except(FullDatacenters);
 
@@ -44,6 +47,7 @@ internal sealed class LocalSystem(string script)
             [.. status.Datacenters.Where(static datacenter => !datacenter.Witness).Select(static datacenter => datacenter.Name).Order(StringComparer.Ordinal)];
         Shops = status.Datacenters.Where(static datacenter => datacenter.Shop is not null)
             .ToDictionary(static datacenter => datacenter.Name, static datacenter => datacenter.Shop!.Url!);
+        CanStepClocks = status.Datacenters.All(static datacenter => datacenter.ClockOffsetSeconds is not null);
         NearestRoundTripMs = NearestOf(status.Wan?.Links ?? []);
     }
 
@@ -154,7 +158,8 @@ internal sealed class LocalSystem(string script)
     // The part of "local.sh status --json" that is used.
     private sealed record Status(string Folder, string Store, StatusOfDatacenter[] Datacenters, Wan? Wan);
 
-    private sealed record StatusOfDatacenter(string Name, bool Witness, StatusOfProcess[] Silos, StatusOfProcess? Shop);
+    private sealed record StatusOfDatacenter(
+        string Name, bool Witness, StatusOfProcess[] Silos, StatusOfProcess? Shop, int? ClockOffsetSeconds);
 
     private sealed record StatusOfProcess(string Name, string State, string? Url);
 

@@ -12,14 +12,17 @@ public sealed class LongSoakTests(ITestOutputHelper output)
     {
         var results = Environment.GetEnvironmentVariable("TEST_RESULTS") ?? Repository.PathOf("tests", "TestResults");
         var folder = Directory.CreateDirectory(Path.Combine(results, "soak")).FullName;
-        await using var local = new LocalDatacenters(output) { Limit = TimeSpan.FromHours(2) };
-        await local.DoAsync("up", "--no-build", "--silos", "1", "--shards", "4", "--set", SoakDrill.SmallCache);
+        await using var system = new SoakSystem(new(output) { Limit = TimeSpan.FromHours(2) });
+        var local = system.Local;
+        await system.StartAsync("--set", SoakDrill.SmallCache);
         try
         {
             var report = await local.DrillAsync("soak", "--minutes", "90", "--output", folder);
             await File.WriteAllTextAsync(Path.Combine(folder, "report.json"), $"{report}");
             Assert.Empty(report.GetProperty("problems").EnumerateArray());
             Assert.True(report.GetProperty("kept").GetBoolean() && report.GetProperty("growthJudged").GetBoolean(), $"{report}");
+            SoakSystem.AssertClockSteps(report);
+            await system.AssertBackupAsync();
         }
         finally
         {

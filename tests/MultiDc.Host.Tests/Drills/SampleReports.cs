@@ -37,7 +37,7 @@ internal static class SampleReports
         ["retry-storm.violated"] = Storm(isKept: false),
         ["shop"] = Shop(isKept: true),
         ["shop.violated"] = Shop(isKept: false),
-        ["soak"] = SoakGrowthTests.Report(minutes: 90, leakMiBPerHour: 0),
+        ["soak"] = SoakGrowthTests.Report(minutes: 90, leakMiBPerHour: 0, clockSteps: [new("dc2", 3600, 4200), new("dc1", -3600, 3900)]),
         ["soak.violated"] = SoakGrowthTests.Report(minutes: 90, leakMiBPerHour: 100),
         ["soak.weak"] = SoakGrowthTests.Report(minutes: 20, leakMiBPerHour: 100),
         ["stuck-watcher"] = Stuck(isKept: true),

@@ -115,11 +115,21 @@ public sealed class SoakGrowthTests
         Assert.DoesNotContain("NaN", plot.ToString(), StringComparison.Ordinal);
     }
 
-    internal static SoakReport Report(int minutes, int leakMiBPerHour) =>
+    [Fact]
+    public void The_plot_shows_a_restart_on_top_of_its_clock_step()
+    {
+        using var plot = new StringWriter();
+        MadeFault[] faults = [new("dc2-a is restarted", "dc2", [], 2, 3), new("the clock of dc2 is an hour ahead", "dc2", [], 1, 4)];
+        SoakPlot.Write(plot, Series(4, static _ => 300), faults);
+        var bands = XElement.Parse(plot.ToString()).Elements().Where(static shape => shape.Attribute("height")?.Value == "120");
+        Assert.Equal("#dcfce7 #dbeafe", string.Join(' ', bands.Select(static band => band.Attribute("fill")?.Value)));
+    }
+
+    internal static SoakReport Report(int minutes, int leakMiBPerHour, params ClockStep[] clockSteps) =>
         new(new(), Series(minutes, minute => 300 + (leakMiBPerHour * minute / 60)), [])
         {
             Folder = "soak", Faults = Faults, Successes = [new("locks", 8000), new("transfers", 40_000)], Spared = ["dc1-a"],
-            Restarted = ["dc2-a"],
+            Restarted = ["dc2-a"], ClockSteps = clockSteps,
         };
 
     private static Sample[] Series(int minutes, Func<double, double> valueAt, Measure measure = Measure.MemoryMiB) =>

@@ -1,9 +1,21 @@
 namespace MultiDc.Trials.Drills.Soak;
 
-/// <summary>Causes a cut, a kill and a rolling restart in turn.</summary>
+/// <summary>A step of a datacenter's wall clock, which was then corrected.</summary>
+/// <param name="Datacenter">The datacenter.</param>
+/// <param name="OffsetSeconds">Positive if the clock was ahead.</param>
+/// <param name="Successes">How often the work of all clients succeeded while the clock was wrong.</param>
+internal sealed record ClockStep(string Datacenter, int OffsetSeconds, long Successes);
+
+/// <summary>Causes a cut, a kill, a rolling restart and two clock steps in turn.</summary>
 internal sealed class SoakFaults(SoakOptions options, DrillStage stage, IReadOnlyList<DrillProcess> parts)
 {
-    /// <summary>This datacenter is only cut off. A restart would hide what its silos have leaked.</summary>
+    private const int HourSeconds = 3600;
+
+    private readonly List<ClockStep> clockSteps = [];
+
+    public IReadOnlyList<ClockStep> ClockSteps => clockSteps;
+
+    /// <summary>The silos of this datacenter are never restarted, because that would hide what they have leaked.</summary>
     public static string SparedOf(LocalSystem system) => system.FullDatacenters[0];
 
     /// <summary>Plays until it is over, or one round if the drill is brief. A fault that has begun is healed first.</summary>
@@ -11,10 +23,23 @@ internal sealed class SoakFaults(SoakOptions options, DrillStage stage, IReadOnl
     {
         var system = stage.System;
         string[] victims = [.. system.Datacenters.Where(datacenter => datacenter != SparedOf(system))];
-        Func<Task>[] round = system.NearestRoundTripMs.Count > 0 ? [CutAsync, KillAsync, RestartAsync] : [KillAsync, RestartAsync];
-        for (var turn = 0; await PauseAsync(over) && !(stage.IsBrief && turn == round.Length); turn++)
+        List<Func<Task>> round = system.NearestRoundTripMs.Count > 0 ? [CutAsync, KillAsync] : [KillAsync];
+
+        // A brief round gets enough restarts from its clock steps.
+        if (!(stage.IsBrief && system.CanStepClocks))
         {
-            await round[turn % round.Length]();
+            round.Add(RestartAsync);
+        }
+
+        if (system.CanStepClocks)
+        {
+            round.Add(() => StepClockAsync(HourSeconds));
+            round.Add(() => StepClockAsync(-HourSeconds));
+        }
+
+        for (var turn = 0; await PauseAsync(over) && !(stage.IsBrief && turn == round.Count); turn++)
+        {
+            await round[turn % round.Count]();
             await stage.UntilWholeAsync();
         }
 
@@ -41,6 +66,48 @@ internal sealed class SoakFaults(SoakOptions options, DrillStage stage, IReadOnl
             }
         }
     }
+
+    private async Task StepClockAsync(int seconds)
+    {
+        // Each of the three datacenters gets both directions within three rounds. The first step hits one whose silos may restart.
+        string[] datacenters = [.. stage.System.Datacenters.Reverse()];
+        var datacenter = datacenters[(clockSteps.Count + 1) % datacenters.Length];
+        var silo = stage.System.Silos[datacenter][0];
+        var restarts = seconds > 0 && datacenter != SparedOf(stage.System);
+        var successesBefore = 0L;
+        await stage.FaultAsync(
+            $"the clock of {datacenter} is an hour {(seconds > 0 ? "ahead" : "behind")}", datacenter, [], StepAsync, options.FaultLength,
+            CorrectAsync);
+        if (restarts)
+        {
+            // The silo now seems to start before its predecessor did.
+            await DrillScenarios.RestartAsync(stage, datacenter, silo);
+        }
+
+        async Task StepAsync()
+        {
+            await stage.DoAsync("clock", datacenter, $"{seconds}");
+            successesBefore = (await CountSuccessesAsync()).Sum();
+            if (restarts)
+            {
+                // The restart would hide any harm that the step has done to the running silo.
+                await stage.UntilGrownAsync(1, CountSuccessesAsync);
+                await DrillScenarios.RestartAsync(stage, datacenter, silo);
+            }
+        }
+
+        async Task CorrectAsync()
+        {
+            // A wrong clock is no outage: all replicas and each kind of work in each datacenter must run despite it.
+            await stage.UntilWholeAsync();
+            await stage.UntilGrownAsync(1, CountSuccessesAsync);
+            clockSteps.Add(new(datacenter, seconds, (await CountSuccessesAsync()).Sum() - successesBefore));
+            await stage.DoAsync("clock", datacenter, "0");
+        }
+    }
+
+    private async Task<long[]> CountSuccessesAsync() =>
+        [.. (await stage.AskAllAsync(parts, static _ => new SuccessesOrder())).SelectMany(static own => own)];
 
     // Most of the time is without a fault, so that a backlog does not lift a floor.
     private async Task<bool> PauseAsync(CancellationToken over)

@@ -12,7 +12,8 @@ internal static class SoakPlot
     private const int PanelGap = 52;
     private const int LegendWidth = 140;
 
-    private static readonly (string Word, string Colour)[] Bands = [("cut", "#fde68a"), ("kill", "#fecaca"), ("restart", "#dbeafe")];
+    private static readonly (string Word, string Colour)[] Bands =
+        [("cut", "#fde68a"), ("kill", "#fecaca"), ("restart", "#dbeafe"), ("clock", "#dcfce7")];
 
     public static void Write(TextWriter output, IReadOnlyList<Sample> samples, IReadOnlyList<MadeFault> faults)
     {
@@ -30,7 +31,9 @@ internal static class SoakPlot
         foreach (var (at, panel) in panels.Index())
         {
             var top = Top + (at * (PanelHeight + PanelGap));
-            foreach (var fault in faults)
+
+            // A restart during a clock step is drawn on top of it.
+            foreach (var fault in faults.OrderBy(static each => each.BeganAt))
             {
                 var (from, to) = (XOf(fault.BeganAt / 1e9, seconds), XOf(fault.HealedAt / 1e9, seconds));
                 var band = Bands.First(band => fault.What.Contains(band.Word, StringComparison.Ordinal));

@@ -20,6 +20,8 @@ internal sealed class SoakReport(RollingHistory history, IReadOnlyList<Sample> s
 
     public IReadOnlyList<string> Restarted { get; init; } = [];
 
+    public IReadOnlyList<ClockStep> ClockSteps { get; init; } = [];
+
     public int CompactedWatches { get; init; }
 
     /// <summary>True if nobody has asked for a verdict on growth.</summary>
@@ -46,6 +48,7 @@ internal sealed class SoakReport(RollingHistory history, IReadOnlyList<Sample> s
     [
         $"length       {minutes:0.0} minutes",
         .. Faults.CountBy(static fault => fault.What).Select(static fault => $"fault        {fault.Value} x {fault.Key}"),
+        $"clocks       {DescribeClocks()}",
         $"history      {Count(OperationResult.Ok):n0} ok, {Count(OperationResult.Fail):n0} failed, "
             + $"{Count(OperationResult.Unknown):n0} unknown; at most {history.MostHeld:n0} in memory",
         $"work         {string.Join(", ", Successes.Select(static kind => $"{kind.Value:n0} {kind.Key}"))}",
@@ -67,6 +70,7 @@ internal sealed class SoakReport(RollingHistory history, IReadOnlyList<Sample> s
         {
             fault.What, FromSeconds = Math.Round(fault.BeganAt / 1e9, 1), ToSeconds = Math.Round(fault.HealedAt / 1e9, 1),
         }),
+        ClockSteps = ClockSteps.Select(static step => new { step.Datacenter, step.OffsetSeconds, step.Successes }),
         History = new
         {
             Ok = Count(OperationResult.Ok), Fail = Count(OperationResult.Fail), Unknown = Count(OperationResult.Unknown), history.MostHeld,
@@ -85,6 +89,18 @@ internal sealed class SoakReport(RollingHistory history, IReadOnlyList<Sample> s
         Folder,
         Restarted,
     };
+
+    private string DescribeClocks()
+    {
+        if (ClockSteps.Count == 0)
+        {
+            return "no clock was stepped; that requires 'local.sh up --clocks' and a full round of faults";
+        }
+
+        var ahead = ClockSteps.Count(static step => step.OffsetSeconds > 0);
+        var fewest = ClockSteps.Min(static step => step.Successes);
+        return $"{ahead} x ahead, {ClockSteps.Count - ahead} x behind; at least {fewest:n0} successes during each";
+    }
 
     private long Count(OperationResult result) => history.Checked.GetValueOrDefault(result);
 }

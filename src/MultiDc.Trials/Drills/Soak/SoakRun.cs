@@ -22,6 +22,7 @@ internal sealed class SoakRun(SoakOptions options, DrillStage stage)
         stage.System, Path.Combine(options.Folder, "samples.csv"), stage.IsBrief ? TimeSpan.Zero : options.Length);
 
     private IReadOnlyList<DrillProcess> parts = [];
+    private IReadOnlyList<ClockStep> clockSteps = [];
     private SoakNotes[] notes = [];
 
     public async Task<DrillReport> PlayAsync()
@@ -51,6 +52,7 @@ internal sealed class SoakRun(SoakOptions options, DrillStage stage)
             IsBrief = stage.IsBrief,
             Folder = options.Folder,
             Faults = stage.Faults,
+            ClockSteps = clockSteps,
             Successes = [.. notes.SelectMany(static each => each.Successes)
                 .AggregateBy(static kind => kind.Key, 0L, static (sum, kind) => sum + kind.Value)],
             CompactedWatches = notes.Sum(static each => each.CompactedWatches),
@@ -82,7 +84,9 @@ internal sealed class SoakRun(SoakOptions options, DrillStage stage)
         await CheckAsync(0);
         sampler.Take(stage.Now / 1e9, notes, isLast: false);
         using var over = new CancellationTokenSource(stage.IsBrief ? Timeout.InfiniteTimeSpan : options.Length, stage.Time);
-        var faults = new SoakFaults(options, stage, parts).PlayAsync(over.Token);
+        var schedule = new SoakFaults(options, stage, parts);
+        clockSteps = schedule.ClockSteps;
+        var faults = schedule.PlayAsync(over.Token);
         try
         {
             for (var (isLast, judgeAt) = (false, GrowthPeriod); !isLast && problems.Count == 0;)
