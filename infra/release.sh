@@ -121,6 +121,7 @@ register_release() { echo "$version $commit" | cat $releases - | stage $releases
 
 begin_next_version() {
     local file
+    sed -E "/^(version|appVersion):/s|$pattern|$next|" infra/deploy/chart/Chart.yaml | stage infra/deploy/chart/Chart.yaml
     sed "s|<Version>$pattern<|<Version>$next<|" Directory.Build.props | stage Directory.Build.props
     sed "s|newTag: \"$pattern\"|newTag: \"$next\"|" $kustomization | stage $kustomization
     # Lock files name the versions of referenced projects. Editing them needs no network, and cannot update any other package.

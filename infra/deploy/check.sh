@@ -3,7 +3,7 @@
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 
-readonly wrong_usage=64 missing=69 broken=70 patience=180
+readonly wrong_usage=64
 
 usage() {
     cat <<'END'
@@ -13,8 +13,7 @@ Starts etcd, an API server and a controller manager of Kubernetes on three ports
 of this folder. Then it tries rollouts and evictions. No container runs: this script says which pods are ready. It never uses your own
 kubeconfig, and takes about a minute.
 
-If they are not on the PATH, it installs kubernetes-server, kubernetes-client and etcd from conda-forge into infra/deploy/.tools. For that
-it needs micromamba.
+On first use, it installs these programs from conda-forge into ~/.cache/multidc. For that it needs micromamba.
 
 exit codes: 0 done; 64 wrong usage; 69 a program is missing; 70 a check failed.
 END
@@ -22,66 +21,8 @@ END
 
 # shellcheck source=infra/functions.sh
 source "$here/../functions.sh"
-
-require_programs() {
-    PATH=$here/.tools/bin:$PATH
-    command -v openssl >/dev/null || die $missing "openssl is missing"
-    ! hash kube-apiserver kube-controller-manager kubectl etcd 2>/dev/null || return 0
-    command -v micromamba >/dev/null || die $missing "kube-apiserver, kube-controller-manager, kubectl or etcd is missing, and so is micromamba"
-    echo "installing kubernetes-server, kubernetes-client and etcd from conda-forge"
-    micromamba create --yes --quiet --prefix "$here/.tools" --override-channels --channel conda-forge kubernetes-server kubernetes-client etcd ||
-        die $missing "they could not be installed"
-}
-
-# The last one first: an API server does not end without its etcd.
-clean() {
-    local each
-    for each in "${started[@]}"; do
-        kill "$each" 2>/dev/null || true
-        wait "$each" 2>/dev/null || true
-    done
-    rm -rf "$run"
-}
-
-launch() {
-    "$@" >"$run/$1.log" 2>&1 &
-    started=($! "${started[@]}")
-}
-
-# until_true WHAT CONDITION...
-until_true() {
-    local what=$1 began=$SECONDS
-    shift
-    until "$@" >/dev/null 2>&1; do
-        [ $((SECONDS - began)) -lt $patience ] || { tail -n 5 "$run"/*.log >&2; die $broken "not within $patience s: $what"; }
-        sleep 1
-    done
-}
-
-start_kubernetes() {
-    local etcd=http://127.0.0.1:$((port + 1)) peer=http://127.0.0.1:$((port + 2)) token
-    token=$(openssl rand -hex 16)
-    echo "$token,admin,admin,system:masters" >"$run/tokens"
-    openssl genrsa -out "$run/accounts.key" 2048 2>/dev/null
-    export KUBECONFIG=$run/kubeconfig KUBECACHEDIR=$run/cache
-    cat >"$KUBECONFIG" <<END
-apiVersion: v1
-kind: Config
-clusters: [ { name: check, cluster: { server: "https://127.0.0.1:$port", certificate-authority: "$run/certs/apiserver.crt" } } ]
-users: [ { name: admin, user: { token: "$token" } } ]
-contexts: [ { name: check, context: { cluster: check, user: admin, namespace: east } } ]
-current-context: check
-END
-    launch etcd --data-dir "$run/etcd" --unsafe-no-fsync --listen-client-urls "$etcd" --advertise-client-urls "$etcd" \
-        --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" --initial-cluster "default=$peer"
-    launch kube-apiserver --etcd-servers "$etcd" --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --secure-port "$port" \
-        --endpoint-reconciler-type none --cert-dir "$run/certs" --token-auth-file "$run/tokens" --authorization-mode RBAC \
-        --service-cluster-ip-range 10.96.0.0/24 --disable-admission-plugins ServiceAccount --service-account-issuer check \
-        --service-account-key-file "$run/accounts.key" --service-account-signing-key-file "$run/accounts.key"
-    until_true "the API server is ready" test -s "$run/certs/apiserver.crt"
-    until_true "the API server is ready" kubectl get --raw /readyz
-    launch kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false --controllers statefulset,disruption
-}
+# shellcheck source=infra/deploy/control-plane.sh
+source "$here/control-plane.sh"
 
 # check WHAT CONDITION...: after a failure, the other checks go on.
 check() {
@@ -161,12 +102,12 @@ case ${1:-} in
     help | --help | -h) usage && exit ;;
     *[!0-9]*) die $wrong_usage "'$1' is no port; \"check.sh help\" shows the usage" ;;
 esac
-port=${1:-26440} started=() failed=0
+port=${1:-26440} failed=0
 require_programs
 run=$(mktemp -d)
 trap clean EXIT
 trap 'exit 130' INT TERM HUP
-start_kubernetes
+start_kubernetes "$port" $((port + 1)) $((port + 2))
 
 for datacenter in east west north; do check "$datacenter is accepted, with the strictest rules for pods" is_accepted $datacenter; done
 probe=$(kubectl get statefulset multidc --output 'jsonpath={..readinessProbe.httpGet.path}')

@@ -6,27 +6,35 @@ readonly wrong_usage=64 not_finished=75
 
 usage() {
     cat <<'END'
-usage: rollout.sh [--timeout SECONDS] [OPTION OF KUBECTL...]
+usage: rollout.sh [--timeout SECONDS] [--statefulset NAME] [OPTION OF KUBECTL...]
 
 Run it after "kubectl apply". It asks Kubernetes to evict each silo that has an older image or configuration. Kubernetes allows that for
 one silo at a time, and only while the shards go on without it. It ends when all silos are new and ready. You can stop it, and run it again.
 
-  --timeout    gives up after this time. Default: 3600
-  the rest     goes to kubectl, such as --context east --namespace shop
+  --timeout        gives up after this time. Default: 3600
+  --statefulset    the silos to replace. Default: multidc
+  the rest         goes to kubectl, such as --context east --namespace shop
 
 exit codes: 0 done; 1 kubectl failed; 64 wrong usage; 75 not finished in time.
 END
 }
 
-timeout=3600
-case ${1:-} in
-    help | --help | -h) usage && exit ;;
-    --timeout)
-        [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || { usage >&2 && exit $wrong_usage; }
-        timeout=$2
-        shift 2
-        ;;
-esac
+timeout=3600 statefulset=multidc
+while true; do
+    case ${1:-} in
+        help | --help | -h) usage && exit ;;
+        --timeout)
+            [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || { usage >&2 && exit $wrong_usage; }
+            timeout=$2
+            ;;
+        --statefulset)
+            [ -n "${2:-}" ] || { usage >&2 && exit $wrong_usage; }
+            statefulset=$2
+            ;;
+        *) break ;;
+    esac
+    shift 2
+done
 kubectl=(kubectl "$@")
 
 # evict POD UID: fails if Kubernetes says "not now". The UID protects a successor with the same name.
@@ -45,14 +53,16 @@ END
 of_set='{.metadata.namespace},{.metadata.generation},{.status.observedGeneration},{.status.updateRevision},{.spec.replicas}'
 of_pod='{.metadata.name},{.metadata.uid},{.metadata.labels.controller-revision-hash},{.metadata.deletionTimestamp}'
 of_pod+=',{.status.conditions[?(@.type=="Ready")].status}'
+# shellcheck disable=SC2016 # these are variables of the template
+selector=$("${kubectl[@]}" get statefulset "$statefulset" --template '{{range $k, $v := .spec.selector.matchLabels}},{{$k}}={{$v}}{{end}}')
 told=
 while true; do
-    set=$("${kubectl[@]}" get statefulset multidc --output "jsonpath=$of_set")
+    set=$("${kubectl[@]}" get statefulset "$statefulset" --output "jsonpath=$of_set")
     IFS=, read -r namespace generation observed newest wanted <<<"$set"
 
     # Until Kubernetes has seen the change, it names the revision before.
     if [ "$generation" = "$observed" ]; then
-        pods=$("${kubectl[@]}" get pods --selector app=multidc --output "jsonpath={range .items[*]}$of_pod{'\n'}{end}" | sort -r)
+        pods=$("${kubectl[@]}" get pods --selector "${selector#,}" --output "jsonpath={range .items[*]}$of_pod{'\n'}{end}" | sort -r)
         finished=0 outdated=0 unready=
         while IFS=, read -r pod uid revision deleted ready; do
             [ -n "$pod" ] || continue

@@ -5,6 +5,7 @@ public sealed class ReleaseScriptTests : IDisposable
 {
     private const string Releases = "tests/MultiDc.Upgrade.Tests/releases.txt";
     private const string Kustomization = "infra/deploy/base/kustomization.yaml";
+    private const string ChartFile = "infra/deploy/chart/Chart.yaml";
 
     private readonly TemporaryFolder folder = new();
 
@@ -17,6 +18,7 @@ public sealed class ReleaseScriptTests : IDisposable
         Write("CHANGELOG.md", "# Changelog\n\n## 1.9.0\n\nNot released yet.\n\n- A feature\n");
         Write(Releases, "1.8.0 abc\n");
         Write(Kustomization, "newTag: \"1.9.0\"\n");
+        Write(ChartFile, "version: 1.9.0\nappVersion: 1.9.0\nkubeVersion: 1.9.0\n");
         Write("a/packages.lock.json", """{ "Other": "[1.9.0, )", "MultiDc.Raft": "[1.9.0, )" }""");
         Write("a/PublicAPI.Shipped.txt", "#nullable enable\nFormat = 1\nKept");
         Write("a/PublicAPI.Unshipped.txt", "#nullable enable\n*REMOVED*Format = 1\nAdded\nFormat = 2\n");
@@ -46,6 +48,7 @@ public sealed class ReleaseScriptTests : IDisposable
         Assert.Equal($"1.8.0 abc\n1.9.0 {commit}\n", Read(Releases));
         Assert.Equal("<Version>1.10.0</Version>\n", Read("Directory.Build.props"));
         Assert.Equal("newTag: \"1.10.0\"\n", Read(Kustomization));
+        Assert.Equal("version: 1.10.0\nappVersion: 1.10.0\nkubeVersion: 1.9.0\n", Read(ChartFile));
         Assert.Equal("""{ "Other": "[1.9.0, )", "MultiDc.Raft": "[1.10.0, )" }""", Read("a/packages.lock.json"));
         Assert.Equal($"{commit}\n", Read("artifacts/1.9.0/packed"));
     }

@@ -1,0 +1,87 @@
+{{- /* Rules that span several values. values.schema.json checks each value on its own. */ -}}
+{{- $names := list -}}
+{{- $places := list -}}
+{{- $redises := list -}}
+{{- $witnesses := 0 -}}
+{{- $placeKey := ternary "zone" "gateway" (empty .Values.only) -}}
+{{- range $i, $dc := .Values.datacenters -}}
+  {{- $at := printf "datacenters[%d]" $i -}}
+  {{- $fullName := printf "%s-%s" $.Release.Name .name -}}
+  {{- if has .name $names -}}
+    {{- fail (printf "%s.name: %s is listed twice" $at .name) -}}
+  {{- end -}}
+  {{- $names = append $names .name -}}
+  {{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" $fullName) -}}
+    {{- fail (printf "%s.name: %s must begin with a letter, and have at most 52 letters, digits and hyphens" $at $fullName) -}}
+  {{- end -}}
+
+  {{- $place := get $dc $placeKey -}}
+  {{- if not $place -}}
+    {{- fail (printf "%s.%s is required. Each datacenter needs a zone, or a gateway if 'only' is set" $at $placeKey) -}}
+  {{- end -}}
+  {{- if has $place $places -}}
+    {{- fail (printf "%s.%s: two datacenters cannot share %s" $at $placeKey $place) -}}
+  {{- end -}}
+  {{- $places = append $places $place -}}
+  {{- if and .gateway (gt (splitList ":" (default "" .gateway) | last | atoi) 65535) -}}
+    {{- fail (printf "%s.gateway: the port of %s is greater than 65535" $at .gateway) -}}
+  {{- end -}}
+
+  {{- if and .redisSecret (not $.Values.only) (has .redisSecret $redises) -}}
+    {{- fail (printf "%s.redisSecret: each datacenter needs its own Redis, so that they fail independently" $at) -}}
+  {{- end -}}
+  {{- $redises = append $redises .redisSecret -}}
+  {{- if gt (int .silos) 1 -}}
+    {{- $first := lookup "v1" "Pod" $.Release.Namespace (print $fullName "-0") -}}
+    {{- if or (not .redisSecret) (eq (dig "metadata" "labels" "multidc/clustering" "" $first) "single") -}}
+      {{- fail (printf "%s.silos: several silos need Redis. First set %s.redisSecret and run upgrade.sh, then add silos" $at $at) -}}
+    {{- end -}}
+  {{- end -}}
+  {{- if .witness -}}
+    {{- $witnesses = add1 $witnesses -}}
+  {{- end -}}
+{{- end -}}
+
+{{- if and $witnesses (ge (mul 2 $witnesses) (len $names)) -}}
+  {{- fail "datacenters: those that hold data must outnumber those with witness: true" -}}
+{{- end -}}
+{{- if and .Values.only (not (has .Values.only $names)) -}}
+  {{- fail (printf "only: %s is not one of the datacenters (%s)" .Values.only (join ", " $names)) -}}
+{{- end -}}
+{{- if and .Values.backup.to .Values.backup.existingClaim -}}
+  {{- fail "backup.to and backup.existingClaim: set only one of them" -}}
+{{- end -}}
+{{- if and .Values.monitoring.alerts (not (fromYaml .Values.monitoring.alerts).groups) -}}
+  {{- fail "monitoring.alerts must be the content of a rule file: use --set-file monitoring.alerts=infra/monitoring/alerts.yml" -}}
+{{- end -}}
+
+{{- /* Kubernetes would delete the pods of a smaller or missing StatefulSet at once, regardless of the disruption budget. */ -}}
+{{- $wanted := dict -}}
+{{- range include "multidc.local" . | fromJsonArray -}}
+  {{- $_ := set $wanted .name . -}}
+{{- end -}}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
+  {{- $name := dig "metadata" "labels" "multidc/datacenter" "" . -}}
+  {{- if and $name (eq .metadata.name (printf "%s-%s" $.Release.Name $name)) -}}
+    {{- $dc := default dict (get $wanted $name) -}}
+    {{- if and (or (not $dc) (lt (int (default 1 $dc.silos)) (int .spec.replicas))) (ne $name $.Values.allowScaleDown) -}}
+      {{- fail (printf "datacenters or only: these values remove silos of %s. If they are drained, set allowScaleDown=%s" $name $name) -}}
+    {{- end -}}
+    {{- $clusterId := (get .spec.template.metadata.annotations "multidc/settings" | fromJson).MultiDc.ClusterId -}}
+    {{- if ne $clusterId $.Values.clusterId -}}
+      {{- fail (printf "clusterId cannot change from %s, because the stores belong to that system" $clusterId) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+
+{{- /* The pods, Services and secrets depend on these settings. */ -}}
+{{- $owned := list
+  "multidc:clusterid" "multidc:datacenter" "multidc:datacenters" "multidc:datafolder" "multidc:silokey" "silo:name" "silo:address"
+  "silo:listenaddress" "silo:siloport" "silo:gatewayport" "silo:clustering" "silo:redis" "web:address" "consulapi:address" "dns:address" -}}
+{{- range $section, $settings := .Values.settings -}}
+  {{- range $key, $_ := $settings -}}
+    {{- if has (lower (printf "%s:%s" $section $key)) $owned -}}
+      {{- fail (printf "settings.%s.%s is set by the chart. See values.yaml" $section $key) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}

@@ -1,0 +1,42 @@
+{{- $labels := merge (include "multidc.labels" . | fromYaml) .Values.monitoring.labels }}
+{{- with $secret := .Values.monitoring.tlsSecret }}
+{{- range $dc := include "multidc.local" $ | fromJsonArray }}
+{{- $context := dict "root" $ "dc" $dc }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ $dc.fullName }}
+  labels: {{ toJson $labels }}
+spec:
+  selector:
+    matchLabels: {{- include "multidc.datacenterLabels" $context | nindent 6 }}
+  endpoints:
+    - port: web
+      scheme: https
+      interval: 15s
+      tlsConfig:
+        {{- if $.Values.console.tlsSecret }}
+        serverName: {{ required "console.hostName is required to scrape a console with its own certificate" $.Values.console.hostName }}
+        {{- else }}
+        serverName: {{ include "multidc.serverName" $context | quote }}
+        {{- end }}
+        ca: { secret: { name: {{ quote $secret }}, key: ca.crt } }
+        cert: { secret: { name: {{ quote $secret }}, key: tls.crt } }
+        keySecret: { name: {{ quote $secret }}, key: tls.key }
+      # The alerts and dashboards rely on these labels.
+      relabelings:
+        - { targetLabel: job, replacement: multidc-{{ $dc.name }} }
+        - { targetLabel: system, replacement: {{ quote $.Values.clusterId }} }
+        - { targetLabel: location, replacement: {{ quote $dc.name }} }
+{{- end }}
+{{- end }}
+{{- with .Values.monitoring.alerts }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ $.Release.Name }}
+  labels: {{ toJson $labels }}
+spec: {{- fromYaml . | toYaml | nindent 2 }}
+{{- end }}

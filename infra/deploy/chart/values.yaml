@@ -1,0 +1,116 @@
+# See docs/operate/kubernetes.md for examples.
+
+image:
+  # Required: your build of infra/deploy/Containerfile.
+  repository: ""
+  # Default: the chart's appVersion. The tag of a 0.4 image must begin with "0.4.", because that release needs other settings.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# Required: the name of the system. It cannot be changed later.
+clusterId: ""
+
+# Required: all datacenters of the system, at least three. Each has these values:
+#   name         The datacenter's name.
+#   zone         The value of zoneLabel on its nodes. Required unless "only" is set.
+#   gateway      The host:port at which other clusters reach it. Required if "only" is set.
+#   silos        The number of silos. Default: 1.
+#   redisSecret  A secret whose key "redis" has the address and options of the datacenter's own Redis. Required for several silos.
+#   tlsSecret    A secret with the keys tls.crt, tls.key and ca.crt, to use instead of the certificates in existingSecret.
+#   witness      True if the datacenter votes but holds no data.
+datacenters: []
+
+# The one datacenter to install in this Kubernetes cluster. Default: all of them, each in its zone.
+only: ""
+zoneLabel: topology.kubernetes.io/zone
+
+# The one datacenter from which an upgrade may remove silos. Drain them first.
+allowScaleDown: ""
+
+# A secret with the key silo-key. Unless you use cert-manager or tlsSecret, it also needs ca.pem, and NAME.pem for each local datacenter.
+existingSecret: multidc
+
+# Secrets whose keys appear as further files in /etc/multidc, such as one for the setting MultiDc:Tls:RevokedFile.
+extraSecrets: []
+
+# The users who have all permissions.
+administrators: [admin]
+
+certManager:
+  # A private CA that fills in ca.crt, such as { name: multidc, kind: Issuer }. All clusters must use the same CA.
+  issuerRef: {}
+  # Each of these users gets a certificate in the secret RELEASE-user-NAME.
+  users: [admin]
+
+# Exposes only the gateway, for other clusters. The annotations keep it internal on AWS, Azure and Google Cloud.
+loadBalancer:
+  enabled: false
+  sourceRanges: []
+  annotations:
+    service.beta.kubernetes.io/aws-load-balancer-internal: "true"
+    service.beta.kubernetes.io/aws-load-balancer-scheme: internal
+    service.beta.kubernetes.io/azure-load-balancer-internal: "true"
+    networking.gke.io/load-balancer-type: Internal
+
+# Use 0.0.0.0 on nodes whose kernel has no IPv6 support.
+listenAddress: "::"
+
+storage:
+  # The class needs volumeBindingMode WaitForFirstConsumer. Default: the cluster's default class.
+  className: ""
+  size: 20Gi
+
+# The silo divides its memory limit between its heap and its store. A CPU limit only makes starts slower.
+resources:
+  requests:
+    cpu: 500m
+    memory: 4Gi
+  limits:
+    memory: 4Gi
+
+backup:
+  # An s3:// or azure:// address. Default: no backups.
+  to: ""
+  # Instead of an address: a ReadWriteMany volume claim that all silos share. The backups are in /backups/CLUSTER-ID.
+  existingClaim: ""
+  # A secret with the key backup.key. For an address without identity=machine, it also needs "credentials" with NAME=VALUE lines.
+  existingSecret: multidc-backup
+
+# These need the Prometheus Operator.
+monitoring:
+  # A secret with a user's tls.crt, tls.key and ca.crt. Setting it creates a ServiceMonitor for each datacenter.
+  tlsSecret: ""
+  # The content of infra/monitoring/alerts.yml, as set by --set-file. Setting it creates a PrometheusRule.
+  alerts: ""
+  labels: {}
+
+console:
+  # A secret with a tls.crt and tls.key for the name that browsers use. Default: the silo's certificate.
+  tlsSecret: ""
+  # That name. Prometheus needs it too, and the ca.crt in monitoring.tlsSecret must then include the certificate's CA.
+  hostName: ""
+
+consul:
+  enabled: false
+  # A secret with a tls.crt and tls.key for the name that clients use. Default: the silo's certificate.
+  tlsSecret: ""
+
+dns:
+  enabled: false
+  # Everybody who reaches the port can find the services that this user may read.
+  user: dns
+
+# Any other settings of docs/reference/configuration.md, such as { MultiDc: { Backup: { Keep: 30d } } }.
+settings: {}
+
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+podLabels: {}
+priorityClassName: ""
+serviceAccountName: ""
+
+test:
+  # How long "helm test" waits for the system to be safe. Helm's own --timeout must be longer.
+  timeoutSeconds: 280

@@ -1,0 +1,103 @@
+#!/usr/bin/env bash
+# Performs a rolling upgrade of a system that the Helm chart has installed: see usage below, and docs/operate/kubernetes.md.
+set -euo pipefail
+here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+
+readonly wrong_usage=64 missing=69 not_finished=75
+
+usage() {
+    cat <<'END'
+usage: upgrade.sh RELEASE [--namespace NAME] [--context NAME]... [OPTION OF HELM UPGRADE...]
+
+Runs "helm upgrade" with the chart in this folder, keeping the values that you have set before. It then replaces the outdated silos, one
+datacenter at a time, and continues only while "helm test" finds the system safe. You can interrupt it and run it again.
+
+  --context    a Kubernetes cluster. Repeat it to upgrade several clusters in that order. Default: the current one
+  the rest     goes to Helm, such as --set image.tag=0.5.0 or --values shop.yaml
+
+exit codes: 0 done; 1 Helm or kubectl failed; 64 wrong usage; 69 a program is missing; 75 the system did not become safe in time.
+END
+}
+
+# shellcheck source=infra/functions.sh
+source "$here/../functions.sh"
+
+require_safe() {
+    say "waiting until the system is safe"
+    local log seconds
+    # The test has its own timeout. Helm's is for a test that cannot start.
+    seconds=$(helm get values "$release" "${helm_place[@]}" --all | sed -n '/^test:/,/timeoutSeconds/s/^  timeoutSeconds: //p')
+    log=$(helm test "$release" "${helm_place[@]}" --timeout "$((seconds + 120))s" 2>&1) && return
+    say "$log"
+    kubectl "${kubectl_place[@]}" logs "$release-test" --tail 5 >&2 || say "the test has no log. Can its image be pulled?"
+    die $not_finished "the system is not safe, so no further silo was stopped. If a silo is down because of a value that you have" \
+        "now corrected, replace it with 'kubectl delete pod', and run this again"
+}
+
+# A silo that cannot start would block the upgrade that fixes it. It is down already, so deleting it takes nothing away.
+replace_stuck_silos() {
+    local generation newest pods pod phase started
+    generation=$(kubectl "${kubectl_place[@]}" get statefulset "$1" --output 'jsonpath={.metadata.generation}')
+    kubectl "${kubectl_place[@]}" wait statefulset "$1" --for "jsonpath={.status.observedGeneration}=$generation" >/dev/null
+    newest=$(kubectl "${kubectl_place[@]}" get statefulset "$1" --output 'jsonpath={.status.updateRevision}')
+    pods=$(kubectl "${kubectl_place[@]}" get pods \
+        --selector "$selector,multidc/datacenter=${1#"$release-"},controller-revision-hash!=$newest" \
+        --output 'jsonpath={range .items[*]}{.metadata.name} {.status.phase} {..containerStatuses[?(@.name=="silo")].started}{"\n"}{end}')
+    while read -r pod phase started; do
+        if [ "$phase" = Pending ] || [ "$started" = false ]; then
+            kubectl "${kubectl_place[@]}" delete pod "$pod" --wait=false
+        fi
+    done <<<"$pods"
+}
+
+list_pods() { kubectl "${kubectl_place[@]}" get pods --selector "$selector" --output 'jsonpath={.items[*].metadata.uid}'; }
+
+upgrade_cluster() {
+    local sets set pods
+    helm upgrade "$release" "$here/chart" "${helm_place[@]}" --reset-then-reuse-values --hide-notes ${options[@]+"${options[@]}"}
+    sets=$(kubectl "${kubectl_place[@]}" get statefulsets --selector "$selector" --output 'jsonpath={.items[*].metadata.name}')
+    for set in $sets; do replace_stuck_silos "$set"; done
+    require_safe
+    for set in $sets; do
+        echo "datacenter ${set#"$release-"}:"
+        pods=$(list_pods)
+        "$here/rollout.sh" --statefulset "$set" "${kubectl_place[@]}"
+        # Readiness lags by a few seconds, so it does not prove that the new silo has caught up.
+        [ "$(list_pods)" = "$pods" ] || require_safe
+    done
+}
+
+case ${1:-} in
+    help | --help | -h) usage && exit ;;
+    "" | -*) usage >&2 && exit $wrong_usage ;;
+esac
+release=$1 namespace=${HELM_NAMESPACE:-} contexts=() options=()
+shift
+while [ $# -gt 0 ]; do
+    case $1 in
+        --namespace=* | --context=* | --kube-context=* | --kubeconfig=* | -n=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" ;;
+        -n?*) set -- -n "${1#-n}" "${@:2}" ;;
+        --namespace | -n | --context | --kube-context | --kubeconfig)
+            [ -n "${2:-}" ] || die $wrong_usage "$1 needs a value"
+            case $1 in
+                --namespace | -n) namespace=$2 ;;
+                --kubeconfig) export KUBECONFIG=$2 ;;
+                *) contexts+=("$2") ;;
+            esac
+            shift 2
+            ;;
+        --dry-run*) die $wrong_usage "for a dry run, use \"helm upgrade\" itself" ;;
+        *) options+=("$1") && shift ;;
+    esac
+done
+
+hash helm kubectl || die $missing "helm and kubectl must be on the PATH"
+selector=app.kubernetes.io/name=multidc,app.kubernetes.io/instance=$release,app.kubernetes.io/component=silo
+# The current context is read once, because it could be switched during the upgrade. Inside a pod, it is empty.
+[ ${#contexts[@]} -gt 0 ] || contexts=("${HELM_KUBECONTEXT:-$(kubectl config view --output 'jsonpath={.current-context}')}")
+for context in "${contexts[@]}"; do
+    helm_place=(--kube-context "$context" --namespace "$namespace")
+    kubectl_place=(--context "$context" --namespace "$namespace")
+    upgrade_cluster
+done
+echo "all silos are upgraded, and the system is safe"

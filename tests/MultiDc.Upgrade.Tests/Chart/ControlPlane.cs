@@ -1,0 +1,132 @@
+using k8s;
+using k8s.Models;
+using MultiDc.Testing;
+
+namespace MultiDc.Upgrade.Tests.Chart;
+
+/// <summary>A real Kubernetes control plane on loopback, with two nodes in each of three zones. It has no kubelet.</summary>
+public sealed class ControlPlane : IAsyncLifetime, IDisposable
+{
+    internal const string ZoneLabel = "topology.kubernetes.io/zone";
+
+    internal static readonly string[] Datacenters = ["east", "west", "north"];
+    internal static readonly string ChartFolder = Repository.PathOf("infra", "deploy", "chart");
+
+    private const string Ready = "the tools are in ";
+    private const int VolumesPerZone = 12;
+
+    private readonly TemporaryFolder folder = new();
+    private RunningProcess process = null!;
+    private string tools = "";
+
+    internal Kubernetes Api { get; private set; } = null!;
+
+    /// <summary>The values file of the manual's example for three zones.</summary>
+    internal string ZoneValues => ValuesWith("zone: ");
+
+    internal string ClusterValues => ValuesWith("gateway: ");
+
+    private string KubeConfig => folder.File("run/kubeconfig");
+
+    public async Task InitializeAsync()
+    {
+        process = new TestProcess(
+            Script("control-plane.sh"), folder.File("run"), $"{TestPorts.Next()}", $"{TestPorts.Next()}", $"{TestPorts.Next()}").Start();
+        tools = (await process.WaitForLineAsync(Ready))[Ready.Length..];
+        Api = new(await KubernetesClientConfiguration.BuildConfigFromConfigFileAsync(new FileInfo(KubeConfig)));
+        string[] objects =
+        [
+            """
+            apiVersion: storage.k8s.io/v1
+            kind: StorageClass
+            metadata: { name: zonal, annotations: { storageclass.kubernetes.io/is-default-class: "true" } }
+            provisioner: kubernetes.io/no-provisioner
+            volumeBindingMode: WaitForFirstConsumer
+            """,
+            .. Datacenters.Select(ZoneOf).SelectMany(NodesAndVolumesOf),
+        ];
+        (await Tool("kubectl", "create", "--validate=false", "--filename", "-").RunAsync(string.Join("\n---\n", objects))).EnsureSuccess();
+    }
+
+    public async Task DisposeAsync()
+    {
+        Api?.Dispose();
+        await process.DisposeAsync();
+    }
+
+    public void Dispose() => folder.Dispose();
+
+    internal static string Script(string name) => Repository.PathOf("tests", "MultiDc.Upgrade.Tests", "Chart", name);
+
+    internal static string ZoneOf(string datacenter) => $"eu-central-1{(char)('a' + Array.IndexOf(Datacenters, datacenter))}";
+
+    /// <summary>Helm, kubectl or a script that uses them, without any of the caller's own settings for them.</summary>
+    internal TestProcess Tool(string program, params string[] arguments) => new(
+        "env", ["-i", $"PATH={tools}:/usr/bin:/bin", $"HOME={folder.Path}", $"KUBECONFIG={KubeConfig}", program, .. arguments]);
+
+    internal async Task<string> RunAsync(string program, params string[] arguments) =>
+        (await Tool(program, arguments).RunAsync()).EnsureSuccess().Output;
+
+    internal async Task<string> InstallAsync(string space, string values, params string[] options)
+    {
+        var labels = new Dictionary<string, string> { ["pod-security.kubernetes.io/enforce"] = "restricted" };
+        await Api.CoreV1.CreateNamespaceAsync(new() { Metadata = new() { Name = space, Labels = labels } });
+        return await RunAsync("helm", ["install", "multidc", ChartFolder, "--namespace", space, "--values", values, .. options]);
+    }
+
+    internal async Task<IList<V1Pod>> SilosAsync(string space) =>
+        (await Api.CoreV1.ListNamespacedPodAsync(space, labelSelector: "app.kubernetes.io/component=silo")).Items;
+
+    /// <summary>Reports a pod's state, as a kubelet does.</summary>
+    internal Task ReportAsync(V1Pod pod, string phase, bool isReady, bool hasStarted = true)
+    {
+        var status = new
+        {
+            phase,
+            conditions = new[] { new { type = "Ready", status = $"{isReady}" } },
+            containerStatuses = new[] { new { name = pod.Spec.Containers[0].Name, started = hasStarted } },
+        };
+        return Api.CoreV1.PatchNamespacedPodStatusAsync(new(new { status }, V1Patch.PatchType.MergePatch), pod.Name(), pod.Namespace());
+    }
+
+    /// <summary>Returns false if the disruption budget forbids the eviction.</summary>
+    internal async Task<bool> TryEvictAsync(string space, string pod)
+    {
+        try
+        {
+            await Api.CoreV1.CreateNamespacedPodEvictionAsync(new() { Metadata = new() { Name = pod } }, pod, space);
+            return true;
+        }
+        catch (k8s.Autorest.HttpOperationException refusal) when (refusal.Response.StatusCode == System.Net.HttpStatusCode.TooManyRequests)
+        {
+            return false;
+        }
+    }
+
+    private static IEnumerable<string> NodesAndVolumesOf(string zone)
+    {
+        var nodes = Enumerable.Range(0, 2).Select(number => $$"""
+            apiVersion: v1
+            kind: Node
+            metadata: { name: {{zone}}-{{number}}, labels: { {{ZoneLabel}}: {{zone}}, kubernetes.io/hostname: {{zone}}-{{number}} } }
+            status: { capacity: { cpu: "64", memory: 256Gi, pods: "100" } }
+            """);
+        return nodes.Concat(Enumerable.Range(0, VolumesPerZone).Select(number => $$"""
+            apiVersion: v1
+            kind: PersistentVolume
+            metadata: { name: {{zone}}-{{number}} }
+            spec:
+              storageClassName: zonal
+              capacity: { storage: 20Gi }
+              accessModes: [ReadWriteOnce]
+              local: { path: /unused }
+              nodeAffinity:
+                required: { nodeSelectorTerms: [{ matchExpressions: [{ key: {{ZoneLabel}}, operator: In, values: [{{zone}}] }] }] }
+            """));
+    }
+
+    private string ValuesWith(string text) => folder.File(
+        $"{text.TrimEnd(':', ' ')}.yaml",
+        File.ReadAllText(Repository.PathOf("docs", "operate", "kubernetes.md")).Split("```yaml\n").Skip(1)
+            .Select(static rest => rest.Split("```")[0]).First(block => block.Contains(text, StringComparison.Ordinal)));
+}
