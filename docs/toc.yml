@@ -71,6 +71,8 @@
       href: operate/checklist.md
     - name: Deployment
       href: operate/deploy.md
+    - name: Kubernetes with Helm
+      href: operate/kubernetes.md
     - name: Size a silo
       href: operate/memory.md
     - name: Stores
@@ -143,6 +145,8 @@
     href: reference/metrics.md
   - name: Limits
     href: reference/limits.md
+  - name: Clocks
+    href: reference/clocks.md
   - name: Platforms
     href: reference/platforms.md
   - name: Performance
