@@ -52,11 +52,20 @@ replace_stuck_silos() {
 
 list_pods() { kubectl "${kubectl_place[@]}" get pods --selector "$selector" --output 'jsonpath={.items[*].metadata.uid}'; }
 
-upgrade_cluster() {
-    local sets set pods
-    helm upgrade "$release" "$here/chart" "${helm_place[@]}" --reset-then-reuse-values --hide-notes ${options[@]+"${options[@]}"}
-    sets=$(kubectl "${kubectl_place[@]}" get statefulsets --selector "$selector" --output 'jsonpath={.items[*].metadata.name}')
+list_sets() { kubectl "${kubectl_place[@]}" get statefulsets --selector "$selector" --output 'jsonpath={.items[*].metadata.name}'; }
+
+# Permission to remove silos is not kept for later upgrades.
+apply_values() {
+    local sets set
+    helm upgrade "$release" "$here/chart" "${helm_place[@]}" --reset-then-reuse-values --hide-notes --set allowScaleDown= \
+        ${options[@]+"${options[@]}"}
+    sets=$(list_sets)
     for set in $sets; do replace_stuck_silos "$set"; done
+}
+
+replace_silos() {
+    local sets set pods
+    sets=$(list_sets)
     require_safe
     for set in $sets; do
         echo "datacenter ${set#"$release-"}:"
@@ -95,9 +104,12 @@ hash helm kubectl || die $missing "helm and kubectl must be on the PATH"
 selector=app.kubernetes.io/name=multidc,app.kubernetes.io/instance=$release,app.kubernetes.io/component=silo
 # The current context is read once, because it could be switched during the upgrade. Inside a pod, it is empty.
 [ ${#contexts[@]} -gt 0 ] || contexts=("${HELM_KUBECONTEXT:-$(kubectl config view --output 'jsonpath={.current-context}')}")
-for context in "${contexts[@]}"; do
-    helm_place=(--kube-context "$context" --namespace "$namespace")
-    kubectl_place=(--context "$context" --namespace "$namespace")
-    upgrade_cluster
+# All clusters get the values first, because the silo that they fix may be in the last one.
+for step in apply_values replace_silos; do
+    for context in "${contexts[@]}"; do
+        helm_place=(--kube-context "$context" --namespace "$namespace")
+        kubectl_place=(--context "$context" --namespace "$namespace")
+        $step
+    done
 done
 echo "all silos are upgraded, and the system is safe"

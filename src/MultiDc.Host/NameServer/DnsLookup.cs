@@ -67,7 +67,8 @@ internal sealed record DnsLookup(Registry? Services, Registry? Nodes, Rights? Ri
     private string[] Qualify(string[] alias, string datacenter, string[] zone)
     {
         if (datacenter != Datacenters[0] && DnsName.Parse(alias, zone) is { Kind: DnsNameKind.Node, Datacenter: "" } node
-            && ByNode[node.Subject].Any(one => one.Registration.Datacenter == datacenter))
+            && ByNode[node.Subject].Any(one => one.Registration.Datacenter == datacenter
+                && new PlacedInstance(one, null).CanFillIn(IsOnNetwork)))
         {
             return [.. alias[..^zone.Length], datacenter, .. zone];
         }

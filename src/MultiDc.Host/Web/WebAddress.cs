@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using MultiDc.Access;
 using MultiDc.Server.Hosting;
 
@@ -19,6 +20,10 @@ internal static class WebAddress
 
         const string local = "localhost";
         var numeric = text.StartsWith(local, StringComparison.OrdinalIgnoreCase) ? $"{usual.Address}{text[local.Length..]}" : text;
+        if (!Socket.OSSupportsIPv6)
+        {
+            numeric = numeric.Replace("[::]", "0.0.0.0", StringComparison.Ordinal);
+        }
 
         // An IPv6 address has colons of its own, and stands in brackets before a port.
         var hasPort = numeric.StartsWith('[')

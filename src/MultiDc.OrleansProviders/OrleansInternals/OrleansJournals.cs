@@ -47,6 +47,6 @@ internal static class OrleansJournals
         }
 
         var events = (object[])CurrentBatch.Invoke(adaptor)!;
-        return Enumerable.Reverse(events).Where(static one => Position.Get<int>(one) < 0);
+        return Enumerable.Range(1, events.Length).Select(i => events[^i]).Where(static one => Position.Get<int>(one) < 0);
     }
 }

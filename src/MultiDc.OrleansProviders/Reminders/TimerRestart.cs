@@ -13,13 +13,15 @@ namespace MultiDc.OrleansProviders.Reminders;
 internal sealed partial class TimerRestart(IServiceProvider services, TimeProvider time)
 {
     private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(1);
 
     private DateTimeOffset lastTime = time.GetUtcNow();
     private long lastTimestamp = time.GetTimestamp();
-    private int stepsBack;
+    private int steps;
+    private long readAt;
     private Task? refreshing;
 
-    /// <summary>Gives the rows other ETags after each step back, if the reminder service is reading them.</summary>
+    /// <summary>Gives the rows other ETags after each step, if the reminder service is reading them.</summary>
     public async Task<ReminderTableData> MarkAsync(Task<ReminderTableData> reading)
     {
         if (services.GetRequiredService<IGrainContextAccessor>().GrainContext is not (IReminderService and GrainService service)
@@ -28,48 +30,49 @@ internal sealed partial class TimerRestart(IServiceProvider services, TimeProvid
             return await reading;
         }
 
-        refreshing ??= RefreshWhileBehindAsync(service);
+        readAt = time.GetTimestamp();
+        refreshing ??= RefreshWhenOverdueAsync(service);
         var rows = await reading;
         var now = time.GetUtcNow();
-        if (time.GetElapsedTime(lastTimestamp) - (now - lastTime) > Tolerance)
+        if ((time.GetElapsedTime(lastTimestamp) - (now - lastTime)).Duration() > Tolerance)
         {
-            stepsBack++;
+            steps++;
         }
 
         lastTime = now;
         lastTimestamp = time.GetTimestamp();
-        if (stepsBack > 0)
+        if (steps > 0)
         {
             foreach (var row in rows.Reminders)
             {
-                row.ETag = $"{row.ETag}/{stepsBack}";
+                row.ETag = $"{row.ETag}/{steps}";
             }
         }
 
         return rows;
     }
 
-    // Orleans' own refresh sleeps through a step back too, so this replaces it. It runs on the service's scheduler.
-    private async Task RefreshWhileBehindAsync(GrainService service)
+    // Orleans' own refresh sleeps for the length of a step back, even if the step is undone. This runs on the service's scheduler.
+    private async Task RefreshWhenOverdueAsync(GrainService service)
     {
         var period = services.GetRequiredService<IOptions<ReminderOptions>>().Value.RefreshReminderListPeriod;
         var stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         var logger = services.GetRequiredService<ILogger<TimerRestart>>();
-        var latest = time.GetUtcNow();
+        var before = time.GetUtcNow();
+        var hasSteppedBack = false;
         while (!stopping.IsCancellationRequested)
         {
-            await Task.Delay(period, time, stopping);
+            await Task.Delay(CheckPeriod, time, stopping);
+            hasSteppedBack |= time.GetUtcNow() < before;
+            before = time.GetUtcNow();
+            if (!hasSteppedBack || time.GetElapsedTime(readAt) < period + CheckPeriod)
+            {
+                continue;
+            }
+
             try
             {
-                var now = time.GetUtcNow();
-                if (now >= latest)
-                {
-                    latest = now;
-                }
-                else
-                {
-                    await service.OnRangeChange(RangeOf(service), RangeOf(service), increased: false);
-                }
+                await service.OnRangeChange(RangeOf(service), RangeOf(service), increased: false);
             }
             catch (Exception exception) when (!stopping.IsCancellationRequested)
             {

@@ -40,7 +40,6 @@ internal sealed partial class FutureMembers(IServiceProvider services, ILocalSil
                 return Redated(entry, SiloStatus.Dead, now);
             }
 
-            // If that silo is alive, its next heartbeat overwrites the time.
             if (entry.StartTime > now + Tolerance || entry.IAmAliveTime > now + Tolerance)
             {
                 return Redated(entry, entry.Status, now);
@@ -105,14 +104,12 @@ internal sealed partial class FutureMembers(IServiceProvider services, ILocalSil
 
     private async Task CorrectAsync(IMembershipTable table, CancellationToken cancellationToken)
     {
-        var corrected = new HashSet<SiloAddress>();
+        var settled = await FindLiveSilosAheadAsync(table, cancellationToken).ConfigureAwait(false);
         for (var writes = 0; writes < MaxWrites; writes++)
         {
             var read = await table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
-
-            // A live silo whose clock is ahead keeps writing future heartbeats, so each entry is corrected only once.
             var entries = read.Members.Select(static member => member.Item1).Where(entry =>
-                !corrected.Contains(entry.SiloAddress) || entry.SiloAddress.Endpoint.Equals(silo.SiloAddress.Endpoint));
+                !settled.Contains(entry.SiloAddress) || entry.SiloAddress.Endpoint.Equals(silo.SiloAddress.Endpoint));
 
             // Orleans writes the system's time into the table, whatever clock is registered.
             if (NextCorrection([.. entries], silo, TimeProvider.System.GetUtcNow().UtcDateTime) is not { } correction)
@@ -122,10 +119,30 @@ internal sealed partial class FutureMembers(IServiceProvider services, ILocalSil
 
             if (await WriteAsync(table, read, correction, cancellationToken).ConfigureAwait(false))
             {
-                corrected.Add(correction.SiloAddress);
+                settled.Add(correction.SiloAddress);
                 LogCorrected(logger, correction.SiloAddress, correction.Status);
             }
         }
+    }
+
+    // This silo's clock may be the wrong one. Backdating live silos would lower the number of votes that evicts one.
+    private async Task<HashSet<SiloAddress>> FindLiveSilosAheadAsync(IMembershipTable table, CancellationToken cancellationToken)
+    {
+        var limit = TimeProvider.System.GetUtcNow().UtcDateTime + Tolerance;
+        var before = await table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
+        var heartbeats = before.Members.Select(static member => member.Item1)
+            .Where(entry => entry.Status != SiloStatus.Dead && !entry.SiloAddress.Endpoint.Equals(silo.SiloAddress.Endpoint))
+            .Where(entry => entry.IAmAliveTime > limit)
+            .ToDictionary(static entry => entry.SiloAddress, static entry => entry.IAmAliveTime);
+        if (heartbeats.Count == 0)
+        {
+            return [];
+        }
+
+        var period = services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value.IAmAliveTablePublishTimeout;
+        await Task.Delay(2 * period, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+        var after = await table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
+        return [.. heartbeats.Keys.Where(address => after.TryGet(address)?.Item1.IAmAliveTime != heartbeats[address])];
     }
 
     private static async Task<bool> WriteAsync(

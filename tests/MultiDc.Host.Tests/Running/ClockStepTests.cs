@@ -30,6 +30,18 @@ public sealed class ClockStepTests
     }
 
     [Fact]
+    public async Task A_silo_whose_clock_is_behind_joins_without_backdating_the_others()
+    {
+        await using var silos = new SiloProcesses("dc1");
+        var redis = await silos.StartRedisAsync();
+        await silos.Start("dc1", [.. redis, "Silo:IAmAlivePeriod=00:00:02"]).WaitForLineAsync(Serves);
+        await silos.SetClockAsync("dc1", -2);
+        var behind = silos.Start("dc1", [.. redis, "Silo:Name=dc1/second", .. silos.Elsewhere()]);
+        await behind.WaitForLineAsync(Serves);
+        Assert.DoesNotContain("[1810]", behind.All);
+    }
+
+    [Fact]
     public async Task After_a_step_back_a_silo_accepts_its_own_calls_and_activates_grains()
     {
         await using var silos = new SiloProcesses("dc1");

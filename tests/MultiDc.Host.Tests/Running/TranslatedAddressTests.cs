@@ -80,6 +80,18 @@ public sealed class TranslatedAddressTests : IDisposable
         Assert.Contains("[2001:db8::5]:8600", silo.Out);
     }
 
+    [Fact]
+    public async Task Without_IPv6_its_wildcard_means_all_IPv4_addresses()
+    {
+        var settings = RunningSilo.Settings(FreePorts.Find(), folder.New(), "Dns:Address=[::]:0");
+        await using var silo = new TestProcess(TestProcess.Dotnet, [RealCommand.Assembly, "run", .. settings])
+        {
+            Folder = folder.Path,
+            Environment = { ["DOTNET_SYSTEM_NET_DISABLEIPV6"] = "1" },
+        }.Start();
+        Assert.StartsWith("DNS is at 0.0.0.0:", await silo.WaitForLineAsync("DNS is at"));
+    }
+
     private Task<RunningSilo> StartAsync(FreePorts ports, params string[] settings) =>
         RunningSilo.StartAsync(folder.Path, RunningSilo.Settings(ports, folder.New(), settings));
 

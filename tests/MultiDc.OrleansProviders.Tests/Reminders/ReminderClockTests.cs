@@ -13,7 +13,7 @@ public sealed class ReminderClockTests : ProviderTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_reminder_continues_after_a_clock_that_was_ahead_is_corrected(bool claimsTicks)
+    public async Task A_reminder_continues_after_clock_steps_in_both_directions(bool claimsTicks)
     {
         var row = ReminderTableTests.Row(GrainId.Create("probe", "ada"));
         row.StartAt = DateTime.UtcNow;
@@ -36,6 +36,12 @@ public sealed class ReminderClockTests : ProviderTests
         await Task.Delay(row.Period / 3);
         clock.Shift = default;
         await UntilAsync(() => host.Received.Ticks.Any(static number => number < TimeSpan.SecondsPerDay), host.Log.Warnings);
+
+        // Before its start, the reminder is unloaded. Orleans' refresh still sleeps when the clock has caught up again.
+        clock.Shift = TimeSpan.FromDays(-1);
+        await Task.Delay(4 * row.Period);
+        clock.Shift = TimeSpan.FromDays(367);
+        await UntilAsync(() => host.Received.Ticks.Any(static number => number > 366 * TimeSpan.SecondsPerDay), host.Log.Warnings);
     }
 
     private sealed class ShiftedClock : TimeProvider

@@ -44,7 +44,7 @@ internal sealed class FarCluster : IAsyncDisposable
                 orleans.Services.AddSingleton(Options.Create(new MultiDcOptions { ClusterId = Id }));
                 orleans.Services.AddSingleton<IDatacenterLinks>(new FakeLinks(new(Id)));
                 orleans.Services.AddSingleton<ISiloTopology>(new NoSilos());
-                orleans.Services.AddSingleton<OpenPorts>();
+                orleans.Services.AddSingleton<OpenPorts>().AddSingleton(TestGate.Open).AddSingleton<SiloKeyCheck>();
                 orleans.Services.AddSingleton<IBackupIdentityStore, NoBackups>();
                 orleans.AddGrainDirectory(SiloLocalGrainDirectory.Name, static (_, _) => new SiloLocalGrainDirectory());
                 orleans.UseDevelopmentClustering(new IPEndPoint(IPAddress.Loopback, ports[0]));

@@ -66,25 +66,19 @@ public sealed class ChartTests(ControlPlane plane) : IClassFixture<ControlPlane>
         {
             await plane.InstallAsync(cluster, plane.ClusterValues, "--set", $"only={datacenter}");
             await plane.RunAsync("kubectl", "config", "set-context", cluster, "--cluster=check", "--user=admin", $"--namespace={cluster}");
-            await plane.ReportAsync((await ScheduledAsync(cluster, 1))[0], "Running", isReady: true, hasStarted: cluster == "second");
+            await plane.ReportAsync((await ScheduledAsync(cluster, 1))[0], "Running", isReady: true, hasStarted: cluster == "first");
         }
 
         await using var upgrade = plane.Tool(
             Repository.PathOf("infra", "deploy", "upgrade.sh"), "multidc", "--context=first", "--context", "second",
             "--set", "image.tag=new").Start();
-        await upgrade.WaitForLineAsync("pod \"multidc-east-0\" deleted");
-        await plane.Api.CoreV1.DeleteNamespacedPodAsync("multidc-east-0", "first", gracePeriodSeconds: 0);
-        await plane.ReportAsync((await ScheduledAsync("first", 1))[0], "Running", isReady: true);
-        foreach (var (cluster, phase) in clusters.Zip(["Succeeded", "Failed"]))
-        {
-            var test = await Until.SeenAsync(
-                () => plane.Api.CoreV1.ListNamespacedPodAsync(cluster, fieldSelector: "metadata.name=multidc-test"),
-                static pods => pods.Items.Count > 0);
-            await plane.ReportAsync(test.Items[0], phase, isReady: false);
-        }
-
+        await upgrade.WaitForLineAsync("pod \"multidc-west-0\" deleted");
+        var test = await Until.SeenAsync(
+            () => plane.Api.CoreV1.ListNamespacedPodAsync("first", fieldSelector: "metadata.name=multidc-test"),
+            static pods => pods.Items.Count > 0);
+        await plane.ReportAsync(test.Items[0], "Failed", isReady: false);
         Assert.Equal(75, (await upgrade.WaitForExitAsync()).ExitCode);
-        Assert.Null(Assert.Single(await plane.SilosAsync("second")).DeletionTimestamp());
+        Assert.Null(Assert.Single(await plane.SilosAsync("first")).DeletionTimestamp());
     }
 
     [Fact]
