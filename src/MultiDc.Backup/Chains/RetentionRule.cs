@@ -21,7 +21,17 @@ internal static class RetentionRule
             return point.At > chain.Name.BegunAt;
         }
 
+        // Overlapping writers make branches, and the shorter branch can have the latest point.
+        var later = chain.Points.Where(one => one.At >= point.At || one.StoredAt > point.StoredAt).Select(static one => one.Number);
+        if (point.At > last.At && later.Intersect(BranchedNumbersOf(chain)).Any())
+        {
+            return false;
+        }
+
         var isEarlierChain = other.Kind == chain.Name.Kind && other.BegunAt < chain.Name.BegunAt;
         return !isEarlierChain && point.At > last.At && point.StoredAt >= last.StoredAt;
     }
+
+    private static IEnumerable<int> BranchedNumbersOf(ListedChain chain) =>
+        chain.Segments.CountBy(static one => one.Number).Where(static same => same.Value > 1).Select(static same => same.Key);
 }

@@ -72,7 +72,9 @@ public sealed class PodTests(ControlPlane plane, ITestOutputHelper output) : ICl
             string[] values = ["--values", plane.ZoneValues, "--set", "image.tag=today,datacenters[0].redisSecret=redis-east"];
             await UpgradeAsync(values);
             await UpgradeAsync([.. values, "--set", "datacenters[0].silos=2"]);
-            Assert.Contains("multidc-east-1", await ExecAsync(kubelet, "silo", "list"));
+            await Until.SeenAsync(
+                () => kubelet.Serving.First().Exec("multidc", "silo", "list").RunAsync(),
+                static list => list.ExitCode == 0 && list.Output.Contains("multidc-east-1"));
             await writes.WaitForMoreAsync();
         }
 
