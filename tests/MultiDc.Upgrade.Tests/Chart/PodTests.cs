@@ -85,7 +85,8 @@ public sealed class PodTests(ControlPlane plane, ITestOutputHelper output) : ICl
     {
         var process = $"/proc/{kubelet.ProcessOf(kubelet.Serving.First())}";
         Assert.Contains("Uid:\t1654\t1654", await File.ReadAllTextAsync($"{process}/status"));
-        Assert.Contains("Read-only", Assert.Throws<IOException>(() => File.WriteAllText($"{process}/root/opt/file", "")).Message);
+        var fileInContainer = Path.Combine(process, "root", "opt", "file");
+        Assert.Contains("Read-only", Assert.Throws<IOException>(() => File.WriteAllText(fileInContainer, "")).Message);
         Assert.Contains("safe: all replicas run", await ExecAsync(kubelet, "status", "--wait", "safe"));
         Assert.Contains("All silos run on one machine", (await kubelet.Serving.First().Exec("multidc", "doctor").RunAsync()).Output);
 
