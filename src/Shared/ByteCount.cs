@@ -4,6 +4,8 @@ using System.Globalization;
 namespace MultiDc.Backup.Shared;
 #elif MULTIDC_ROUTING
 namespace MultiDc.Routing.Shared;
+#elif MULTIDC_PROVIDERS
+namespace MultiDc.OrleansProviders.Shared;
 #else
 namespace MultiDc.CommandLine;
 #endif

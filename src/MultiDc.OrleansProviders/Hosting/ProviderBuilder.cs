@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.Shared;
 using Orleans.Providers;
 using Orleans.Storage;
 
@@ -20,7 +21,7 @@ internal abstract partial class ProviderBuilder
     protected static Action<OptionsBuilder<TOptions>> From<TOptions>(IConfigurationSection section)
         where TOptions : MultiDcProviderOptions => builder => builder.Configure<IServiceProvider>((options, services) =>
     {
-        EmptySetting.RemoveAll(section, options).Bind(options);
+        Bind(section, options);
         List<string> known = ["ProviderType", .. typeof(TOptions).GetProperties().Select(static property => property.Name)];
         if (options is MultiDcStorageOptions storage)
         {
@@ -45,6 +46,19 @@ internal abstract partial class ProviderBuilder
             LogEmpty(logger, empty.Warning);
         }
     });
+
+    private static void Bind(IConfigurationSection section, object options)
+    {
+        // Sizes are expanded in a copy, because the configuration belongs to the application.
+        var values = EmptySetting.RemoveAll(section, options).AsEnumerable();
+        var copy = new ConfigurationBuilder().AddInMemoryCollection(values).Build().GetSection(section.Path);
+        if (SizeSettings.Expand(copy, options.GetType()) is [var problem, ..])
+        {
+            throw new OrleansConfigurationException(problem);
+        }
+
+        copy.Bind(options);
+    }
 
     [LoggerMessage(6304, LogLevel.Warning, "The provider setting {Problem}")]
     private static partial void LogEmpty(ILogger logger, string problem);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using MultiDc.Routing.Shared;
 using static MultiDc.Routing.Settings.SettingTypes;
 
 namespace MultiDc.Routing.Settings;

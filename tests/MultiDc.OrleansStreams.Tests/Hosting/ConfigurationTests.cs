@@ -20,6 +20,14 @@ public sealed class ConfigurationTests(UnstartedHosts hosts) : IClassFixture<Uns
     }
 
     [Fact]
+    public void A_size_can_have_a_unit() =>
+        Assert.Equal(4L << 30, ProviderOf(hosts.Silo(static _ => { }, Section("maxBacklogBytes=4Gi"))).Context.Options.MaxBacklogBytes);
+
+    [Fact]
+    public void An_invalid_size_is_refused_by_name() =>
+        Assert.Contains("events:MaxBacklogBytes '4m' is not a size", ProblemsOf(static _ => { }, "MaxBacklogBytes=4m"));
+
+    [Fact]
     public void A_misspelled_setting_is_refused() => Assert.Matches(
         "Orleans:Streaming:events:Retension is not a setting.*Retention", ProblemsOf(static _ => { }, "Retension=02:00:00"));
 

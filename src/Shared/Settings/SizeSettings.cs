@@ -1,9 +1,12 @@
 using System.ComponentModel;
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
-using MultiDc.Routing.Shared;
 
-namespace MultiDc.Routing.Settings;
+#if MULTIDC_PROVIDERS
+namespace MultiDc.OrleansProviders.Shared;
+#else
+namespace MultiDc.Routing.Shared;
+#endif
 
 /// <summary>Lets settings whose names contain "Bytes" have a unit, such as <c>4Gi</c>, which the binder cannot read.</summary>
 internal static class SizeSettings
@@ -12,10 +15,10 @@ internal static class SizeSettings
     public static List<string> Expand(IConfigurationSection section, Type options)
     {
         var problems = new List<string>();
-        foreach (var setting in section.GetChildren())
+        foreach (var property in options.GetProperties().Where(static one => one.Name.Contains("Bytes", StringComparison.Ordinal)))
         {
-            if (SettingTypes.Find(options, setting.Key) is not { } property || !property.Name.Contains("Bytes", StringComparison.Ordinal)
-                || string.IsNullOrWhiteSpace(setting.Value) || new Int64Converter().IsValid(setting.Value))
+            var setting = section.GetSection(property.Name);
+            if (string.IsNullOrWhiteSpace(setting.Value) || new Int64Converter().IsValid(setting.Value))
             {
                 continue;
             }
