@@ -9,8 +9,9 @@ internal static class RetentionRules
 
     public static bool CanDelete(RecordKey record, Commit commit, IEnumerable<Subscription> subscriptions, MultiDcStreamOptions options)
     {
-        var isBeyondLimits = commit.Head.Bytes - record.EndBytes >= options.MaxBacklogBytes
-            || commit.Now.UnixMilliseconds - record.At >= options.AbsentSubscriberRetention.TotalMilliseconds;
+        // A clock step must not use up the time that an absent subscriber has to return.
+        var age = TimeSpan.FromMilliseconds(commit.Now.UnixMilliseconds - record.At) - commit.Now.SteppedForward;
+        var isBeyondLimits = commit.Head.Bytes - record.EndBytes >= options.MaxBacklogBytes || age >= options.AbsentSubscriberRetention;
         var ignoresAbsent = isBeyondLimits && !options.WaitForAbsentSubscribers;
         return HasExpired(record.At, commit.Now, options)
             && subscriptions.All(one => one.HasPassed(record.Last) || (ignoresAbsent && one.IsStillAbsent));

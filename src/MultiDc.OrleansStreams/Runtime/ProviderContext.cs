@@ -7,6 +7,8 @@ namespace MultiDc.OrleansStreams.Runtime;
 /// <summary>What the streams, producers and consumers of one provider share in a process.</summary>
 internal sealed class ProviderContext(string name, MultiDcStreamOptions options, StreamMetrics metrics, ILogger logger)
 {
+    private readonly DateTimeOffset startedOn = options.Time.GetUtcNow();
+    private readonly long startedAt = options.Time.GetTimestamp();
     private int activeStreams;
 
     public string Name => name;
@@ -35,6 +37,14 @@ internal sealed class ProviderContext(string name, MultiDcStreamOptions options,
     public long StreamsWithAbsentSubscribers { get; set; }
 
     public bool IsCrowded => Volatile.Read(ref activeStreams) > options.CrowdedStreams;
+
+    /// <summary>The current time for a stream that has been active for the given duration.</summary>
+    public Moment NowAfter(TimeSpan elapsed)
+    {
+        var now = Time.GetUtcNow();
+        var step = now - startedOn - Time.GetElapsedTime(startedAt);
+        return new(elapsed, now.ToUnixTimeMilliseconds(), step > TimeSpan.Zero ? step : TimeSpan.Zero);
+    }
 
     public void CountActiveStreams(int change)
     {

@@ -40,7 +40,7 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
     /// <summary>True if the stream may have work left, so that it must be activated again after this activation has ended.</summary>
     public bool NeedsSuccessor { get; private set; }
 
-    private Moment Now => new(Elapsed, provider.Time.GetUtcNow().ToUnixTimeMilliseconds());
+    private Moment Now => provider.NowAfter(Elapsed);
 
     private OutboxIntake Intake => intake ??= new(this);
 

@@ -112,8 +112,7 @@ internal sealed class CommitChecks(StreamWorld world, StreamLedger stream, Model
         foreach (var behind in subscriptions.Where(one => one.Stored!.Cursor < record.Last))
         {
             world.Note("DeletedForAbsent", behind);
-            var isBeyondLimits = MayBeOlderThan(record, world.Plan.AbsentSubscriberRetention)
-                || ReachLimit(stream.History.Where(one => one.Position > record.Last));
+            var isBeyondLimits = MayHaveWaitedTooLong(record) || ReachLimit(stream.History.Where(one => one.Position > record.Last));
             if (!owner.Missed.Contains(behind) || !isBeyondLimits || world.Plan.WaitForAbsentSubscribers)
             {
                 world.Report("RetentionKeeps", $"{stream} has deleted {record.Last}, which {behind} still needs");
@@ -136,6 +135,13 @@ internal sealed class CommitChecks(StreamWorld world, StreamLedger stream, Model
     }
 
     private bool ReachLimit(IEnumerable<SentEvent> events) => events.Sum(static one => one.Content.Size) >= world.Plan.MaxBacklogBytes;
+
+    // Every process starts with the right time, so a step of its own clock is no excuse. Only a record's wrong date is.
+    private bool MayHaveWaitedTooLong(RecordKey record)
+    {
+        var trueTime = owner.Silo.Clock.GetUtcNow() - owner.Silo.Clock.WallClockError;
+        return trueTime - DateTimeOffset.FromUnixTimeMilliseconds(record.At) + ClockDrift >= world.Plan.AbsentSubscriberRetention;
+    }
 
     private bool MayBeOlderThan(RecordKey record, TimeSpan age) =>
         world.Plan.HasWrongClocks || owner.Silo.Clock.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds(record.At) + ClockDrift >= age;
