@@ -35,6 +35,33 @@ public sealed class GatewayAddressTests : INameResolver
         Assert.Equal(1, lookups);
     }
 
+    [Theory]
+    [InlineData("127.0.0.2", 1)]
+    [InlineData("127.0.0.1", 30)]
+    public async Task The_pause_after_a_wrong_address_ends_as_soon_as_the_name_is_corrected(string later, int expectedSeconds)
+    {
+        answer = ["127.0.0.1"];
+        await NextAsync();
+        gateway.MoveOn();
+        answer = [later];
+
+        // Without a synchronization context, each step of the clock runs the continuation before it returns.
+        var seconds = await Task.Run(() =>
+        {
+            var pause = gateway.WaitForUntriedAsync(30 * Period, default);
+            var steps = 0;
+            for (; !pause.IsCompleted && steps < 100; steps++)
+            {
+                time.Advance(Period);
+            }
+
+            return steps;
+        });
+
+        Assert.Equal(expectedSeconds, seconds);
+        Assert.Equal(later, await NextAsync());
+    }
+
     [Fact]
     public async Task Each_address_has_its_turn_and_then_the_name_is_looked_up_again()
     {

@@ -8,6 +8,7 @@ using MultiDc.Server.Diagnostics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Ring;
 using MultiDc.Server.Tests.Cluster;
+using MultiDc.Server.Tests.Tls;
 using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Server.Tests.Diagnostics;
@@ -42,6 +43,19 @@ public sealed class SystemWatchTests(SharedCluster shared)
         {
             watch.Leave();
         }
+    }
+
+    [Fact]
+    public async Task After_a_clock_step_back_the_last_picture_is_not_fresh()
+    {
+        var clock = new RefusedConnectionTests.ShiftedClock { Shift = TimeSpan.FromHours(1) };
+        await using var watch = NewConsole(shared.Cluster.Silos[0].Services, clock).Watch;
+        var ahead = await shared.Cluster.WaitAsync(
+            "a first picture", () => Task.FromResult(watch.Current?.Picture), static picture => picture is not null, static _ => "none");
+
+        clock.Shift = TimeSpan.Zero;
+
+        Assert.NotSame(ahead, await watch.LookIfOldAsync(default));
     }
 
     /// <summary>Each datacenter has a console, and nobody looks at any. The times are only compared with each other.</summary>
@@ -119,12 +133,13 @@ public sealed class SystemWatchTests(SharedCluster shared)
     }
 
     // The silo's own watch would run until the cluster ends.
-    private static (SystemWatch Watch, HistoryCollector History, SiloJournal Journal) NewConsole(IServiceProvider silo)
+    private static (SystemWatch Watch, HistoryCollector History, SiloJournal Journal) NewConsole(
+        IServiceProvider silo, TimeProvider? time = null)
     {
         var history = ActivatorUtilities.CreateInstance<HistoryCollector>(silo);
         var watch = new SystemWatch(
             silo.GetRequiredService<IDatacenterLinks>(), silo.GetRequiredService<RingView>(), silo.GetRequiredService<SiloAuthenticator>(),
-            history, silo.GetRequiredService<IOptions<MultiDcOptions>>(), null, TimeProvider.System,
+            history, silo.GetRequiredService<IOptions<MultiDcOptions>>(), null, time ?? TimeProvider.System,
             silo.GetRequiredService<ILogger<SystemWatch>>());
         watch.Start();
         return (watch, history, silo.GetRequiredService<SiloJournal>());

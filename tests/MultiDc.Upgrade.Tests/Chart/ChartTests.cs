@@ -64,7 +64,7 @@ public sealed class ChartTests(ControlPlane plane) : IClassFixture<ControlPlane>
         string[] clusters = ["first", "second"];
         foreach (var (cluster, datacenter) in clusters.Zip(ControlPlane.Datacenters))
         {
-            await plane.InstallAsync(cluster, plane.ClusterValues, "--set", $"only={datacenter}");
+            await plane.InstallAsync(cluster, plane.ClusterValues, "--set", $"only={datacenter},allowScaleDown={datacenter}");
             await plane.RunAsync("kubectl", "config", "set-context", cluster, "--cluster=check", "--user=admin", $"--namespace={cluster}");
             await plane.ReportAsync((await ScheduledAsync(cluster, 1))[0], "Running", isReady: true, hasStarted: cluster == "first");
         }
@@ -79,6 +79,10 @@ public sealed class ChartTests(ControlPlane plane) : IClassFixture<ControlPlane>
         await plane.ReportAsync(test.Items[0], "Failed", isReady: false);
         Assert.Equal(75, (await upgrade.WaitForExitAsync()).ExitCode);
         Assert.Null(Assert.Single(await plane.SilosAsync("first")).DeletionTimestamp());
+
+        // The earlier values are kept, except for the permission to remove silos.
+        var values = JsonNode.Parse(await plane.RunAsync("helm", "get", "values", "multidc", "--namespace", "first", "--output", "json"))!;
+        Assert.Equal(("east", ""), ($"{values["only"]}", $"{values["allowScaleDown"]}"));
     }
 
     [Fact]

@@ -44,6 +44,16 @@ public sealed class ServiceStateTests
     }
 
     [Fact]
+    public void A_clock_step_back_does_not_hide_a_long_election()
+    {
+        var electing = new Pictures { Lost = ["dc1"], Leader = null };
+        var stepped = electing with { At = Pictures.Noon.AddHours(-1) };
+        var afterStep = stepped.Take().After(electing.Take().After(new Pictures().Take()));
+        var later = (stepped with { At = stepped.At.AddSeconds(5) }).Take().After(afterStep);
+        Assert.Equal((ServiceState.NoReserve, ServiceState.Down), (afterStep.State, later.State));
+    }
+
+    [Fact]
     public void An_idle_shard_that_has_not_missed_its_leader_is_not_down()
     {
         var idle = new Pictures { Lost = ["dc1"] };
