@@ -50,7 +50,7 @@ internal abstract partial class ProviderBuilder
     private static void Bind(IConfigurationSection section, object options)
     {
         // Sizes are expanded in a copy, because the configuration belongs to the application.
-        var values = EmptySetting.RemoveAll(section, options).AsEnumerable();
+        var values = EmptySetting.ValuesOf(EmptySetting.RemoveAll(section, options));
         var copy = new ConfigurationBuilder().AddInMemoryCollection(values).Build().GetSection(section.Path);
         if (SizeSettings.Expand(copy, options.GetType()) is [var problem, ..])
         {

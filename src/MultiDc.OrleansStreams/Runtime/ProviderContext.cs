@@ -9,6 +9,8 @@ internal sealed class ProviderContext(string name, MultiDcStreamOptions options,
 {
     private readonly DateTimeOffset startedOn = options.Time.GetUtcNow();
     private readonly long startedAt = options.Time.GetTimestamp();
+    private readonly Lock reading = new();
+    private TimeSpan lowestOffset;
     private int activeStreams;
 
     public string Name => name;
@@ -41,9 +43,17 @@ internal sealed class ProviderContext(string name, MultiDcStreamOptions options,
     /// <summary>The current time for a stream that has been active for the given duration.</summary>
     public Moment NowAfter(TimeSpan elapsed)
     {
-        var now = Time.GetUtcNow();
-        var step = now - startedOn - Time.GetElapsedTime(startedAt);
-        return new(elapsed, now.ToUnixTimeMilliseconds(), step > TimeSpan.Zero ? step : TimeSpan.Zero);
+        lock (reading)
+        {
+            var now = Time.GetUtcNow();
+            var offset = now - startedOn - Time.GetElapsedTime(startedAt);
+            if (offset < lowestOffset)
+            {
+                lowestOffset = offset;
+            }
+
+            return new(elapsed, now.ToUnixTimeMilliseconds(), offset - lowestOffset);
+        }
     }
 
     public void CountActiveStreams(int change)

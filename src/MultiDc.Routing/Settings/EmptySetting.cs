@@ -73,7 +73,7 @@ internal sealed class EmptySetting(string path, object owner, PropertyInfo prope
     }
 
     // AsEnumerable would return null for a value that its source hides, as AddConfiguration does, and the binder would assign that null.
-    private static IEnumerable<KeyValuePair<string, string?>> ValuesOf(IConfigurationSection section)
+    public static IEnumerable<KeyValuePair<string, string?>> ValuesOf(IConfigurationSection section)
     {
         var below = section.GetChildren().SelectMany(ValuesOf);
         var hasValue = section is ConfigurationSection known ? known.TryGetValue(null, out _) : section.Value is not null;

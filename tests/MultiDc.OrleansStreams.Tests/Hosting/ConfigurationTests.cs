@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Configuration;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansStreams.Hosting;
 using MultiDc.OrleansStreams.Provider;
@@ -26,6 +27,17 @@ public sealed class ConfigurationTests(UnstartedHosts hosts) : IClassFixture<Uns
     [Fact]
     public void An_invalid_size_is_refused_by_name() =>
         Assert.Contains("events:MaxBacklogBytes '4m' is not a size", ProblemsOf(static _ => { }, "MaxBacklogBytes=4m"));
+
+    [Fact]
+    public void A_null_that_a_chained_configuration_hides_keeps_the_default()
+    {
+        var inner = new ConfigurationBuilder().AddInMemoryCollection([new("events:Keyspace", null)]).Build();
+        var section = new ConfigurationBuilder().AddConfiguration(inner).Build().GetSection("events");
+
+        var services = hosts.Silo(silo => new StreamProviderBuilder().Configure(silo, "events", section));
+
+        Assert.Equal("default", ProviderOf(services).Context.Options.Keyspace);
+    }
 
     [Fact]
     public void A_misspelled_setting_is_refused() => Assert.Matches(

@@ -55,7 +55,9 @@ public sealed class SystemWatchTests(SharedCluster shared)
 
         clock.Shift = TimeSpan.Zero;
 
-        Assert.NotSame(ahead, await watch.LookIfOldAsync(default));
+        var next = await shared.Cluster.WaitAsync(
+            "a fresh picture", () => watch.LookIfOldAsync(default), static picture => picture is not null, static _ => "none");
+        Assert.NotSame(ahead, next);
     }
 
     /// <summary>Each datacenter has a console, and nobody looks at any. The times are only compared with each other.</summary>
