@@ -38,7 +38,7 @@ public sealed class DatacenterOptions
     public string Name { get; set => field = value ?? ""; } = "";
 
     /// <summary>
-    /// The gateways of the datacenter's own Orleans cluster, as <c>host:port</c>. NAT may translate the address, but not the port. Empty
+    /// The gateways of the datacenter's own Orleans cluster, as <c>host:port</c>. NAT may translate the address and the port. Empty
     /// (the default): its silos belong to this process's own Orleans cluster.
     /// </summary>
     public IList<string> Gateways { get; init; } = [];

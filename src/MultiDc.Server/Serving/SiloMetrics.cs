@@ -16,7 +16,7 @@ internal sealed class SiloMetrics : IDisposable
         var options = new MeterOptions("MultiDc");
         meter = meters?.Create(options) ?? new Meter(options);
         duration = meter.CreateHistogram(
-            "multidc.replica.request.duration", "s", "How long leaders of this silo took to answer clients, by operation.",
+            "multidc.replica.request.duration", "s", "How long replicas of this silo took to answer clients, by operation.",
             advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = DurationBuckets.Seconds });
         meter.CreateObservableUpDownCounter(
             "multidc.replica.running", () => Count(replicas), "{replica}",

@@ -104,7 +104,7 @@ internal sealed class ReadmeExamples(IMultiDcClient carts, MultiDcLocks election
         await foreach (var batch in carts.WatchPrefixAsync("default", "cart/", WatchStart.Now))
         {
             foreach (var change in batch.Events) { /* change.KeyText(), change.ValueText(): null when it was removed */ }
-            lastToken = batch.Token.ToString();   // a later watch goes on here: WatchStart.After(WatchToken.Parse(lastToken))
+            lastToken = batch.Token.ToString();   // a later watch resumes here: WatchStart.After(WatchToken.Parse(lastToken))
         #endregion
             told();
             events += batch.Events.Count;

@@ -15,8 +15,9 @@ internal sealed record SoakOptions(TimeSpan Length, TimeSpan FaultLength, int Ra
 /// <summary><c>multidc drill soak</c></summary>
 internal sealed class SoakDrill() : Drill<SoakOptions>(
     "soak",
-    "Run a steady mixed load through network partitions, crashes and rolling restarts. The amount of data stays constant. Checks the "
-    + "history continuously, and that the use of memory, disk, handles and threads does not keep growing.",
+    "Run a steady mixed load through network partitions, crashes and rolling restarts, and through clock steps if the datacenters "
+    + "were started with --clocks. The amount of data stays constant. Checks the history continuously, and that the use of memory, "
+    + "disk, handles and threads does not keep growing.",
     $"up --set {SmallCache}")
 {
     /// <summary>The default cache can take days to fill under this load, which looks like a leak.</summary>
