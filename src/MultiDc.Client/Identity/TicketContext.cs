@@ -22,9 +22,12 @@ internal static class TicketContext
         }
 
         var renewal = await tickets.RenewAsync(ticket, CancellationToken.None).ConfigureAwait(false);
-        return renewal.Ticket is { } another ? await AskAsync(another, ask).ConfigureAwait(false)
-            : renewal.Problem is { } problem ? (T)Explain(result!, problem)
-            : result;
+        if (renewal.Ticket is { } another)
+        {
+            return await AskAsync(another, ask).ConfigureAwait(false);
+        }
+
+        return renewal.Problem is { } problem ? (T)Explain(result!, problem, renewal.IsFinal) : result;
     }
 
     // The context of an asynchronous method ends with it, so the caller's other calls do not carry the ticket.
@@ -59,9 +62,9 @@ internal static class TicketContext
     };
 
     // The silo knows only that there is no login, but not why.
-    private static object Explain(object result, string problem)
+    private static object Explain(object result, string problem, bool isFinal)
     {
-        var refusal = new Rejected(RejectionReason.LoginRequired, problem);
+        var refusal = new Rejected(isFinal ? RejectionReason.LoginRequired : RejectionReason.Unavailable, problem);
         return result switch
         {
             WriteResult => refusal,

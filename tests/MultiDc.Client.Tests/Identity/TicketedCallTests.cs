@@ -34,15 +34,18 @@ public sealed class TicketedCallTests
         Assert.Equal([7], shown);
     }
 
-    [Fact]
-    public async Task Whoever_cannot_log_in_hears_why()
+    [Theory]
+    [InlineData(true, RejectionReason.LoginRequired)]
+    [InlineData(false, RejectionReason.Unavailable)]
+    public async Task Whoever_cannot_log_in_hears_why(bool isFinal, RejectionReason reason)
     {
+        login.IsFinal = isFinal;
         login.Ticket.SetResult(null);
         world.CreateKeyspace = static (_, _) => Task.FromResult<WriteResult>(new Rejected(RejectionReason.LoginRequired, "log in"));
         Assert.True(new TicketedLinks(world, login).TryGetLink(FakeDatacenters.A, out var link));
         Assert.True(link.TryGetGrain<IRingGrain>("a", out var ring));
         var refused = Assert.IsType<Rejected>(await ring.CreateKeyspaceAsync(new("orders", 1, [FakeDatacenters.A])));
-        Assert.Equal((RejectionReason.LoginRequired, LateLogin.Problem), (refused.Reason, refused.Detail));
+        Assert.Equal((reason, LateLogin.Problem), (refused.Reason, refused.Detail));
     }
 
     [Fact]
@@ -61,12 +64,15 @@ public sealed class TicketedCallTests
 
         public TaskCompletionSource<byte[]?> Ticket { get; } = new();
 
+        public bool IsFinal { get; set; } = true;
+
         public byte[]? Current => Ticket.Task.IsCompletedSuccessfully ? Ticket.Task.Result : null;
 
         public ValueTask<byte[]?> GetAsync(CancellationToken cancellationToken) => new(Ticket.Task);
 
         public ValueTask<byte[]?> GetFirstAsync() => new(Ticket.Task);
 
-        public ValueTask<Renewal> RenewAsync(byte[]? refused, CancellationToken cancellationToken) => new(new Renewal(null, Problem));
+        public ValueTask<Renewal> RenewAsync(byte[]? refused, CancellationToken cancellationToken) =>
+            new(new Renewal(null, Problem, IsFinal));
     }
 }
