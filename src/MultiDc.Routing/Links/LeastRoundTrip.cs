@@ -3,7 +3,7 @@ namespace MultiDc.Routing.Links;
 /// <summary>The least of the recent round trips of a connection. One thread adds them, and any thread may read the result.</summary>
 internal sealed class LeastRoundTrip
 {
-    private const int Window = 32;
+    public const int Window = 32;
 
     // The first answers of a process include the time to compile its code.
     private const int MinSamples = 4;

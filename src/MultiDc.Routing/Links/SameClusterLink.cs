@@ -11,6 +11,13 @@ internal sealed class SameClusterLink(DatacenterId datacenter, GrainReferences r
 {
     public DatacenterId Datacenter => datacenter;
 
+    /// <summary>
+    /// Only a silo measures these. An Orleans client sends each call through a gateway in any datacenter, so no replica is near to it.
+    /// </summary>
+    public LeastRoundTrip RoundTrips { get; } = new();
+
+    public TimeSpan? Distance => RoundTrips.Value;
+
     public SystemDescription? System => cluster?.System;
 
     public string? Refusal => cluster?.Refusal;

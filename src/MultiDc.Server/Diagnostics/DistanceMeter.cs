@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using MultiDc.Grains;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
@@ -9,14 +8,13 @@ namespace MultiDc.Server.Diagnostics;
 
 /// <summary>
 /// Knows how far this silo is from the other datacenters. A link to another cluster measures its own round trips, so this job only calls
-/// the datacenters of a stretched cluster.
+/// the datacenters of a stretched cluster. It stores the result in their links, where the silo's own client finds it too.
 /// </summary>
 internal sealed partial class DistanceMeter(
     IDatacenterLinks links, ISiloTopology topology, ISiloStores silos, TimeProvider time, ILogger<DistanceMeter> logger) : IBackgroundJob
 {
     private const int CallsPerLeaderCheck = 15;
 
-    private readonly ConcurrentDictionary<DatacenterId, LeastRoundTrip> measured = new();
     private long turn;
 
     private IEnumerable<DatacenterId> Others => links.Datacenters.Where(one => one != links.Local);
@@ -37,7 +35,7 @@ internal sealed partial class DistanceMeter(
         var known = new List<DistanceReport>();
         foreach (var other in Others)
         {
-            if (links.TryGetLink(other, out var link) && (link.Distance ?? measured.GetValueOrDefault(other)?.Value) is { } distance)
+            if (links.TryGetLink(other, out var link) && link.Distance is { } distance)
             {
                 known.Add(new(RequestOrigin.Of(other), distance));
             }
@@ -49,7 +47,7 @@ internal sealed partial class DistanceMeter(
     private async Task MeasureAsync(DatacenterId other)
     {
         var peers = topology.SilosOf(other).Where(static silo => ReleaseGate.LeaderPolicies.Admits(silo.Protocol) == true).ToArray();
-        if (peers.Length == 0)
+        if (peers.Length == 0 || !links.TryGetLink(other, out var link) || link is not SameClusterLink stretched)
         {
             return;
         }
@@ -58,7 +56,7 @@ internal sealed partial class DistanceMeter(
         var startedAt = time.GetTimestamp();
         if (await silos.GetStoresAsync([peers[turn % peers.Length]]) is [not null])
         {
-            measured.GetOrAdd(other, static _ => new()).Add(time.GetElapsedTime(startedAt));
+            stretched.RoundTrips.Add(time.GetElapsedTime(startedAt));
         }
     }
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
+using MultiDc.Routing.Links;
 using MultiDc.Server.Control;
 using MultiDc.Server.Diagnostics;
 using MultiDc.Server.Leaders;
@@ -79,6 +80,47 @@ public sealed class LeaderMoverTests(GatheredCluster shared)
             await RunAsync<DistanceMeter>();
             await RunAsync<LeaderMover>();
             return await shared.CountLeadersAsync(Name);
+        }
+    }
+
+    [Fact]
+    public async Task In_a_stretched_cluster_a_silos_own_client_uses_its_follower_if_the_leader_is_far()
+    {
+        var shard = new ShardId("far-leader", 0);
+        await Cluster.CreateKeyspaceAsync(new KeyspaceDescriptor(shard.Keyspace, 1, default)
+        {
+            PreferredLeaders = [new("dc1")],
+            HasFollowerCommits = true,
+        });
+        await UntilAsync(() => shared.CountLeadersAsync(shard.Keyspace), static counts => counts is [1, 0, 0]);
+        var silo = Cluster.Silos.Single(static one => one.Datacenter.Value == "dc3").Services;
+        var client = silo.GetRequiredService<IMultiDcClient>();
+        Assert.True(silo.GetRequiredService<IDatacenterLinks>().TryGetLink(new("dc1"), out var link));
+        await UntilAsync(MeasureAsync, static distance => distance is not null);
+
+        // The silos share a process, so the distance is replaced by that of a WAN.
+        for (var i = 0; i < LeastRoundTrip.Window; i++)
+        {
+            ((SameClusterLink)link).RoundTrips.Add(TimeSpan.FromMilliseconds(65));
+        }
+
+        try
+        {
+            await UntilAsync(
+                () => client.PutAsync(shard.Keyspace, "key", "value"), result => result is Applied && Cluster.Raft.HasSeenOffer(shard));
+            await UntilAsync(
+                () => client.GetAsync(shard.Keyspace, "key"),
+                static read => read is ReadServed { Datacenter.Value: "dc3", Entry: not null });
+        }
+        finally
+        {
+            await MeasureAsync();
+        }
+
+        async Task<TimeSpan?> MeasureAsync()
+        {
+            await RunAsync<DistanceMeter>();
+            return link.Distance;
         }
     }
 
