@@ -27,6 +27,15 @@ public sealed class SweepTests(ITestOutputHelper output)
     public void Seeds_that_ever_failed_find_no_violation() => Parallel.ForEach(
         FailingSeeds.Read(), new() { MaxDegreeOfParallelism = 2 }, seed => Sweep(new() { First = seed, Seeds = 1 }));
 
+    [Fact]
+    public void Seeds_from_a_commit_hash_combine_followers_with_cold_disks_and_the_options_of_silos()
+    {
+        const ulong First = 0x2a0c2f6600UL * 10_000;
+        var plans = Enumerable.Range(0, FreshSeeds).Select(static offset => RunPlan.Draw(First + (ulong)offset));
+
+        Assert.Contains(plans, static plan => plan is { UsesFollowers: true, Disk.IsCold: true, HasSiloOptions: true });
+    }
+
     private void Sweep(SweepOptions options)
     {
         output.WriteLine($"seeds from {options.First}");

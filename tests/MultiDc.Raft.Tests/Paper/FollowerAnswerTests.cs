@@ -80,6 +80,36 @@ public sealed class FollowerAnswerTests
         Assert.DoesNotContain(sent, message => message is CommitOffer offer && offer.Index > leader.Node.Commit);
     }
 
+    [Theory]
+    [InlineData("uncommitted")]
+    [InlineData("joint")]
+    public void During_a_membership_change_a_follower_gets_neither_a_read_index_nor_an_offer(string configuration)
+    {
+        var leader = new Subject().LeadCommitted();
+        if (configuration == "joint")
+        {
+            ConfigurationChange[] removal = [new(ConfigurationChangeKind.Remove, Id(2))];
+            Assert.True(leader.Node.ProposeConfiguration(removal, ConfigurationTransition.JointExplicit).Accepted);
+            leader.Messages();
+            leader.Step(leader.Accepted(from: 2, match: 2), leader.Accepted(from: 3, match: 2));
+            Assert.Equal(new(2), leader.Node.Commit);
+        }
+        else
+        {
+            ConfigurationChange[] removal = [new(ConfigurationChangeKind.Remove, Id(3))];
+            Assert.True(leader.Node.ProposeConfiguration(removal, ConfigurationTransition.Auto).Accepted);
+        }
+
+        leader.Messages();
+        leader.Node.Propose(new byte[1]);
+        leader.Node.OfferCommitTo(Id(2));
+        leader.Step(new ReadIndexRequest(Id(2), Id(1), leader.Node.Term, 7));
+
+        var sent = leader.Messages();
+        Assert.Equal(LogIndex.Zero, Assert.Single(sent.OfType<ReadIndexResponse>()).Index);
+        Assert.DoesNotContain(sent, message => message is CommitOffer offer && offer.Index > leader.Node.Commit);
+    }
+
     [Fact]
     public void A_follower_commits_an_offered_entry_only_after_its_own_flush()
     {

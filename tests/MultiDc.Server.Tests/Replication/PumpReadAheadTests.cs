@@ -60,6 +60,16 @@ public sealed class PumpReadAheadTests
     }
 
     [Fact]
+    public void Fetched_rows_are_kept_until_the_last_entry_of_their_append_is_applied()
+    {
+        var disk = new ColdStorage(null!) { ReadsFromDisk = true };
+
+        new ReadAhead(disk, new FakeTimeProvider()).Begin([Entry(2, "b"), Entry(3, "c")]);
+
+        Assert.Equal([new LogIndex(3)], disk.KeptUntil);
+    }
+
+    [Fact]
     public async Task A_pump_does_not_wait_for_long_behind_the_reads_of_other_shards()
     {
         var time = new FakeTimeProvider();
@@ -170,6 +180,9 @@ public sealed class PumpReadAheadTests
     {
         public List<string> Asked { get; } = [];
 
+        /// <summary>For each fetch, the entry until which its rows are kept.</summary>
+        public List<LogIndex> KeptUntil { get; } = [];
+
         public Task Reading { get; set; } = Task.CompletedTask;
 
         /// <summary>Reads of rows wait for this, and then find nothing.</summary>
@@ -193,6 +206,12 @@ public sealed class PumpReadAheadTests
         {
             Asked.AddRange(keys.Select(static key => Text(StateRows.KeyOfEntryRow(key))));
             return Reading;
+        }
+
+        public Task FetchAsync(IEnumerable<ReadOnlyMemory<byte>> keys, long maxBytes, LogIndex until)
+        {
+            KeptUntil.Add(until);
+            return ReadAheadAsync(keys, maxBytes);
         }
 
         public ValueTask WriteAsync(ReplicaWrite write, CancellationToken cancellationToken = default) =>

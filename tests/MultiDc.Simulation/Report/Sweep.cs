@@ -7,6 +7,9 @@ internal sealed record SweepOptions
 
     public required int Seeds { get; init; }
 
+    /// <summary>The difference between one seed and the next.</summary>
+    public ulong Step { get; init; } = 1;
+
     /// <summary>No run begins after this much real time; null: no limit.</summary>
     public TimeSpan? Limit { get; init; }
 
@@ -71,7 +74,7 @@ internal sealed class Sweep(SweepOptions options)
             var goesOn = taken < options.Seeds
                 && (options.Limit is not { } limit || Elapsed < limit)
                 && (options.MostFailures == 0 || report.Failures.Count < options.MostFailures);
-            return goesOn ? options.First + (ulong)taken++ : null;
+            return goesOn ? options.First + (options.Step * (ulong)taken++) : null;
         }
     }
 

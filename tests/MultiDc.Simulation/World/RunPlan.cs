@@ -59,6 +59,9 @@ internal sealed record RunPlan
     /// <summary>Whether clients read at their nearest replica, and wait there for the outcomes of their writes too.</summary>
     public bool UsesFollowers { get; init; }
 
+    /// <summary>Whether replicas skip needless flushes, and use the other options that only silos set.</summary>
+    public bool HasSiloOptions => Pump.SkipsNeedlessFlushes;
+
     public required FaultPlan Faults { get; init; }
 
     /// <summary>
@@ -79,16 +82,19 @@ internal sealed record RunPlan
     /// <summary>Clients use followers in the 20,000 seeds after this one, and in odd seeds after <see cref="LastSeedOfTests"/>.</summary>
     public const ulong LastSeedWithoutFollowers = 80_000;
 
-    /// <summary>Replicas wait for their rows in the 10,000 seeds after this one.</summary>
+    /// <summary>
+    /// Replicas wait for their rows in the 10,000 seeds after this one, and in half of the odd seeds after <see cref="LastSeedOfTests"/>.
+    /// </summary>
     public const ulong LastSeedWithoutColdDisks = 90_000;
 
-    /// <summary>Most seeds of the tests after this one compact, apply and send snapshots as silos do.</summary>
+    /// <summary>
+    /// Most seeds after this one compact, apply and send snapshots as silos do. After <see cref="LastSeedOfTests"/>, only odd ones do.
+    /// </summary>
     public const ulong LastSeedWithoutSiloOptions = 1_798_000_000_000;
 
     /// <summary>
-    /// Seeds after this one are for sweeps that look for defects: replicas move in some of these runs, and in the others one change of
-    /// members may concern all voters. The tests' fresh seeds, which come from the time, stay below. So a defect that only sweeps find does
-    /// not fail the tests now and then.
+    /// Seeds after this one include those that CI derives from the commit hash. Replicas move in some of these runs, and in the others one
+    /// change of members may concern all voters. The odd seeds combine followers, cold disks and the options of silos, as production does.
     /// </summary>
     public const ulong LastSeedOfTests = 2_000_000_000_000;
 
@@ -108,6 +114,7 @@ internal sealed record RunPlan
         var drift = random.Branch(2).OneIn(5) ? 100_000 : usualDrift;
         var quiesceAfterTicks = random.OneIn(3) ? random.Next(electionTicks, 3 * electionTicks) : 0;
         var shape = GroupShape.Draw(random);
+        var combinesAll = seed > LastSeedOfTests && seed % 2 == 1;
         var plan = new RunPlan
         {
             Seed = seed,
@@ -168,8 +175,7 @@ internal sealed record RunPlan
                 random.PickOf(0, 0, 0.002, 0.02),
                 random.PickOf(0, 0, 0.01, 0.05),
                 random.PickOf(0, 0, 0.02, 0.2)),
-            UsesFollowers = seed is > LastSeedWithoutFollowers and <= LastSeedWithoutFollowers + 20_000
-                || (seed > LastSeedOfTests && seed % 2 == 1),
+            UsesFollowers = seed is > LastSeedWithoutFollowers and <= LastSeedWithoutFollowers + 20_000 || combinesAll,
             LateParcelOneIn = random.PickOf(0, 2_000, 20_000),
             MaxDriftPpm = drift,
             Workload = WorkloadPlan.Draw(random, quiesceAfterTicks * tick),
@@ -180,9 +186,10 @@ internal sealed record RunPlan
         plan = seed > LastRecordedSeed ? plan.WithoutJam() : plan;
         plan = seed > LastSeedOfMoves && random.Branch(31).OneIn(2) ? plan.WithProbes(random.Branch(32)) : plan;
         plan = seed > LastSeedWithoutBacklog && !random.Branch(50).OneIn(5) ? plan.WithBacklog(random.Branch(51)) : plan;
-        var isCold = seed is > LastSeedWithoutColdDisks and <= LastSeedWithoutColdDisks + 10_000;
+        var isCold = seed is > LastSeedWithoutColdDisks and <= LastSeedWithoutColdDisks + 10_000
+            || (combinesAll && random.Branch(62).OneIn(2));
         plan = plan with { Disk = plan.Disk with { IsCold = isCold } };
-        var hasSiloOptions = seed is > LastSeedWithoutSiloOptions and <= LastSeedOfTests && !random.Branch(60).OneIn(4);
+        var hasSiloOptions = (seed is > LastSeedWithoutSiloOptions and <= LastSeedOfTests || combinesAll) && !random.Branch(60).OneIn(4);
         plan = hasSiloOptions ? plan.WithSiloOptions(random.Branch(61)) : plan;
         var hasMoves = seed is > LastSeedWithoutMoves and <= LastSeedOfMoves || (seed > LastSeedOfTests && random.Branch(10).OneIn(3));
         return hasMoves ? plan.WithMoves(MovesPlan.Draw(random.Branch(9))) : plan;
