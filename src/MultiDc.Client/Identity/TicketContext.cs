@@ -78,7 +78,7 @@ internal static class TicketContext
             ScanReply page => page with { Rejection = new(refusal.Reason, problem) },
             RoleReport report => report with { Failure = refusal },
             TokenReport report => report with { Failure = refusal },
-            ReplicaStatus status => status with { Detail = problem },
+            ReplicaStatus status => status with { State = isFinal ? status.State : "unreachable", Detail = problem },
             CallerReport report => report with { Problem = problem },
             _ => result,
         };

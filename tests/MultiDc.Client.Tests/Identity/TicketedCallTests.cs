@@ -48,6 +48,23 @@ public sealed class TicketedCallTests
         Assert.Equal((reason, LateLogin.Problem), (refused.Reason, refused.Detail));
     }
 
+    [Theory]
+    [InlineData(true, ReplicaStatus.Denied)]
+    [InlineData(false, "unreachable")]
+    public async Task A_replica_is_reported_as_denied_only_if_the_login_has_been_refused(bool isFinal, string state)
+    {
+        login.IsFinal = isFinal;
+        login.Ticket.SetResult(null);
+        world.Status = static address =>
+            Task.FromResult(new ReplicaStatus($"{address}", "", ReplicaStatus.Denied, "log in", "", 0, null, 0, 0, 0, 0));
+        Assert.True(new TicketedLinks(world, login).TryGetLink(FakeDatacenters.A, out var link));
+        Assert.True(link.TryGetGrain<IReplicaGrain>($"orders/0@{FakeDatacenters.A}", out var replica));
+
+        var status = await replica.GetStatusAsync();
+
+        Assert.Equal((state, LateLogin.Problem), (status.State, status.Detail));
+    }
+
     [Fact]
     public async Task A_login_that_nobody_has_answered_is_no_final_refusal()
     {
