@@ -125,7 +125,7 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
 
     private KeyspaceCut GiveUp(ScanReply[] looks) => KeyspaceCut.Refused(
         RejectionReason.Unavailable,
-        $"{MostPauses} pauses of writes gave no exact cut: "
+        $"{MostPauses} write pauses did not produce a consistent snapshot: "
             + (Array.FindIndex(looks, static look => look.UnchangedSince is null) is var at and >= 0
                 ? $"shard {ShardAt(at)} has unfinished transactions" : "keys have changed in each")
             + ". 'multidc status' shows whether all shards have steady leaders. Let only one backup run at a time, near the leaders");

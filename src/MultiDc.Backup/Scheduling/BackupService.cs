@@ -163,6 +163,6 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
     [LoggerMessage(7279, LogLevel.Warning, "Backups: {Warning}")]
     private static partial void LogSettingWarning(ILogger logger, string warning);
 
-    [LoggerMessage(7263, LogLevel.Error, "The writer of backups has failed. A silo will go on from what the bucket has")]
+    [LoggerMessage(7263, LogLevel.Error, "The writer of backups has failed. A silo will continue from the data in the bucket")]
     private static partial void LogFailed(ILogger logger, Exception exception);
 }

@@ -67,8 +67,8 @@ internal static class AccessText
         if (mode != AccessMode.Enforce)
         {
             output.WriteLine(mode == AccessMode.Off
-                ? "The silo does not check rights (Access:Mode is Off): everybody may do everything."
-                : "The silo only logs what it would refuse (Access:Mode is Report): everybody may do everything.");
+                ? "The silo does not check permissions (Access:Mode is Off), so anyone can do anything."
+                : "The silo only logs what it would refuse (Access:Mode is Report), so anyone can do anything.");
         }
     }
 }

@@ -387,8 +387,8 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
         if (reply.Failure is null)
         {
             error.WriteLine(
-                $"token {id} has the rights of {Shown.Quoted(user)}. All silos know it within a few seconds. Keep it now: nobody can "
-                + $"show it again. To end it: multidc access token revoke {id}");
+                $"token {id} has the permissions of {Shown.Quoted(user)}. All silos know it within a few seconds. Keep it now: "
+                + $"nobody can show it again. To end it: multidc access token revoke {id}");
         }
     }
 

@@ -172,7 +172,7 @@ internal sealed partial class SelfRegistration(
     [LoggerMessage(7108, LogLevel.Information, "Instance {Id} of service {Name} is registered in datacenter {Datacenter}")]
     private static partial void LogRegistered(ILogger logger, string id, string name, string datacenter);
 
-    [LoggerMessage(7109, LogLevel.Warning, "Cannot register service {Name}, and goes on trying: {Reason}")]
+    [LoggerMessage(7109, LogLevel.Warning, "Cannot register service {Name}, and keeps retrying: {Reason}")]
     private static partial void LogNotRegistered(ILogger logger, string name, string reason);
 
     [LoggerMessage(7110, LogLevel.Warning, "Cannot deregister service {Name}, so it counts as healthy for up to {Time}: {Reason}")]

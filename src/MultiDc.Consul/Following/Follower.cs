@@ -55,7 +55,7 @@ internal static partial class Follower
         copy.Fail(RefusedException.Failed("this process stops"));
     }
 
-    [LoggerMessage(7100, LogLevel.Warning, "Cannot follow the keys '{Prefix}…' of keyspace {Keyspace}, and goes on trying: {Reason}")]
+    [LoggerMessage(7100, LogLevel.Warning, "Cannot follow the keys '{Prefix}…' of keyspace {Keyspace}, and keeps retrying: {Reason}")]
     private static partial void LogNotFollowed(ILogger logger, string prefix, string keyspace, string reason);
 
     [LoggerMessage(7101, LogLevel.Debug, "Reads keyspace {Keyspace} again: {Reason}")]

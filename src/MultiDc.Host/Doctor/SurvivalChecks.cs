@@ -166,11 +166,12 @@ internal static class SurvivalChecks
         {
             var ((silo, state), count, detail) = (same.Key, same.Count(), same.First().Detail);
             yield return state == Running
-                ? new(Severity.Warning, Check.Replicas, $"Silo {silo}: {detail}", "See the log of the silo, and docs/operate/operating.md")
+                ? new(
+                    Severity.Warning, Check.Replicas, $"Silo {silo}: {detail}", "See the silo's log, and docs/operate/troubleshooting.md")
                 : new(
                     state is "founding" or "joining" or "presenting" ? Severity.Note : Severity.Warning, Check.Replicas,
                     $"{Counted.Of(count, "replica")} on silo {silo} {(count == 1 ? "is" : "are")} {state}: {detail}",
-                    $"{facts.Command("status")}    # shows them. docs/operate/stores.md says what to do");
+                    $"{facts.Command("status")}    # shows them. See docs/operate/troubleshooting.md#the-system-does-not-become-safe");
         }
     }
 

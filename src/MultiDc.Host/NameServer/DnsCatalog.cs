@@ -131,6 +131,6 @@ internal sealed partial class DnsCatalog(Store store, string[] zone, Func<Rights
             .Select(static one => one.Value),
     ];
 
-    [LoggerMessage(EventId = 7120, Message = "DNS cannot read the services yet, and goes on trying: {Reason}")]
+    [LoggerMessage(EventId = 7120, Message = "DNS cannot read the services yet, and keeps retrying: {Reason}")]
     private static partial void LogNotRead(ILogger logger, LogLevel level, string reason);
 }

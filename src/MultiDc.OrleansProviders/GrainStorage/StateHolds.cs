@@ -105,7 +105,7 @@ internal sealed partial class StateHolds(
         return membership.CurrentSnapshot.Members.ContainsKey(address);
     }
 
-    [LoggerMessage(6333, LogLevel.Debug, "The hold on the transactional state {Key} was not released, and ends by itself: {Reason}")]
+    [LoggerMessage(6333, LogLevel.Debug, "The hold on the transactional state {Key} was not released, and will expire: {Reason}")]
     private static partial void LogNotReleased(ILogger logger, string key, string reason);
 
     private sealed record Holder(string Cluster, string Silo, string Host);

@@ -63,6 +63,6 @@ internal sealed partial class StartupWait(IServiceProvider services, DeferringLi
     [LoggerMessage(6341, LogLevel.Warning, "The start waits until MultiDc serves keyspace {Keyspace}: {Reason}")]
     private static partial void LogWaiting(ILogger logger, string keyspace, string reason);
 
-    [LoggerMessage(6342, LogLevel.Warning, "The start goes on, although MultiDc refuses keyspace {Keyspace}: {Reason}")]
+    [LoggerMessage(6342, LogLevel.Warning, "Startup continues, although MultiDc refuses keyspace {Keyspace}: {Reason}")]
     private static partial void LogRefused(ILogger logger, string keyspace, string reason);
 }

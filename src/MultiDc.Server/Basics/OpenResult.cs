@@ -78,8 +78,8 @@ internal sealed record Refused(string Detail) : NotHere(Detail)
     /// <summary>Another store is the replica's home.</summary>
     public static Refused For(ReplicaAddress replica, Guid home, Guid storeId) => new(
         $"the home of replica {replica} is store {home}, but this is store {storeId}, so the replica may not vote here. "
-        + "Bring that store back. If it is lost, this one replaces it, provided that this one is new, "
-        + "that all silos of the datacenter answer, and that ReplaceLostStores is true. "
+        + "If that store is lost, this one replaces it automatically, provided that this one is new, "
+        + "that all silos of the datacenter answer, and that ReplaceLostStores is true. Otherwise, bring that store back. "
         + "If its silo never comes back, run 'multidc silo forget'");
 
     /// <summary>Another store has replaced this one.</summary>

@@ -287,7 +287,7 @@ internal sealed partial class KeyspaceOrders(
     private ImmutableArray<DatacenterId> WitnessesOf(ImmutableArray<DatacenterId> datacenters) =>
         [.. datacenters.Where(d => links.Witnesses.Contains(d))];
 
-    [LoggerMessage(1354, LogLevel.Warning, "MultiDc:Keyspaces: {Refusal}. The silo goes on trying")]
+    [LoggerMessage(1354, LogLevel.Warning, "MultiDc:Keyspaces: {Refusal}. The silo keeps retrying")]
     private static partial void LogWithheld(ILogger logger, string refusal);
 
     [LoggerMessage(1110, LogLevel.Information, "Ring of datacenter {Datacenter}: keyspace '{Keyspace}' is dropped")]

@@ -37,7 +37,7 @@ internal static partial class PumpLog
         + " {HeapMiB} MiB. Its data is intact: keep the store, give the silo more memory, and restart it")]
     public static partial void OutOfMemory(ILogger logger, ReplicaAddress replica, long heapMiB);
 
-    [LoggerMessage(1008, LogLevel.Error, "Replica {Replica} stopped over something that cannot be, while its store was away")]
+    [LoggerMessage(1008, LogLevel.Error, "Replica {Replica} stopped because of an unexpected error while its store was unavailable")]
     public static partial void Unexplained(ILogger logger, ReplicaAddress replica, Exception exception);
 
     [LoggerMessage(1780, LogLevel.Information, "Replica {Replica} drops the log after {Index}, which a member lacks: {Reason}")]
@@ -61,8 +61,8 @@ internal static partial class PumpLog
     [LoggerMessage(1006, LogLevel.Information, "Replica {Replica}: the snapshot for {To} did not get through: {Reason}")]
     public static partial void SnapshotFailed(ILogger logger, ReplicaAddress replica, ReplicaPlace? to, string reason);
 
-    [LoggerMessage(1011, LogLevel.Warning, "Replica {Replica}: refilling {To} was in vain: more was written meanwhile than this silo keeps"
-        + " for that ({Setting}, {MaxLogBytes}). The next snapshot begins in {Pause}")]
+    [LoggerMessage(1011, LogLevel.Warning, "Replica {Replica} abandoned the rebuild of {To}, because clients wrote more than this silo"
+        + " can retain ({Setting}, {MaxLogBytes}). The next snapshot begins in {Pause}")]
     public static partial void Overtaken(
         ILogger logger, ReplicaAddress replica, ReplicaPlace? to, string setting, long maxLogBytes, TimeSpan pause);
 }

@@ -40,7 +40,7 @@ internal sealed partial class StoreFiles
 
     /// <summary>What is wrong if there is no <c>CURRENT</c>, and how to write it again if that is possible.</summary>
     public string MissingCurrent => Manifests.ToArray() is [var only]
-        ? $"its file {Current} is missing. If nothing else is, this command in the folder mends it: echo {only} > {Current}"
+        ? $"its file {Current} is missing. If no other file is, run this command in the folder to fix it: echo {only} > {Current}"
         : $"its file {Current} is missing";
 
     private IEnumerable<string> Logs => lengths.Keys.Where(static name => name.EndsWith(".log", StringComparison.Ordinal));

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { button, checkAccess, withPage } from './browser.mjs';
 import { ask, eventually, paused, readOverview, reset } from './playground.mjs';
 
-const titles = { safe: 'Safe', noReserve: 'No reserve', down: 'Down', unknown: 'No data' };
+const titles = { safe: 'Safe', noReserve: 'No redundancy', down: 'Down', unknown: 'No data' };
 
 // The first is the one whose silo serves the page.
 const { seenFrom: first, datacenters } = await reset();

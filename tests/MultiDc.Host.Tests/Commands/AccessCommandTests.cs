@@ -112,7 +112,7 @@ public sealed class AccessCommandTests
             new CallerReport(AccessMode.Enforce, "", false, default, []) { Problem = "the ticket ended" };
         Assert.Equal(3, (await command.RunAsync("whoami")).ExitCode);
         operators.Answers[East] = static () => new CallerReport(AccessMode.Off, "", false, default, []);
-        Assert.Contains("everybody may do everything", (await command.RunAsync("whoami")).Out, StringComparison.Ordinal);
+        Assert.Contains("anyone can do anything", (await command.RunAsync("whoami")).Out, StringComparison.Ordinal);
     }
 
     [Fact]

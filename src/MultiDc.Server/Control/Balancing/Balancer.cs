@@ -393,7 +393,7 @@ internal sealed partial class Balancer(
 
     [LoggerMessage(
         1181, LogLevel.Warning,
-        "The move of replica {Replica} has ended: the silo with store {StoreId}, where it should go, is away for too long")]
+        "The move of replica {Replica} has ended: its target, the silo with store {StoreId}, has been unavailable for too long")]
     private static partial void LogWithdrawn(ILogger logger, ReplicaAddress replica, Guid storeId);
 
     [LoggerMessage(1182, LogLevel.Debug, "Replica {Replica} did not report its status: {Reason}")]

@@ -10,7 +10,7 @@ export const icons: Record<Tone, LucideIcon> = { good: CircleCheck, warn: Triang
 
 export const looks = {
   safe: { name: 'Safe', tone: 'good', file: 'icon-safe.svg' },
-  noReserve: { name: 'No reserve', tone: 'warn', file: 'icon-no-reserve.svg' },
+  noReserve: { name: 'No redundancy', tone: 'warn', file: 'icon-no-reserve.svg' },
   down: { name: 'Down', tone: 'bad', file: 'icon-down.svg' },
   unknown: { name: 'No data', tone: 'unknown', file: 'icon-unknown.svg' },
 } as const;

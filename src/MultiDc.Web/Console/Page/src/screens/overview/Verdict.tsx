@@ -4,7 +4,7 @@ import { icons, looks } from '../../parts/Badge';
 import { Facts } from '../../parts/Card';
 import { isStale, overview, state } from '../../state/live';
 
-const answers = { safe: 'Yes, safe', noReserve: 'Serving without reserve', down: 'Shards are down', unknown: 'Not known' };
+const answers = { safe: 'Yes, safe', noReserve: 'Serving without redundancy', down: 'Shards are down', unknown: 'Not known' };
 const lines = 3;
 
 function reasonsOf(seen: Overview | undefined): string[] {

@@ -74,7 +74,7 @@ const columns: Column<Silo>[] = [
     name: 'Disk', width: 15,
     cell: ({ diskFreeBytes: free, diskTotalBytes: all }) => <Use used={free === null || all === null ? null : all - free} all={all} />,
   },
-  { name: 'TLS ends', width: 11, cell: silo => <Certificate silo={silo} /> },
+  { name: 'TLS expires', width: 11, cell: silo => <Certificate silo={silo} /> },
 ];
 
 export function SilosScreen() {
