@@ -60,6 +60,16 @@ turn() {
         "p50 $(figure p50 <<<"$report") ms, p99 $(figure p99 <<<"$report") ms, max $(figure max <<<"$report") ms"
 }
 
+# timed_turn KIND COMMAND...: times a multidc command, including its startup.
+timed_turn() {
+    local kind=$1 seconds TIMEFORMAT=%1R
+    shift
+    seconds=$({ time multidc "$@" >"$folder/command.log" 2>&1; } 2>&1) ||
+        die $broken "multidc $* has failed: $(tail -n 3 "$folder/command.log")"
+    echo "{\"seconds\":${seconds/,/.}}" >>"$folder/turns/$kind"
+    say "$kind: $seconds s"
+}
+
 median() { figure "$1" <"$folder/turns/$2" | sort -g | awk '{ all[NR] = $1 } END { print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2 }'; }
 
 # compare FIGURE KIND...: the median of each kind, and its ratio to that of the first.
@@ -74,7 +84,11 @@ compare() {
 }
 
 # Between two moves, only "later" shows that there is more to do.
-is_moving() { [[ $(multidc balance --json) =~ \"moves\":\[\{|\"later\":[1-9] ]]; }
+is_moving() {
+    local report
+    report=$(multidc balance --json --timeout 120) || die $broken "the moves could not be listed"
+    [[ $report =~ \"moves\":\[\{|\"later\":[1-9] ]]
+}
 
 wait_for_moves() {
     local deadline=$((SECONDS + 600))

@@ -20,6 +20,8 @@ usage: costs.sh TRIAL [OPTION...]      as root; measures with and without someth
   leader-move    the longest put of one client: while nothing moves, and while the shard's leader moves to another silo
   moves          throughput and p99 of 256 shards while a third silo of each datacenter takes its replicas: paused and running
   backup         the p99 of 400 puts a second: without a backup, and while one is created at 20 MB a second
+  continuous     puts of 256 clients: without backups, and with encrypted continuous backups to a folder; on loopback
+  restore        how long "backup create" and "backup restore --as" take for 300,000 keys
 
   --rounds N     turns of each kind; default: 5
   --megabytes N  the size of the keyspace, for backup; default: 5000. The disk needs five times as much
@@ -43,7 +45,7 @@ while [ $# -gt 0 ]; do
             printf -v "${1#--}" %s "$2"
             shift
             ;;
-        security | security-wan | leader-move | moves | backup)
+        security | security-wan | leader-move | moves | backup | continuous | restore)
             [ -z "$trial" ] || die $wrong_usage "one trial at a time: $trial or $1"
             trial=$1
             ;;
@@ -51,7 +53,7 @@ while [ $# -gt 0 ]; do
     esac
     shift
 done
-[ -n "$trial" ] || die $wrong_usage "name a trial: security, security-wan, leader-move, moves or backup"
+[ -n "$trial" ] || die $wrong_usage "name a trial: security, security-wan, leader-move, moves, backup, continuous or restore"
 
 # shellcheck source=infra/bench/costs-turns.sh
 . "$here/costs-turns.sh"
@@ -126,22 +128,24 @@ move_leader() { multidc replica move default/0@dc1 "dc1/$1" >/dev/null || die $b
 
 moves() {
     local system=wan round dc load=(ycsb-a --distribution uniform --no-load --warm-up 4 --seconds 5)
-    up --silos 3 --add-later --shards 256
+
+    # Leaders that are still following the load to dc1 would disturb the first turns.
+    up --silos 3 --add-later --shards 256 "${leaders_in_dc1[@]}"
     for dc in dc1 dc2 dc3; do local_sh -q start "$dc-c"; done
     say "warming up"
     bench ycsb-a --distribution uniform --warm-up 0 --seconds 45 >/dev/null
     for round in $(seq "$rounds"); do
         turn paused "${load[@]}"
-        multidc balance on >/dev/null
+        multidc balance on --timeout 120 >/dev/null
         turn running "${load[@]}"
         is_moving || die $broken "all replicas had moved before round $round ended: use fewer --rounds"
-        multidc balance off >/dev/null
+        multidc balance off --timeout 120 >/dev/null
         wait_for_moves
     done
 
     compare operationsPerSecond paused running
     compare p99 paused running
-    multidc balance on >/dev/null
+    multidc balance on --timeout 120 >/dev/null
     wait_for_moves
     multidc balance
 }
@@ -169,6 +173,48 @@ backup() {
     kill -CONT "$creating"
     wait "$creating" || die $broken "the backup has failed"
     multidc backup verify "$folder/backup" || die $broken "the backup is damaged"
+}
+
+# Both systems are up at the same time. The order of their turns is reversed in each round.
+continuous() {
+    local system round order=(without with) address=$folder/continuous key=$folder/backup.key
+    up_on_loopback without --silos 1 "${leaders_in_dc1[@]}"
+    "$here/../../src/MultiDc.Host/bin/Release/net10.0/multidc" backup key "$key" >/dev/null
+    up_on_loopback with --silos 1 "${leaders_in_dc1[@]}" --set "MultiDc:Backup:To=$address" --set "MultiDc:Backup:KeyFiles:0=$key"
+    for system in "${order[@]}"; do
+        say "$system: warming up"
+        bench put --clients 256 --warm-up 0 --seconds 25 >/dev/null
+    done
+
+    for round in $(seq "$rounds"); do
+        for system in "${order[@]}"; do
+            # With the default settings, each turn includes one restore point.
+            turn "$system" put --no-load --clients 256 --warm-up 5 --seconds 10
+        done
+        order=("${order[1]}" "${order[0]}")
+    done
+
+    compare operationsPerSecond without with
+
+    # A backup that falls behind leaves gaps, and would seem cheaper than it is.
+    system=with
+    multidc backup list "$address" --key-file "$key"
+    multidc backup verify "$address" --key-file "$key" || die $broken "the backup is damaged"
+}
+
+# Each backup has a folder of its own, because the backups in one folder share unchanged data.
+restore() {
+    local system=wan round
+    up --silos 1 "${leaders_in_dc1[@]}"
+    say "writing 300,000 keys"
+    bench get --keys 300000 --load-in-batches --clients 1 --warm-up 0 --seconds 1 >/dev/null
+    for round in $(seq "$rounds"); do
+        timed_turn create backup create "$folder/backup-$round" --keyspace default
+        timed_turn restore backup restore "$folder/backup-$round" --keyspace default --as "copy-$round"
+    done
+
+    compare seconds create
+    compare seconds restore
 }
 
 "$local_sh" check >/dev/null || die $not_permitted "network namespaces are needed, and not permitted here"
