@@ -74,9 +74,9 @@ until_true() {
     done
 }
 
-# The port of a silo or server N, of 1 to 3: port KIND N. The first 14 are those of the playground.
+# The port of a silo or server N, of 1 to 3: port KIND N. The first 15 are those of the playground.
 port() {
-    local -A offsets=([api]=9 [console]=12 [postgres]=14 [patroni]=16 [proxy]=18)
+    local -A offsets=([api]=9 [console]=12 [postgres]=15 [patroni]=17 [proxy]=19)
     echo $((first_port + offsets[$1] + $2 - 1))
 }
 
