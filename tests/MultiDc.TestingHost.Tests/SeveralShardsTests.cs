@@ -44,7 +44,7 @@ public sealed class SeveralShardsTests : IDisposable
             return true;
         });
 
-        var both = await bank.GetManyAsync(["ada", "bob"]);   // at one moment. An absent key has the entry null
+        var both = await bank.GetManyAsync(["ada", "bob"]);   // reads both at one instant; the entry of a missing key is null
         string balances = $"{both[0]?.ValueText()} and {both[1]?.ValueText()}";   // 70 and 30
         #endregion
 

@@ -20,7 +20,7 @@ internal static class ReadmeHostingExamples
             .UseMultiDc(options =>
             {
                 options.ClusterId = "shop";
-                options.SiloKey = secret;       // the same on all silos: openssl rand -hex 32. Better by the environment, MultiDc__SiloKey
+                options.SiloKey = secret;       // the same on all silos (openssl rand -hex 32); or set the variable MultiDc__SiloKey
                 options.Datacenter = "east";
                 options.DataFolder = "/var/lib/shop/multidc";
                 options.Datacenters.Add(new() { Name = "east", Gateways = { "10.1.0.5:30000" } });

@@ -40,7 +40,7 @@ internal static class ConnectingExamples
         #region lock
         await using var held = await locks.AcquireAsync("order-42");
         await held.PutAsync("{order-42}/shipped", "yes");   // FencingTokenStale, if this process does not hold the lock any more
-        held.Lost.Register(stop);                           // cancelled before the shard gives it to another, if this process runs
+        held.Lost.Register(stop);                           // fires before another process can acquire it, unless this one is paused
         #endregion
     }
 

@@ -68,9 +68,9 @@ internal sealed class ReadmeExamples(IMultiDcClient carts, MultiDcLocks election
 
         switch (await client.GetAsync("default", "state"))
         {
-            case ReadServed { Entry: { } entry }: state = entry.ValueText(); break;   // and since when: entry.ModifyRevision
+            case ReadServed { Entry: { } entry }: state = entry.ValueText(); break;   // entry.ModifyRevision identifies its last change
             case ReadServed:                      /* there is no such key */ break;
-            case ReadRejected rejected:           /* nobody could tell: rejected.Reason */ break;
+            case ReadRejected rejected:           /* the read failed: rejected.Reason */ break;
         }
         #endregion
         return state;
