@@ -2,6 +2,7 @@ using MultiDc.Backup;
 using MultiDc.Client;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Connecting;
+using MultiDc.Routing.Links;
 
 namespace MultiDc.Host.Tests.Backups;
 
@@ -15,6 +16,9 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
 
     /// <summary>What the commands get instead of the folder.</summary>
     public string? Address { get; init; }
+
+    /// <summary>The client's links, which administrative commands need.</summary>
+    public IDatacenterLinks? Links { get; init; }
 
     /// <summary>The environment that the commands see.</summary>
     public Dictionary<string, string> Variables { get; } = [];
@@ -58,25 +62,20 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
     public Task<(int ExitCode, string Out, string Error)> RunAsync(string verb, params string[] arguments) =>
         RunAsync([verb, .. arguments], CancellationToken.None);
 
-    public async Task<(int ExitCode, string Out, string Error)> RunAsync(string[] arguments, CancellationToken cancellationToken)
+    public Task<(int ExitCode, string Out, string Error)> RunAsync(string[] arguments, CancellationToken cancellationToken) =>
+        InvokeAsync(["backup", arguments[0], Address ?? Path, .. arguments[1..]], Stream.Null, cancellationToken);
+
+    /// <summary>Runs any command, which must succeed. CSV files are in the run's folder, and "> FILE" redirects the output.</summary>
+    public async Task FollowAsync(string[] command)
     {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
-        var surroundings = new Surroundings
-        {
-            In = Stream.Null,
-            Out = output,
-            Error = TextWriter.Synchronized(error),
-            ErrorIsTerminal = false,
-            WorkingFolder = folder.Path,
-            Time = time ?? TimeProvider.System,
-            Variable = Variables.GetValueOrDefault,
-            Connect = (_, _, _) => Task.FromResult(new ClientConnection(client, static () => ValueTask.CompletedTask)),
-        };
-        var exitCode = await MultiDcCommand.InvokeAsync(
-            MultiDcCommand.Create(surroundings), ["backup", arguments[0], Address ?? Path, .. arguments[1..]], surroundings,
-            cancellationToken);
-        return (exitCode, output.ToString().ReplaceLineEndings("\n"), error.ToString().ReplaceLineEndings("\n"));
+        string[] words =
+        [
+            .. command.Select(word => word.EndsWith(".csv", StringComparison.Ordinal) ? System.IO.Path.Combine(folder.Path, word) : word),
+        ];
+        var isRedirected = words is [.., ">", _];
+        await using var target = isRedirected ? File.Create(words[^1]) : Stream.Null;
+        var (exitCode, _, error) = await InvokeAsync(isRedirected ? words[..^2] : words, target, CancellationToken.None);
+        Assert.True(exitCode == 0, $"'{string.Join(' ', words)}' ended with {exitCode}: {error}");
     }
 
     /// <summary>For a run that must succeed. Returns what it wrote to both.</summary>
@@ -88,4 +87,25 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
     }
 
     public void Dispose() => folder.Dispose();
+
+    private async Task<(int ExitCode, string Out, string Error)> InvokeAsync(
+        string[] arguments, Stream rawOutput, CancellationToken cancellationToken)
+    {
+        using var output = new StringWriter();
+        using var error = new StringWriter();
+        var surroundings = new Surroundings
+        {
+            In = Stream.Null,
+            Out = output,
+            OpenOut = () => rawOutput,
+            Error = TextWriter.Synchronized(error),
+            ErrorIsTerminal = false,
+            WorkingFolder = folder.Path,
+            Time = time ?? TimeProvider.System,
+            Variable = Variables.GetValueOrDefault,
+            Connect = (_, _, _) => Task.FromResult(new ClientConnection(client, static () => ValueTask.CompletedTask) { Links = Links }),
+        };
+        var exitCode = await MultiDcCommand.InvokeAsync(MultiDcCommand.Create(surroundings), arguments, surroundings, cancellationToken);
+        return (exitCode, output.ToString().ReplaceLineEndings("\n"), error.ToString().ReplaceLineEndings("\n"));
+    }
 }

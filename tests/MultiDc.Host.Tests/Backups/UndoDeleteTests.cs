@@ -10,7 +10,7 @@ using Orleans.Storage;
 
 namespace MultiDc.Host.Tests.Backups;
 
-/// <summary>Follows the manual's recipe for undoing a delete, with a real silo that enforces permissions.</summary>
+/// <summary>Follows the manual's recipes for undoing a delete and an overwrite, with a real silo that enforces permissions.</summary>
 [Collection(Alone.Name)]
 [Trait("Tier", "cluster")]
 public sealed class UndoDeleteTests
@@ -32,6 +32,7 @@ public sealed class UndoDeleteTests
             },
         });
         await FollowRecipeAsync(cluster, server);
+        await UndoOverwriteAsync(cluster, server);
         await UndoLargeStateAsync(cluster);
         await UndoRegisterAsync(cluster);
     }
@@ -46,16 +47,13 @@ public sealed class UndoDeleteTests
         await asClerk.Keyspace("default").WithTimeout(TimeSpan.FromMinutes(1)).PutAsync("order/1", "open", TimeSpan.FromHours(1));
         await keys.PutAsync("order/2", "open");
         await keys.PutAsync("secret", "1");
-        var written = DateTimeOffset.UtcNow;
-        using var bucket = server.Open(server.AddressOf("shop"));
-        await Poll.UntilAsync("a restore point", HasPointAsync, static found => found, static _ => "none", TimeSpan.FromMinutes(2));
-        var before = DateTimeOffset.UtcNow;
+        var before = await WaitForRestorePointAsync(cluster, server);
         await keys.DeleteAsync("order/1");
         await keys.DeleteAsync("secret");
         await keys.PutAsync("order/2", "paid");
 
-        var commands = Markdown.Blocks(Repository.Read("docs/operate/backup.md"), "sh")
-            .Where(static block => block.Contains("--missing-only", StringComparison.Ordinal)).Select(OptionsOf).ToArray();
+        var commands = ReadCommands("--missing-only", server, before)
+            .Select(static words => words.SkipWhile(static word => !word.StartsWith("--", StringComparison.Ordinal)).ToArray()).ToArray();
         using var run = new BackupRun(asClerk) { Address = server.AddressOf("shop") };
         Assert.Contains("order/1\nkeyspace default: 1 missing key would be restored", await run.DoAsync("restore", commands[0]));
         Assert.Null(await keys.GetEntryAsync("order/1"));
@@ -67,23 +65,63 @@ public sealed class UndoDeleteTests
         Assert.Equal(3, denied.ExitCode);
         Assert.Contains("accessDenied", denied.Error);
         Assert.Null(await keys.GetEntryAsync("secret"));
+    }
+
+    private static async Task UndoOverwriteAsync(MultiDcTestCluster cluster, BucketServer server)
+    {
+        var keys = cluster.Client.Keyspace("default");
+        string[] earlier = ["=1+1", "'=1+1", "a,\"b\"\r\nc\n", " größer ", "007", ""];
+        await Task.WhenAll(earlier.Select((value, i) => keys.PutAsync($"order/text/{i}", value)));
+        await keys.PutAsync("customer/1", "earlier");
+        var before = await WaitForRestorePointAsync(cluster, server);
+        await Task.WhenAll(earlier.Select((_, i) => keys.PutAsync($"order/text/{i}", "damaged")));
+        await keys.PutAsync("order/new", "later");
+        await keys.PutAsync("customer/1", "later");
+
+        using var run = new BackupRun(cluster.Client) { Links = cluster.Client.Links };
+        foreach (var words in ReadCommands("> earlier.csv", server, before))
+        {
+            // Without a terminal, nobody can confirm the name.
+            await run.FollowAsync(words is ["keyspace", "drop", ..] ? [.. words, "--yes"] : words);
+        }
+
+        Assert.Equal(earlier, await Task.WhenAll(earlier.Select((_, i) => keys.GetStringAsync($"order/text/{i}"))));
+        Assert.Equal(("later", "later"), (await keys.GetStringAsync("order/new"), await keys.GetStringAsync("customer/1")));
+        Assert.IsType<ReadRejected>(await cluster.Client.GetAsync("before", "order/text/0"));
+    }
+
+    /// <summary>Returns a time whose restore point includes everything that has been written so far.</summary>
+    private static async Task<DateTimeOffset> WaitForRestorePointAsync(MultiDcTestCluster cluster, BucketServer server)
+    {
+        var written = DateTimeOffset.UtcNow;
+        using var bucket = server.Open(server.AddressOf("shop"));
+        await Poll.UntilAsync("a restore point", HasPointAsync, static found => found, static _ => "none", TimeSpan.FromMinutes(2));
+        return DateTimeOffset.UtcNow;
 
         async Task<bool> HasPointAsync()
         {
             // Only a keyspace that changes gets frequent restore points.
-            await keys.PutAsync("change", "1");
+            await cluster.Client.Keyspace("default").PutAsync("change", "1");
             return Directory.Exists(Path.Combine(new Uri(server.AddressOf("shop")).LocalPath, "chains"))
                 && (await bucket.ListLogsAsync("default", default)).Sum(chain => chain.Points.Count(point => point.At > written)) > 1;
         }
-
-        string[] OptionsOf(string block) =>
-        [
-            .. block.Split("multidc backup restore s3://backups/shop")[1]
-                .Replace("\"14:05 UTC\"", $"{before:O}", StringComparison.Ordinal)
-                .Split([' ', '\\', '\n'], StringSplitOptions.RemoveEmptyEntries)
-                .Select(word => word == "/etc/multidc/backup.key" ? server.KeyFile : word),
-        ];
     }
+
+    /// <summary>Returns the arguments of each command in the page's examples that contain the text.</summary>
+    private static IEnumerable<string[]> ReadCommands(string text, BucketServer server, DateTimeOffset before) =>
+        Markdown.Blocks(Repository.Read("docs/operate/backup.md"), "sh")
+            .Where(block => block.Contains(text, StringComparison.Ordinal))
+            .SelectMany(static block => block.Replace("\\\n", "", StringComparison.Ordinal).Split('\n'))
+            .Where(static line => line.StartsWith("multidc ", StringComparison.Ordinal))
+            .Select(line => line.Replace("\"14:05 UTC\"", $"{before:O}", StringComparison.Ordinal)
+                .Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1)
+                .Select(word => word switch
+                {
+                    "s3://backups/shop" => server.AddressOf("shop"),
+                    "/etc/multidc/backup.key" => server.KeyFile,
+                    _ => word,
+                })
+                .ToArray());
 
     private static async Task UndoLargeStateAsync(MultiDcTestCluster cluster)
     {
