@@ -71,13 +71,7 @@ public sealed class FollowerAnswerTests
             _ => Voters(1, 2, 3, 4, 5),
         }).LeadCommitted();
 
-        leader.Node.Propose(new byte[1]);
-        leader.Node.OfferCommitTo(Id(2));
-        leader.Step(new ReadIndexRequest(Id(2), Id(1), leader.Node.Term, 7));
-
-        var sent = leader.Messages();
-        Assert.Equal(LogIndex.Zero, Assert.Single(sent.OfType<ReadIndexResponse>()).Index);
-        Assert.DoesNotContain(sent, message => message is CommitOffer offer && offer.Index > leader.Node.Commit);
+        AssertNoReadIndexOrOfferForNode2(leader);
     }
 
     [Theory]
@@ -101,13 +95,7 @@ public sealed class FollowerAnswerTests
         }
 
         leader.Messages();
-        leader.Node.Propose(new byte[1]);
-        leader.Node.OfferCommitTo(Id(2));
-        leader.Step(new ReadIndexRequest(Id(2), Id(1), leader.Node.Term, 7));
-
-        var sent = leader.Messages();
-        Assert.Equal(LogIndex.Zero, Assert.Single(sent.OfType<ReadIndexResponse>()).Index);
-        Assert.DoesNotContain(sent, message => message is CommitOffer offer && offer.Index > leader.Node.Commit);
+        AssertNoReadIndexOrOfferForNode2(leader);
     }
 
     [Fact]
@@ -148,4 +136,15 @@ public sealed class FollowerAnswerTests
 
     private static ReadIndexResponse AnswerTo(ReadIndexRequest request, ulong index) =>
         new(request.To, request.From, request.Term, request.Number, new(index));
+
+    private static void AssertNoReadIndexOrOfferForNode2(Subject leader)
+    {
+        leader.Node.Propose(new byte[1]);
+        leader.Node.OfferCommitTo(Id(2));
+        leader.Step(new ReadIndexRequest(Id(2), Id(1), leader.Node.Term, 7));
+
+        var sent = leader.Messages();
+        Assert.Equal(LogIndex.Zero, Assert.Single(sent.OfType<ReadIndexResponse>()).Index);
+        Assert.DoesNotContain(sent, message => message is CommitOffer offer && offer.Index > leader.Node.Commit);
+    }
 }
