@@ -46,14 +46,15 @@ internal sealed class ConnectOptions
 
     private readonly Option<FileInfo?> ca = new("--ca")
     {
-        Description = "The CA certificates to trust when the system uses TLS. 'multidc certs' creates this file. Default: the path in "
-            + "MULTIDC_CA.",
+        Description = "The CA certificates to trust when the system uses TLS. 'multidc certs' creates this file. Default: those in the "
+            + "configuration file or connection string. If that has no TLS settings, the path in MULTIDC_CA.",
         HelpName = "file",
     };
 
     private readonly Option<FileInfo?> identity = new("--identity")
     {
-        Description = "Your client certificate and private key, when the system uses TLS. Default: the path in MULTIDC_IDENTITY.",
+        Description = "Your client certificate and private key, when the system uses TLS. Default: the certificate in the configuration "
+            + "file or connection string. If that has no TLS settings, the path in MULTIDC_IDENTITY.",
         HelpName = "file",
     };
 

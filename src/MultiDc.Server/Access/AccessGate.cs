@@ -1,6 +1,9 @@
+using Microsoft.Extensions.Options;
 using MultiDc.Access;
 using MultiDc.Grains;
+using MultiDc.Routing.Tls;
 using MultiDc.Server.Basics;
+using MultiDc.Server.Hosting;
 
 namespace MultiDc.Server.Access;
 
@@ -8,7 +11,8 @@ namespace MultiDc.Server.Access;
 /// Finds out who calls and what he may do, and refuses what he may not. With <see cref="AccessMode.Report"/> it only says so.
 /// </summary>
 internal sealed class AccessGate(
-    AccessKeeper keeper, TicketIssuer tickets, SessionProofs sessions, SiloAuthenticator silos, AuditLog audit, LoginClock clock)
+    AccessKeeper keeper, TicketIssuer tickets, SessionProofs sessions, SiloAuthenticator silos, AuditLog audit, LoginClock clock,
+    IOptions<MultiDcOptions> options)
 {
     /// <summary>Whether rights are checked.</summary>
     public AccessMode Mode => keeper.Mode;
@@ -102,17 +106,34 @@ internal sealed class AccessGate(
         return RefusalOf(caller, what, AccessRight.Admin, AccessRole.AllKeyspaces, rights);
     }
 
-    private static Rejected RefusalOf(Caller caller, string what, AccessRight right, string keyspace, KeyspaceRights? rights) =>
-        caller.Holder is null ? new(
-            RejectionReason.LoginRequired,
-            caller.Problem is { } problem ? $"log in again to {what}: {problem}"
-                : $"log in to {what}. The client needs a certificate with the name of a user")
-        : new(
+    private Rejected RefusalOf(Caller caller, string what, AccessRight right, string keyspace, KeyspaceRights? rights)
+    {
+        if (caller.Holder is null)
+        {
+            return new(
+                RejectionReason.LoginRequired,
+                caller.Problem is { } problem ? $"log in again to {what}: {problem}"
+                    : $"log in to {what}. The client needs a certificate with the name of a user");
+        }
+
+        if (rights?.DescribePrefixes(right) is { } allowed)
+        {
+            return new(RejectionReason.AccessDenied, $"{caller} may not {what}, only keys that begin with {allowed}");
+        }
+
+        // Operators often pass a silo's configuration file, and thereby its certificate, without meaning to act as that silo.
+        var hint = HasSiloCertificate(caller) ? "That is a silo's certificate; to use your own, pass it with --identity. " : "";
+        return new(
             RejectionReason.AccessDenied,
-            rights?.DescribePrefixes(right) is { } allowed
-                ? $"{caller} may not {what}, only keys that begin with {allowed}"
-                : $"{caller} may not {what}. An administrator can allow it: "
-                    + $"multidc access grant {Quoted(caller.Name)} {AccessRecordJson.NameOf(right)} {Quoted(keyspace)}");
+            $"{caller} may not {what}. {hint}An administrator can allow it: "
+                + $"multidc access grant {Quoted(caller.Name)} {AccessRecordJson.NameOf(right)} {Quoted(keyspace)}");
+    }
+
+    private bool HasSiloCertificate(Caller caller)
+    {
+        var names = new ServerNames(options.Value.Tls.ServerName);
+        return options.Value.Datacenters.Any(datacenter => names.Of(datacenter.Name) == caller.Name);
+    }
 
     /// <summary>A word as a shell needs it.</summary>
     public static string Quoted(string word) =>

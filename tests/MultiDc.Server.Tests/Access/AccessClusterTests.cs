@@ -137,6 +137,18 @@ public sealed class AccessClusterTests(AccessCluster shared)
         Assert.Contains("multidc access grant", refused.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("dc1.dc.multidc", true)]
+    [InlineData("newcomer", false)]
+    public async Task A_refusal_suggests_another_identity_only_for_a_silos_certificate(string user, bool isSuggested)
+    {
+        var refusal = Assert.IsType<Rejected>(await ClientOf(user).PutAsync(Keyspace, "key", "1"));
+
+        Assert.Equal(isSuggested, refusal.Detail.Contains("--identity", StringComparison.Ordinal));
+        Assert.EndsWith(
+            $"An administrator can allow it: multidc access grant {user} write {Keyspace}", refusal.Detail, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_refusal_tells_no_key_of_a_lease()
     {
