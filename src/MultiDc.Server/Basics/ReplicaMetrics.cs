@@ -24,7 +24,7 @@ internal sealed class ReplicaMetrics : IDisposable
             "Frames sent in parcels, by datacenter. A frame goes from one replica to another.");
         BytesSent = meter.CreateCounter<long>("multidc.transport.sent", "By", "Raft messages sent, with their entries, by datacenter.");
         FramesDropped = meter.CreateCounter<long>("multidc.transport.frames.dropped", "{frame}",
-            "Frames dropped because the send queue was full or the datacenter was never reached, by datacenter.");
+            "Frames dropped because the send queue was full, or the datacenter was never reached or has no silo, by datacenter.");
         FramesReceived = meter.CreateCounter<long>("multidc.transport.frames.received", "{frame}", "Frames received in parcels, by lane.");
         FramesForwarded = meter.CreateCounter<long>(
             "multidc.transport.frames.forwarded", "{frame}",

@@ -24,6 +24,9 @@ internal interface ISiloTopology
     /// <summary>The active silos of a datacenter, by name.</summary>
     IReadOnlyList<SiloPlace> SilosOf(DatacenterId datacenter);
 
+    /// <summary>Whether a datacenter has an active silo, or one that is stopping, whose replicas may still run.</summary>
+    bool HasSiloIn(DatacenterId datacenter) => SilosOf(datacenter).Count > 0;
+
     /// <summary>All active silos with their datacenters, for an error message.</summary>
     string Describe();
 }
@@ -59,6 +62,10 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
     public long View => membership.CurrentSnapshot.Version.Value;
 
     public IReadOnlyList<SiloPlace> SilosOf(DatacenterId datacenter) => [.. Active().Where(silo => silo.Datacenter == datacenter)];
+
+    public bool HasSiloIn(DatacenterId datacenter) => membership.CurrentSnapshot.Members.Values
+        .Any(member => member.Status is SiloStatus.Active or SiloStatus.ShuttingDown or SiloStatus.Stopping
+            && PlaceOf(member.SiloAddress, member.Name).Datacenter == datacenter);
 
     public string Describe()
     {

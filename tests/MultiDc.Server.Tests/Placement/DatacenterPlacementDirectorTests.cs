@@ -161,7 +161,8 @@ public sealed class DatacenterPlacementDirectorTests
         var director = Director(new Topology(Silos), new Homes());
         var exception = await Assert.ThrowsAsync<SiloUnavailableException>(() => NameOf(director, "orders/7@par"));
         Assert.Equal(
-            "No silo of this cluster is in datacenter 'par', where grain 'orders/7@par' must run. A silo names its datacenter in the metadata key "
+            "No silo of this cluster is in datacenter 'par', where grain 'orders/7@par' must run. Its silos may be down, "
+            + "unreachable, or in an Orleans cluster with another ID. A silo names its datacenter in the metadata key "
             + "'multidc.datacenter'. Silos here: ber/1 in 'ber', ber/2 in 'ber', ber/3 in 'ber', fra/1 in 'fra', fra/2 in 'fra'",
             exception.Message);
     }

@@ -17,6 +17,7 @@ internal sealed class DatacenterPlacementDirector(DatacenterSiloChooser chooser,
         // Orleans repeats the call a few times after this kind of exception. Then the caller gets it.
         return await chooser.ChooseAsync(key, compatible.Contains) ?? throw new SiloUnavailableException(
             $"No silo of this cluster is in datacenter '{DatacenterSiloChooser.DatacenterOf(key)}', where grain '{key}' must run. "
+            + "Its silos may be down, unreachable, or in an Orleans cluster with another ID. "
             + $"A silo names its datacenter in the metadata key '{DatacenterId.SiloMetadataKey}'. Silos here: {topology.Describe()}");
     }
 }
