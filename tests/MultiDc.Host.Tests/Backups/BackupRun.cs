@@ -63,19 +63,21 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
         RunAsync([verb, .. arguments], CancellationToken.None);
 
     public Task<(int ExitCode, string Out, string Error)> RunAsync(string[] arguments, CancellationToken cancellationToken) =>
-        InvokeAsync(["backup", arguments[0], Address ?? Path, .. arguments[1..]], Stream.Null, cancellationToken);
+        InvokeAsync(["backup", arguments[0], Address ?? Path, .. arguments[1..]], Stream.Null, Stream.Null, cancellationToken);
 
-    /// <summary>Runs any command, which must succeed. CSV files are in the run's folder, and "> FILE" redirects the output.</summary>
-    public async Task FollowAsync(string[] command)
+    /// <summary>Runs any multidc command, which may end with a redirection. Its files are in the run's folder.</summary>
+    public async Task FollowAsync(string[] command, int expectedExitCode)
     {
         string[] words =
         [
-            .. command.Select(word => word.EndsWith(".csv", StringComparison.Ordinal) ? System.IO.Path.Combine(folder.Path, word) : word),
+            .. command.Skip(1)
+                .Select(word => System.IO.Path.GetExtension(word) is ".csv" or ".bin" ? System.IO.Path.Combine(folder.Path, word) : word),
         ];
-        var isRedirected = words is [.., ">", _];
-        await using var target = isRedirected ? File.Create(words[^1]) : Stream.Null;
-        var (exitCode, _, error) = await InvokeAsync(isRedirected ? words[..^2] : words, target, CancellationToken.None);
-        Assert.True(exitCode == 0, $"'{string.Join(' ', words)}' ended with {exitCode}: {error}");
+        await using var input = words is [.., "<", var source] ? File.OpenRead(source) : Stream.Null;
+        await using var output = words is [.., ">", var target] ? File.Create(target) : Stream.Null;
+        var arguments = words is [.., "<" or ">", _] ? words[..^2] : words;
+        var (exitCode, _, error) = await InvokeAsync(arguments, input, output, CancellationToken.None);
+        Assert.True(exitCode == expectedExitCode, $"'{string.Join(' ', command)}' ended with {exitCode}: {error}");
     }
 
     /// <summary>For a run that must succeed. Returns what it wrote to both.</summary>
@@ -89,13 +91,13 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
     public void Dispose() => folder.Dispose();
 
     private async Task<(int ExitCode, string Out, string Error)> InvokeAsync(
-        string[] arguments, Stream rawOutput, CancellationToken cancellationToken)
+        string[] arguments, Stream rawInput, Stream rawOutput, CancellationToken cancellationToken)
     {
         using var output = new StringWriter();
         using var error = new StringWriter();
         var surroundings = new Surroundings
         {
-            In = Stream.Null,
+            In = rawInput,
             Out = output,
             OpenOut = () => rawOutput,
             Error = TextWriter.Synchronized(error),

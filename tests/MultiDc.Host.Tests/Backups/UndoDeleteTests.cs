@@ -52,7 +52,7 @@ public sealed class UndoDeleteTests
         await keys.DeleteAsync("secret");
         await keys.PutAsync("order/2", "paid");
 
-        var commands = ReadCommands("--missing-only", server, before)
+        var commands = ReadCommands("Undo a delete", server, before)
             .Select(static words => words.SkipWhile(static word => !word.StartsWith("--", StringComparison.Ordinal)).ToArray()).ToArray();
         using var run = new BackupRun(asClerk) { Address = server.AddressOf("shop") };
         Assert.Contains("order/1\nkeyspace default: 1 missing key would be restored", await run.DoAsync("restore", commands[0]));
@@ -72,19 +72,23 @@ public sealed class UndoDeleteTests
         var keys = cluster.Client.Keyspace("default");
         string[] earlier = ["=1+1", "'=1+1", "a,\"b\"\r\nc\n", " größer ", "007", ""];
         await Task.WhenAll(earlier.Select((value, i) => keys.PutAsync($"order/text/{i}", value)));
+        byte[] image = [0xFF, 0xD8, 0, (byte)'\n'];
+        await keys.PutAsync("order/image", image);
         await keys.PutAsync("customer/1", "earlier");
         var before = await WaitForRestorePointAsync(cluster, server);
         await Task.WhenAll(earlier.Select((_, i) => keys.PutAsync($"order/text/{i}", "damaged")));
+        await keys.PutAsync("order/image", "damaged");
         await keys.PutAsync("order/new", "later");
         await keys.PutAsync("customer/1", "later");
 
         using var run = new BackupRun(cluster.Client) { Links = cluster.Client.Links };
-        foreach (var words in ReadCommands("> earlier.csv", server, before))
+        foreach (var words in ReadCommands("Undo an overwrite", server, before))
         {
             // Without a terminal, nobody can confirm the name.
-            await run.FollowAsync(words is ["keyspace", "drop", ..] ? [.. words, "--yes"] : words);
+            await run.FollowAsync(words.Contains("drop") ? [.. words, "--yes"] : words, words.Contains("export") ? 65 : 0);
         }
 
+        Assert.Equal(image, (await keys.GetEntryAsync("order/image"))!.Value.ToArray());
         Assert.Equal(earlier, await Task.WhenAll(earlier.Select((_, i) => keys.GetStringAsync($"order/text/{i}"))));
         Assert.Equal(("later", "later"), (await keys.GetStringAsync("order/new"), await keys.GetStringAsync("customer/1")));
         Assert.IsType<ReadRejected>(await cluster.Client.GetAsync("before", "order/text/0"));
@@ -107,14 +111,13 @@ public sealed class UndoDeleteTests
         }
     }
 
-    /// <summary>Returns the arguments of each command in the page's examples that contain the text.</summary>
-    private static IEnumerable<string[]> ReadCommands(string text, BucketServer server, DateTimeOffset before) =>
-        Markdown.Blocks(Repository.Read("docs/operate/backup.md"), "sh")
-            .Where(block => block.Contains(text, StringComparison.Ordinal))
-            .SelectMany(static block => block.Replace("\\\n", "", StringComparison.Ordinal).Split('\n'))
+    /// <summary>Returns the words of each command in a section of the page.</summary>
+    private static IEnumerable<string[]> ReadCommands(string heading, BucketServer server, DateTimeOffset before) =>
+        Markdown.Blocks(Repository.Read("docs/operate/backup.md").Split($"\n## {heading}\n")[1].Split("\n## ")[0], "sh")
+            .SelectMany(static block => block.Replace("\\\n", "", StringComparison.Ordinal).Split(["\n", " && "], StringSplitOptions.None))
             .Where(static line => line.StartsWith("multidc ", StringComparison.Ordinal))
             .Select(line => line.Replace("\"14:05 UTC\"", $"{before:O}", StringComparison.Ordinal)
-                .Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1)
+                .Split(' ', StringSplitOptions.RemoveEmptyEntries)
                 .Select(word => word switch
                 {
                     "s3://backups/shop" => server.AddressOf("shop"),
