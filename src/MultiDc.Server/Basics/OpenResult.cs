@@ -85,7 +85,7 @@ internal sealed record Refused(string Detail) : NotHere(Detail)
     /// <summary>Another store has replaced this one.</summary>
     public static Refused ReplacedBy(ReplicaAddress replica, ReplicaHome successor, Guid storeId) => new(
         $"store {successor.StoreId} has replaced this store, {storeId}, as the home of replica {replica}. "
-        + "The other replicas ignore this one permanently");
+        + "The other replicas ignore this one permanently. To rebuild the silo, see docs/operate/replace-disk.md");
 
     /// <summary>The silos do not agree on the witnesses.</summary>
     public static Refused Over(ReplicaAddress replica, string otherwise) =>
