@@ -12,6 +12,8 @@ internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms 
     private const string Shop = "shop";
     private const int Unavailable = 5;
 
+    private static readonly KeyspaceChange FollowerCommitsOn = new() { FollowerCommits = true };
+
     private int round;
 
     private static Release Today => Release.Today;
@@ -55,11 +57,13 @@ internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms 
         await programs.ReplaceAsync("dc3", earlier);
         await AdvanceAsync(earlier);
         await bank.WorkAsync();
+        await RequireFollowerCommitsRefusedAsync();
         await RequireRestoredAsync(before, "mixed");
         var during = await NextPointAsync();
 
         await programs.ReplaceAsync("dc1", Today);
         await programs.ReplaceAsync("dc3", Today);
+        await TurnOnFollowerCommitsAsync();
         await bank.WorkAsync();
         await bank.ReplaceAsync(1, Today.Bank);
         return during;
@@ -77,6 +81,26 @@ internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms 
         await RequireRestoredAsync(during, "during");
         await RequireRestoredAsync(after, "after");
         await programs.RequireFlawlessHistoryAsync();
+    }
+
+    private async Task RequireFollowerCommitsRefusedAsync()
+    {
+        if (earlier.Name == "release 0.4.0")
+        {
+            var client = await system.ClientAsync("dc2");
+            var refused = await Until.SeenAsync(
+                () => client.AlterKeyspaceAsync(Shop, FollowerCommitsOn),
+                static result => result is Applied or Rejected { Reason: RejectionReason.PreconditionFailed });
+            Assert.Contains("has no follower commits", Assert.IsType<Rejected>(refused).Detail, StringComparison.Ordinal);
+        }
+    }
+
+    // The earlier release's program keeps running, so the remaining rounds show that it can use such keyspaces.
+    private async Task TurnOnFollowerCommitsAsync()
+    {
+        var client = await system.ClientAsync("dc2");
+        await Until.AppliedAsync(() => client.AlterKeyspaceAsync("default", FollowerCommitsOn));
+        await Until.AppliedAsync(() => client.AlterKeyspaceAsync(Shop, FollowerCommitsOn));
     }
 
     private async Task AdvanceAsync(Release program)
