@@ -27,7 +27,23 @@ internal sealed partial class SingleSilo(MultiDcOptions options, IServiceProvide
     // A load balancer sends some attempts to this silo, which does not listen yet.
     private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(3);
 
+    private static readonly TimeSpan StarvedTimeout = TimeSpan.FromMinutes(1);
+
     private readonly TimeProvider time = silo.GetRequiredService<TimeProvider>();
+
+    /// <summary>Decides whether to keep looking for another silo.</summary>
+    /// <param name="elapsed">The time since the first attempt began.</param>
+    /// <param name="sinceFailure">The time since the gateways first failed. Null if they have not.</param>
+    /// <param name="isTooSlow">True if this process lacks CPU time, and that may be why it has got no answer.</param>
+    public static bool KeepsLooking(TimeSpan elapsed, TimeSpan? sinceFailure, bool isTooSlow)
+    {
+        if (isTooSlow)
+        {
+            return elapsed < StarvedTimeout;
+        }
+
+        return elapsed < CallTimeout && (sinceFailure is null || sinceFailure < RetryTime);
+    }
 
     /// <summary>Looks for a running silo at the datacenter's gateways. Call it before this silo opens its own.</summary>
     /// <exception cref="CommandException">Another silo answers.</exception>
@@ -43,25 +59,29 @@ internal sealed partial class SingleSilo(MultiDcOptions options, IServiceProvide
         options.Tls.CopyTo(topology.Tls);
         using var metrics = new LinkMetrics(null);
         await using var links = new DatacenterLinks(topology, null, time, metrics, NullLoggerFactory.Instance);
-        links.TryGetLink(links.Local, out var link);
+        links.TryGetLink(links.Local, out var found);
+        var link = (RemoteClusterLink)found!;
         var startedAt = time.GetTimestamp();
         long? failedAt = null;
-        while (time.GetElapsedTime(startedAt) < CallTimeout && (failedAt is not { } since || time.GetElapsedTime(since) < RetryTime))
+        while (!link.IsUp)
         {
-            if (link!.IsUp)
-            {
-                throw new CommandException(
-                    ExitCode.WrongConfiguration,
-                    $"another silo of datacenter {own.Name} is running at {string.Join(" or ", own.Gateways)}, and {Remedy}");
-            }
-
             if (link.Trouble is not null)
             {
                 failedAt ??= time.GetTimestamp();
             }
 
+            var isTooSlow = CpuPressure.OfProcess.DescribeStarvation() is not null && !link.IsCertainlyDown;
+            if (!KeepsLooking(time.GetElapsedTime(startedAt), failedAt is { } since ? time.GetElapsedTime(since) : null, isTooSlow))
+            {
+                return;
+            }
+
             await Task.Delay(PollPeriod, time, cancellationToken);
         }
+
+        throw new CommandException(
+            ExitCode.WrongConfiguration,
+            $"another silo of datacenter {own.Name} is running at {string.Join(" or ", own.Gateways)}, and {Remedy}");
     }
 
     /// <summary>Asks the ring whose the datacenter's replicas are, which also finds a first silo that is down.</summary>

@@ -33,6 +33,9 @@ internal sealed partial class LinkReport(DatacenterId datacenter, IReadOnlyList<
     /// <summary>Why no gateway answers, if waiting does not help because somebody must correct something. Otherwise null.</summary>
     public string? Refusal => TroubleIf(static trouble => trouble?.IsMistake == true);
 
+    /// <summary>True if every gateway has failed in a way that a slow process cannot cause, such as a refused connection.</summary>
+    public bool IsCertainlyDown => TroubleIf(static trouble => trouble is { MayBeOwnDelay: false }) is not null;
+
     /// <summary>Reports whether a gateway answers.</summary>
     /// <param name="gateway">Its number in the options.</param>
     /// <param name="trouble">Why it does not answer. Null if it does.</param>

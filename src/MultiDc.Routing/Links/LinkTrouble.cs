@@ -29,6 +29,9 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
     /// <summary>True if nothing is known except that the answer is late, which may be this process's own fault.</summary>
     public bool IsTimeout { get; private init; }
 
+    /// <summary>True if this process may have been too slow, for its own timeout or for that of the gateway's handshake.</summary>
+    public bool MayBeOwnDelay => IsTimeout || this == Closed || this == ClosedAtOnce;
+
     public bool IsOtherSystem { get; private init; }
 
     /// <summary>The gateway belongs to another system.</summary>

@@ -68,6 +68,9 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
 
     public string? Refusal => report.Refusal;
 
+    /// <summary>See <see cref="LinkReport.IsCertainlyDown"/>.</summary>
+    public bool IsCertainlyDown => report.IsCertainlyDown;
+
     public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey
     {
