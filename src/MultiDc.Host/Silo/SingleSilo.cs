@@ -34,10 +34,11 @@ internal sealed partial class SingleSilo(MultiDcOptions options, IServiceProvide
     /// <summary>Decides whether to keep looking for another silo.</summary>
     /// <param name="elapsed">The time since the first attempt began.</param>
     /// <param name="sinceFailure">The time since the gateways first failed. Null if they have not.</param>
-    /// <param name="isTooSlow">True if this process lacks CPU time, and that may be why it has got no answer.</param>
-    public static bool KeepsLooking(TimeSpan elapsed, TimeSpan? sinceFailure, bool isTooSlow)
+    /// <param name="sinceTooSlow">The time since a lack of CPU time could last explain the silence. Null if it never could.</param>
+    public static bool KeepsLooking(TimeSpan elapsed, TimeSpan? sinceFailure, TimeSpan? sinceTooSlow)
     {
-        if (isTooSlow)
+        // A starved process makes few attempts, so one that a load balancer sends to this silo must not end the search.
+        if (sinceTooSlow < CallTimeout)
         {
             return elapsed < StarvedTimeout;
         }
@@ -63,6 +64,7 @@ internal sealed partial class SingleSilo(MultiDcOptions options, IServiceProvide
         var link = (RemoteClusterLink)found!;
         var startedAt = time.GetTimestamp();
         long? failedAt = null;
+        long? tooSlowAt = null;
         while (!link.IsUp)
         {
             if (link.Trouble is not null)
@@ -70,8 +72,12 @@ internal sealed partial class SingleSilo(MultiDcOptions options, IServiceProvide
                 failedAt ??= time.GetTimestamp();
             }
 
-            var isTooSlow = CpuPressure.OfProcess.DescribeStarvation() is not null && !link.IsCertainlyDown;
-            if (!KeepsLooking(time.GetElapsedTime(startedAt), failedAt is { } since ? time.GetElapsedTime(since) : null, isTooSlow))
+            if (CpuPressure.OfProcess.DescribeStarvation() is not null && !link.IsCertainlyDown)
+            {
+                tooSlowAt = time.GetTimestamp();
+            }
+
+            if (!KeepsLooking(time.GetElapsedTime(startedAt), Since(failedAt), Since(tooSlowAt)))
             {
                 return;
             }
@@ -114,6 +120,8 @@ internal sealed partial class SingleSilo(MultiDcOptions options, IServiceProvide
                 + $"loss of its disk, start with Silo:Name={other} and an empty data folder");
         }
     }
+
+    private TimeSpan? Since(long? timestamp) => timestamp is { } at ? time.GetElapsedTime(at) : null;
 
     private async Task<string[]> FindOwnersAsync(string name)
     {

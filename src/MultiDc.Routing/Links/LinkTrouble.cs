@@ -30,9 +30,11 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
     public bool IsTimeout { get; private init; }
 
     /// <summary>True if this process may have been too slow, for its own timeout or for that of the gateway's handshake.</summary>
-    public bool MayBeOwnDelay => IsTimeout || this == Closed || this == ClosedAtOnce;
+    public bool MayBeOwnDelay => IsTimeout || IsUnfinishedHandshake || this == Closed || this == ClosedAtOnce;
 
     public bool IsOtherSystem { get; private init; }
+
+    private bool IsUnfinishedHandshake { get; init; }
 
     /// <summary>The gateway belongs to another system.</summary>
     public static LinkTrouble OtherSystem(string theirs, string ours) =>
@@ -62,7 +64,7 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
         {
             if (cause is TlsException insecure)
             {
-                return new(insecure.Message, insecure.IsMistake);
+                return new(insecure.Message, insecure.IsMistake) { IsUnfinishedHandshake = !insecure.IsMistake };
             }
 
             if (cause is SocketException socket)

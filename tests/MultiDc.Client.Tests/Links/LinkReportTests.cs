@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using MultiDc.Routing.Links;
+using MultiDc.Routing.Tls;
 
 namespace MultiDc.Client.Tests.Links;
 
@@ -36,6 +37,17 @@ public sealed class LinkReportTests
         const string Down = "Warning: Datacenter dc2 is down: g1:1: it closed the connection; g2:2: connection refused";
         const string Back = "Warning: Datacenter dc2 is back, through gateway g2:2";
         Assert.Equal(["Information: Datacenter dc2 is up, through gateway g1:1", Down, Back, Down, Back], Lines);
+    }
+
+    [Theory]
+    [InlineData("it closed the connection instead of encrypting it", false)]
+    [InlineData("its certificate has expired", true)]
+    public void An_abandoned_TLS_handshake_does_not_prove_that_a_gateway_is_down(string reason, bool isMistake)
+    {
+        report.Note(0, Refused);
+        report.Note(1, LinkTrouble.Of(new TlsException(reason, isMistake)));
+
+        Assert.Equal(isMistake, report.IsCertainlyDown);
     }
 
     [Fact]
