@@ -1,9 +1,6 @@
-using Microsoft.Extensions.Options;
 using MultiDc.Access;
 using MultiDc.Grains;
-using MultiDc.Routing.Tls;
 using MultiDc.Server.Basics;
-using MultiDc.Server.Hosting;
 
 namespace MultiDc.Server.Access;
 
@@ -12,7 +9,7 @@ namespace MultiDc.Server.Access;
 /// </summary>
 internal sealed class AccessGate(
     AccessKeeper keeper, TicketIssuer tickets, SessionProofs sessions, SiloAuthenticator silos, AuditLog audit, LoginClock clock,
-    IOptions<MultiDcOptions> options)
+    CertificateLogin certificates)
 {
     /// <summary>Whether rights are checked.</summary>
     public AccessMode Mode => keeper.Mode;
@@ -122,17 +119,13 @@ internal sealed class AccessGate(
         }
 
         // Operators often pass a silo's configuration file, and thereby its certificate, without meaning to act as that silo.
-        var hint = HasSiloCertificate(caller) ? "That is a silo's certificate; to use your own, pass it with --identity. " : "";
+        var hint = certificates.SiloNames().Contains(caller.Name)
+            ? "That is a silo's certificate; to use your own, pass it with --identity. "
+            : "";
         return new(
             RejectionReason.AccessDenied,
             $"{caller} may not {what}. {hint}An administrator can allow it: "
                 + $"multidc access grant {Quoted(caller.Name)} {AccessRecordJson.NameOf(right)} {Quoted(keyspace)}");
-    }
-
-    private bool HasSiloCertificate(Caller caller)
-    {
-        var names = new ServerNames(options.Value.Tls.ServerName);
-        return options.Value.Datacenters.Any(datacenter => names.Of(datacenter.Name) == caller.Name);
     }
 
     /// <summary>A word as a shell needs it.</summary>

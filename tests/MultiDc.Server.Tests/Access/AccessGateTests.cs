@@ -36,14 +36,15 @@ public sealed class AccessGateTests : IAsyncDisposable
 
     private async Task<AccessGate> StartAsync(AccessMode mode)
     {
-        var options = Options.Create(new MultiDcOptions { Access = { Mode = mode, Administrators = { "root" } } });
+        var options = new MultiDcOptions { Access = { Mode = mode, Administrators = { "root" } } };
         var stored = new StoredAccess(store);
-        var keeper = new AccessKeeper(options, null!, stored, TimeProvider.System, NullLogger<AccessKeeper>.Instance);
+        var keeper = new AccessKeeper(Options.Create(options), null!, stored, TimeProvider.System, NullLogger<AccessKeeper>.Instance);
         var audit = new AuditLog(null!, new(), TimeProvider.System, NullLoggerFactory.Instance);
         parts.AddRange([stored, keeper, audit]);
         await keeper.StartingAsync(default);
         return new(
-            keeper, new("multidc", "k", TimeProvider.System), new("multidc", "k"), TestGate.Open, audit, new(TimeProvider.System), options);
+            keeper, new("multidc", "k", TimeProvider.System), new("multidc", "k"), TestGate.Open, audit, new(TimeProvider.System),
+            new("multidc", "k", TimeProvider.System));
     }
 
     public async ValueTask DisposeAsync()
