@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Backup;
 using MultiDc.Testing.Tools;
 
@@ -38,6 +39,44 @@ public sealed class LifeTests(LifeCluster shared) : IClassFixture<LifeCluster>, 
         Assert.Equal("pg1", await west.GetStringAsync("primary"));
         await Parallel.ForAsync(
             0, 60, async (i, stop) => Assert.Equal(large, await west.GetStringAsync($"large/{i}", cancellationToken: stop)));
+    }
+
+    [Fact]
+    public async Task Writes_log_no_errors_for_the_acceptors_and_replicas_of_a_dead_datacenter()
+    {
+        await Cluster.CreateRegistersAsync("quiet");
+        var silo = Cluster.Silo("dc1/silo-1").Services;
+        var client = silo.GetRequiredService<IMultiDcClient>();
+        await Cluster.KillAsync("dc3");
+        await MarkLogAsync("marker-before");
+        foreach (var keyspace in new[] { "quiet", "default" })
+        {
+            await Cluster.WaitAsync(
+                $"{keyspace} accepts a write", () => client.PutAsync(keyspace, "quiet", "yes"),
+                static result => result is Applied, static result => $"{result}");
+        }
+
+        await MarkLogAsync("marker-after");
+        var failedPlacements = Cluster.Log.Lines
+            .SkipWhile(static line => !line.Contains("marker-before/2@", StringComparison.Ordinal))
+            .Where(static line => line.Contains("@dc3' must run", StringComparison.Ordinal))
+            .ToArray();
+        await Cluster.RestartAsync("dc3");
+        await WaitUntilRingIsWholeAsync();
+        await Cluster.WaitForAcceptorsAsync("quiet", "running", "running", "running");
+
+        Assert.NotEmpty(failedPlacements);
+        Assert.All(failedPlacements, static line => Assert.Contains("marker-", line, StringComparison.Ordinal));
+
+        // Earlier calls exhaust Orleans' placement retries, and are logged, before the last of these.
+        async Task MarkLogAsync(string name)
+        {
+            for (var shard = 0; shard <= 2; shard++)
+            {
+                var replica = silo.GetRequiredService<IGrainFactory>().GetGrain<IReplicaGrain>($"{name}/{shard}@dc3");
+                await Assert.ThrowsAnyAsync<OrleansException>(replica.GetStatusAsync);
+            }
+        }
     }
 
     [Fact]

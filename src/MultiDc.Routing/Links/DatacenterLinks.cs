@@ -65,6 +65,9 @@ public sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposable
             static d => new DatacenterId(d.Name),
             d => references is not null && (d.Name == options.Datacenter || d.Gateways.Count == 0)
                 ? (IDatacenterLink)new SameClusterLink(new(d.Name), references, ownCluster)
+                {
+                    HasSilo = () => d.Name == options.Datacenter || HasSiloIn(new(d.Name)),
+                }
                 : Connect(d));
     }
 
@@ -117,6 +120,9 @@ public sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposable
 
     /// <inheritdoc/>
     public ImmutableArray<DatacenterId> Witnesses { get; }
+
+    /// <summary>Whether another datacenter of a stretched cluster has a silo. A client cannot know that, and assumes so.</summary>
+    internal Func<DatacenterId, bool> HasSiloIn { get; init; } = static _ => true;
 
     /// <inheritdoc/>
     public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)

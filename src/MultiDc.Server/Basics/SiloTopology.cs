@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using MultiDc.Access;
 using MultiDc.Grains;
@@ -59,13 +60,33 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
     /// <summary>What a silo says that does not check rights, or has no TLS.</summary>
     public const string Off = nameof(AccessMode.Off);
 
+    // The latest view in which each datacenter had a silo. Absence is not cached, because metadata can arrive without a new view.
+    private readonly ConcurrentDictionary<DatacenterId, long> seenIn = new();
+
     public long View => membership.CurrentSnapshot.Version.Value;
 
     public IReadOnlyList<SiloPlace> SilosOf(DatacenterId datacenter) => [.. Active().Where(silo => silo.Datacenter == datacenter)];
 
-    public bool HasSiloIn(DatacenterId datacenter) => membership.CurrentSnapshot.Members.Values
-        .Any(member => member.Status is SiloStatus.Active or SiloStatus.ShuttingDown or SiloStatus.Stopping
-            && PlaceOf(member.SiloAddress, member.Name).Datacenter == datacenter);
+    public bool HasSiloIn(DatacenterId datacenter)
+    {
+        var snapshot = membership.CurrentSnapshot;
+        if (seenIn.TryGetValue(datacenter, out var view) && view == snapshot.Version.Value)
+        {
+            return true;
+        }
+
+        foreach (var member in snapshot.Members.Values)
+        {
+            if (member.Status is SiloStatus.Active or SiloStatus.ShuttingDown or SiloStatus.Stopping
+                && PlaceOf(member.SiloAddress, member.Name).Datacenter == datacenter)
+            {
+                seenIn[datacenter] = snapshot.Version.Value;
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     public string Describe()
     {

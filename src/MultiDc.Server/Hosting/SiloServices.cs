@@ -59,7 +59,15 @@ internal static class SiloServices
             provider.Get<LinkMetrics>(), provider.Get<ILoggerFactory>())
         {
             OwnSilos = provider.GetService<OwnSilos>(),
+            HasSiloIn = HasSiloIn(provider),
         });
+
+    // The topology is resolved on first use, because the membership provider behind it may itself depend on the links.
+    private static Func<DatacenterId, bool> HasSiloIn(IServiceProvider provider)
+    {
+        ISiloTopology? topology = null;
+        return datacenter => (topology ??= provider.Get<ISiloTopology>()).HasSiloIn(datacenter);
+    }
 
     public static IServiceCollection AddPump(this IServiceCollection services, MultiDcOptions options)
     {

@@ -1,7 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Grains;
-using MultiDc.Server.Basics;
-using MultiDc.Server.Replicas.Transport;
 using MultiDc.Testing.Cluster;
 using Orleans.Runtime;
 using Xunit.Abstractions;
@@ -76,25 +74,6 @@ public sealed class PlacementTests(SharedCluster shared, ITestOutputHelper outpu
         Assert.Contains("No silo of this cluster is in datacenter 'nowhere', where grain 'default/0@nowhere' must run", refusal.Message);
         Assert.Contains($"'{DatacenterId.SiloMetadataKey}'", refusal.Message);
         Assert.All(Cluster.Silos, silo => Assert.Contains($"{silo.Name} in '{silo.Datacenter}'", refusal.Message));
-    }
-
-    [Fact]
-    public async Task Raft_messages_for_a_datacenter_without_silos_are_dropped_without_an_error_in_the_log()
-    {
-        var silo = Cluster.Silos[0];
-        var grains = silo.Services.GetRequiredService<IGrainFactory>();
-        var frame = new ReplicaFrame(new("dropped", 0), silo.Datacenter, Guid.NewGuid(), 1, Guid.NewGuid(), default);
-        await grains.GetGrain<IRaftReceiverGrain>("nowhere")
-            .ReceiveAsync(new([frame]), silo.Services.GetRequiredService<SiloAuthenticator>().Own);
-
-        // A forwarded frame would exhaust Orleans' placement retries before these later calls do.
-        for (var shard = 0; shard < 2; shard++)
-        {
-            await Assert.ThrowsAnyAsync<OrleansException>(grains.GetGrain<IReplicaGrain>($"called/{shard}@nowhere").GetStatusAsync);
-        }
-
-        Assert.Contains(Cluster.Log.Lines, static line => line.Contains("called/0@nowhere", StringComparison.Ordinal));
-        Assert.DoesNotContain(Cluster.Log.Lines, static line => line.Contains("dropped/0@nowhere", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -15,8 +15,7 @@ namespace MultiDc.Server.Replicas.Transport;
 /// it has one is never disposed of completely.) Each lane has a grain of its own, so that the lanes' frames are decoded in parallel.
 /// </summary>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
-internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grains, ISiloTopology topology, ReplicaMetrics metrics)
-    : Grain, IRaftReceiverGrain
+internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grains, ReplicaMetrics metrics) : Grain, IRaftReceiverGrain
 {
     private readonly GrainReferences references = new(grains);
     private DatacenterId datacenter;
@@ -46,25 +45,13 @@ internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grai
     {
         metrics.FramesReceived.Add(parcel.Frames.Length, lane);
         using var together = PumpWakes.Together();
-        bool? hasSilo = null;
         foreach (var frame in parcel.Frames)
         {
             var address = frame.ReceiverIn(datacenter);
-            if (locals.TryTake(address, frame))
+            if (!locals.TryTake(address, frame))
             {
-                continue;
-            }
-
-            // In a stretched cluster, Orleans would log an error for each frame to a datacenter that is down. Raft retries lost frames.
-            var isLocal = locals.Contains(address);
-            if (isLocal || (hasSilo ??= topology.HasSiloIn(datacenter)))
-            {
-                metrics.FramesForwarded.Add(isLocal ? 0 : 1);
+                metrics.FramesForwarded.Add(locals.Contains(address) ? 0 : 1);
                 references.Get<IReplicaPeerGrain>(address.ToString()).DeliverAsync(frame, credential).Ignore();
-            }
-            else
-            {
-                metrics.FramesDropped.Add(1, new KeyValuePair<string, object?>("datacenter", datacenter.Value));
             }
         }
 
