@@ -46,13 +46,14 @@ internal sealed partial class DistanceMeter(
 
     private async Task MeasureAsync(DatacenterId other)
     {
-        var peers = topology.SilosOf(other).Where(static silo => ReleaseGate.LeaderPolicies.Admits(silo.Protocol) == true).ToArray();
+        // The protocol can stay unknown: Orleans fetches no metadata from a silo whose heartbeat looks old, as it does with clock skew.
+        var peers = topology.SilosOf(other).Where(static silo => ReleaseGate.LeaderPolicies.Admits(silo.Protocol) != false).ToArray();
         if (peers.Length == 0 || !links.TryGetLink(other, out var link) || link is not SameClusterLink stretched)
         {
             return;
         }
 
-        // This call serves as a ping because it is answered from memory, also by silos of release 0.4.0.
+        // This call serves as a ping because all releases have it, and those since 0.4.0 answer it from memory.
         var startedAt = time.GetTimestamp();
         if (await silos.GetStoresAsync([peers[turn % peers.Length]]) is [not null])
         {

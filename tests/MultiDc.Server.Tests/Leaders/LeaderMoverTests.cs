@@ -2,12 +2,15 @@ using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
+using MultiDc.Routing;
 using MultiDc.Routing.Links;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Control;
 using MultiDc.Server.Diagnostics;
 using MultiDc.Server.Leaders;
 using MultiDc.Server.Serving;
 using MultiDc.Testing.Cluster;
+using Orleans.Runtime.MembershipService.SiloMetadata;
 using static MultiDc.Server.Tests.Leaders.GatheredCluster;
 using static MultiDc.TestingHost.MultiDcTestCluster;
 
@@ -84,6 +87,25 @@ public sealed class LeaderMoverTests(GatheredCluster shared)
     }
 
     [Fact]
+    public async Task Distances_are_measured_even_if_Orleans_never_fetches_the_other_silos_metadata()
+    {
+        var silo = Cluster.Silos.Single(static one => one.Datacenter.Value == "dc3").Services;
+        var options = new MultiDcTopologyOptions { Datacenter = "dc3", Datacenters = [new() { Name = "dc1" }, new() { Name = "dc3" }] };
+        await using var links = ActivatorUtilities.CreateInstance<DatacenterLinks>(silo, options);
+        var topology = ActivatorUtilities.CreateInstance<SiloTopology>(silo, new NoMetadata());
+        var meter = ActivatorUtilities.CreateInstance<DistanceMeter>(silo, links, topology);
+        Assert.Null(Assert.Single(topology.SilosOf(new("dc1"))).Protocol);
+
+        await UntilAsync(MeasureAsync, static distances => distances.Length == 1);
+
+        async Task<DistanceReport[]> MeasureAsync()
+        {
+            await meter.RunAsync(CancellationToken.None);
+            return meter.Read();
+        }
+    }
+
+    [Fact]
     public async Task In_a_stretched_cluster_a_silos_own_client_uses_its_follower_if_the_leader_is_far()
     {
         var shard = new ShardId("far-leader", 0);
@@ -144,4 +166,9 @@ public sealed class LeaderMoverTests(GatheredCluster shared)
     private Task RunAsync<TJob>()
         where TJob : IBackgroundJob => Task.WhenAll(
         Cluster.Silos.Select(static silo => silo.Services.GetServices<IBackgroundJob>().OfType<TJob>().Single().RunAsync(default)));
+
+    private sealed class NoMetadata : ISiloMetadataCache
+    {
+        public SiloMetadata GetSiloMetadata(SiloAddress siloAddress) => SiloMetadata.Empty;
+    }
 }
