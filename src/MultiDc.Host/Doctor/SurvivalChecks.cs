@@ -45,11 +45,12 @@ internal static class SurvivalChecks
 
     private static IEnumerable<Finding> OfPresentState(SystemFacts facts, RingSnapshot ring)
     {
-        var remedy = RemedyFor(facts);
-
         // Keyspaces that cannot survive a loss at all have a finding of their own.
         var strong = ring with { Keyspaces = [.. ring.Keyspaces.Where(static keyspace => !IsWeak(keyspace.Changed))] };
         var picture = PictureOf(facts, strong, facts.Replicas).After(PictureOf(facts, strong, facts.Earlier));
+        var remedy = picture.Cuts.Count > 0 && facts.Datacenters.All(static one => one.IsUp)
+            ? "Every datacenter is running, so look for a network partition: docs/operate/troubleshooting.md#diagnose-a-network-partition"
+            : RemedyFor(facts);
         var verdict = facts.Datacenters.Count < FewestDatacenters ? null : SurvivalVerdict.Of(picture);
         if (verdict is { Survives: false })
         {
