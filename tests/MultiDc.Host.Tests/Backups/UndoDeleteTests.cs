@@ -34,6 +34,7 @@ public sealed class UndoDeleteTests
         await FollowRecipeAsync(cluster, server);
         await UndoOverwriteAsync(cluster, server);
         await UndoLargeStateAsync(cluster);
+        await RollBackGrainAsync(cluster, server);
         await UndoRegisterAsync(cluster);
     }
 
@@ -122,7 +123,7 @@ public sealed class UndoDeleteTests
                 {
                     "s3://backups/shop" => server.AddressOf("shop"),
                     "/etc/multidc/backup.key" => server.KeyFile,
-                    _ => word,
+                    _ => word.Trim('\''),
                 })
                 .ToArray());
 
@@ -140,6 +141,42 @@ public sealed class UndoDeleteTests
         Assert.Contains("4 missing keys restored", await run.DoAsync("restore", "--missing-only", "--prefix", "shop/state/"));
         await storage.ReadStateAsync("cart", grain, state);
         Assert.Equal(large, Assert.Single(state.State!));
+    }
+
+    private static async Task RollBackGrainAsync(MultiDcTestCluster cluster, BucketServer server)
+    {
+        var storage = cluster.Silos[0].Services.GetRequiredKeyedService<IGrainStorage>("states");
+
+        // The parts of this state begin and end inside characters, so they are not valid UTF-8.
+        var earlier = new string('日', 800_000);
+        await WriteAsync("ada", earlier);
+        await WriteAsync("adam", "earlier");
+        var before = await WaitForRestorePointAsync(cluster, server);
+        await WriteAsync("ada", new string('月', 800_000));
+        await WriteAsync("adam", "later");
+
+        using var run = new BackupRun(cluster.Client) { Links = cluster.Client.Links };
+        foreach (var words in ReadCommands("Roll back a grain", server, before))
+        {
+            await run.FollowAsync(words.Contains("delete") || words.Contains("drop") ? [.. words, "--yes"] : words, 0);
+        }
+
+        Assert.Equal(earlier, Assert.Single((await ReadAsync("ada")).State!));
+        Assert.Equal("later", Assert.Single((await ReadAsync("adam")).State!));
+
+        async Task<GrainState<List<string>>> ReadAsync(string key)
+        {
+            var state = new GrainState<List<string>>([]);
+            await storage.ReadStateAsync("cart", GrainId.Create("cart", key), state);
+            return state;
+        }
+
+        async Task WriteAsync(string key, string item)
+        {
+            var state = await ReadAsync(key);
+            state.State = [item];
+            await storage.WriteStateAsync("cart", GrainId.Create("cart", key), state);
+        }
     }
 
     private static async Task UndoRegisterAsync(MultiDcTestCluster cluster)
