@@ -42,14 +42,13 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private readonly Action<LinkTrouble?> report;
     private readonly Action disconnected;
     private readonly CancellationTokenSource stopping = new();
-    private readonly ConcurrentDictionary<ConnectionContext, byte> connections = new();
+    private readonly ConcurrentDictionary<ConnectionContext, OpenConnection> connections = new();
+    private readonly StartWatch startWatch;
     private readonly Task running;
     private readonly Lock stateGate = new();
     private IHost host;
     private CancellationTokenSource lost = new();
     private long closings;
-    private long connectingSince; // -1 between two attempts
-    private long closingsBefore; // "closings" when the current attempt began
     private bool hasAnswered;
     private int untold;
     private LinkTrouble? lastTrouble;
@@ -82,6 +81,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         probe = new(surroundings.ClusterId);
         isClient = surroundings.IsClient;
         cpu = surroundings.Cpu;
+        startWatch = new(options.RenewAfter, time);
         address = new(name, port, GatewayHost.RetryDelay, surroundings.Names, time);
         var secure = surroundings.Security?.OpenTo(datacenter) ?? (static next => next);
         buildHost = () => GatewayHost.Build(
@@ -156,7 +156,8 @@ internal sealed partial class GatewayClient : IAsyncDisposable
 
     private ConnectionDelegate Track(ConnectionDelegate next) => async connection =>
     {
-        connections[connection] = 0;
+        var open = new OpenConnection(time.GetTimestamp());
+        connections[connection] = open;
         try
         {
             await next(connection).ConfigureAwait(false);
@@ -164,6 +165,10 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         finally
         {
             connections.TryRemove(connection, out _);
+            if (!open.IsReplaced && GatewayGreeting.WasReceivedOn(connection))
+            {
+                startWatch.NoteHangUp();
+            }
 
             // If only one silo behind this name is down, the next address works. The next ping shows whether it does.
             address.MoveOn((connection.RemoteEndPoint as IPEndPoint)?.Address);
@@ -239,37 +244,24 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         return reached.Find<IPingGrain>(Gateway) is null ? null : reached;
     }
 
-    /// <summary>
-    /// Orleans reports only attempts that fail before the greeting. After it, Orleans asks the gateway again and again, and its start may
-    /// never end. So this reports a gateway that greets and then hangs up, as a silo port can do. And it replaces a connection that greets
-    /// and then stays silent. A busy gateway causes that if it greets an attempt that was given up after the present one.
-    /// </summary>
     private async Task WatchStartAsync(Task starting)
     {
-        BeginAttempt();
-        var (patience, hasRenewed) = (GatewayHost.LongestAttempt + options.RenewAfter, false);
+        startWatch.BeginAttempt();
         while (await Task.WhenAny(starting, Task.Delay(options.PingTimeout, time, stopping.Token)).ConfigureAwait(false) != starting
             && !stopping.IsCancellationRequested)
         {
-            var waited = Volatile.Read(ref connectingSince) is >= 0 and var since ? time.GetElapsedTime(since) : TimeSpan.Zero;
-            if (waited > patience && !connections.IsEmpty)
+            var openFor = connections.Values.Select(open => time.GetElapsedTime(open.OpenedAt)).DefaultIfEmpty().Max();
+            var verdict = startWatch.Check(openFor);
+            if (verdict == StartVerdict.Silent)
             {
-                // The next one gets more time, in case the gateway is only slow.
-                (patience, hasRenewed) = (waited + (waited < MistakePause ? 2 * waited : MistakePause), true);
                 Report(LinkTrouble.Silence(options.RenewAfter));
                 Renew();
             }
-            else if (!hasRenewed && waited > GatewayHost.LongestAttempt && Volatile.Read(ref closings) > Volatile.Read(ref closingsBefore))
+            else if (verdict == StartVerdict.HungUp)
             {
                 Report(LinkTrouble.ClosedAtOnce);
             }
         }
-    }
-
-    private void BeginAttempt()
-    {
-        Volatile.Write(ref closingsBefore, Volatile.Read(ref closings));
-        Volatile.Write(ref connectingSince, time.GetTimestamp());
     }
 
     // Returns when a gateway of an earlier release answers on a new connection: it may have been upgraded, and have more grains now.
@@ -440,8 +432,9 @@ internal sealed partial class GatewayClient : IAsyncDisposable
 
     private void Renew()
     {
-        foreach (var connection in connections.Keys)
+        foreach (var (connection, open) in connections.ToArray())
         {
+            open.IsReplaced = true;
             metrics.Renewals.Add(1, LinkMetrics.TagsOf(this));
             connection.Abort(new ConnectionAbortedException($"{Gateway} does not answer"));
         }
@@ -454,7 +447,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
             return false;
         }
 
-        Volatile.Write(ref connectingSince, -1);
+        startWatch.EndAttempt();
         address.MoveOn();
         var trouble = TroubleOf(exception);
         Report(trouble);
@@ -462,7 +455,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         try
         {
             await PauseAsync(trouble, either.Token).ConfigureAwait(false);
-            BeginAttempt();
+            startWatch.BeginAttempt();
             return true;
         }
         catch (OperationCanceledException)
@@ -479,6 +472,11 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         }
 
         return address.WaitForUntriedAsync(trouble.IsOtherSystem ? OtherSystemPause : MistakePause, cancellationToken);
+    }
+
+    private sealed record OpenConnection(long OpenedAt)
+    {
+        public bool IsReplaced { get; set; }
     }
 
     private sealed class OtherSystemException(LinkTrouble trouble) : Exception(trouble.Text)

@@ -17,11 +17,15 @@ internal sealed class GatewayGreeting(SerializerSessionPool sessions)
     /// <summary>The address of the silo within its cluster. Null while no connection is open.</summary>
     public SiloAddress? Silo => latest is { IsClosed: false } open ? open.Silo : null;
 
+    /// <summary>Whether the gateway's greeting has arrived on a connection, which may be closed by now.</summary>
+    public static bool WasReceivedOn(ConnectionContext connection) => connection.Features.Get<Observer>()?.Silo is not null;
+
     /// <summary>The middleware. It must run after TLS.</summary>
     public ConnectionDelegate Watch(ConnectionDelegate next) => async connection =>
     {
         var observer = new Observer(this, connection);
         connection.Transport = observer;
+        connection.Features.Set(observer);
         try
         {
             await next(connection).ConfigureAwait(false);

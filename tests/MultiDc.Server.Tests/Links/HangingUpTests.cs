@@ -13,7 +13,12 @@ public sealed class HangingUpTests
     public async Task It_is_reported_as_what_it_may_be()
     {
         await using var far = await FarCluster.StartAsync(silos: 1);
-        await using var gateway = new GreetingOnlyGateway(far.Gateways[0].Port);
+        await Task.WhenAll(ExpectHangUpAsync(far, isSilentAtFirst: false), ExpectHangUpAsync(far, isSilentAtFirst: true));
+    }
+
+    private static async Task ExpectHangUpAsync(FarCluster far, bool isSilentAtFirst)
+    {
+        await using var gateway = new GreetingOnlyGateway(far.Gateways[0].Port) { IsSilent = isSilentAtFirst };
         using var metrics = new LinkMetrics(null);
         var log = new TestLog();
         var options = new MultiDcTopologyOptions
@@ -28,13 +33,21 @@ public sealed class HangingUpTests
         await using var links = new DatacenterLinks(options, null, surroundings, isClient: false);
         Assert.True(links.TryGetLink(new("dc1"), out var link));
 
-        await Poll.UntilAsync(
-            "the trouble", () => Task.FromResult(link.Trouble), static trouble => trouble == LinkTrouble.ClosedAtOnce.Text,
-            static trouble => trouble ?? "none yet", MultiDcTestCluster.Patience);
+        if (isSilentAtFirst)
+        {
+            await UntilReportedAsync(link, LinkTrouble.Silence(options.Links.RenewAfter));
+            gateway.IsSilent = false;
+        }
+
+        await UntilReportedAsync(link, LinkTrouble.ClosedAtOnce);
 
         // The line names the first trouble. That is another one if this process stood still while it connected.
-        Assert.Matches("perhaps this is a silo port|no answer in time", Assert.Single(log.Lines));
+        Assert.Matches("perhaps this is a silo port|no answer (in time|within)", Assert.Single(log.Lines));
     }
+
+    private static async Task UntilReportedAsync(IDatacenterLink link, LinkTrouble expected) => await Poll.UntilAsync(
+        $"the trouble '{expected.Text}'", () => Task.FromResult(link.Trouble), trouble => trouble == expected.Text,
+        static trouble => trouble ?? "none yet", MultiDcTestCluster.Patience);
 
     private sealed class NoNames : INameResolver
     {
