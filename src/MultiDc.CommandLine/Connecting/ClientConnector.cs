@@ -134,5 +134,5 @@ internal static class ClientConnector
 
     private static string Describe(IEnumerable<(DatacenterOptions Datacenter, IDatacenterLink Link)> reached) =>
         string.Join("; ", reached.Select(static d =>
-            $"{d.Datacenter.Name} ({string.Join(", ", d.Datacenter.Gateways)}): {d.Link.Trouble ?? "no answer yet"}"));
+            $"{d.Datacenter.Name} ({string.Join(", ", d.Link.Gateways)}): {d.Link.Trouble ?? "no answer yet"}"));
 }

@@ -91,6 +91,20 @@ public sealed class EndToEndTests : IDisposable
     }
 
     [Fact]
+    public async Task A_connection_error_in_a_stretched_cluster_names_the_gateway_that_was_tried_for_each_datacenter()
+    {
+        var gateway = $"127.0.0.1:{ports.Gateway}";
+        var config = folder.File("stretched.json", $$"""
+            { "MultiDc": { "Datacenter": "west", "Datacenters": [{ "Name": "west", "Gateways": ["{{gateway}}"] }, { "Name": "east" }] } }
+            """);
+
+        var (exitCode, _, error) = await AskAnywhereAsync(["get", "k", "--config", config, "--timeout", "0.5"]);
+
+        Assert.Equal(5, exitCode);
+        Assert.Contains($"; east ({gateway}): ", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Who_gives_a_silo_port_or_another_datacenters_name_is_told_of_both()
     {
         await using var silo = await RunningSilo.StartAsync(folder.Path, RunningSilo.Settings(ports, Path.Combine(folder.Path, "data")));
