@@ -66,7 +66,7 @@ public sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposable
             d => references is not null && (d.Name == options.Datacenter || d.Gateways.Count == 0)
                 ? (IDatacenterLink)new SameClusterLink(new(d.Name), references, ownCluster)
                 {
-                    HasSilo = () => d.Name == options.Datacenter || HasSiloIn(new(d.Name)),
+                    MayHaveSilo = () => d.Name == options.Datacenter || MayHaveSiloIn(new(d.Name)),
                 }
                 : Connect(d));
     }
@@ -121,8 +121,8 @@ public sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposable
     /// <inheritdoc/>
     public ImmutableArray<DatacenterId> Witnesses { get; }
 
-    /// <summary>Whether another datacenter of a stretched cluster has a silo. A client cannot know that, and assumes so.</summary>
-    internal Func<DatacenterId, bool> HasSiloIn { get; init; } = static _ => true;
+    /// <summary>False if another datacenter of a stretched cluster is known to have no silo. A client cannot know that.</summary>
+    internal Func<DatacenterId, bool> MayHaveSiloIn { get; init; } = static _ => true;
 
     /// <inheritdoc/>
     public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)

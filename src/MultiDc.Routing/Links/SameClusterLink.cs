@@ -18,10 +18,10 @@ internal sealed class SameClusterLink(DatacenterId datacenter, GrainReferences r
 
     public TimeSpan? Distance => RoundTrips.Value;
 
-    /// <summary>Whether the datacenter has a silo. Without one, Orleans would retry each call's placement and then log an error.</summary>
-    public Func<bool> HasSilo { get; init; } = static () => true;
+    /// <summary>False if the datacenter is known to have no silo. Orleans would retry each call's placement and log an error.</summary>
+    public Func<bool> MayHaveSilo { get; init; } = static () => true;
 
-    public string? Trouble => HasSilo()
+    public string? Trouble => MayHaveSilo()
         ? null
         : $"No silo of this cluster is in datacenter '{datacenter}'. "
             + "Its silos may be down, unreachable, or in an Orleans cluster with another ID";
@@ -33,7 +33,7 @@ internal sealed class SameClusterLink(DatacenterId datacenter, GrainReferences r
     public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey
     {
-        grain = cluster is { IsUsable: false } || !HasSilo() ? null : references.Find<TGrain>(key);
+        grain = cluster is { IsUsable: false } || !MayHaveSilo() ? null : references.Find<TGrain>(key);
         return grain is not null;
     }
 }

@@ -25,8 +25,10 @@ internal interface ISiloTopology
     /// <summary>The active silos of a datacenter, by name.</summary>
     IReadOnlyList<SiloPlace> SilosOf(DatacenterId datacenter);
 
-    /// <summary>Whether a datacenter has an active silo, or one that is stopping, whose replicas may still run.</summary>
-    bool HasSiloIn(DatacenterId datacenter) => SilosOf(datacenter).Count > 0;
+    /// <summary>False only if the datacenter is known to have neither an active silo nor a stopping one that may run replicas.</summary>
+    /// <param name="datacenter">The datacenter.</param>
+    /// <param name="configured">All datacenters. A silo without metadata may be anywhere, unless its name begins with one of these.</param>
+    bool MayHaveSiloIn(DatacenterId datacenter, IReadOnlyCollection<DatacenterId> configured) => SilosOf(datacenter).Count > 0;
 
     /// <summary>All active silos with their datacenters, for an error message.</summary>
     string Describe();
@@ -60,14 +62,14 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
     /// <summary>What a silo says that does not check rights, or has no TLS.</summary>
     public const string Off = nameof(AccessMode.Off);
 
-    // The latest view in which each datacenter had a silo. Absence is not cached, because metadata can arrive without a new view.
+    // The latest view in which each datacenter had a silo. Nothing else is cached, because metadata can arrive without a new view.
     private readonly ConcurrentDictionary<DatacenterId, long> seenIn = new();
 
     public long View => membership.CurrentSnapshot.Version.Value;
 
     public IReadOnlyList<SiloPlace> SilosOf(DatacenterId datacenter) => [.. Active().Where(silo => silo.Datacenter == datacenter)];
 
-    public bool HasSiloIn(DatacenterId datacenter)
+    public bool MayHaveSiloIn(DatacenterId datacenter, IReadOnlyCollection<DatacenterId> configured)
     {
         var snapshot = membership.CurrentSnapshot;
         if (seenIn.TryGetValue(datacenter, out var view) && view == snapshot.Version.Value)
@@ -75,17 +77,26 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
             return true;
         }
 
+        var hasUnplacedSilo = false;
         foreach (var member in snapshot.Members.Values)
         {
-            if (member.Status is SiloStatus.Active or SiloStatus.ShuttingDown or SiloStatus.Stopping
-                && PlaceOf(member.SiloAddress, member.Name).Datacenter == datacenter)
+            if (member.Status is not (SiloStatus.Active or SiloStatus.ShuttingDown or SiloStatus.Stopping))
+            {
+                continue;
+            }
+
+            var place = PlaceOf(member.SiloAddress, member.Name);
+            if (place.Datacenter == datacenter)
             {
                 seenIn[datacenter] = snapshot.Version.Value;
                 return true;
             }
+
+            var lacksMetadata = place.Protocol is null;
+            hasUnplacedSilo |= lacksMetadata && !configured.Contains(place.Datacenter);
         }
 
-        return false;
+        return hasUnplacedSilo;
     }
 
     public string Describe()

@@ -59,14 +59,15 @@ internal static class SiloServices
             provider.Get<LinkMetrics>(), provider.Get<ILoggerFactory>())
         {
             OwnSilos = provider.GetService<OwnSilos>(),
-            HasSiloIn = HasSiloIn(provider),
+            MayHaveSiloIn = MayHaveSiloIn(provider, options),
         });
 
     // The topology is resolved on first use, because the membership provider behind it may itself depend on the links.
-    private static Func<DatacenterId, bool> HasSiloIn(IServiceProvider provider)
+    private static Func<DatacenterId, bool> MayHaveSiloIn(IServiceProvider provider, MultiDcOptions options)
     {
+        DatacenterId[] configured = [.. options.Datacenters.Select(static datacenter => new DatacenterId(datacenter.Name))];
         ISiloTopology? topology = null;
-        return datacenter => (topology ??= provider.Get<ISiloTopology>()).HasSiloIn(datacenter);
+        return datacenter => (topology ??= provider.Get<ISiloTopology>()).MayHaveSiloIn(datacenter, configured);
     }
 
     public static IServiceCollection AddPump(this IServiceCollection services, MultiDcOptions options)
