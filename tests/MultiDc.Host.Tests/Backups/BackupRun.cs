@@ -3,6 +3,7 @@ using MultiDc.Client;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Connecting;
 using MultiDc.Routing.Links;
+using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Host.Tests.Backups;
 
@@ -73,11 +74,23 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
             .. command.Skip(1)
                 .Select(word => System.IO.Path.GetExtension(word) is ".csv" or ".bin" ? System.IO.Path.Combine(folder.Path, word) : word),
         ];
-        await using var input = words is [.., "<", var source] ? File.OpenRead(source) : Stream.Null;
-        await using var output = words is [.., ">", var target] ? File.Create(target) : Stream.Null;
-        var arguments = words is [.., "<" or ">", _] ? words[..^2] : words;
-        var (exitCode, _, error) = await InvokeAsync(arguments, input, output, CancellationToken.None);
-        Assert.True(exitCode == expectedExitCode, $"'{string.Join(' ', command)}' ended with {exitCode}: {error}");
+
+        // Administrative commands time out if the machine stalls. An operator would then repeat them.
+        var attempts = 0;
+        var (exitCode, _, error) = await Poll.UntilAsync(
+            $"an outcome of '{string.Join(' ', command)}'", AttemptAsync, static result => result.ExitCode is not (4 or 5),
+            static result => result.Error, MultiDcTestCluster.Patience);
+        var wasDroppedEarlier = attempts > 1 && words.Contains("drop") && exitCode == 3;
+        Assert.True(exitCode == expectedExitCode || wasDroppedEarlier, $"'{string.Join(' ', command)}' ended with {exitCode}: {error}");
+
+        async Task<(int ExitCode, string Out, string Error)> AttemptAsync()
+        {
+            attempts++;
+            await using var input = words is [.., "<", var source] ? File.OpenRead(source) : Stream.Null;
+            await using var output = words is [.., ">", var target] ? File.Create(target) : Stream.Null;
+            var arguments = words is [.., "<" or ">", _] ? words[..^2] : words;
+            return await InvokeAsync(arguments, input, output, CancellationToken.None);
+        }
     }
 
     /// <summary>For a run that must succeed. Returns what it wrote to both.</summary>

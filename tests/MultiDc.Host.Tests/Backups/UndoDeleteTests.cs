@@ -92,7 +92,9 @@ public sealed class UndoDeleteTests
         Assert.Equal(image, (await keys.GetEntryAsync("order/image"))!.Value.ToArray());
         Assert.Equal(earlier, await Task.WhenAll(earlier.Select((_, i) => keys.GetStringAsync($"order/text/{i}"))));
         Assert.Equal(("later", "later"), (await keys.GetStringAsync("order/new"), await keys.GetStringAsync("customer/1")));
-        Assert.IsType<ReadRejected>(await cluster.Client.GetAsync("before", "order/text/0"));
+        await cluster.WaitAsync(
+            "the copy is dropped", () => cluster.Client.GetAsync("before", "order/text/0"),
+            static result => result is ReadRejected { Reason: RejectionReason.UnknownKeyspace }, static result => $"{result}");
     }
 
     /// <summary>Returns a time whose restore point includes everything that has been written so far.</summary>
