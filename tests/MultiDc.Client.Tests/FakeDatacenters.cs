@@ -22,6 +22,9 @@ internal sealed class FakeDatacenters : IDatacenterLinks
     /// <summary>Datacenters that were never connected.</summary>
     public HashSet<DatacenterId> NotConnected { get; } = [];
 
+    /// <summary>What every link gives as the reason why it does not answer.</summary>
+    public string? Trouble { get; set; }
+
     /// <summary>Datacenters that answered no ping lately.</summary>
     public HashSet<DatacenterId> Down { get; } = [];
 
@@ -109,6 +112,8 @@ internal sealed class FakeDatacenters : IDatacenterLinks
         public bool IsUp => !world.Down.Contains(datacenter);
 
         public string? Refusal => world.Refusal;
+
+        public string? Trouble => world.Trouble;
 
         public TimeSpan? RoundTripTime => world.RoundTrips.TryGetValue(datacenter, out var roundTrip) ? roundTrip : null;
 

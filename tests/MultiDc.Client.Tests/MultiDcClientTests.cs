@@ -193,6 +193,16 @@ public sealed class MultiDcClientTests : IDisposable
     }
 
     [Fact]
+    public async Task A_request_that_cannot_be_sent_says_why_the_datacenter_is_not_connected()
+    {
+        world.Ring = static _ => Task.FromResult<RingSnapshot?>(RingSnapshot.Empty.WithKeyspace(new("orders", 1, [C])));
+        world.NotConnected.Add(C);
+        world.Trouble = "it has no silo";
+        var (result, _) = await time.DriveAsync(() => client.GetAsync("orders", "k"));
+        Assert.Contains("datacenter c is not connected: it has no silo", Assert.IsType<ReadRejected>(result).Detail);
+    }
+
+    [Fact]
     public async Task Replicas_that_do_not_answer_are_told_as_unreachable()
     {
         world.NotConnected.Add(C);

@@ -131,7 +131,7 @@ internal sealed class ShardWatch
         var replica = choice.Current;
         if (!context.Links.TryGetLink(replica.Datacenter, out var link) || !link.TryGetGrain<IReplicaGrain>(ReplicaAddress.Of(shard, replica).ToString(), out var grain))
         {
-            return Unavailable($"datacenter {replica.Datacenter} is not connected");
+            return Unavailable(LinkTrouble.DescribeNotConnected(replica.Datacenter, link));
         }
 
         var answerTime = context.AnswerTime + (2 * link.RoundTripTime.GetValueOrDefault());

@@ -50,6 +50,10 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
     /// <summary>The cluster that a text with <see cref="OtherCluster"/> names. Null for other texts.</summary>
     public static string? OtherClusterIn(string text) => text.Split(OtherClusterMark, 2) is [_, var rest] ? rest.Split('\'')[0] : null;
 
+    /// <summary>Tells a caller that its request could not be sent to a datacenter, and why, if the link knows.</summary>
+    public static string DescribeNotConnected(DatacenterId datacenter, IDatacenterLink? link) =>
+        link?.Trouble is { } cause ? $"datacenter {datacenter} is not connected: {cause}" : $"datacenter {datacenter} is not connected";
+
     /// <summary>No answer came.</summary>
     public static LinkTrouble Silence(TimeSpan patience) => new($"no answer within {patience.TotalSeconds:0.###} s") { IsTimeout = true };
 

@@ -140,7 +140,7 @@ internal sealed partial class ShardRequest(
             ThrowIfEnded();
             if (!links.TryGetLink(replica.Datacenter, out link) || !link.TryGetGrain(batcher.Key, out grain))
             {
-                return new(null, $"datacenter {replica.Datacenter} is not connected", MayHaveArrived: false);
+                return new(null, LinkTrouble.DescribeNotConnected(replica.Datacenter, link), MayHaveArrived: false);
             }
         }
 
