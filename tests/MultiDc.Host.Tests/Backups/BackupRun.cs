@@ -75,7 +75,8 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
                 .Select(word => System.IO.Path.GetExtension(word) is ".csv" or ".bin" ? System.IO.Path.Combine(folder.Path, word) : word),
         ];
 
-        // Administrative commands time out if the machine stalls. An operator would then repeat them.
+        // Administrative commands time out if the machine stalls. An operator would repeat them, and a restore needs its checkpoint then.
+        Variables.TryAdd("XDG_STATE_HOME", folder.Path);
         var attempts = 0;
         var (exitCode, _, error) = await Poll.UntilAsync(
             $"an outcome of '{string.Join(' ', command)}'", AttemptAsync, static result => result.ExitCode is not (4 or 5),

@@ -92,10 +92,12 @@ public sealed class UndoDeleteTests
         Assert.Equal(image, (await keys.GetEntryAsync("order/image"))!.Value.ToArray());
         Assert.Equal(earlier, await Task.WhenAll(earlier.Select((_, i) => keys.GetStringAsync($"order/text/{i}"))));
         Assert.Equal(("later", "later"), (await keys.GetStringAsync("order/new"), await keys.GetStringAsync("customer/1")));
-        await cluster.WaitAsync(
-            "the copy is dropped", () => cluster.Client.GetAsync("before", "order/text/0"),
-            static result => result is ReadRejected { Reason: RejectionReason.UnknownKeyspace }, static result => $"{result}");
+        await WaitUntilCopyIsDroppedAsync(cluster);
     }
+
+    private static async Task WaitUntilCopyIsDroppedAsync(MultiDcTestCluster cluster) => await cluster.WaitAsync(
+        "the copy is dropped", () => cluster.Client.GetAsync("before", "order/text/0"),
+        static result => result is ReadRejected { Reason: RejectionReason.UnknownKeyspace }, static result => $"{result}");
 
     /// <summary>Returns a time whose restore point includes everything that has been written so far.</summary>
     private static async Task<DateTimeOffset> WaitForRestorePointAsync(MultiDcTestCluster cluster, BucketServer server)
@@ -165,6 +167,7 @@ public sealed class UndoDeleteTests
 
         Assert.Equal(earlier, Assert.Single((await ReadAsync("ada")).State!));
         Assert.Equal("later", Assert.Single((await ReadAsync("adam")).State!));
+        await WaitUntilCopyIsDroppedAsync(cluster);
 
         async Task<GrainState<List<string>>> ReadAsync(string key)
         {
