@@ -35,9 +35,8 @@ internal interface ISiloTopology
 }
 
 /// <summary>
-/// Reads a silo's datacenter from its metadata. The metadata is separate from the membership table. It may arrive late or, after a failed
-/// request, only after minutes. The silo's name comes with the membership table itself. So until the metadata arrives, a name of the form
-/// <c>datacenter/silo</c> names the datacenter.
+/// Reads a silo's datacenter from its metadata. The metadata is separate from the membership table. It may arrive late, but the silo's
+/// name comes with the table itself. So until the metadata arrives, a name of the form <c>datacenter/silo</c> names the datacenter.
 /// </summary>
 internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMetadataCache metadata) : ISiloTopology
 {

@@ -46,7 +46,7 @@ internal sealed partial class DistanceMeter(
 
     private async Task MeasureAsync(DatacenterId other)
     {
-        // The protocol can stay unknown: Orleans fetches no metadata from a silo whose heartbeat looks old, as it does with clock skew.
+        // A silo's protocol is unknown until its metadata has arrived, which is no reason to wait.
         var peers = topology.SilosOf(other).Where(static silo => ReleaseGate.LeaderPolicies.Admits(silo.Protocol) != false).ToArray();
         if (peers.Length == 0 || !links.TryGetLink(other, out var link) || link is not SameClusterLink stretched)
         {

@@ -222,6 +222,8 @@ internal static class SiloServices
             .AddSingleton<SiloRetirement>()
             .AddSingleton<Balancer>()
             .AddSingleton<CopyProgress>()
+            .AddSingleton<IMetadataSource, OrleansMetadataSource>()
+            .AddSingleton<IBackgroundJob, MetadataFetcher>()
             .AddSingleton<IBackgroundJob, RingWaker>()
             .AddSingleton<IBackgroundJob, SystemHerald>()
             .AddSingleton<IBackgroundJob, StoreRegistrar>()

@@ -42,6 +42,22 @@ public sealed class ClockStepTests
     }
 
     [Fact]
+    public async Task A_silo_whose_clock_is_ahead_finds_the_other_datacenters_of_a_stretched_cluster_whatever_their_silos_are_named()
+    {
+        await using var silos = new SiloProcesses("dc1", "dc2") { IsStretched = true };
+        var redis = await silos.StartRedisAsync();
+        await silos.Start("dc1", [.. redis, "Silo:Name=node1"]).WaitForLineAsync(Serves);
+        await silos.SetClockAsync("dc2", 2);
+        await silos.Start("dc2", [.. redis, "Silo:Name=node2"]).WaitForLineAsync(Serves);
+
+        // A write needs both datacenters.
+        await Testing.Cluster.Poll.UntilAsync(
+            "a put", () => silos.TryAsync("dc1", "put", "a", "1"), static put => put.ExitCode == 0, static put => put.Error,
+            TimeSpan.FromMinutes(2));
+        Assert.Equal("1\n", await silos.RunAsync("dc1", "get", "a"));
+    }
+
+    [Fact]
     public async Task After_a_step_back_a_silo_accepts_its_own_calls_and_activates_grains()
     {
         await using var silos = new SiloProcesses("dc1");

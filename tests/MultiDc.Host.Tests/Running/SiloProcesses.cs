@@ -13,6 +13,9 @@ internal sealed class SiloProcesses(params string[] datacenters) : IAsyncDisposa
     private readonly Dictionary<string, FreePorts> ports = datacenters.ToDictionary(static name => name, static _ => FreePorts.Find());
     private readonly List<RunningProcess> started = [];
 
+    /// <summary>If true, all silos form one Orleans cluster with the name of the first datacenter, through which commands go.</summary>
+    public bool IsStretched { get; init; }
+
     private string Admin => field ??= certificates.OfClient("admin");
 
     public async ValueTask DisposeAsync()
@@ -35,7 +38,9 @@ internal sealed class SiloProcesses(params string[] datacenters) : IAsyncDisposa
         string[] settings =
         [
             .. datacenters.Select(static (name, i) => $"MultiDc:Datacenters:{i}:Name={name}"),
-            .. datacenters.Select((name, i) => $"MultiDc:Datacenters:{i}:Gateways:0=127.0.0.1:{ports[name].Gateway}"),
+            .. datacenters.Select((name, i) => IsStretched
+                ? $"MultiDc:Datacenters:{i}:OrleansClusterId={datacenters[0]}"
+                : $"MultiDc:Datacenters:{i}:Gateways:0=127.0.0.1:{ports[name].Gateway}"),
             $"MultiDc:Datacenter={datacenter}", $"MultiDc:SiloKey={Key}", "MultiDc:FoundingDelay=00:00:00",
             "MultiDc:TickInterval=00:00:00.050", "MultiDc:Access:Mode=Enforce", "MultiDc:Access:Administrators:0=admin",
             $"MultiDc:Tls:CaFile={certificates.CaFile}", $"MultiDc:Tls:CertificateFile={certificates.OfSilos(datacenter)}", .. more,
@@ -70,7 +75,9 @@ internal sealed class SiloProcesses(params string[] datacenters) : IAsyncDisposa
     public Task<(int ExitCode, string Out, string Error)> TryAsync(string datacenter, params string[] command) => RealCommand.RunAsync(
         folder.Path,
         [
-            .. command, .. datacenters.SelectMany(name => new[] { "--gateway", $"{name}=127.0.0.1:{ports[name].Gateway}" }),
+            .. command,
+            .. datacenters.Take(IsStretched ? 1 : datacenters.Length)
+                .SelectMany(name => new[] { "--gateway", $"{name}=127.0.0.1:{ports[name].Gateway}" }),
             "--datacenter", datacenter, "--ca", certificates.CaFile, "--identity", Admin, "--timeout", "90",
         ]);
 

@@ -5,7 +5,7 @@ using Orleans.Runtime.MembershipService.SiloMetadata;
 
 namespace MultiDc.Server.Tests.Placement;
 
-/// <summary>Orleans may fetch a silo's metadata late or, if the local clock is ahead, never.</summary>
+/// <summary>A silo's metadata can arrive well after the silo has joined.</summary>
 public sealed class SiloTopologyTests
 {
     private static readonly DatacenterId East = new("east");
