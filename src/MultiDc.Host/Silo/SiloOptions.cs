@@ -5,7 +5,10 @@ namespace MultiDc.Host.Silo;
 /// <summary>The configuration section <c>Silo</c>: how the silo joins its Orleans cluster, and where it stores its data.</summary>
 internal sealed class SiloOptions
 {
-    /// <summary>The silo's name. It must stay the same after a restart. Default: <c>datacenter/silo-1</c>.</summary>
+    /// <summary>
+    /// The silo's name. It must stay the same after a restart. If it contains a slash, the part before it should be the silo's datacenter.
+    /// Default: <c>datacenter/silo-1</c>.
+    /// </summary>
     public string Name { get; set => field = value ?? ""; } = "";
 
     /// <summary>The IP address at which the datacenter's other silos reach this one. Default: the loopback address.</summary>
