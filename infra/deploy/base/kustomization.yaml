@@ -9,6 +9,6 @@ configMapGenerator:
 images:
   - name: multidc
     newName: YOUR-IMAGE
-    newTag: "0.5.0"
+    newTag: "0.6.0"
   - name: redis
     newTag: "7.2"
