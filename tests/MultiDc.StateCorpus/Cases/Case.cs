@@ -1,0 +1,55 @@
+using MultiDc.StateCorpus.Running;
+
+namespace MultiDc.StateCorpus.Cases;
+
+/// <summary>An object to store, and what an application observes of it.</summary>
+internal abstract class Case(string name)
+{
+    public string Name => name;
+
+    /// <summary>The member that a refusal must name, or an empty string for the state itself. If null, JSON must accept it.</summary>
+    public string? RefusableMember { get; set; }
+
+    /// <summary>True if the binary format must accept the object.</summary>
+    public bool IsRequiredInBinary { get; set; }
+
+    /// <summary>True if a put must accept the object, although earlier releases refused it.</summary>
+    public bool IsRequiredAsValue { get; set; }
+
+    /// <summary>True if the observation includes a harmless difference. It must still be no worse than in any release.</summary>
+    public bool MayDiffer { get; set; }
+
+    /// <summary>True if the observation includes something that the manual says a typed value does not keep.</summary>
+    public bool MayDifferAsValue { get; set; }
+
+    /// <summary>True if the case measures the cost of a write. Earlier releases do not run it.</summary>
+    public bool IsLarge { get; set; }
+
+    public string? SmallerCase { get; set; }
+
+    public bool MayBeRefused(StoredAs format) => format switch
+    {
+        StoredAs.Json => RefusableMember is not null,
+        StoredAs.Binary => !IsRequiredInBinary,
+        _ => !IsRequiredAsValue,
+    };
+
+    public abstract object? Create(IServiceProvider services);
+
+    public abstract string Observe(object? state);
+
+    public abstract Task WriteAsync(Application application, object? state);
+
+    public abstract object? Read(Application application);
+}
+
+internal sealed class Case<T>(string name, Func<IServiceProvider, T> create, Func<T, string> observe) : Case(name)
+{
+    public override object? Create(IServiceProvider services) => create(services);
+
+    public override string Observe(object? state) => Escape(observe((T)state!));
+
+    public override Task WriteAsync(Application application, object? state) => application.WriteAsync((T)state!);
+
+    public override object? Read(Application application) => application.Read<T>();
+}
