@@ -174,7 +174,7 @@ public sealed class TestSilo
         });
         orleans.Configure<ConnectionOptions>(static connection => connection.OpenConnectionTimeout = TimeSpan.FromSeconds(2));
         var watch = cluster.Connections.Watch(process!);
-        orleans.Configure<SiloConnectionOptions>(options => options.ConfigureSiloOutboundConnection(connection => connection.Use(watch)));
+        SiloConnections.AddOutbound(orleans, watch);
         orleans.UseMultiDc(options =>
         {
             cluster.Configure(options, Datacenter.Value);

@@ -22,6 +22,7 @@ public sealed class ProcessLimitTests
     }
 
     [Fact]
+    [Trait("Orleans", "internals")]
     public async Task Idle_connections_leave_the_store_its_files_and_their_places_come_back()
     {
         const int gateway = FirstPort + 11;

@@ -3,6 +3,7 @@ using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Grains;
 
 namespace MultiDc.Client.Hosting;
@@ -47,9 +48,9 @@ internal static partial class ApplicationFilters
                 return new Incoming(filter, server);
             })));
 
-    // Orleans' own filters, such as those for traces, see all calls. Its nested classes only wrap the application's delegates.
+    // Orleans' own filters, such as those for traces, see all calls.
     private static bool IsOfApplication(object filter, Assembly? server) =>
-        filter.GetType() is var type && type.Assembly != server && (type.Assembly != typeof(IClusterClient).Assembly || type.IsNested);
+        filter.GetType().Assembly != server && !OrleansFilters.IsBuiltIn(filter.GetType());
 
     private static bool IsOwn(IGrainCallContext call, Assembly? server) =>
         call.Request.GetInterfaceType().Assembly is var assembly && (assembly == typeof(IReplicaGrain).Assembly || assembly == server);

@@ -2,8 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Routing.Links;
 using MultiDc.Routing.Settings;
-using MultiDc.Routing.Tls;
-using Orleans.Configuration;
 
 namespace MultiDc.Client.Hosting;
 
@@ -29,11 +27,9 @@ public static class MultiDcClientBuilderExtensions
         MultiDcClientServices.Require(options, ClientSection.FindIdleSecurity(builder.Configuration, options.Tls), ignored);
         OrleansClusterNames.Of(options)?.AddTo(builder.Services);
         MultiDcClientServices.Add(builder.Services, options, ignored, static provider => provider.GetRequiredService<IClusterClient>());
-        builder.Configure<ClientConnectionOptions>(static connections => connections.ConfigureConnection(
-            static pipe => pipe.Use(pipe.ApplicationServices.GetRequiredService<ConnectionSecurity>().OpenToOwnCluster())));
         var gateways = new RecentGateways();
         builder.Services.AddSingleton(new OwnSilos(gateways.Find));
-        builder.Configure<ClientConnectionOptions>(connections => connections.ConfigureConnection(pipe => pipe.Use(gateways.Track)));
+        ClientConnections.AddToApplication(builder, gateways.Track);
         RefusalFilter.AddTo(builder.Services);
         ApplicationFilters.SkipOutgoing(builder.Services, null);
         return builder;

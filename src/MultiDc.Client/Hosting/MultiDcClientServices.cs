@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client.Identity;
 using MultiDc.Client.Locks;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Routing;
 using MultiDc.Routing.Certificates;
 using MultiDc.Routing.Links;

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using MultiDc.Client;
+using Orleans.Reminders;
 
 namespace MultiDc.OrleansProviders.Reminders;
 
@@ -24,7 +25,8 @@ internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks o
     private TickClaims Claims => field ??= services.GetRequiredService<TickClaims>();
 
     // The clock of Orleans' reminder timers.
-    private TimeProvider Time => field ??= services.GetKeyedService<TimeProvider>("Orleans.Reminders") ?? TimeProvider.System;
+    private TimeProvider Time =>
+        field ??= services.GetKeyedService<TimeProvider>(ReminderTimeProviderNames.Reminders) ?? TimeProvider.System;
 
     private bool IsInReminderService => services.GetRequiredService<IGrainContextAccessor>().GrainContext is IReminderService;
 

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Shared;
+using Orleans.Reminders;
 
 namespace MultiDc.OrleansProviders.Reminders;
 
@@ -20,7 +21,7 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
 
     public void Participate(ISiloLifecycle lifecycle)
     {
-        timerRestart = new(services, services.GetKeyedService<TimeProvider>("Orleans.Reminders") ?? TimeProvider.System);
+        timerRestart = new(services, services.GetKeyedService<TimeProvider>(ReminderTimeProviderNames.Reminders) ?? TimeProvider.System);
         if (options.Value.ClaimTicks)
         {
             silo = services.GetRequiredService<ILocalSiloDetails>();

@@ -1,8 +1,8 @@
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.OrleansInternals;
 
 namespace MultiDc.OrleansProviders.Reminders;
 
@@ -72,7 +72,8 @@ internal sealed partial class TimerRestart(IServiceProvider services, TimeProvid
 
             try
             {
-                await service.OnRangeChange(RangeOf(service), RangeOf(service), increased: false);
+                var range = OrleansReminders.RangeOf(service);
+                await service.OnRangeChange(range, range, increased: false);
             }
             catch (Exception exception) when (!stopping.IsCancellationRequested)
             {
@@ -80,10 +81,6 @@ internal sealed partial class TimerRestart(IServiceProvider services, TimeProvid
             }
         }
     }
-
-    // A protected property of Orleans' public base class.
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_RingRange")]
-    private static extern IRingRange RangeOf(GrainService service);
 
     [LoggerMessage(6490, LogLevel.Warning, "Cannot reload the reminders after the clock was set back. It will be retried")]
     private static partial void LogNotRefreshed(ILogger logger, Exception exception);

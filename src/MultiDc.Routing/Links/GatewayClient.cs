@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MultiDc.Grains;
+using MultiDc.Routing.OrleansInternals;
 
 namespace MultiDc.Routing.Links;
 

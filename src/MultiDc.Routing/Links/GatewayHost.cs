@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using MultiDc.Routing.OrleansInternals;
 using Orleans.Configuration;
 using Orleans.GrainReferences;
 using Orleans.Messaging;
@@ -61,11 +62,10 @@ internal static class GatewayHost
 
             // Callers set much shorter time limits. This one only frees what they have left behind.
             orleans.Configure<ClientMessagingOptions>(static messaging => messaging.ResponseTimeout = TimeSpan.FromSeconds(10));
-            orleans.Configure<ClientConnectionOptions>(connection => connection.ConfigureConnection(
-                pipe => pipe.Use(track).Use(secure).Use(pipe.ApplicationServices.GetRequiredService<GatewayGreeting>().Watch)));
+            ClientConnections.AddToLink(orleans, track, secure);
             orleans.UseConnectionRetryFilter(retry);
         });
-        address.AddTo(builder.Services);
+        ClientConnections.WrapFactory(builder.Services, address.Redirect);
         return builder.Build();
     }
 

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using MultiDc.Routing.OrleansInternals;
 using MultiDc.Routing.Tls;
 
 namespace MultiDc.Routing.Links;
@@ -9,10 +10,7 @@ namespace MultiDc.Routing.Links;
 /// <param name="IsMistake">True if somebody must correct something, because waiting does not help.</param>
 internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
 {
-    private const string SocketErrorMark = "Error: ";
-    private const string ClusterMark = "Unexpected cluster id \"";
     private const string OtherClusterMark = "it is a gateway of the Orleans cluster '";
-    private const string ClosedWhileGreeting = "Connection terminated prematurely";
 
     public static readonly LinkTrouble Closed = new("it closed the connection");
 
@@ -58,8 +56,7 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
     public static LinkTrouble Silence(TimeSpan patience) => new($"no answer within {patience.TotalSeconds:0.###} s") { IsTimeout = true };
 
     /// <summary>True if Orleans did not try to connect, because the last attempt was only a moment ago. That is no news.</summary>
-    public static bool IsRepetition(Exception exception) =>
-        exception.GetBaseException().Message.Contains(", will retry after ", StringComparison.Ordinal);
+    public static bool IsRepetition(Exception exception) => ConnectionErrors.IsPostponed(exception.GetBaseException());
 
     /// <summary>Describes what an Orleans client has thrown or logged. The cause is usually the innermost exception.</summary>
     public static LinkTrouble Of(Exception exception)
@@ -76,27 +73,24 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
                 return new(TextOf(socket.SocketErrorCode));
             }
 
-            if (ClusterIdIn(cause.Message) is { } theirs)
+            if (ConnectionErrors.FindOtherClusterId(cause) is { } theirs)
             {
                 return OtherCluster(theirs);
             }
 
-            // Orleans gives the socket error only as part of the message.
-            if (cause.Message.LastIndexOf(SocketErrorMark, StringComparison.Ordinal) is >= 0 and var at
-                && Enum.TryParse<SocketError>(cause.Message.AsSpan(at + SocketErrorMark.Length), out var error))
+            if (ConnectionErrors.FindSocketError(cause) is { } error)
             {
                 return new(TextOf(error));
             }
         }
 
         var innermost = exception.GetBaseException();
-        if (innermost is ConnectionAbortedException || innermost.Message == ClosedWhileGreeting)
+        if (innermost is ConnectionAbortedException || ConnectionErrors.IsClosedBeforePreamble(innermost))
         {
             return Closed;
         }
 
-        var isTimeout = innermost is TimeoutException or OperationCanceledException
-            || innermost.Message.Contains(" timed out after ", StringComparison.Ordinal);
+        var isTimeout = innermost is TimeoutException or OperationCanceledException || ConnectionErrors.IsTimeout(innermost);
         return isTimeout
             ? new(TextOf(SocketError.TimedOut)) { IsTimeout = true }
             : new(innermost.Message.Split('\n', 2)[0].TrimEnd('\r', ' ', '.'));
@@ -110,10 +104,4 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
         SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.Shutdown => Closed.Text,
         _ => $"socket error {error}",
     };
-
-    private static string? ClusterIdIn(string message)
-    {
-        var start = message.IndexOf(ClusterMark, StringComparison.Ordinal) + ClusterMark.Length;
-        return start >= ClusterMark.Length && message.IndexOf('"', start) is >= 0 and var end ? message[start..end] : null;
-    }
 }

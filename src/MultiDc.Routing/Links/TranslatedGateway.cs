@@ -1,6 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Routing.OrleansInternals;
 using Orleans.Messaging;
 using Orleans.Runtime;
 
@@ -37,16 +37,8 @@ internal sealed class TranslatedGateway(IGatewayListProvider gateway, Func<bool>
             : [new IPEndPoint(LoopbackOf(endpoint.Address, steps), endpoint.Port).ToGatewayUri()];
     }
 
-    /// <summary>Makes the Orleans client of these services connect to the real address.</summary>
-    public void AddTo(IServiceCollection services)
-    {
-        // The key belongs to Orleans, and cannot be named here.
-        var network = services.Single(static service => service.IsKeyedService && service.ServiceType == typeof(IConnectionFactory));
-        services.Remove(network);
-        services.AddKeyedSingleton<IConnectionFactory>(
-            network.ServiceKey,
-            (provider, key) => new Dialer(this, (IConnectionFactory)network.KeyedImplementationFactory!(provider, key)));
-    }
+    /// <summary>Wraps Orleans' connection factory, so that it connects to the real address.</summary>
+    public IConnectionFactory Redirect(IConnectionFactory network) => new Dialer(this, network);
 
     // Orleans remembers for each address that it has failed, so different ones should stay different.
     private static IPAddress LoopbackOf(IPAddress address, byte steps)

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Access;
 using MultiDc.Grains;
 using MultiDc.Server.Hosting;
-using Orleans.Metadata;
+using MultiDc.Server.OrleansInternals;
 using Orleans.Services;
 
 namespace MultiDc.Server.Access;
@@ -16,15 +16,6 @@ namespace MultiDc.Server.Access;
 /// </summary>
 internal sealed class ClientCallFilter(AccessGate gate, AuditLog audit, IOptions<MultiDcOptions> options) : IIncomingGrainCallFilter
 {
-    // A client asks the first when it connects. The others belong to calls of its own.
-    private static readonly HashSet<string> NeededByClients =
-    [
-        "Orleans.Runtime.IClusterManifestSystemTarget",
-        "Orleans.Runtime.ICancellationSourcesExtension",
-        "Orleans.Runtime.IGrainCallCancellationExtension",
-        "Orleans.Runtime.IAsyncEnumerableGrainExtension",
-    ];
-
     private static readonly Assembly Own = typeof(IReplicaGrain).Assembly;
 
     private readonly AccessOptions settings = options.Value.Access;
@@ -35,7 +26,7 @@ internal sealed class ClientCallFilter(AccessGate gate, AuditLog audit, IOptions
         var method = context.InterfaceMethod;
         return method?.DeclaringType is not { } called || called == typeof(IReplicaGrain) ? context.Invoke()
             : called.Assembly == Own ? InvokeOwnAsync(context, method)
-            : SystemShardGate.IsFromOutside(context.SourceId) && closed.GetOrAdd(called, IsClosed) ? RefuseAsync(context, called)
+            : ClientIds.IsExternal(context.SourceId) && closed.GetOrAdd(called, IsClosed) ? RefuseAsync(context, called)
             : context.Invoke();
     }
 
@@ -43,13 +34,10 @@ internal sealed class ClientCallFilter(AccessGate gate, AuditLog audit, IOptions
     public static bool IsListed(AccessOptions settings, string name) => settings.OrleansInterfaces.Any(allowed =>
         allowed.EndsWith('*') ? name.StartsWith(allowed[..^1], StringComparison.Ordinal) : name == allowed);
 
-    /// <summary>The name alone does not tell, because an application's project may be named Orleans.Shop.</summary>
-    public static bool IsOfOrleans(Assembly assembly) => assembly.GetName().Name?.StartsWith("Orleans.", StringComparison.Ordinal) == true
-        && assembly.IsDefined(typeof(FrameworkPartAttribute), inherit: false);
-
     /// <summary>True if clients may not call an interface.</summary>
     private bool IsClosed(Type called) => typeof(IGrainService).IsAssignableFrom(called) || (
-        IsOfOrleans(called.Assembly) && called.FullName is { } name && !NeededByClients.Contains(name) && !IsListed(settings, name));
+        ClientInterfaces.IsOfOrleans(called.Assembly) && called.FullName is { } name
+        && !ClientInterfaces.IsNeeded(name) && !IsListed(settings, name));
 
     private async Task InvokeOwnAsync(IIncomingGrainCallContext context, MethodInfo method)
     {

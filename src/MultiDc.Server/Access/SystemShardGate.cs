@@ -4,6 +4,7 @@ using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
+using MultiDc.Server.OrleansInternals;
 
 namespace MultiDc.Server.Access;
 
@@ -33,8 +34,6 @@ namespace MultiDc.Server.Access;
 /// <param name="readRing">Reads the ring from this replica's state. Null if there is none, or it is not readable.</param>
 internal sealed class SystemShardGate(SiloAuthenticator gate, IDatacenterLinks links, Func<Task<RingSnapshot?>> readRing)
 {
-    private const string HostedClient = "hosted-";
-
     private readonly ConcurrentDictionary<ReplicaPlace, int> protocols = new();
     private volatile bool hasSeenAllDatacenters;
 
@@ -57,7 +56,7 @@ internal sealed class SystemShardGate(SiloAuthenticator gate, IDatacenterLinks l
 
         if (!gate.HasKey)
         {
-            if (IsFromOutside(call.SourceId))
+            if (ClientIds.IsExternal(call.SourceId))
             {
                 gate.Refuse();
             }
@@ -72,10 +71,6 @@ internal sealed class SystemShardGate(SiloAuthenticator gate, IDatacenterLinks l
             gate.Require(shown);
         }
     }
-
-    /// <summary>True if the sender of a call is a client outside the silos' cluster, as far as it says so itself.</summary>
-    public static bool IsFromOutside(GrainId? source) =>
-        source is { } sender && sender.IsClient() && sender.Key.ToString()?.StartsWith(HostedClient, StringComparison.Ordinal) != true;
 
     private async Task<bool> HasEarlierSilosAsync()
     {

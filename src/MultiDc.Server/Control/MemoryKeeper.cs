@@ -1,6 +1,6 @@
 using System.Runtime;
 using Microsoft.Extensions.Options;
-using MultiDc.Client.Hosting;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Storage;

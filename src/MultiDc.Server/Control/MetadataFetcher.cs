@@ -1,4 +1,5 @@
 using MultiDc.Server.Basics;
+using MultiDc.Server.OrleansInternals;
 
 namespace MultiDc.Server.Control;
 

@@ -19,36 +19,9 @@ internal static partial class LimitedPorts
     private const int ReservedFiles = 720;
     private const int LeastConnections = 16;
 
-    /// <summary>Call this before anything else is added to the connections.</summary>
-    public static void AddTo(ISiloBuilder builder, MultiDcOptions options)
-    {
-        // With TLS, PortSecurity does this.
-        if (!options.Tls.IsOn)
-        {
-            builder.Configure<SiloConnectionOptions>(static connections =>
-            {
-                connections.ConfigureSiloInboundConnection(CloseSilentOnes);
-                connections.ConfigureGatewayInboundConnection(CloseSilentOnes);
-            });
-        }
-
-        if (ProcessLimits.OpenFiles is not { } openFiles)
-        {
-            return;
-        }
-
-        var services = builder.Services;
-        for (var i = 0; i < services.Count; i++)
-        {
-            if (services[i] is { IsKeyedService: true, KeyedImplementationFactory: { } create } listeners
-                && listeners.ServiceType == typeof(IConnectionListenerFactory))
-            {
-                services[i] = ServiceDescriptor.KeyedSingleton<IConnectionListenerFactory>(
-                    listeners.ServiceKey,
-                    (provider, key) => new Factory((IConnectionListenerFactory)create(provider, key), openFiles, provider));
-            }
-        }
-    }
+    /// <summary>Limits the silo port or the gateway port.</summary>
+    public static IConnectionListenerFactory Limit(IConnectionListenerFactory sockets, int openFiles, IServiceProvider silo) =>
+        new Factory(sockets, openFiles, silo);
 
     /// <summary>Limits the port of an HTTP API beside a silo. The silo must have an <see cref="ApiPort"/> among its services.</summary>
     public static IConnectionListenerFactory LimitApi(IConnectionListenerFactory sockets, IServiceProvider silo) =>
@@ -67,10 +40,8 @@ internal static partial class LimitedPorts
     /// <summary>How many connections an <see cref="ApiPort"/> takes. It gets most, because each request that waits holds one.</summary>
     public static int MaxApiConnectionsOf(int openFiles) => Math.Max(LeastConnections, SpareFilesOf(openFiles) / 3 * 2);
 
-    private static int SpareFilesOf(int openFiles) => openFiles - ReservedFiles - ProcessLimits.TableFilesOf(openFiles);
-
     // Orleans would keep them for ever, and they would take the places of others.
-    private static void CloseSilentOnes(IConnectionBuilder pipe)
+    public static void CloseSilentOnes(IConnectionBuilder pipe)
     {
         var time = pipe.ApplicationServices.GetRequiredService<TimeProvider>();
         pipe.Use(next => async connection =>
@@ -81,6 +52,8 @@ internal static partial class LimitedPorts
             }
         });
     }
+
+    private static int SpareFilesOf(int openFiles) => openFiles - ReservedFiles - ProcessLimits.TableFilesOf(openFiles);
 
     [LoggerMessage(1301, LogLevel.Warning, "Port {Port} refuses connections: it has {MaxConnections}, and the store needs the rest of the"
         + " process's {OpenFiles} open files. Raise that limit (ulimit -n, LimitNOFILE)")]

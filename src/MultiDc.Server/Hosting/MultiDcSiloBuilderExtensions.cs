@@ -4,9 +4,9 @@ using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.Routing.Links;
 using MultiDc.Routing.Settings;
-using MultiDc.Server.Access.Gateway;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Diagnostics;
+using MultiDc.Server.OrleansInternals;
 using MultiDc.Server.Replicas.Placement;
 using MultiDc.Storage;
 using Orleans.Configuration;
@@ -36,6 +36,7 @@ public static class MultiDcSiloBuilderExtensions
     /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
     public static ISiloBuilder UseMultiDc(this ISiloBuilder builder, Action<MultiDcOptions> configure)
     {
+        OrleansCheck.Run(builder.Services);
         var settings = SiloSettings.Read(builder.Configuration, configure);
         var options = settings.Options;
         builder.UseSiloMetadata(new Dictionary<string, string>
@@ -72,15 +73,7 @@ public static class MultiDcSiloBuilderExtensions
             DevelopmentLogging.AddTo(builder.Services);
         }
 
-        LimitedPorts.AddTo(builder, options);
-        SecuredPorts.AddTo(builder, options);
-        RenewalConnections.AddTo(builder);
-        if (settings.IsForDevelopment)
-        {
-            DevelopmentGateway.AddTo(builder, options.Datacenter);
-        }
-
-        GatewayGuard.AddTo(builder, options.Access);
+        SiloConnections.AddTo(builder.Services, settings);
         return builder;
     }
 

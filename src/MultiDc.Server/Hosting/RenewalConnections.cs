@@ -9,7 +9,6 @@ using MultiDc.Routing.Links;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Access;
 using MultiDc.Server.Serving;
-using Orleans.Configuration;
 using Orleans.Connections.Security;
 
 namespace MultiDc.Server.Hosting;
@@ -21,25 +20,13 @@ namespace MultiDc.Server.Hosting;
 internal sealed partial class RenewalConnections(
     DirectRenewals renewals, AccessGate gate, IOptions<MultiDcOptions> options, TimeProvider time, ILogger<RenewalConnections> logger)
 {
-    /// <summary>Call this before the gateway's guard is added, which accepts only Orleans' messages.</summary>
-    public static void AddTo(ISiloBuilder builder)
+    public static void AddServices(IServiceCollection services)
     {
-        builder.Services.AddSingleton<DirectRenewals>().AddSingleton<RenewalConnections>();
-        builder.Services.AddSingleton(static provider => OthersOf(provider.GetRequiredService<ISiloStatusOracle>()));
-
-        // The application's own middleware runs first, even if it is added later. It may refuse the caller.
-        builder.Services.PostConfigure<SiloConnectionOptions>(static connections =>
-        {
-            connections.ConfigureGatewayInboundConnection(Divert);
-            connections.ConfigureSiloInboundConnection(Divert);
-        });
+        services.AddSingleton<DirectRenewals>().AddSingleton<RenewalConnections>();
+        services.AddSingleton(static provider => OthersOf(provider.GetRequiredService<ISiloStatusOracle>()));
     }
 
-    private static OwnSilos OthersOf(ISiloStatusOracle silos) => new(() => silos.GetApproximateSiloStatuses(onlyActive: true).Keys
-        .Where(silo => !silo.Equals(silos.SiloAddress)).OrderBy(static silo => silo.GetConsistentHashCode())
-        .Select(static silo => silo.Endpoint));
-
-    private static void Divert(IConnectionBuilder pipe) => pipe.Use(next => async connection =>
+    public static void Divert(IConnectionBuilder pipe) => pipe.Use(next => async connection =>
     {
         // FirstBytes has waited for as many bytes as the mark has.
         var first = await connection.Transport.Input.ReadAsync();
@@ -50,6 +37,10 @@ internal sealed partial class RenewalConnections(
             await (isRenewal ? pipe.ApplicationServices.GetRequiredService<RenewalConnections>().ServeAsync(connection) : next(connection));
         }
     });
+
+    private static OwnSilos OthersOf(ISiloStatusOracle silos) => new(() => silos.GetApproximateSiloStatuses(onlyActive: true).Keys
+        .Where(silo => !silo.Equals(silos.SiloAddress)).OrderBy(static silo => silo.GetConsistentHashCode())
+        .Select(static silo => silo.Endpoint));
 
     private async Task ServeAsync(ConnectionContext connection)
     {

@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using MultiDc.Server.OrleansInternals;
 using MultiDc.Server.Ring;
 using MultiDc.Storage;
 using Orleans.Configuration;
@@ -83,7 +84,7 @@ internal sealed partial class ServiceIdCheck(IServiceProvider services, IService
     private async Task<bool> HasClusterRunAsync(CancellationToken cancellationToken)
     {
         var table = services.GetRequiredService<IMembershipTable>();
-        if (table.GetType().Name == "SystemTargetBasedMembershipTable")
+        if (ProviderTypes.IsDevelopmentTable(table))
         {
             // This table is in the memory of the primary silo. Another silo can join only after that one has started.
             var primary = services.GetRequiredService<IOptions<DevelopmentClusterMembershipOptions>>().Value.PrimarySiloEndpoint;

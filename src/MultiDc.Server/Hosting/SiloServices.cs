@@ -15,6 +15,7 @@ using MultiDc.Server.Basics;
 using MultiDc.Server.Control;
 using MultiDc.Server.Control.Balancing;
 using MultiDc.Server.Diagnostics;
+using MultiDc.Server.OrleansInternals;
 using MultiDc.Server.Pump;
 using MultiDc.Server.Registers;
 using MultiDc.Server.Replicas;

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
+using MultiDc.Routing.Links;
 using Orleans.Configuration;
 using Orleans.Messaging;
 using Orleans.TestingHost;
@@ -52,7 +53,7 @@ internal sealed class ClusterClients(MultiDcTestCluster cluster) : IAsyncDisposa
         var watch = cluster.Connections.Watch(this);
         orleans.Services.AddSingleton<IGatewayListProvider>(gateways);
         orleans.Configure<GatewayOptions>(options => options.GatewayListRefreshPeriod = gateways.MaxStaleness);
-        orleans.Configure<ClientConnectionOptions>(options => options.ConfigureConnection(connection => connection.Use(watch)));
+        ClientConnections.AddOutbound(orleans, watch);
         AddMultiDc(orleans, cluster.Options.Datacenters[0]);
     }
 

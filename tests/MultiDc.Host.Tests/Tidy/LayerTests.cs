@@ -12,8 +12,8 @@ public sealed partial class LayerTests
     /// <summary>A folder of MultiDc.Server uses only itself and the folders before it.</summary>
     private static readonly string[] Layers =
         [
-            "Basics", "StateMachine", "Pump", "Transactions", "Splits", "Ring", "Replicas", "Registers", "Access", "Serving",
-            "Control", "Diagnostics", "Leaders", "Hosting",
+            "OrleansInternals", "Basics", "StateMachine", "Pump", "Transactions", "Splits", "Ring", "Replicas", "Registers", "Access",
+            "Serving", "Control", "Diagnostics", "Leaders", "Hosting",
         ];
 
     /// <summary>Files whose namespace is not that of their folder, because it was released.</summary>

@@ -20,6 +20,7 @@ public sealed class NamesTests : ProviderTests
     private readonly MemoryDisk disk = NewDisk();
 
     [Fact]
+    [Trait("Orleans", "internals")]
     public async Task A_first_start_beside_other_providers_is_refused_until_the_service_is_named()
     {
         Assert.Matches("HomemadeStorage.*Orleans:ServiceId.*'default'.*'multidc'", await RefusalAsync(AddFormer));
@@ -97,12 +98,14 @@ public sealed class NamesTests : ProviderTests
 
     // The silo ends before it would connect.
     [Fact]
+    [Trait("Orleans", "internals")]
     public async Task A_new_store_needs_no_id_if_another_silo_is_the_primary() =>
         Assert.Equal(("dc1", "multidc"), await NamesAsync(static silo => AddFormer(silo.ConfigureServices(static services =>
             services.AddSingleton(Options.Create(
                 new DevelopmentClusterMembershipOptions { PrimarySiloEndpoint = new(IPAddress.Loopback, AppHost.FreePort()) }))))));
 
     [Fact]
+    [Trait("Orleans", "internals")]
     public async Task An_unchanged_Orleans_client_reaches_the_development_silo_and_one_of_another_cluster_does_not()
     {
         await using var app = await StartAsync(static _ => { }, []);

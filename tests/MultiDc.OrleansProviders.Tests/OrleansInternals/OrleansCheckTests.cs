@@ -2,6 +2,7 @@ using Microsoft.Extensions.Hosting;
 using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Tests.Moving;
 using MultiDc.OrleansProviders.Tests.SharedState;
+using MultiDc.Server.Hosting;
 using Orleans.EventSourcing.LogStorage;
 using Orleans.EventSourcing.StateStorage;
 using Orleans.Transactions;
@@ -10,6 +11,8 @@ using Orleans.Transactions.Abstractions;
 namespace MultiDc.OrleansProviders.Tests.OrleansInternals;
 
 [Trait("Tier", "quick")]
+[Trait("Orleans", "internals")]
+[Trait("Check", "true")]
 public sealed class OrleansCheckTests
 {
     [Fact]
@@ -17,10 +20,19 @@ public sealed class OrleansCheckTests
     {
         var declared = typeof(OrleansCheck).Assembly.GetTypes().SelectMany(static type => type.GetFields())
             .Where(static one => one.IsStatic && one.FieldType == typeof(NamedPackage)).Select(static one => one.GetValue(null));
-        Assert.Empty(declared.Except(OrleansCheck.AllPackages));
-        Assert.All(OrleansCheck.AllPackages, static package => Assert.NotNull(package.Assembly));
-        Assert.Empty(OrleansCheck.AllPackages.SelectMany(static package => package.FindMissing()));
+        Assert.Empty(declared.Except(OrleansPackages.All));
+        Assert.All(OrleansPackages.All, static package => Assert.NotNull(package.Assembly));
+        Assert.Empty(OrleansPackages.All.SelectMany(static package => package.FindMissing()));
     }
+
+    // The server's own tests do not have Orleans.Transactions.
+    [Fact]
+    public void The_server_accepts_all_optional_packages() => Assert.Null(Record.Exception(
+        static () => Host.CreateEmptyApplicationBuilder(new()).UseOrleans(static silo => silo.UseLocalhostClustering().UseMultiDc())));
+
+    [Fact]
+    public void Only_the_reminders_range_is_optional() =>
+        Assert.Equal([OrleansReminders.Package], OrleansPackages.All.Where(static package => package.Warning is not null));
 
     [Fact]
     public void The_supported_versions_are_those_of_the_packages() =>

@@ -8,6 +8,7 @@ using static MultiDc.OrleansProviders.Tests.Support.Given;
 namespace MultiDc.OrleansProviders.Tests.Reminders;
 
 [Trait("Tier", "quick")]
+[Trait("Orleans", "internals")]
 public sealed class ReminderClockTests : ProviderTests
 {
     [Theory]

@@ -19,6 +19,7 @@ public sealed class DirectRenewalTests(AccessCluster shared)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Orleans", "internals")]
     public async Task A_silo_renews_only_what_the_caller_could_renew_itself(bool isAtSiloPort)
     {
         var cluster = shared.Cluster;
@@ -52,6 +53,7 @@ public sealed class DirectRenewalTests(AccessCluster shared)
     }
 
     [Fact]
+    [Trait("Orleans", "internals")]
     public async Task A_middleware_that_the_application_adds_after_MultiDc_can_refuse_it()
     {
         var isRefusing = false;

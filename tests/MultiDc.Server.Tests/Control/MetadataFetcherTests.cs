@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Server.Control;
+using MultiDc.Server.OrleansInternals;
 
 namespace MultiDc.Server.Tests.Control;
 

@@ -7,6 +7,7 @@ namespace MultiDc.Server.Tests.Links;
 
 /// <summary>A gateway that greets and then hangs up, so that the start of an Orleans client never ends.</summary>
 [Trait("Tier", "cluster")]
+[Trait("Orleans", "internals")]
 public sealed class HangingUpTests
 {
     [Fact]

@@ -173,6 +173,7 @@ public sealed class RemoteLinkTests(RemoteLinkTests.TwoSilos shared) : IClassFix
     }
 
     [Fact]
+    [Trait("Orleans", "internals")]
     public async Task A_gateway_answers_under_an_address_that_its_silo_does_not_know()
     {
         // Linux takes it for this machine. It is no loopback address, so it stands for one that is translated on the way.
@@ -209,6 +210,7 @@ public sealed class RemoteLinkTests(RemoteLinkTests.TwoSilos shared) : IClassFix
     }
 
     [Fact]
+    [Trait("Orleans", "internals")]
     public async Task Another_datacenters_gateway_is_named_as_that()
     {
         var link = OpenWith(new() { OrleansClusterId = "dc1" }, First.Address);

@@ -17,6 +17,7 @@ namespace MultiDc.Server.Tests.Tls;
 /// <summary>Who is refused, and that both sides say why. The silo is real, and so are the certificates.</summary>
 /// <remarks>The silo logs the same refusal only once, so each test has a user of its own.</remarks>
 [Trait("Tier", "cluster")]
+[Trait("Orleans", "internals")]
 public sealed class RefusedConnectionTests(RefusedConnectionTests.OneSilo shared)
     : IClassFixture<RefusedConnectionTests.OneSilo>, IDisposable
 {

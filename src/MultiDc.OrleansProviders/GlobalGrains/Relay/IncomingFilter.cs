@@ -30,7 +30,7 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
     {
         if (context.Request is ClientRequest request)
         {
-            var isForObserver = request.Call.Target.IsClient() && !IsFromClient(context);
+            var isForObserver = request.Call.Target.IsClient() && !ClientIds.IsExternal(context.SourceId);
             return isForObserver ? CallObserverAsync(context, request.Call) : RouteAsync(context, request.Call, 0);
         }
 
@@ -61,13 +61,10 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
         return configurator is not null;
     }
 
-    private static bool IsFromClient(IIncomingGrainCallContext context) =>
-        context.SourceId is { } source && source.IsClient() && !$"{source.Key}".StartsWith("hosted-", StringComparison.Ordinal);
-
     // The application's filters are skipped, because they may demand a user.
     private static async Task ServePeerAsync(IIncomingGrainCallContext context)
     {
-        if (IsFromClient(context))
+        if (ClientIds.IsExternal(context.SourceId))
         {
             throw new UnauthorizedAccessException("Only a silo may announce its shutdown.");
         }

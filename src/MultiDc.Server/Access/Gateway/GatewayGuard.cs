@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Access;
 using MultiDc.Server.Hosting;
-using Orleans.Configuration;
+using MultiDc.Server.OrleansInternals;
 using Orleans.Metadata;
 
 namespace MultiDc.Server.Access.Gateway;
@@ -23,24 +23,11 @@ internal sealed class GatewayGuard(
             .Select(type => types.GetGrainType(type).AsSpan().ToArray()),
     ];
 
-    // Clients subscribe through this interface.
-    private readonly bool hasStreams = ClientCallFilter.IsListed(settings.Value.Access, "Orleans.Streams.IPubSubRendezvousGrain");
+    private readonly bool hasStreams = ClientCallFilter.IsListed(settings.Value.Access, ClientInterfaces.PubSub.FullName);
 
-    /// <summary>Puts a guard before each connection of a client. It runs after all other middleware.</summary>
-    public static void AddTo(ISiloBuilder builder, AccessOptions options)
-    {
-        if (options.Mode == AccessMode.Off || options.UnsafeSenders)
-        {
-            return;
-        }
-
-        builder.Services.AddSingleton<GatewayGuard>();
-        builder.Services.PostConfigure<SiloConnectionOptions>(static ports => ports.ConfigureGatewayInboundConnection(static pipe =>
-        {
-            var services = pipe.ApplicationServices;
-            pipe.Use(next => connection => services.GetRequiredService<GatewayGuard>().RunAsync(connection, next));
-        }));
-    }
+    /// <summary>Puts a guard before each connection of a client.</summary>
+    public static void AddTo(IConnectionBuilder pipe) =>
+        pipe.Use(next => connection => pipe.ApplicationServices.GetRequiredService<GatewayGuard>().RunAsync(connection, next));
 
     private async Task RunAsync(ConnectionContext connection, ConnectionDelegate next)
     {

@@ -8,6 +8,7 @@ namespace MultiDc.Server.Tests.Access.Gateway;
 /// <summary>A client of Orleans with altered libraries, against a silo of this test.</summary>
 [Collection(AccessTests.Name)]
 [Trait("Tier", "cluster")]
+[Trait("Orleans", "internals")]
 public sealed class ForgedSenderTests(AccessCluster shared)
 {
     private const string Ended = "names a silo or a grain as its sender";

@@ -9,6 +9,7 @@ namespace MultiDc.Server.Tests.Access.Gateway;
 
 /// <summary>An application whose clients use Orleans' streams.</summary>
 [Trait("Tier", "cluster")]
+[Trait("Orleans", "internals")]
 public sealed class StreamTests
 {
     private const string Provider = "news";

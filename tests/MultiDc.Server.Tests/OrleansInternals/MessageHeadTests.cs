@@ -2,12 +2,12 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Text;
-using MultiDc.Server.Access.Gateway;
+using MultiDc.Server.OrleansInternals;
 
-namespace MultiDc.Server.Tests.Access.Gateway;
+namespace MultiDc.Server.Tests.OrleansInternals;
 
 /// <summary>
-/// What clients may say of themselves. That Orleans' own clients write so is shown by every test with a cluster that checks rights.
+/// What clients may say of themselves. <see cref="WireFormatTests"/> shows that Orleans writes this layout.
 /// </summary>
 public sealed class MessageHeadTests
 {

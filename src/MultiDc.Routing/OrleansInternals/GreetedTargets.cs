@@ -6,7 +6,7 @@ using Orleans.Serialization.Cloning;
 using Orleans.Serialization.Invocation;
 using Orleans.Serialization.Serializers;
 
-namespace MultiDc.Routing.Links;
+namespace MultiDc.Routing.OrleansInternals;
 
 /// <summary>
 /// Lets an Orleans client use a gateway through a translated port. The client asks a system target which grains exist, and addresses it by

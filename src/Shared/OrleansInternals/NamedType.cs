@@ -1,6 +1,10 @@
 using System.Reflection;
 
+#if MULTIDC_PROVIDERS
 namespace MultiDc.OrleansProviders.OrleansInternals;
+#else
+namespace MultiDc.Server.OrleansInternals;
+#endif
 
 /// <summary>A type that is internal to Orleans, or belongs to a package that applications need not have.</summary>
 internal sealed class NamedType(NamedPackage package, string fullName)

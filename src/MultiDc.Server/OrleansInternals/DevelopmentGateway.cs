@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 
-namespace MultiDc.Server.Hosting;
+namespace MultiDc.Server.OrleansInternals;
 
 /// <summary>
 /// Lets the gateway of the development silo answer to two cluster ids. MultiDc's clients expect the datacenter's name, and the
@@ -17,15 +17,14 @@ internal static class DevelopmentGateway
     private const int MaxPreambleBytes = 1024;
     private const byte EndOfObject = 0xE0;
 
-    public static void AddTo(ISiloBuilder builder, string datacenter) =>
-        builder.Configure<SiloConnectionOptions>(connections => connections.ConfigureGatewayInboundConnection(pipe =>
+    public static void AddTo(IConnectionBuilder pipe, string datacenter)
+    {
+        var own = pipe.ApplicationServices.GetRequiredService<ILocalSiloDetails>().ClusterId;
+        if (new[] { datacenter, ClusterOptions.DefaultClusterId }.Except([own]).ToArray() is [var other])
         {
-            var own = pipe.ApplicationServices.GetRequiredService<ILocalSiloDetails>().ClusterId;
-            if (new[] { datacenter, ClusterOptions.DefaultClusterId }.Except([own]).ToArray() is [var other])
-            {
-                pipe.Use(next => connection => RunAsync(connection, next, own, other));
-            }
-        }));
+            pipe.Use(next => connection => RunAsync(connection, next, own, other));
+        }
+    }
 
     /// <summary>Passes every connection on as it is, unless its preamble has the id <paramref name="other"/>.</summary>
     public static async Task RunAsync(ConnectionContext connection, ConnectionDelegate next, string own, string other)

@@ -1,6 +1,10 @@
 using System.Reflection;
 
+#if MULTIDC_PROVIDERS
 namespace MultiDc.OrleansProviders.OrleansInternals;
+#else
+namespace MultiDc.Server.OrleansInternals;
+#endif
 
 /// <summary>An assembly whose types are used by name. Declaring a type or member here is what gets it checked at startup.</summary>
 internal sealed class NamedPackage(string name)
@@ -9,6 +13,9 @@ internal sealed class NamedPackage(string name)
     private readonly Lazy<Assembly?> assembly = new(() => Load(name));
 
     public string Name => name;
+
+    /// <summary>What a missing declaration means, as a sentence for a warning. If null, a missing declaration stops the startup.</summary>
+    public string? Warning { get; init; }
 
     /// <summary>Null if the application does not have the package.</summary>
     public Assembly? Assembly => assembly.Value;

@@ -5,7 +5,7 @@ using Orleans.Serialization.Buffers;
 using Orleans.Serialization.Codecs;
 using Orleans.Serialization.Session;
 
-namespace MultiDc.Routing.Links;
+namespace MultiDc.Routing.OrleansInternals;
 
 /// <summary>Learns which silo is behind a gateway from its connection preamble, which the Orleans client reads but does not keep.</summary>
 internal sealed class GatewayGreeting(SerializerSessionPool sessions)

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using PipeRead = System.IO.Pipelines.ReadResult;
 
-namespace MultiDc.Server.Access.Gateway;
+namespace MultiDc.Server.OrleansInternals;
 
 /// <summary>
 /// What a client sends, for Orleans. Orleans sees a message only after its beginning was checked.

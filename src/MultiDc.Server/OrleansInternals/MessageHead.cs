@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Numerics;
 using System.Text;
 
-namespace MultiDc.Server.Access.Gateway;
+namespace MultiDc.Server.OrleansInternals;
 
 /// <summary>
 /// Reads the beginning of a message of Orleans, which says who sends it and to whom. Pure. Orleans 10.4 writes:

@@ -2,7 +2,7 @@ using System.Reflection;
 using Microsoft.Extensions.Logging;
 using Orleans.Serialization.Invocation;
 
-namespace MultiDc.Client.Hosting;
+namespace MultiDc.Client.OrleansInternals;
 
 /// <summary>
 /// Orleans takes an object for each call from a pool of the calling thread, and returns it to a pool of the thread that gets the answer.

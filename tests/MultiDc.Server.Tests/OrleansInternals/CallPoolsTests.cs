@@ -1,13 +1,15 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.DependencyInjection;
-using MultiDc.Client.Hosting;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Server.Control;
 using Orleans.Serialization;
 using Orleans.Serialization.Invocation;
 
-namespace MultiDc.Server.Tests.Hosting;
+namespace MultiDc.Server.Tests.OrleansInternals;
 
 /// <summary>This also fails if a new version of Orleans keeps its pools elsewhere.</summary>
+[Trait("Orleans", "internals")]
+[Trait("Check", "true")]
 public sealed class CallPoolsTests
 {
     private const int Calls = 1_000;

@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
-using MultiDc.Server.Hosting;
+using MultiDc.Server.OrleansInternals;
 
-namespace MultiDc.Server.Tests.Hosting;
+namespace MultiDc.Server.Tests.OrleansInternals;
 
 public sealed class DevelopmentGatewayTests
 {

@@ -1,7 +1,11 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 
+#if MULTIDC_PROVIDERS
 namespace MultiDc.OrleansProviders.OrleansInternals;
+#else
+namespace MultiDc.Server.OrleansInternals;
+#endif
 
 /// <summary>A member of a <see cref="NamedType"/>. Using one that is missing throws.</summary>
 internal sealed class NamedMember(NamedType type, string name, Func<MemberInfo, bool> fits)

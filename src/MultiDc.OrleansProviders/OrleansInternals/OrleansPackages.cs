@@ -1,0 +1,11 @@
+namespace MultiDc.OrleansProviders.OrleansInternals;
+
+/// <summary>The declarations that <see cref="OrleansCheck"/> verifies at startup.</summary>
+internal static class OrleansPackages
+{
+    public static readonly NamedPackage[] All =
+    [
+        OrleansRuntime.Core, OrleansRuntime.Package, PlacementFailures.Package, OrleansTransactions.Package, OrleansJournals.Package,
+        OrleansStreaming.Package, OrleansStreaming.Channels, OrleansAdoNet.Package, OrleansReminders.Package, HostedAccess.Package,
+    ];
+}

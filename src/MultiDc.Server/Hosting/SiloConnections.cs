@@ -1,0 +1,106 @@
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Access;
+using MultiDc.Routing.Tls;
+using MultiDc.Server.Access.Gateway;
+using MultiDc.Server.OrleansInternals;
+using MultiDc.Storage;
+using Orleans.Configuration;
+
+namespace MultiDc.Server.Hosting;
+
+/// <summary>Everything that MultiDc adds to the connections of a silo, in order from the socket to Orleans.</summary>
+internal static class SiloConnections
+{
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(250);
+
+    public static void AddTo(IServiceCollection services, SiloSettings settings)
+    {
+        var options = settings.Options;
+        LimitListeners(services);
+        services.Configure<SiloConnectionOptions>(connections =>
+        {
+            connections.ConfigureSiloOutboundConnection(static pipe => pipe.Use(SecurityOf(pipe).OpenToOwnCluster()));
+            connections.ConfigureSiloInboundConnection(pipe => Accept(pipe, SiloPort.Silo, options));
+            connections.ConfigureGatewayInboundConnection(pipe =>
+            {
+                Accept(pipe, SiloPort.Gateway, options);
+                pipe.Use(LetGreetingOut);
+                if (settings.IsForDevelopment)
+                {
+                    DevelopmentGateway.AddTo(pipe, options.Datacenter);
+                }
+            });
+        });
+
+        // PostConfigure lets the application's own middleware run first and refuse the caller, even if it is added after UseMultiDc.
+        RenewalConnections.AddServices(services);
+        services.PostConfigure<SiloConnectionOptions>(static connections =>
+        {
+            connections.ConfigureSiloInboundConnection(RenewalConnections.Divert);
+            connections.ConfigureGatewayInboundConnection(RenewalConnections.Divert);
+        });
+
+        // The guard is last, because it accepts only Orleans' messages.
+        if (options.Access.Mode != AccessMode.Off && !options.Access.UnsafeSenders)
+        {
+            services.AddSingleton<GatewayGuard>();
+            services.PostConfigure<SiloConnectionOptions>(
+                static connections => connections.ConfigureGatewayInboundConnection(GatewayGuard.AddTo));
+        }
+    }
+
+    /// <summary>Adds a test cluster's middleware. It runs before TLS if it is added before <c>UseMultiDc</c>.</summary>
+    public static void AddOutbound(ISiloBuilder builder, Func<ConnectionDelegate, ConnectionDelegate> middleware) =>
+        builder.Configure<SiloConnectionOptions>(connections => connections.ConfigureSiloOutboundConnection(pipe => pipe.Use(middleware)));
+
+    private static void LimitListeners(IServiceCollection services)
+    {
+        if (ProcessLimits.OpenFiles is not { } openFiles)
+        {
+            return;
+        }
+
+        // The service keys are internal to Orleans.
+        for (var i = 0; i < services.Count; i++)
+        {
+            if (services[i] is { IsKeyedService: true, KeyedImplementationFactory: { } create } listeners
+                && listeners.ServiceType == typeof(IConnectionListenerFactory))
+            {
+                services[i] = ServiceDescriptor.KeyedSingleton<IConnectionListenerFactory>(
+                    listeners.ServiceKey,
+                    (provider, key) => LimitedPorts.Limit((IConnectionListenerFactory)create(provider, key), openFiles, provider));
+            }
+        }
+    }
+
+    private static void Accept(IConnectionBuilder pipe, SiloPort port, MultiDcOptions options)
+    {
+        if (options.Tls.IsOn)
+        {
+            // This also closes silent connections.
+            pipe.Use(SecurityOf(pipe).Accept(port));
+        }
+        else
+        {
+            LimitedPorts.CloseSilentOnes(pipe);
+        }
+    }
+
+    // Orleans greets a client that names another cluster, and hangs up before the greeting is sent. It has the name that the client needs.
+    private static ConnectionDelegate LetGreetingOut(ConnectionDelegate next) => async connection =>
+    {
+        try
+        {
+            await next(connection);
+        }
+        catch (InvalidOperationException)
+        {
+            await Task.Delay(Linger, TimeProvider.System);
+            throw;
+        }
+    };
+
+    private static ConnectionSecurity SecurityOf(IConnectionBuilder pipe) =>
+        pipe.ApplicationServices.GetRequiredService<ConnectionSecurity>();
+}
