@@ -51,7 +51,7 @@ public sealed partial class WholeValueTests
         Refused(new Box<BigInteger>(42), "Box.Content would come back with another value");
         Refused(new Box<StringBuilder>(new("text")), "Box.Content would come back with another value");
         Refused(new Box<Stack<int>>(new([1, 2])), "Box.Content[0] would come back");
-        Refused(new Box<string>("\ud800"), "Box.Content would come back");
+        Refused(new Box<string>("\ud800"), "Box.Content contains half of a surrogate pair");
         Refused(new Box<object>(new Hidden().Raise()), "Box.Content.count would come back");
         Refused(new Box<IPet>(new Dog("Rex", 3)), "$.content");
         Refused(new Page { Number = 2 }, "Page.Number would come back");

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Collections.ObjectModel;
@@ -12,17 +13,19 @@ namespace MultiDc.Client.Values;
 internal sealed class CollectionReaders : JsonConverterFactory
 {
     private static readonly Dictionary<Type, MethodInfo> Creators = typeof(Create).GetMethods(BindingFlags.Public | BindingFlags.Static)
-        .ToDictionary(static method => method.ReturnType.GetGenericTypeDefinition());
+        .ToDictionary(static method => DefinitionOf(method.ReturnType));
 
-    public override bool CanConvert(Type typeToConvert) =>
-        typeToConvert.IsGenericType && Creators.ContainsKey(typeToConvert.GetGenericTypeDefinition());
+    public override bool CanConvert(Type typeToConvert) => Creators.ContainsKey(DefinitionOf(typeToConvert));
 
     public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options)
     {
-        var create = Creators[typeToConvert.GetGenericTypeDefinition()].MakeGenericMethod(typeToConvert.GenericTypeArguments);
+        var method = Creators[DefinitionOf(typeToConvert)];
+        var create = method.IsGenericMethod ? method.MakeGenericMethod(typeToConvert.GenericTypeArguments) : method;
         var reader = typeof(Reader<,>).MakeGenericType(create.GetParameters()[0].ParameterType, typeToConvert);
         return (JsonConverter)Activator.CreateInstance(reader, create)!;
     }
+
+    private static Type DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : type;
 
     // Each method takes what JSON can read, and returns one type of collection.
     private static class Create
@@ -42,6 +45,8 @@ internal sealed class CollectionReaders : JsonConverterFactory
             where TKey : notnull => entries.ToFrozenDictionary();
 
         public static ArraySegment<T> Segment<T>(List<T> items) => new([.. items]);
+
+        public static BitArray Bits(bool[] bits) => new(bits);
 
         public static ConcurrentBag<T> Bag<T>(List<T> items) => [.. items];
 

@@ -18,8 +18,13 @@ public sealed class JsonValueSerializer(JsonSerializerOptions options) : IValueS
     /// <exception cref="ArgumentException">The value would not come back as it is. The message names the member.</exception>
     public ReadOnlyMemory<byte> Serialize<T>(T value)
     {
-        var (bytes, used) = this == Web ? WholeValues.Write(value) : (JsonSerializer.SerializeToUtf8Bytes(value, options), options);
-        RoundTrip.Require(value, () => Deserialize<T>(bytes), (JsonTypeInfo<T>)used.GetTypeInfo(typeof(T)));
+        if (this == Web)
+        {
+            return ValueForms.Write(value);
+        }
+
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
+        RoundTrip.Require(value, () => Deserialize<T>(bytes), (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)));
         return bytes;
     }
 

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -13,22 +14,36 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
 {
     private const string Changed = " would come back with another value";
     private const string OnlyElements = ", because JSON stores only the elements of a collection";
+    private const string LoneSurrogate = " contains half of a surrogate pair, which UTF-8 cannot represent";
 
     private readonly HashSet<object> entered = new(ReferenceEqualityComparer.Instance);
 
+    // Maps an object to the copy that it matches, so that an object with many references to it is compared only once.
+    private readonly Dictionary<object, object> matched = new(ReferenceEqualityComparer.Instance);
+
+    private int lostComparers;
+    private int memoryDepth;
+
+    /// <returns>The number of collections that come back with the same elements, but with another comparer.</returns>
     /// <exception cref="ArgumentException">The value does not come back as it is.</exception>
-    public static void Require<T>(T value, Func<T?> readBack, JsonTypeInfo<T> json)
+    public static int Require<T>(T value, Func<T?> readBack, JsonTypeInfo<T> json)
     {
+        var trip = new RoundTrip(json.Options);
         string? loss;
         try
         {
-            loss = FindLoss(value, readBack, json);
+            loss = trip.FindLoss(value, readBack, json);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
             var remedy = exception is NotSupportedException ? " Use types that JSON can create, such as a List of a record." : "";
             throw new ArgumentException(
                 $"{NameOf(typeof(T))} could not be read back: {exception.Message}{remedy}", nameof(value), exception);
+        }
+
+        if (loss?.EndsWith(LoneSurrogate, StringComparison.Ordinal) == true)
+        {
+            throw new ArgumentException($"{NameOf(typeof(T))}{loss}. Shorten text only between whole characters", nameof(value));
         }
 
         if (loss is not null)
@@ -39,9 +54,11 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
             throw new ArgumentException(
                 $"{NameOf(typeof(T))}{loss}. {remedy}, or mark it [JsonIgnore] if it need not be stored", nameof(value));
         }
+
+        return trip.lostComparers;
     }
 
-    private static string? FindLoss<T>(T value, Func<T?> readBack, JsonTypeInfo<T> json)
+    private string? FindLoss<T>(T value, Func<T?> readBack, JsonTypeInfo<T> json)
     {
         T? copy;
         try
@@ -63,23 +80,25 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
             return FindLossAsList(entries.Values, stored, json);
         }
 
-        if (new RoundTrip(json.Options).FindLoss(value, copy) is null)
+        if (FindLoss(value, copy) is null)
         {
             return null;
         }
 
         // Properties that remember their result have run for the value, but not yet for the copy.
         JsonSerializer.Serialize(Stream.Null, copy!, json);
-        return new RoundTrip(json.Options).FindLoss(value, copy);
+        matched.Clear();
+        lostComparers = 0;
+        return FindLoss(value, copy);
     }
 
     // JSON cannot create the declared type, but nothing is lost if a reader can name another one, such as List<Dog> for List<IPet>.
-    private static string? FindLossAsList(IEnumerable elements, IEnumerable<JsonElement> stored, JsonTypeInfo json)
+    private string? FindLossAsList(IEnumerable elements, IEnumerable<JsonElement> stored, JsonTypeInfo json)
     {
         var type = TypesOf(elements) is [var only] ? only : json.ElementType!;
         var reader = WholeValues.ReadingWith(json.Options).GetTypeInfo(type);
         var copies = stored.Select(one => one.ValueKind == JsonValueKind.Null ? null : one.Deserialize(reader));
-        return new RoundTrip(json.Options).FindLossOfElements(elements.Cast<object?>(), copies);
+        return FindLossOfElements(elements.Cast<object?>(), copies);
     }
 
     private static Type[] TypesOf(IEnumerable elements) => [.. elements.OfType<object>().Select(static one => one.GetType()).Distinct()];
@@ -111,9 +130,15 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
             }
         }
 
-        if (put is string)
+        if (put is string text)
         {
-            return put.Equals(back) ? null : Changed;
+            return text.Equals(back) ? null : FindLossOfText(text, back);
+        }
+
+        // Converters are trusted, because they may round on purpose. Those of Orleans, however, damage a key that is not valid UTF-8.
+        if (type.IsValueType && type.Namespace == typeof(GrainId).Namespace && !put.Equals(back) && $"{back}".Contains('\uFFFD'))
+        {
+            return Changed;
         }
 
         if (type.IsPrimitive || type.IsEnum || IsConverted(type))
@@ -124,21 +149,38 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         }
 
         RuntimeHelpers.EnsureSufficientExecutionStack();
-        if (!type.IsValueType && !entered.Add(put))
+        if (!type.IsValueType && (matched.GetValueOrDefault(put) == back || !entered.Add(put)))
         {
             return null;
         }
 
         try
         {
-            return put is IEnumerable elements && back is IEnumerable copies ? FindLossOfCollection(elements, copies)
+            var loss = put is IEnumerable elements && back is IEnumerable copies ? FindLossOfCollection(elements, copies)
                 : type != back.GetType() ? $" is a {NameOf(type)}, and would come back as a {NameOf(back.GetType())}"
                 : FindLossOfObject(put, back);
+            if (loss is null && !type.IsValueType)
+            {
+                matched[put] = back;
+            }
+
+            return loss;
         }
         finally
         {
             entered.Remove(put);
         }
+    }
+
+    private string? FindLossOfText(string put, object back)
+    {
+        if (!Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(put)).Equals(back))
+        {
+            return Changed;
+        }
+
+        // Earlier releases accepted the replacement character inside a Memory<T>, and an end user's text must not start to fail.
+        return memoryDepth > 0 ? null : LoneSurrogate;
     }
 
     private string? FindLossOfObject(object put, object back)
@@ -155,11 +197,18 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
             return FindLoss(content.GetValue(put), content.GetValue(back));
         }
 
-        // The fields of other types of .NET mean nothing to the programmer. Memory<T> is a collection without an enumerator.
-        var isSame = put.Equals(back) || (Members.IsGeneric(type, typeof(Memory<>)) || Members.IsGeneric(type, typeof(ReadOnlyMemory<>))
-            ? JsonOf(put, type) == JsonOf(back, type)
-            : FindLossOfMembers(put, back, Members.Of(type)) is null);
-        return isSame ? null : Changed;
+        // Memory<T> is a collection without an enumerator.
+        if (Members.IsGeneric(type, typeof(Memory<>)) || Members.IsGeneric(type, typeof(ReadOnlyMemory<>)))
+        {
+            var toArray = type.GetMethod(nameof(Memory<>.ToArray))!;
+            memoryDepth++;
+            var loss = FindLoss(toArray.Invoke(put, null), toArray.Invoke(back, null));
+            memoryDepth--;
+            return loss;
+        }
+
+        // The fields of other types of .NET mean nothing to the programmer.
+        return put.Equals(back) || FindLossOfMembers(put, back, Members.Of(type)) is null ? null : Changed;
     }
 
     private string? FindLossOfMembers(object put, object back, IEnumerable<Member> members)
@@ -183,6 +232,11 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         if (loss is not null && HasNoOrder(put))
         {
             loss = FindLossOfElements(Sorted(elements), Sorted(copies));
+        }
+
+        if (loss is null && !CollectionComparers.AreAlike(CollectionComparers.Of(put), CollectionComparers.Of(back)))
+        {
+            lostComparers++;
         }
 
         if (loss is not null || put.GetType() != back.GetType())

@@ -28,6 +28,12 @@ internal static class WholeValues
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { Complete } },
     };
 
+    /// <summary>The options that also write and read the comparers of collections.</summary>
+    public static JsonSerializerOptions WithComparers { get; } = new(Options)
+    {
+        TypeInfoResolver = Options.TypeInfoResolver!.WithAddedModifier(ComparerAnnotations.AddTo),
+    };
+
     /// <summary>The options that read what the given ones write.</summary>
     public static JsonSerializerOptions ReadingWith(JsonSerializerOptions writing) =>
         Reading.GetValue(writing, static writing => new(writing) { Converters = { new CollectionReaders() } });
@@ -48,10 +54,12 @@ internal static class WholeValues
     public static T? Read<T>(ReadOnlyMemory<byte> bytes)
     {
         var before = restored;
+        var comparersBefore = ComparerAnnotations.Restored;
         try
         {
-            var whole = JsonSerializer.Deserialize<T>(bytes.Span, ReadingWith(Options));
-            return restored == before ? whole : Better(whole, bytes);
+            var whole = JsonSerializer.Deserialize<T>(bytes.Span, ReadingWith(WithComparers));
+            var writtenWith = ComparerAnnotations.Restored == comparersBefore ? Options : WithComparers;
+            return restored == before ? whole : Better(whole, bytes, writtenWith);
         }
         catch (Exception exception) when (IsOfType(exception))
         {
@@ -64,12 +72,12 @@ internal static class WholeValues
         exception is NotSupportedException or InvalidOperationException or NotImplementedException;
 
     // A constructor may compute a member that JSON cannot restore as well. So a member is set only if the value needs that.
-    private static T? Better<T>(T? whole, ReadOnlyMemory<byte> bytes)
+    private static T? Better<T>(T? whole, ReadOnlyMemory<byte> bytes, JsonSerializerOptions options)
     {
         try
         {
             var plain = JsonSerializer.Deserialize<T>(bytes.Span, Plain);
-            var (ofPlain, ofWhole) = (JsonSerializer.SerializeToElement(plain, Options), JsonSerializer.SerializeToElement(whole, Options));
+            var (ofPlain, ofWhole) = (JsonSerializer.SerializeToElement(plain, options), JsonSerializer.SerializeToElement(whole, options));
             using var stored = JsonDocument.Parse(bytes);
             var json = stored.RootElement;
             return JsonElement.DeepEquals(ofPlain, ofWhole) || CountSame(json, ofPlain) > CountSame(json, ofWhole) ? plain : whole;

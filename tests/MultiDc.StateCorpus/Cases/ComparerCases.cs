@@ -80,7 +80,10 @@ internal static class ComparerCases
         Assigned(corpus, "FrozenSet", () => FrozenSet.Create(IgnoreCase, "Ada"), v => v.Contains("ADA"));
         Assigned(corpus, "ordinal", () => new HashSet<string>(StringComparer.Ordinal) { "Ada" }, v => v.Contains("ADA"));
         corpus.Member("comparer/assigned/custom-listed", () => new HashSet<string>(new SameLength()) { "Ada" }, AnyOrder);
-        corpus.Root("comparer/assigned/HashSet", () => new HashSet<string>(IgnoreCase) { "Ada" }, v => Print(v.Contains("ADA")), refusable: true);
+        corpus.Root(
+            "comparer/assigned/HashSet",
+            () => new HashSet<string>(IgnoreCase) { "Ada" },
+            v => Print(v.Contains("ADA")), refusable: true).MayDifferAsValue = true;
     }
 
     // An application that only lists the items worked in earlier releases. One that looks them up needs the comparer.

@@ -68,13 +68,17 @@ internal static class GeneratedClassCases
 
     private static void AddBehavior(Corpus corpus)
     {
-        corpus.Add("generated/setter/never-called", () => new Contact(), v => Print(v.HasPhone));
-        corpus.Add("generated/setter/unmarked-never-called", () => new ContactWithUnmarkedFlag(), v => Print(v.HasPhone));
+        corpus.Add("generated/setter/never-called", () => new Contact(), v => Print(v.HasPhone))
+            .IsRequiredAsValue = true;
+        corpus.Add("generated/setter/unmarked-never-called", () => new ContactWithUnmarkedFlag(), v => Print(v.HasPhone))
+            .IsRequiredAsValue = true;
         corpus.Add("generated/setter/unmarked-called", () => new ContactWithUnmarkedFlag { Phone = "1" }, v => Print(v.HasPhone));
         corpus.Add("generated/setter/called", () => new Contact { Phone = "1" }, v => $"{v.HasPhone} | {v.Phone}");
-        corpus.Add("generated/setter/beside-cleared-member", () => new Contact { IsActive = false }, v => $"{v.HasPhone} | {v.IsActive}");
+        corpus.Add("generated/setter/beside-cleared-member", () => new Contact { IsActive = false }, v => $"{v.HasPhone} | {v.IsActive}")
+            .IsRequiredAsValue = true;
         corpus.Add("generated/setter/called-with-null", () => new Contact { Phone = null }, v => Print(v.HasPhone), refusable: "Phone");
-        corpus.Add("generated/setter/validates", () => new Validated(), v => $"{v.Quantity} | {Print(v.Name)}");
+        corpus.Add("generated/setter/validates", () => new Validated(), v => $"{v.Quantity} | {Print(v.Name)}")
+            .IsRequiredAsValue = true;
         corpus.Add(
             "generated/setter/validates-beside-cleared-member",
             () => new Validated { IsActive = false },
@@ -100,6 +104,10 @@ internal static class GeneratedClassCases
             "generated/callback/beside-memory",
             () => new Connection { IsOnline = true, Token = new byte[] { 1 } },
             v => InOrder(v.Token.ToArray()));
+        corpus.Add("generated/clock-and-counter", () => new Monitored { Content = Box.Of(3) }.After(v => v.Read()), v => Print(v.Read()));
+        corpus.Add("generated/lazy-getter", () => new Monitored(), v => Print(v.Read()));
+        corpus.Add("generated/should-serialize", () => Customized.Named("Ada").After(v => v.Draft = "a"), v => v.Name);
+        corpus.Add("generated/extension-data", () => Customized.Named("Ada").After(v => v.Others["a"] = "b"), v => InOrder(v.Others));
         corpus.Add("generated/converter/enum", () => new Converted { Day = DayOfWeek.Friday, Renamed = 2 }, v => $"{v.Day} | {v.Renamed}");
         corpus.Add("generated/converter/rounds", () => new Converted { At = DateTime.UnixEpoch.AddSeconds(1.5) }, v => $"{v.At:s}");
         corpus.Member("generated/converter/type", () => new Sku("a-1"), Print);
@@ -122,14 +130,16 @@ internal static class GeneratedClassCases
         corpus.Add(
             "generated/shared/object",
             () => new Node { Next = new() }.After(v => v.Children.Add(v.Next!)),
-            v => Print(v.Children[0] == v.Next));
+            v => Print(v.Children[0] == v.Next))
+            .MayDifferAsValue = true;
         corpus.Add("generated/shared/record", () => Enumerable.Repeat(new Person("Ada", 1), 2).ToList(), InOrder).IsRequiredInBinary = true;
         corpus.Add(
             "generated/shared/list-content",
             () => Enumerable.Repeat(new List<int> { 1 }, 2).ToList(),
             v => InOrder(v.Select(InOrder))).IsRequiredInBinary = true;
         corpus.Add(
-            "generated/shared/dictionary", () => Enumerable.Repeat(new Dictionary<string, int>(), 2).ToList(), v => Print(v[0] == v[1]));
+            "generated/shared/dictionary", () => Enumerable.Repeat(new Dictionary<string, int>(), 2).ToList(), v => Print(v[0] == v[1]))
+            .MayDifferAsValue = true;
         corpus.Add("generated/shared/equal-but-separate", () => new List<Animal> { new(), new() }, v => Print(ReferenceEquals(v[0], v[1])));
         corpus.Add("generated/depth/30", () => Node.Chain(30), v => Print(v.Length()));
         corpus.Add("generated/depth/200", () => Node.Chain(200), v => Print(v.Length()), refusable: "Next");

@@ -31,7 +31,7 @@ internal static class LargeCases
 
         Case Add(int size)
         {
-            var added = corpus.Member($"large/{name}/{size}", () => create(Enumerable.Range(0, size)), v => Print(v.Cast<object>().Count()));
+            var added = corpus.Member($"large/{name}/{size}", () => create(Enumerable.Range(0, size)), v => $"{v.Cast<object>().Count()}");
             added.IsLarge = true;
             return added;
         }

@@ -11,6 +11,7 @@ internal static class ProtobufCases
     {
         corpus.Everywhere("protobuf/optional-unset", () => new Limits { Owner = "Ada" }, v => $"{v.Owner} | {v.HasDailyLimit}");
         corpus.Everywhere("protobuf/oneof-unset", () => new Payment(), v => Print(v.MethodCase));
+        corpus.Member("protobuf/all-unset", () => (new Limits(), new Payment()), Print).IsRequiredAsValue = true;
         Message(corpus, "optional-set", new Limits { DailyLimit = 5 });
         Message(corpus, "optional-zero", new Limits { DailyLimit = 0 }, refusable: true);
         Message(corpus, "oneof-first", new Payment { Card = 4 });

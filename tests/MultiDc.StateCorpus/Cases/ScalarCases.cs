@@ -43,7 +43,7 @@ internal static class ScalarCases
         corpus.Member("scalar/decimal-zero-scale", () => 0.00m, Print).MayDiffer = true;
         corpus.Member("scalar/negative-zero", () => -0.0, Print).MayDiffer = true;
         corpus.Member("scalar/double-tiny", () => 1e-300, Print);
-        corpus.Member("scalar/double-limits", () => new[] { double.NaN, double.NegativeInfinity, double.Epsilon, double.MaxValue }, InOrder);
+        corpus.Member("scalar/double-edge", () => new[] { double.NaN, double.NegativeInfinity, double.Epsilon, double.MaxValue }, InOrder);
         corpus.Member("scalar/nullable-zero", () => (int?)0, Print);
         corpus.Member("scalar/nullable-null", () => (int?)null, Print);
         corpus.Add("scalar/NaN/printed", () => Box.Of<object>(double.NaN), v => Print(v.Payload));

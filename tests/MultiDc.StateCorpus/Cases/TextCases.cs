@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using System.Text.Json;
 using MultiDc.StateCorpus.States.Generated;
 
 namespace MultiDc.StateCorpus.Cases;
@@ -35,6 +37,13 @@ internal static class TextCases
         }
 
         corpus.Member("text/date-as-json", () => new Dictionary<string, object> { ["note"] = Texts["date"] }, AsJson);
+        corpus.Member("text/all-in-objects", () => Texts.Values.ToList<object>(), v => Displayed(InOrder(v)));
+        corpus.Member("text/all-in-pairs", () => Texts.ToList(), v => Displayed(InOrder(v)));
+        corpus.Member("text/all-in-tuples", () => Texts.Values.Select(Tuple.Create<string>).ToArray(), v => Displayed(InOrder(v)));
+        corpus.Member("text/all-in-memory", () => Texts.Values.ToArray().AsMemory(), v => Displayed(InOrder(v.ToArray())));
+        corpus.Member("text/all-immutable-keys", () => Texts.Values.ToImmutableDictionary(text => text), v => Displayed(AnyOrder(v)));
+        corpus.Member("text/date-beside-date", () => new object[] { Texts["date"], DateTime.UnixEpoch }, v => $"{v[0]} | {AsJson(v[1])}");
+        corpus.Member("text/surrogate-in-json", () => JsonElement.Parse(@"""\ud83d"""), v => Print(v.ValueKind));
         corpus.Member("text/surrogate-char", () => "😀"[0], v => Displayed(v));
         corpus.Member("text/keys-differ-in-case", () => new Dictionary<string, int> { ["a"] = 1, ["A"] = 2 }, InOrder);
         corpus.Member("text/all-keys", () => Texts.Values.Order().ToDictionary(text => text), v => Displayed(AnyOrder(v)));

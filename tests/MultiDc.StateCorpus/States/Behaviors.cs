@@ -196,3 +196,22 @@ public sealed class Connection
     [OnDeserialized]
     private void Reset(StreamingContext context) => IsOnline = false;
 }
+
+[GenerateSerializer]
+public sealed class Monitored
+{
+    private readonly DateTime loadedAt = DateTime.UtcNow;
+    private int reads;
+
+    [Id(0)] public Box<int> Content { get => field ??= new(); set; }
+
+    public long AgeTicks => (DateTime.UtcNow - loadedAt).Ticks;
+
+    public int CountReads() => reads;
+
+    public int Read()
+    {
+        reads++;
+        return Content.Payload;
+    }
+}

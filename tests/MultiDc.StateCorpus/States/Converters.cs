@@ -47,3 +47,20 @@ public sealed class ForeignConverter : IConverter<Foreign, ForeignSurrogate>
 
     public ForeignSurrogate ConvertToSurrogate(in Foreign value) => new(value.Reveal());
 }
+
+[GenerateSerializer]
+public sealed class Customized
+{
+    [JsonConstructor]
+    private Customized(string name) => Name = name;
+
+    [Id(0)] public string Name { get; }
+
+    [Id(1)] public string? Draft { get; set; }
+
+    [Id(2), JsonExtensionData] public Dictionary<string, object> Others { get; } = [];
+
+    public static Customized Named(string name) => new(name);
+
+    public bool ShouldSerializeDraft() => false;
+}

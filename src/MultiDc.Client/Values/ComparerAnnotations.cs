@@ -1,0 +1,84 @@
+using System.Collections;
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace MultiDc.Client.Values;
+
+/// <summary>
+/// Stores the comparer of a member's collection in an additional property, such as <c>"tags@comparer":"OrdinalIgnoreCase"</c>.
+/// Earlier releases ignore the property. It never names a type, so stored data cannot choose which code runs.
+/// </summary>
+internal static class ComparerAnnotations
+{
+    // Stands for the comparer that the member has in a new object.
+    private const string Initial = "Initial";
+
+    private static readonly Dictionary<string, StringComparer> Named = new()
+    {
+        ["Ordinal"] = StringComparer.Ordinal,
+        ["OrdinalIgnoreCase"] = StringComparer.OrdinalIgnoreCase,
+        ["InvariantCulture"] = StringComparer.InvariantCulture,
+        ["InvariantCultureIgnoreCase"] = StringComparer.InvariantCultureIgnoreCase,
+    };
+
+    /// <summary>The number of comparers that this thread has restored.</summary>
+    [field: ThreadStatic]
+    public static int Restored { get; private set; }
+
+    public static void AddTo(JsonTypeInfo type)
+    {
+        if (!AllowsUnknownProperties(type))
+        {
+            return;
+        }
+
+        foreach (var member in type.Properties.Where(MayHaveComparer).ToList())
+        {
+            var annotation = type.CreateJsonPropertyInfo(typeof(string), $"{member.Name}@comparer");
+            annotation.Order = int.MaxValue;
+            annotation.Get = owner => FindName(type, member, owner);
+            annotation.Set = (owner, name) => Restore(type, member, owner, (string?)name);
+            annotation.ShouldSerialize = static (_, name) => name is not null;
+            type.Properties.Add(annotation);
+        }
+    }
+
+    // An anonymous object is read as some other type, which may be a dictionary.
+    private static bool AllowsUnknownProperties(JsonTypeInfo type) =>
+        type.UnmappedMemberHandling != JsonUnmappedMemberHandling.Disallow
+        && !type.Properties.Any(static property => property.IsExtensionData)
+        && !type.Type.IsDefined(typeof(CompilerGeneratedAttribute), false);
+
+    private static bool MayHaveComparer(JsonPropertyInfo member) =>
+        member is { Get: not null, Set: not null, CustomConverter: null, PropertyType.IsGenericType: true }
+        && member.PropertyType.IsAssignableTo(typeof(IEnumerable));
+
+    private static string? FindName(JsonTypeInfo type, JsonPropertyInfo member, object owner)
+    {
+        if (CollectionComparers.Of(member.Get!(owner)) is not { } comparer)
+        {
+            return null;
+        }
+
+        if (Named.FirstOrDefault(known => known.Value.Equals(comparer)).Key is { } name)
+        {
+            return name;
+        }
+
+        return CollectionComparers.AreAlike(comparer, FindInitial(type, member)) ? Initial : null;
+    }
+
+    private static void Restore(JsonTypeInfo type, JsonPropertyInfo member, object owner, string? name)
+    {
+        var comparer = name == Initial ? FindInitial(type, member) : Named.GetValueOrDefault(name ?? "");
+        if (comparer is not null && member.Get!(owner) is { } read && CollectionComparers.CopyWith(read, comparer) is { } copy)
+        {
+            member.Set!(owner, copy);
+            Restored++;
+        }
+    }
+
+    private static object? FindInitial(JsonTypeInfo type, JsonPropertyInfo member) =>
+        type.CreateObject is { } create ? CollectionComparers.Of(member.Get!(create())) : null;
+}
