@@ -127,6 +127,8 @@
     href: reference/shell.md
   - name: Orleans providers
     href: reference/orleans-providers.md
+  - name: Grain state serialization
+    href: reference/grain-state.md
   - name: Global grains
     href: reference/global-grains.md
   - name: Streams

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
 using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.GrainStorage.Serialization;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Configuration;
@@ -20,6 +21,9 @@ internal sealed class AdoNetListing(Source source, Func<GrainId, string?>? spell
 
     private readonly AdoNetGrainStorageOptions options = source.Services.OptionsOf<AdoNetGrainStorageOptions>(source.Name);
     private readonly DeclaredStates declared = new(source.Services);
+
+    private StateSerializer Serializer =>
+        field ??= StateSerializer.For(source.Services, new() { GrainStorageSerializer = options.GrainStorageSerializer });
 
     public async IAsyncEnumerable<ListedState> ListAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -77,7 +81,8 @@ internal sealed class AdoNetListing(Source source, Func<GrainId, string?>? spell
             return candidates;
         }
 
-        var (former, readers) = (new FormerStorage(source.Services, source.Storage, options.GrainStorageSerializer), new List<Candidate>());
+        var former = new FormerStorage(source.Services, source.Storage, Serializer);
+        List<Candidate> readers = [];
         foreach (var one in candidates)
         {
             var read = former.ReadAsync(one.Listed.State, one.Listed.Grain, cancellationToken);

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GrainStorage;
-using MultiDc.OrleansProviders.GrainStorage.Json;
+using MultiDc.OrleansProviders.GrainStorage.Serialization;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Reminders;
 using MultiDc.OrleansProviders.Shared;
@@ -33,7 +33,7 @@ internal sealed class Comparison(IServiceProvider services, Action<string, strin
         {
             var options = services.OptionsOf<MultiDcStorageOptions>(state.Storage);
             var storage = services.GetRequiredKeyedService<IGrainStorage>(options.CopyFrom);
-            var serializer = CheckedJsonSerializer.ReplaceDefault(services, options.GrainStorageSerializer);
+            var serializer = StateSerializer.For(services, options);
             var source = new FormerStorage(services, storage, serializer);
             if (await source.ReadAsync(state, grain, cancellationToken) is not { } content)
             {
@@ -52,11 +52,9 @@ internal sealed class Comparison(IServiceProvider services, Action<string, strin
             {
                 Interlocked.Increment(ref equal);
             }
-            else if (serializer is CheckedJsonSerializer json
-                && await new FormerStorage(services, storage, json.Original).ReadAsync(state, grain, cancellationToken) is { } older
-                && Matches(copy, older.ToArray()))
+            else if ((await source.ReadAllFormsAsync(state, grain, cancellationToken)).Any(form => Matches(copy, form)))
             {
-                // Release 0.4.0 made this copy.
+                // Another release made this copy, or the format has been changed since.
                 Interlocked.Increment(ref equal);
             }
             else if ((await source.ReadAsync(state, grain, cancellationToken))?.ToArray().SequenceEqual(bytes) == false)

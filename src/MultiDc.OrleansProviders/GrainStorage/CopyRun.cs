@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
-using MultiDc.OrleansProviders.GrainStorage.Json;
+using MultiDc.OrleansProviders.GrainStorage.Serialization;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
@@ -119,14 +119,16 @@ internal sealed partial class CopyRun(IServiceProvider services, bool isDryRun)
         {
             MultiDcGrainStorage target when options.CopyFrom is { Length: > 0 } former =>
                 new StateCopier(services, former, target, options) { IsDryRun = isDryRun },
-            { } source and not MultiDcGrainStorage when isDryRun => new StateChecker(new(
-                services, source,
-                CheckedJsonSerializer.ReplaceDefault(
-                    services,
-                    services.GetKeyedService<IGrainStorageSerializer>(name) ?? services.GetRequiredService<IGrainStorageSerializer>()))),
+            { } source and not MultiDcGrainStorage when isDryRun => new StateChecker(new(services, source, DefaultSerializerOf(name))),
             _ => throw new InvalidOperationException(
                 $"The state's storage '{name}' is not a MultiDc storage with CopyFrom. Make it one, or keep its former provider."),
         };
+    }
+
+    private StateSerializer DefaultSerializerOf(string name)
+    {
+        var serializer = services.GetKeyedService<IGrainStorageSerializer>(name) ?? services.GetRequiredService<IGrainStorageSerializer>();
+        return StateSerializer.For(services, new() { GrainStorageSerializer = serializer });
     }
 
     private static Task<CopyOutcome> CopyAsync(IStateCopier copier, Type type, string name, GrainId grain, CancellationToken stop) =>

@@ -1,14 +1,15 @@
+using System.Reflection;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
-using MultiDc.OrleansProviders.GrainStorage.Json;
+using MultiDc.OrleansProviders.GrainStorage.Serialization;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 
 namespace MultiDc.OrleansProviders.GrainStorage;
 
 /// <summary>Reads states from another provider, and converts them with the serializer that they will have in MultiDc.</summary>
-internal sealed class FormerStorage(IServiceProvider services, IGrainStorage source, IGrainStorageSerializer serializer)
+internal sealed class FormerStorage(IServiceProvider services, IGrainStorage source, StateSerializer serializer)
 {
     private readonly IActivatorProvider activators = services.GetRequiredService<IActivatorProvider>();
 
@@ -39,6 +40,18 @@ internal sealed class FormerStorage(IServiceProvider services, IGrainStorage sou
     public Task<BinaryData?> ReadAsync(DeclaredState state, GrainId grainId, CancellationToken cancellationToken) =>
         (Task<BinaryData?>)typeof(FormerStorage).GetMethod(nameof(ReadAsync), [typeof(string), typeof(GrainId), typeof(CancellationToken)])!
             .MakeGenericMethod(state.Stored).Invoke(this, [state.Name, grainId, cancellationToken])!;
+
+    /// <summary>The bytes that another release, or another format, may have produced when it copied a stored state.</summary>
+    public Task<IEnumerable<byte[]>> ReadAllFormsAsync(DeclaredState state, GrainId grainId, CancellationToken cancellationToken) =>
+        (Task<IEnumerable<byte[]>>)typeof(FormerStorage).GetMethod(nameof(ReadFormsAsync), BindingFlags.Instance | BindingFlags.NonPublic)!
+            .MakeGenericMethod(state.Stored).Invoke(this, [state.Name, grainId, cancellationToken])!;
+
+    private async Task<IEnumerable<byte[]>> ReadFormsAsync<T>(string stateName, GrainId grainId, CancellationToken cancellationToken)
+    {
+        var stored = new GrainState<T>(New<T>());
+        await source.ReadStateAsync(stateName, grainId, stored, cancellationToken);
+        return serializer.AllFormsOf(stored.State);
+    }
 
     // Some providers never set RecordExists. An ETag alone proves nothing, because Orleans' own providers keep one for a cleared state.
     private async Task<bool> IsStoredAsync<T>(string stateName, GrainId grainId, GrainState<T> first, CancellationToken cancellationToken)
@@ -73,7 +86,7 @@ internal sealed class FormerStorage(IServiceProvider services, IGrainStorage sou
         try
         {
             // A state that would not read back must be found, so that ReadAsync reports it.
-            return ((serializer as CheckedJsonSerializer)?.Original ?? serializer).Serialize(state).ToArray();
+            return serializer.Configured.Serialize(state).ToArray();
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
-using MultiDc.OrleansProviders.GrainStorage.Json;
+using MultiDc.OrleansProviders.GrainStorage.Serialization;
 using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Serialization.Serializers;
@@ -47,7 +47,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
 
     private bool IsCopying => !string.IsNullOrEmpty(options.CopyFrom);
 
-    private IGrainStorageSerializer Serializer => field ??= CheckedJsonSerializer.ReplaceDefault(services, options.GrainStorageSerializer);
+    private IGrainStorageSerializer Serializer => field ??= StateSerializer.For(services, options);
 
     private StateCopier Copier => field ??= new(services, options.CopyFrom!, this, options);
 

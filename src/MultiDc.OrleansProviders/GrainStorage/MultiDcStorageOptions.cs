@@ -12,6 +12,17 @@ public sealed class MultiDcStorageOptions : MultiDcProviderOptions, IStorageProv
     public IGrainStorageSerializer GrainStorageSerializer { get; set; } = null!;
 
     /// <summary>
+    /// The format in which states are written. Both are always readable, so you can change it at any time. Default: JSON.
+    /// </summary>
+    public GrainStateFormat StateFormat { get; set; }
+
+    /// <summary>
+    /// True refuses a write if the state would read back with any difference. Default: false, which refuses it only if data would be lost,
+    /// and logs a warning for other differences, such as a value that your JSON converter rounds.
+    /// </summary>
+    public bool StrictStateChecks { get; set; }
+
+    /// <summary>
     /// The name of the grain storage that had the state until now. A state that MultiDc does not have is copied from there when it is first
     /// read. That storage is only read. No silo may write to it any more.
     /// </summary>
@@ -31,6 +42,11 @@ public sealed class MultiDcStorageOptions : MultiDcProviderOptions, IStorageProv
         {
             yield return "A silo with UseMultiDc keeps its list of keyspaces in the storage named 'multidc', and needs that list to "
                 + "reach MultiDc. Give this storage another name.";
+        }
+
+        if (!Enum.IsDefined(StateFormat))
+        {
+            yield return $"StateFormat is {StateFormat}. Set it to Json or Binary.";
         }
 
         if (string.IsNullOrEmpty(CopyFrom))

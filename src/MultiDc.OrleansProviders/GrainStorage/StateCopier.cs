@@ -1,5 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
-using MultiDc.OrleansProviders.GrainStorage.Json;
+using MultiDc.OrleansProviders.GrainStorage.Serialization;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Storage;
 
@@ -18,7 +18,7 @@ internal sealed class StateCopier(IServiceProvider services, string from, MultiD
     private readonly ProviderConnection connection = new(services, options);
     private readonly FormerStorage source = new(
         services, services.GetRequiredKeyedService<IGrainStorage>(from),
-        CheckedJsonSerializer.ReplaceDefault(services, options.GrainStorageSerializer));
+        StateSerializer.For(services, options));
 
     public bool IsDryRun { get; init; }
 

@@ -1,4 +1,4 @@
-using MultiDc.OrleansProviders.GrainStorage.Json;
+using MultiDc.OrleansProviders.GrainStorage.Serialization;
 using Orleans.Storage;
 using Xunit.Abstractions;
 
@@ -8,7 +8,7 @@ namespace MultiDc.OrleansProviders.Tests.RoundTrips;
 [Trait("Tier", "long")]
 public sealed class CheckCostTests(ITestOutputHelper output) : ProviderTests
 {
-    private const int Rounds = 10;
+    private const int Rounds = 20;
 
     [Theory]
     [InlineData(2, 1000)]
@@ -17,28 +17,36 @@ public sealed class CheckCostTests(ITestOutputHelper output) : ProviderTests
     {
         var services = Silo(static silo => silo.AddMultiDcGrainStorageAsDefault());
         var orleans = services.GetRequiredService<IGrainStorageSerializer>();
-        var ours = CheckedJsonSerializer.ReplaceDefault(services, orleans);
+        var json = StateSerializer.For(services, new() { GrainStorageSerializer = orleans });
+        var binary = StateSerializer.For(services, new() { GrainStorageSerializer = orleans, StateFormat = GrainStateFormat.Binary });
         var order = new Order { Lines = [.. Enumerable.Range(1, lines).Select(NewLine)] };
-        var (plain, withCheck) = (new Cost(), new Cost());
+        var signed = new Order { Lines = order.Lines, Signature = new byte[] { 1, 2 } };
+        Cost[] costs = [new("Orleans", orleans, order), new("JSON", json, order), new("Binary", binary, order), new("Exact", json, signed)];
         for (var round = -Rounds; round < Rounds; round++)
         {
-            // The first half warms up.
-            Measure(orleans, round < 0 ? new() : plain);
-            Measure(ours, round < 0 ? new() : withCheck);
+            foreach (var cost in costs)
+            {
+                // The first half warms up.
+                Measure(round < 0 ? cost with { } : cost);
+            }
         }
 
-        var writes = Rounds * writesOfRound;
-        output.WriteLine(
-            $"{ours.Serialize(order).ToMemory().Length} bytes of JSON: {withCheck.Bytes / writes} bytes allocated per write, against "
-            + $"{plain.Bytes / writes}; {withCheck.Time / plain.Time:0.0} times the processor time");
-        Assert.InRange(withCheck.Bytes, plain.Bytes, 4 * plain.Bytes);
+        foreach (var cost in costs)
+        {
+            output.WriteLine(
+                $"{cost.Name}: {cost.Serializer.Serialize(cost.State).ToMemory().Length} bytes stored, "
+                + $"{cost.Bytes / (Rounds * writesOfRound)} allocated, {cost.Time / costs[0].Time:0.00} times the processor time");
+        }
 
-        void Measure(IGrainStorageSerializer serializer, Cost cost)
+        Assert.InRange(costs[1].Bytes, 1, 4 * costs[0].Bytes);
+        Assert.InRange(costs[2].Bytes, 1, costs[1].Bytes / 2);
+
+        void Measure(Cost cost)
         {
             var (bytes, time) = (GC.GetAllocatedBytesForCurrentThread(), Environment.CpuUsage.TotalTime);
             for (var i = 0; i < writesOfRound; i++)
             {
-                serializer.Serialize(order);
+                cost.Serializer.Serialize(cost.State);
             }
 
             cost.Bytes += GC.GetAllocatedBytesForCurrentThread() - bytes;
@@ -54,6 +62,9 @@ public sealed class CheckCostTests(ITestOutputHelper output) : ProviderTests
     {
         [Id(0)]
         public List<Line> Lines { get; set; } = [];
+
+        [Id(1)]
+        public ReadOnlyMemory<byte>? Signature { get; set; }
     }
 
     [GenerateSerializer]
@@ -72,7 +83,7 @@ public sealed class CheckCostTests(ITestOutputHelper output) : ProviderTests
         public List<string> Tags { get; set; } = [];
     }
 
-    private sealed class Cost
+    private sealed record Cost(string Name, IGrainStorageSerializer Serializer, Order State)
     {
         public long Bytes { get; set; }
 

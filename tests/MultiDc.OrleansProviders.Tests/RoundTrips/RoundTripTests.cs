@@ -115,12 +115,10 @@ public sealed class RoundTripTests : ProviderTests
     public async Task A_state_that_would_not_read_back_is_rejected_with_the_remedy()
     {
         // Orleans allows the plain classes of this assembly, so this one comes from another.
-        await AssertRejectedAsync(new HostOptions(), @"HostOptions.*\[GenerateSerializer\]");
-        await AssertRejectedAsync(new List<object> { new HostOptions() }, @"HostOptions.*\[GenerateSerializer\]");
-        await AssertRejectedAsync(new Unsettable(), @"State\.Id .*JsonProperty");
-        await AssertRejectedAsync(new PriorityQueue<int, int>([(1, 1)]), @"State\.Count ");
-        await AssertRejectedAsync(new Stack<int>([1, 2]), @"State\[0\] .*instead of Stack");
-        await AssertRejectedAsync(new Dictionary<int, object> { [1] = Guid.Empty }, @"State\[0\]\.Value .*instead of object");
+        await AssertRejectedAsync(new List<object> { new HostOptions() }, @"State\[0\] .*HostOptions.*\[GenerateSerializer\]");
+        await AssertRejectedAsync(new Positional<int, Func<int>>(1, static () => 1), @"State\.B .*Func<Int32>.*JsonIgnore");
+        await AssertRejectedAsync(new Positional<int, Random>(1, new(7)), @"State\.B .*JsonIgnore");
+        await AssertRejectedAsync(Descending(), @"State loses its comparer.*initializer");
         Assert.Empty(await KeysAsync());
     }
 
@@ -132,12 +130,17 @@ public sealed class RoundTripTests : ProviderTests
         var read = await RoundTripAsync(new WithCallback<Secretive> { Value = secretive });
         Assert.Equal((1, 2), (read.Loads, read.Value!.Add()));
         Assert.False((await RoundTripAsync(new WithCallback<Guarded> { Value = new(), Mail = false })).Mail);
-        await AssertRejectedAsync(new WithCallback<Stack<int>> { Value = new([1, 2]) }, @"State\.Value\[0\] .*instead of Stack");
+        var stacked = await RoundTripAsync(new WithCallback<Stack<int>> { Value = new([1, 2]) });
+        Assert.Equal((1, 2), (stacked.Loads, stacked.Value!.Peek()));
+        await AssertRejectedAsync(new WithCallback<SortedSet<int>> { Value = Descending() }, @"State\.Value loses its comparer");
     }
 
     [Fact]
-    public Task A_callback_does_not_hide_the_loss_of_a_member_with_a_random_initial_value() =>
-        AssertRejectedAsync(new WithCallback<Unsettable> { Value = new() }, @"State\.Value\.Id ");
+    public async Task A_callback_does_not_hide_the_loss_of_a_member_with_a_random_initial_value()
+    {
+        var state = new WithCallback<Unsettable> { Value = new() };
+        Assert.Equal(state.Value.Id, (await RoundTripAsync(state)).Value!.Id);
+    }
 
     [Fact]
     public async Task A_private_member_that_a_callback_rebuilds_is_never_doubled()
@@ -146,7 +149,7 @@ public sealed class RoundTripTests : ProviderTests
         state.Add(3, marksDirty: false);
         Assert.Equal((3, false), (await RoundTripAsync(state)).Describe());
         state.Add(4, marksDirty: true);
-        await AssertRejectedAsync(state, @"State\.total .*JsonIgnore");
+        Assert.Equal((7, true), (await RoundTripAsync(state)).Describe());
     }
 
     [Fact]
@@ -176,8 +179,8 @@ public sealed class RoundTripTests : ProviderTests
     {
         former.Put("0", Ada, Preferences.Changed());
         AssertSame(Preferences.Changed(), await ReadAsync<Preferences>());
-        former.Put($"{++writes}", Ada, new Stack<int>([1, 2]));
-        await Assert.ThrowsAsync<MultiDcRejectedException>(ReadAsync<Stack<int>>);
+        former.Put($"{++writes}", Ada, new Random());
+        await Assert.ThrowsAsync<MultiDcRejectedException>(ReadAsync<Random>);
     }
 
     [Fact]
@@ -207,6 +210,8 @@ public sealed class RoundTripTests : ProviderTests
             Assert.Equal($"{own.Serialize(Preferences.Changed())}", $"{await StoredAsync()}");
         }
     }
+
+    private static SortedSet<int> Descending() => new([1, 2], Comparer<int>.Create(static (one, other) => other - one));
 
     private static string Describe<T>(T state) => JsonSerializer.Serialize(state, WithFields);
 

@@ -41,7 +41,7 @@ public sealed class SharedValueTests : ProviderTests
     public async Task The_older_format_is_not_used_if_reading_it_would_append_to_a_static_list()
     {
         defaults = ["default"];
-        await Assert.ThrowsAsync<MultiDcRejectedException>(() => RoundTripAsync(new NonZero()));
+        Assert.Equal(["default"], (await RoundTripAsync(new NonZero())).Tags);
         Assert.Equal(["default"], defaults);
     }
 
@@ -49,7 +49,7 @@ public sealed class SharedValueTests : ProviderTests
     public async Task A_static_list_is_not_changed_by_a_rejected_write()
     {
         defaults = ["default"];
-        var state = new Positional<Direct, Stack<int>>(new() { Tags = ["own"] }, new([1, 2]));
+        var state = new Positional<Direct, Random>(new() { Tags = ["own"] }, new(7));
         await Assert.ThrowsAsync<MultiDcRejectedException>(() => RoundTripAsync(state));
         Assert.Equal(["default"], defaults);
     }

@@ -142,3 +142,23 @@ internal sealed class Unsettable
 {
     public Guid Id { get; } = Guid.NewGuid();
 }
+
+[GenerateSerializer]
+internal sealed class Confidential
+{
+    [Id(0), JsonConverter(typeof(Reversing))]
+    public string? Pin { get; set; }
+
+    [Id(1)]
+    public ReadOnlyMemory<byte> Salt { get; set; }
+
+    /// <summary>Stands for encryption. It also trims, so it does not preserve every value.</summary>
+    internal sealed class Reversing : JsonConverter<string>
+    {
+        public override void WriteJson(JsonWriter writer, string? value, JsonSerializer serializer) =>
+            writer.WriteValue(string.Concat(value!.Trim().Reverse()));
+
+        public override string ReadJson(JsonReader reader, Type type, string? existing, bool hasExisting, JsonSerializer serializer) =>
+            string.Concat(((string)reader.Value!).Reverse());
+    }
+}

@@ -16,6 +16,18 @@ internal static class Contracts
     public static bool NeedsArguments(JsonObjectContract contract) =>
         contract.OverrideCreator is not null || contract.DefaultCreator is null;
 
+    public static JsonProperty? ParameterFor(JsonObjectContract contract, JsonProperty property) =>
+        contract.CreatorParameters.GetClosestMatchProperty(property.PropertyName!)
+        ?? contract.CreatorParameters.GetClosestMatchProperty(property.UnderlyingName!);
+
+    public static void Run(IList<SerializationCallback> callbacks, object target, JsonSerializerSettings settings)
+    {
+        foreach (var callback in callbacks)
+        {
+            callback(target, settings.Context);
+        }
+    }
+
     /// <summary>Reads something from a new instance, which has the type's initial values. Null if that is not possible.</summary>
     public static object? FromNewInstance(JsonObjectContract contract, Func<object, object?> read) =>
         TryGet(() => Construct(contract, static _ => null) is { } instance ? read(instance) : null);
@@ -24,7 +36,9 @@ internal static class Contracts
     public static object? ConstructLike(JsonObjectContract contract, object model) => TryGet(() => Construct(
         contract, parameter => contract.Properties.GetClosestMatchProperty(parameter.PropertyName!)?.ValueProvider?.GetValue(model)));
 
-    /// <summary>Runs a constructor or getter of the application on an object that has no data yet. Null if it throws.</summary>
+    /// <summary>
+    /// Runs code of the application that may not support this call, such as a getter of an empty object. Null if it throws.
+    /// </summary>
     public static object? TryGet(Func<object?> get)
     {
         try
@@ -33,7 +47,7 @@ internal static class Contracts
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            // Such code may reject empty values. If its result matters, the check of each write reports that.
+            // If its result matters, the check of each write reports that.
             return null;
         }
     }

@@ -49,11 +49,11 @@ internal static class HiddenMembers
     private static bool IsExposed(object? value, object owner, IValueProvider[] getters) =>
         value is not (null or string) && Array.Exists(getters, getter => ReferenceEquals(getter.GetValue(owner), value));
 
-    private static bool IsIgnored(MemberInfo member) =>
+    public static bool IsIgnored(MemberInfo member) =>
         member.IsDefined(typeof(JsonIgnoreAttribute)) || member.IsDefined(typeof(System.Text.Json.Serialization.JsonIgnoreAttribute))
         || member.IsDefined(typeof(IgnoreDataMemberAttribute)) || member.IsDefined(typeof(NonSerializedAttribute));
 
-    private static bool IsBehindIgnoredProperty(MemberInfo member)
+    public static bool IsBehindIgnoredProperty(MemberInfo member)
     {
         var name = member.Name.Replace(">k__BackingField", "", StringComparison.Ordinal).TrimStart('<', '_');
         return Array.Exists(

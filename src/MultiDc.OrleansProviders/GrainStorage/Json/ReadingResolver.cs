@@ -1,5 +1,7 @@
 using System.Collections;
 using System.Reflection;
+using System.Runtime.CompilerServices;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
@@ -22,7 +24,7 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runs
         {
             // After a constructor with arguments, a writable collection is replaced, which would lose its comparer.
             var isCollection = property.PropertyType != typeof(string) && property.PropertyType!.IsAssignableTo(typeof(IEnumerable));
-            if (!(needsArguments && isCollection) && HasIdAndSetter(property))
+            if (!(needsArguments && isCollection) && IsStateWithSetter(property))
             {
                 property.Writable = true;
             }
@@ -70,9 +72,19 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runs
         }
     }
 
-    private static bool HasIdAndSetter(JsonProperty property) =>
+    private static bool IsStateWithSetter(JsonProperty property) =>
         property.DeclaringType!.GetMember(property.UnderlyingName!, ObjectFields.Declared) is [PropertyInfo { CanWrite: true } member]
-        && member.IsDefined(typeof(IdAttribute));
+        && (member.IsDefined(typeof(IdAttribute)) || IsPlainScalar(member));
+
+    // In a class that marks no members, each auto-property is state.
+    private static bool IsPlainScalar(PropertyInfo member) =>
+        Scalars.Includes(Nullable.GetUnderlyingType(member.PropertyType) ?? member.PropertyType)
+        && member.GetAccessors(nonPublic: true).All(static one => one.IsDefined(typeof(CompilerGeneratedAttribute)))
+        && !HiddenMembers.IsIgnored(member)
+        && !member.DeclaringType!.GetMembers(ObjectFields.Declared).Any(static one => one.IsDefined(typeof(IdAttribute)));
+
+    // An initializer such as DateTime.Today gives the same value during the check of a write, and another one tomorrow.
+    private static bool IsPlainDate(PropertyInfo member) => IsPlainScalar(member) && Scalars.IsDate(member.PropertyType);
 
     // Orleans' own serializer sets such a field too. Other types are filled in place.
     private static FieldInfo? FindReadOnlyField(JsonProperty property)
@@ -80,7 +92,7 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runs
         var owner = property.DeclaringType!;
         var isValue = property.PropertyType!.IsValueType || property.PropertyType == typeof(string);
         return isValue && owner.GetMember(property.UnderlyingName!, ObjectFields.Declared) is [PropertyInfo { CanWrite: false } member]
-            && HiddenMembers.HasId(member)
+            && (HiddenMembers.HasId(member) || IsPlainDate(member))
                 ? owner.GetField($"<{member.Name}>k__BackingField", ObjectFields.Declared)
                 : null;
     }

@@ -8,7 +8,7 @@ namespace MultiDc.OrleansProviders.GrainStorage.Json;
 /// Omits the default of a struct or a converted member unless it must override an initial value. Many such defaults cannot be written or
 /// read, such as that of <c>ImmutableArray</c>.
 /// </summary>
-internal sealed class WritingResolver(JsonSerializerSettings settings, bool includesHidden) : DefaultContractResolver
+internal sealed class WritingResolver(JsonSerializerSettings settings, bool includesHidden, bool probesSetters) : DefaultContractResolver
 {
     protected override JsonObjectContract CreateObjectContract(Type objectType)
     {
@@ -20,6 +20,11 @@ internal sealed class WritingResolver(JsonSerializerSettings settings, bool incl
 
         foreach (var property in contract.Properties.Where(static one => one is { Ignored: false, Readable: true }))
         {
+            if (probesSetters && property.ShouldSerialize is null && SetterProbe.For(objectType, property) is { } probe)
+            {
+                property.ShouldSerialize = probe.MustCall;
+            }
+
             var type = property.PropertyType!;
             var isConverted = (property.Converter ?? Contracts.ConverterOf(type, settings)) is not null;
             var isStruct = IsNeverNull(type) && Contracts.Of(type) is not JsonPrimitiveContract;

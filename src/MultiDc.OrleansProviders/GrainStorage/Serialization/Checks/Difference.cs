@@ -1,0 +1,56 @@
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+
+namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
+
+/// <summary>What follows from a difference.</summary>
+internal enum Severity
+{
+    /// <summary>It is documented behavior, or the application has asked for it. It causes a warning.</summary>
+    Expected,
+
+    /// <summary>It may be harmless. It is avoided if possible, and causes a warning otherwise.</summary>
+    Doubtful,
+
+    /// <summary>Data would be lost. It is avoided if possible, and the write is refused otherwise.</summary>
+    Loss,
+}
+
+/// <summary>What differs, which determines the remedy.</summary>
+internal enum Cause
+{
+    Value,
+    Comparer,
+    NumberType,
+    Resource,
+
+    /// <summary>An <c>[OnDeserialized]</c> method has changed a stored private member.</summary>
+    Callback,
+}
+
+/// <summary>A value that does not read back as it was written.</summary>
+internal sealed record Difference(StatePath Path, Severity Severity, Cause Cause)
+{
+    /// <summary>The fact and its remedy. It contains no keys or values, which may be confidential.</summary>
+    public string Describe()
+    {
+        const string OrIgnore = "or mark it with [Newtonsoft.Json.JsonIgnore] if it need not be stored";
+        if (Path.IsConverted)
+        {
+            return $"{Path} is changed by its JSON converter. Correct the converter, or assign only values that it preserves.";
+        }
+
+        if (Path.Members.Any(static one => one.Role == MemberRole.Unmarked))
+        {
+            return $"{Path} is not stored, because it has no [Id]. Add one, {OrIgnore}.";
+        }
+
+        return Cause switch
+        {
+            Cause.Comparer =>
+                $"{Path} loses its comparer. Set the comparer in the member's initializer, or mark its class with [GenerateSerializer].",
+            Cause.NumberType => $"{Path} is declared as object, so its number is read as a long or a double. Declare the specific type.",
+            Cause.Resource => $"{Path} holds a service or another object of this process. Mark it with [Newtonsoft.Json.JsonIgnore].",
+            _ => $"{Path} does not keep its value. Give it a simpler type or a JsonConverter, {OrIgnore}.",
+        };
+    }
+}

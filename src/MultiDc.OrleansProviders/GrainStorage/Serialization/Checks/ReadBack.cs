@@ -1,0 +1,58 @@
+using MultiDc.OrleansProviders.GrainStorage.Json;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+
+namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
+
+/// <summary>Reads a state back, and separates its differences from what <c>[OnDeserialized]</c> methods change on purpose.</summary>
+internal static class ReadBack
+{
+    /// <param name="shapes">The shapes of the state's types.</param>
+    /// <param name="state">What was written.</param>
+    /// <param name="read">Reads a copy. Its argument tells whether to run those methods.</param>
+    /// <param name="isStoredPrivately">Tells whether a member was stored although such a method may not expect that.</param>
+    public static List<Difference> Check(
+        TypeShapes shapes, object? state, Func<bool, object?> read, Func<StateMember, bool> isStoredPrivately)
+    {
+        var comparison = StateComparer.Compare(shapes, state, read(true));
+        if (comparison.FirstCallback is null || comparison.Differences.Count == 0)
+        {
+            return comparison.Differences;
+        }
+
+        if (Contracts.TryGet(() => StateComparer.Compare(shapes, state, read(false))) is not StateComparer untouched)
+        {
+            // The constructors or setters need the methods, so nothing tells what those have changed.
+            return comparison.Differences.ConvertAll(one => IsWithinCallback(shapes, one) ? AsDoubtful(one) : one);
+        }
+
+        var differsAnyway = untouched.Differences.Select(static one => one.Path.Members.FirstOrDefault()).ToHashSet();
+        HashSet<StateMember?> changedOnPurpose = [];
+        List<Difference> differences = [];
+        foreach (var difference in comparison.Differences)
+        {
+            var members = difference.Path.Members.DefaultIfEmpty();
+            if (members.Any(differsAnyway.Contains))
+            {
+                differences.Add(difference);
+            }
+            else if (members.First() is { Property: null } hidden && isStoredPrivately(hidden))
+            {
+                differences.Add(difference with { Cause = Cause.Callback });
+            }
+            else
+            {
+                changedOnPurpose.Add(members.First());
+            }
+        }
+
+        // A method that removes an item from a list must not hide a loss within the other items.
+        differences.AddRange(untouched.Differences.Where(one => one.Path.Members.Any(changedOnPurpose.Contains)));
+        return differences;
+    }
+
+    private static bool IsWithinCallback(TypeShapes shapes, Difference difference) =>
+        difference.Path.Members.Any(member => shapes.Of(member.Owner).HasCallback);
+
+    private static Difference AsDoubtful(Difference difference) =>
+        difference.Severity == Severity.Loss ? difference with { Severity = Severity.Doubtful } : difference;
+}

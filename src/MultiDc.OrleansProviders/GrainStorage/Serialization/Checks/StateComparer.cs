@@ -1,0 +1,335 @@
+using System.Collections;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using MultiDc.OrleansProviders.GrainStorage.Json;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+
+namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
+
+/// <summary>
+/// Compares one state with the copy that was read back. It looks at the objects themselves, including their private fields, and visits
+/// each object of the copy once.
+/// </summary>
+internal sealed class StateComparer
+{
+    private readonly TypeShapes shapes;
+    private readonly HashSet<Identities> visited = [];
+    private readonly HashSet<object> writtenCollections = new(ReferenceEqualityComparer.Instance);
+
+    // One queue for each severity, so that an object that is both data and cached is compared as data.
+    private readonly Queue<Pair>[] pending = [new(), new(), new()];
+
+    private StateComparer(TypeShapes shapes) => this.shapes = shapes;
+
+    public List<Difference> Differences { get; } = [];
+
+    /// <summary>The first object with an <c>[OnDeserialized]</c> method.</summary>
+    public StatePath? FirstCallback { get; private set; }
+
+    /// <summary>The first object that has <c>[JsonConverter]</c> on its class or on a member.</summary>
+    public StatePath? FirstConverter { get; private set; }
+
+    /// <summary>The first object that has no parameterless constructor, and whose copy lacks the value of an unstored field.</summary>
+    public StatePath? FirstUninitialized { get; private set; }
+
+    private ItemMatcher Matcher => field ??= new(shapes);
+
+    public static StateComparer Compare(TypeShapes shapes, object? written, object? read)
+    {
+        var comparer = new StateComparer(shapes);
+        if (!AreSame(written, read))
+        {
+            comparer.Enqueue(written, read, StatePath.Root);
+        }
+
+        for (var severity = Severity.Loss; severity >= Severity.Expected; severity--)
+        {
+            while (comparer.pending[(int)severity].TryDequeue(out var pair))
+            {
+                comparer.ComparePair(pair);
+            }
+        }
+
+        return comparer;
+    }
+
+    private static bool AreSame(object? written, object? read) =>
+        ReferenceEquals(written, read)
+        || (written is not null && read is not null && Scalars.Includes(written.GetType()) && Scalars.AreSame(written, read));
+
+    private static bool Differs(FieldInfo field, object written, object read) => field.GetValue(written) switch
+    {
+        null => false,
+        ValueType value => !value.Equals(field.GetValue(read)),
+        IEnumerable items when Collections.IsMutable(items) && field.GetValue(read) is IEnumerable copy =>
+            Collections.IsEmpty(items) != Collections.IsEmpty(copy),
+        _ => field.GetValue(read) is null,
+    };
+
+    private void Enqueue(object? written, object? read, StatePath path) => pending[(int)path.Limit].Enqueue(new(written, read, path));
+
+    private void Report(StatePath path, Severity severity = Severity.Loss, Cause cause = Cause.Value) =>
+        Differences.Add(new(path, path.AtMost(severity).Limit, cause));
+
+    private void ComparePair(Pair pair)
+    {
+        try
+        {
+            CompareValues(pair.Written, pair.Read, pair.Path);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            // What cannot be inspected, such as a half-built copy, counts as different.
+            Report(pair.Path);
+        }
+    }
+
+    private void CompareValues(object? written, object? read, StatePath path)
+    {
+        var shape = shapes.Of((written ?? read)!.GetType());
+        if (shape.Conversion == Conversion.Application && written is not null)
+        {
+            path = path.Converted();
+        }
+
+        if (written is null || read is null)
+        {
+            Report(path);
+        }
+        else if (shape.Kind == ShapeKind.Scalar)
+        {
+            ReportScalar(written, read, path);
+        }
+        else if (written is ValueType || visited.Add(new(written, read)))
+        {
+            CompareContents(shape, written, read, path);
+        }
+    }
+
+    private void ReportScalar(object written, object read, StatePath path)
+    {
+        if (read.Equals(Scalars.Widen(written)))
+        {
+            Report(path, Severity.Expected, Cause.NumberType);
+            return;
+        }
+
+        var changesOnlyForm = written.Equals(read)
+            || (written.GetType() != read.GetType() && read is string or DateTime or DateTimeOffset)
+            || (written is string text && !Scalars.IsWellFormed(text));
+        Report(path, changesOnlyForm ? Severity.Doubtful : Severity.Loss);
+    }
+
+    private void CompareContents(TypeShape shape, object written, object read, StatePath path)
+    {
+        var readShape = shapes.Of(read.GetType());
+        if (shape.HasCallback)
+        {
+            FirstCallback ??= path;
+        }
+
+        if (shape.DeclaresConverter)
+        {
+            FirstConverter ??= path;
+        }
+
+        if (shape.Collection is not null && readShape.Collection is not null)
+        {
+            CompareCollections(shape, readShape, written, read, path);
+        }
+        else if (shape.StoredType != readShape.StoredType && !(shape.Kind == ShapeKind.Converted && readShape.HasConverter))
+        {
+            // In a member of type object, JSON keeps the text of a value but not its type.
+            var keepsText = read is string && (shape.Conversion != Conversion.None || written is Uri);
+            Report(path, keepsText ? Severity.Doubtful : Severity.Loss);
+        }
+        else if (shape.Surrogate is { } surrogate)
+        {
+            EnqueueUnlessSame(surrogate.ToContent(written), surrogate.ToContent(read), path);
+        }
+        else if (shape.Kind == ShapeKind.Converted && ConvertedValues.Compare(shape, written, read, shapes.Settings) is { } severity)
+        {
+            Report(path, severity);
+        }
+        else if (shape.HasReliableEquality && written.Equals(read))
+        {
+            return;
+        }
+        else if (shape.Kind == ShapeKind.Object && shape != readShape)
+        {
+            Report(path);
+        }
+
+        if (shape == readShape)
+        {
+            CompareMembers(shape, written, read, path);
+        }
+    }
+
+    private void EnqueueUnlessSame(object? written, object? read, StatePath path)
+    {
+        if (!AreSame(written, read))
+        {
+            Enqueue(written, read, path);
+        }
+    }
+
+    private void CompareMembers(TypeShape shape, object written, object read, StatePath path)
+    {
+        if (shape.Constants.ContainsKey(written))
+        {
+            Report(path, Severity.Doubtful);
+        }
+
+        if (shape.Contract.OnSerializedCallbacks.Count > 0)
+        {
+            // The method may have reset members that it fills only for the serializer.
+            path = path.AtMost(Severity.Doubtful);
+        }
+
+        foreach (var getter in shape.LazyGetters)
+        {
+            RunGetter(getter, written);
+            RunGetter(getter, read);
+        }
+
+        foreach (var field in shape.Contract.DefaultCreator is null && !shape.IsPlatform ? shape.UnstoredFields : [])
+        {
+            if (field.GetValue(written) is not null && field.GetValue(read) is null)
+            {
+                FirstUninitialized ??= path;
+            }
+        }
+
+        foreach (var member in shape.Members)
+        {
+            if (member.IsPresent is null || (member.IsPresent(written) && (member.Role != MemberRole.Filled || member.IsPresent(read))))
+            {
+                CompareMember(shape, member, written, read, path);
+            }
+        }
+
+        static void RunGetter(PropertyInfo getter, object target) => Contracts.TryGet(() => getter.GetValue(target));
+    }
+
+    private void CompareMember(TypeShape shape, StateMember member, object written, object read, StatePath path)
+    {
+        var value = member.Get(written);
+        var copy = member.Get(read);
+        if (AreSame(value, copy))
+        {
+            return;
+        }
+
+        if (shapes.HoldsResource(member, value ?? copy))
+        {
+            if (copy is null)
+            {
+                Report(path.To(member), Severity.Expected, Cause.Resource);
+            }
+        }
+        else if (member.Role == MemberRole.Private && value is bool && LacksUnstoredValue(shape, written, read))
+        {
+            // A flag such as "isInitialized" must not outlive what it describes.
+            Report(path.To(member), Severity.Expected);
+        }
+        else if (!ChangesByItself(member, written, value))
+        {
+            Enqueue(value, copy, path.To(member));
+        }
+    }
+
+    // Examples are an age, and an inverse that is created on each call and has an inverse itself.
+    private static bool ChangesByItself(StateMember member, object owner, object? value) =>
+        member.IsComputed && value is not null && (Scalars.Includes(value.GetType()) || value.GetType() == owner.GetType())
+        && !AreSame(value, member.Get(owner));
+
+    private bool LacksUnstoredValue(TypeShape shape, object written, object read) =>
+        Array.Exists(shape.UnstoredFields, field => Differs(field, written, read))
+        || Array.Exists(shape.Members, one => shapes.HoldsResource(one, one.Get(written)) && one.Get(read) is null);
+
+    private void CompareCollections(TypeShape shape, TypeShape readShape, object written, object read, StatePath path)
+    {
+        var collection = shape.Collection!;
+        var items = collection.ItemsOf(written);
+        var copies = readShape.Collection!.ItemsOf(read);
+        CompareComparers(collection.ComparersOf(written), readShape.Collection.ComparersOf(read), path);
+        if (items.Count != copies.Count || !HaveSameLengths(written, read))
+        {
+            Report(path);
+            return;
+        }
+
+        var isArrayAsList = written is Array && read is IList and not Array;
+        if (shape.StoredType != readShape.StoredType && !isArrayAsList)
+        {
+            Report(path, shape.Members.Length > 0 ? Severity.Loss : Severity.Doubtful);
+        }
+
+        if (collection.IsUnset(written) != readShape.Collection.IsUnset(read) || IsNoLongerShared(written))
+        {
+            Report(path, Severity.Doubtful);
+        }
+
+        if (items.Count > 1 && (collection.IsUnordered || readShape.Collection.IsUnordered))
+        {
+            copies = Matcher.Arrange(items, copies);
+        }
+
+        for (var i = 0; i < items.Count; i++)
+        {
+            if (!AreSame(items[i].Key, copies[i].Key))
+            {
+                Enqueue(items[i].Key, copies[i].Key, path.To(i));
+            }
+
+            if (!AreSame(items[i].Value, copies[i].Value))
+            {
+                Enqueue(items[i].Value, copies[i].Value, path.To(i));
+            }
+        }
+    }
+
+    private static bool HaveSameLengths(object written, object read)
+    {
+        if (written is not Array { Rank: > 1 } array)
+        {
+            return true;
+        }
+
+        return read is Array copy && copy.Rank == array.Rank && Enumerable.Range(0, array.Rank).All(
+            rank => array.GetLength(rank) == copy.GetLength(rank) && array.GetLowerBound(rank) == copy.GetLowerBound(rank));
+    }
+
+    // If two members held one list, a change through one of them would no longer reach the other.
+    private bool IsNoLongerShared(object written) =>
+        written is not ValueType && !writtenCollections.Add(written)
+        && (written is Array { Length: > 0 } || Collections.IsMutable(written));
+
+    private void CompareComparers(object?[] written, object?[] read, StatePath path)
+    {
+        for (var i = 0; i < written.Length; i++)
+        {
+            var copy = read.ElementAtOrDefault(i);
+            var name = Comparers.NameOf(written[i]);
+            if (name != Comparers.NameOf(copy) || (name is null && written[i]!.GetType() != copy!.GetType()))
+            {
+                // The items are all there, and applications of earlier releases may restore the comparer when they activate.
+                Report(path, Severity.Doubtful, Cause.Comparer);
+            }
+            else if (name is null)
+            {
+                EnqueueUnlessSame(written[i], copy, path);
+            }
+        }
+    }
+
+    private readonly record struct Pair(object? Written, object? Read, StatePath Path);
+
+    private readonly record struct Identities(object Written, object Read)
+    {
+        public bool Equals(Identities other) => Written == other.Written && Read == other.Read;
+
+        public override int GetHashCode() => RuntimeHelpers.GetHashCode(Written) ^ RuntimeHelpers.GetHashCode(Read);
+    }
+}

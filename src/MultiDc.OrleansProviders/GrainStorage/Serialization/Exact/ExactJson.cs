@@ -1,0 +1,88 @@
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+using Newtonsoft.Json;
+
+namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Exact;
+
+/// <summary>Writes and reads the exact copy of a state that ordinary JSON would change.</summary>
+internal sealed class ExactJson(TypeShapes shapes, StateTypes types)
+{
+    // Each attempt settles at least one member or type, so their number depends on the classes and not on the amount of data.
+    private const int MaxAttempts = 64;
+    private const int MaxReasonLength = 200;
+
+    /// <param name="state">What to write.</param>
+    /// <param name="type">Its declared type.</param>
+    /// <param name="widensNumbers">Whether a number in a member of type object becomes a long or double, as in ordinary JSON.</param>
+    public Attempt Write(object? state, Type type, bool widensNumbers)
+    {
+        var plan = new ExactPlan();
+        string? failure = null;
+        for (var i = 0; i < MaxAttempts; i++)
+        {
+            var cursor = new ExactCursor();
+            try
+            {
+                var writer = new ExactWriter(shapes, types.BinderFor(type), plan, cursor);
+                var attempt = new Attempt(writer.Write(state, type, widensNumbers), []);
+                if (attempt.IsTooLarge)
+                {
+                    return attempt;
+                }
+
+                var differences = ReadBack.Check(
+                    shapes, state, callbacks => Read(attempt.Content, type, cursor, callbacks), plan.SetsDirectly);
+                if (!plan.Avoid(differences))
+                {
+                    return new(attempt.Content, differences, failure);
+                }
+            }
+            catch (Exception exception) when (exception is not OutOfMemoryException)
+            {
+                if (cursor.Path.Limit == Severity.Loss && exception is UnstorableValueException)
+                {
+                    failure = Describe(cursor.Path, exception);
+                }
+
+                if (!plan.Avoid(cursor))
+                {
+                    return Attempt.Failed(Describe(cursor.Path, exception));
+                }
+            }
+        }
+
+        return Attempt.Failed(failure ?? "Too many of its classes keep data where JSON cannot restore it. Add public setters.");
+    }
+
+    public object? Read(ReadOnlyMemory<byte> content, Type type)
+    {
+        var cursor = new ExactCursor();
+        try
+        {
+            return Read(content, type, cursor, runsCallbacks: true);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            throw new JsonSerializationException($"{cursor.Path} cannot be read: {exception.GetBaseException().Message}", exception);
+        }
+    }
+
+    private static string Describe(StatePath path, Exception exception)
+    {
+        if (exception is UnstorableValueException)
+        {
+            return $"{path} {exception.Message}";
+        }
+
+        var reason = exception.GetBaseException().Message;
+        if (reason.Length > MaxReasonLength)
+        {
+            reason = reason[..MaxReasonLength];
+        }
+
+        return $"{path} cannot be restored: {reason.TrimEnd('.')}. {UnstorableValueException.Remedy}";
+    }
+
+    private object? Read(ReadOnlyMemory<byte> content, Type type, ExactCursor cursor, bool runsCallbacks) =>
+        new ExactReader(shapes, types.BinderFor(type), cursor, runsCallbacks).Read(content, type);
+}

@@ -1,0 +1,137 @@
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+using Newtonsoft.Json.Serialization;
+
+namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Exact;
+
+/// <summary>
+/// Decides how an exact copy departs from ordinary JSON. It begins with constructors and setters alone, and learns from each attempt, so
+/// that a private field is stored only if the state would differ without it.
+/// </summary>
+internal sealed class ExactPlan
+{
+    private readonly HashSet<StateMember> direct = [];
+    private readonly HashSet<StateMember> late = [];
+    private readonly HashSet<StateMember> excluded = [];
+    private readonly HashSet<Type> ownersOfExcluded = [];
+    private readonly HashSet<TypeShape> byFields = [];
+
+    /// <summary>If false, a collection with the default comparer gets that of its initializer, which a later version may add.</summary>
+    public bool StoresDefaultComparers { get; private set; }
+
+    public bool SetsDirectly(StateMember member) => direct.Contains(member);
+
+    public bool SetsLate(StateMember member) => late.Contains(member);
+
+    // A flag such as "isIndexed" must not outlive the index.
+    public bool Excludes(StateMember member) =>
+        excluded.Contains(member)
+            || (member.Role == MemberRole.Private && member.Type == typeof(bool) && ownersOfExcluded.Contains(member.Owner));
+
+    public bool RestoresByFields(TypeShape shape)
+    {
+        if (byFields.Contains(shape))
+        {
+            return true;
+        }
+
+        if (shape.Kind is ShapeKind.Object or ShapeKind.Collection && shape.Conversion == Conversion.Library)
+        {
+            // A type converter may return a shared instance, whose fields must not be set.
+            return Array.Exists(shape.Members, direct.Contains);
+        }
+
+        if (shape.Kind != ShapeKind.Object || shape.Conversion == Conversion.Application)
+        {
+            return false;
+        }
+
+        return shape.Contract is not JsonObjectContract
+            || (shape.Type.IsValueType && Array.TrueForAll(shape.Members, static one => one.Property is null));
+    }
+
+    /// <summary>Changes the plan to avoid an exception. False if nothing is left to try.</summary>
+    public bool Avoid(ExactCursor failure)
+    {
+        // The initializer's comparer may take two keys for one.
+        if (failure.Running?.Collection?.KeyType is not null && StoreDefaultComparers())
+        {
+            return true;
+        }
+
+        if (failure.Running is { } shape && CanRestoreByFields(shape) && byFields.Add(shape))
+        {
+            return true;
+        }
+
+        return failure.Path.Members.FirstOrDefault(static one => one.Role != MemberRole.Data) is { } optional && Exclude(optional);
+    }
+
+    /// <summary>Changes the plan to avoid differences. False if nothing is left to try.</summary>
+    public bool Avoid(List<Difference> differences)
+    {
+        var hasChanged = differences.Exists(static one => one.Cause == Cause.Comparer) && StoreDefaultComparers();
+        foreach (var difference in differences.Where(static one => one.Severity > Severity.Expected && !one.Path.IsConverted))
+        {
+            if (difference.Cause == Cause.Callback)
+            {
+                hasChanged |= late.Add(difference.Path.Members.First());
+            }
+
+            hasChanged |= SetDirectly(difference.Path);
+        }
+
+        if (hasChanged)
+        {
+            return true;
+        }
+
+        // A private helper object that comes back without its services or callbacks is worse than none.
+        foreach (var difference in differences.Where(static one => one.Cause is Cause.Value or Cause.Resource && !one.Path.IsConverted))
+        {
+            var members = difference.Path.Members;
+            if (!members.Any(one => one.Role == MemberRole.Unmarked || Excludes(one))
+                && members.FirstOrDefault(one => one.Role == MemberRole.Private && direct.Contains(one)) is { } helper)
+            {
+                hasChanged |= Exclude(helper);
+            }
+        }
+
+        return hasChanged;
+    }
+
+    private static bool CanRestoreByFields(TypeShape shape) =>
+        shape.Kind is ShapeKind.Object or ShapeKind.Collection && shape.Conversion != Conversion.Application
+        && !(shape.IsPlatform && !shape.Type.IsValueType);
+
+    private bool StoreDefaultComparers()
+    {
+        var isNew = !StoresDefaultComparers;
+        StoresDefaultComparers = true;
+        return isNew;
+    }
+
+    private bool SetDirectly(StatePath path)
+    {
+        var hasChanged = false;
+        var isInnermost = true;
+        foreach (var member in path.Members.Where(static one => one.Storage is not null))
+        {
+            // The outer members that JSON restores already lead to the value.
+            if (isInnermost || member.Property is not { Writable: true })
+            {
+                hasChanged |= direct.Add(member);
+            }
+
+            isInnermost = false;
+        }
+
+        return hasChanged;
+    }
+
+    private bool Exclude(StateMember member)
+    {
+        ownersOfExcluded.Add(member.Owner);
+        return excluded.Add(member);
+    }
+}

@@ -1,0 +1,49 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Newtonsoft.Json;
+
+namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+
+/// <summary>The shapes of types under one silo's JSON settings.</summary>
+internal sealed class TypeShapes(JsonSerializerSettings settings, IServiceProviderIsService? services)
+{
+    private static readonly string[] ResourceNamespaces = ["System.Threading", "System.Diagnostics", "Microsoft.Extensions"];
+
+    private static readonly Type[] ResourceTypes =
+    [
+        typeof(Delegate), typeof(IEnumerator), typeof(IQueryable), typeof(IGrainBase), typeof(TimeProvider), typeof(Random),
+        typeof(WeakReference), typeof(WeakReference<>), typeof(Lazy<>),
+    ];
+
+    private readonly ConcurrentDictionary<Type, TypeShape> shapes = new();
+    private readonly ConcurrentDictionary<Type, bool> resources = new();
+
+    public JsonSerializerSettings Settings => settings;
+
+    public TypeShape Of(Type type) => shapes.GetOrAdd(type, static (one, settings) => new(one, settings), settings);
+
+    /// <summary>True for something that belongs to this process, such as a lock or a service, in a member that need not be data.</summary>
+    public bool HoldsResource(StateMember member, object? value) =>
+        member.Role != MemberRole.Data && value is not null && (IsResource(member.Type) || IsResource(value.GetType()));
+
+    public bool IsResource(Type type) => resources.GetOrAdd(type, static (one, self) => self.FindIsResource(one), this);
+
+    private bool FindIsResource(Type type)
+    {
+        var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
+        if (type.IsPointer || type.IsFunctionPointer || Array.Exists(ResourceTypes, one => one == definition || type.IsAssignableTo(one)))
+        {
+            return true;
+        }
+
+        if (Scalars.Includes(type) || Surrogates.For(type) is not null || type.IsAssignableTo(typeof(IEnumerable))
+            || type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false))
+        {
+            return false;
+        }
+
+        return type.IsAssignableTo(typeof(IDisposable)) || services?.IsService(type) == true
+            || Array.Exists(ResourceNamespaces, one => type.Namespace?.StartsWith(one, StringComparison.Ordinal) == true);
+    }
+}
