@@ -88,6 +88,7 @@ internal static class MultiDcCommand
             option.Action = new FilledHelp(new() { MaxWidth = surroundings.OutWidth ?? HelpWidth }, CommandExamples.Of);
         }
 
+        root.Options.OfType<VersionOption>().Single().Action = new VersionAction();
         return root;
     }
 

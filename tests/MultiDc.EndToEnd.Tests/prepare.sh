@@ -4,9 +4,9 @@ set -euo pipefail
 here=$(dirname "$0")
 packages=${TEST_RESULTS:?tests/run.sh sets it}/packages
 
-# The gate in CI has built as "dotnet pack" does, so there the tutorial's own command compiles nothing again.
+# In CI, the gate runs the tutorial's own command. It compiles nothing again, provided that the assemblies do not get the commit hash.
 options=(--no-build)
-if [ "${CI:-}" = true ] && [ "${TEST_PART:-}" = gate ]; then options=(); fi
+if [ "${CI:-}" = true ] && [ "${TEST_PART:-}" = gate ]; then options=(-p:EmbedCommit=false); fi
 [ -d "$packages" ] || "$here/../../infra/pack.sh" "$packages" "${options[@]}"
 
 # Without npm, the tests of the console say why they are skipped.
