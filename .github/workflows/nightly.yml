@@ -21,6 +21,18 @@ jobs:
     with:
       mode: ${{ inputs.mode || (github.event.schedule == '17 6 * * 6' && 'long') || 'all' }}
 
+  orleans:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: tests/orleans.sh latest
+
   models:
     runs-on: ubuntu-24.04
     timeout-minutes: 20

@@ -315,6 +315,7 @@ public sealed class CacheTests : IDisposable
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public async Task Keys_and_values_are_stored_as_ever()
     {
         const string Golden = "01" + "007C1D28D9C4E208" + "00284124E0C4E208" + "00BCA06501000000" + "CAFE";

@@ -157,6 +157,7 @@ public sealed class ScanPageTests : IDisposable
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void A_token_keeps_its_text()
     {
         Assert.Equal(Golden, ScanToken.Of("orders~17", Bytes("ab"), Bytes("abc\0\u00ff")).ToString());

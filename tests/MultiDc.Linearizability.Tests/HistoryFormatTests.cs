@@ -22,12 +22,14 @@ public class HistoryFormatTests
         """{"client":1,"op":"put","key":"k","value":"v","expect":null,"start":1,"end":2,"result":"ok","output":null}""";
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_writer_writes_the_golden_file()
     {
         Assert.Equal(File.ReadAllText(GoldenPath), Encoding.UTF8.GetString(Write(Golden)));
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_reader_reads_the_golden_file()
     {
         using var file = File.OpenRead(GoldenPath);

@@ -30,6 +30,7 @@ public sealed class RegisterValueTests
     [Theory]
     [InlineData("01" + "2c01000000000000" + "0201000000000000" + "0300000000000000" + "6869", 300, 258, 3, "hi")]
     [InlineData("01" + "0807060504030201" + "0000000000000000" + "0000000000000000", 0x0102_0304_0506_0708, 0, 0, "")]
+    [Trait("Check", "true")]
     public void Values_keep_their_bytes(string hex, ulong revision, ulong createRevision, ulong version, string text)
     {
         Assert.Equal(hex, Convert.ToHexStringLower(new RegisterValue(revision, createRevision, version, Bytes(text)).Encode()));

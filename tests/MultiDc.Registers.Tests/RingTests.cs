@@ -80,6 +80,7 @@ public sealed class RingTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_ring_is_in_format_8_only_while_it_has_registers()
     {
         Assert.Equal(Golden, TextOf(Begun));

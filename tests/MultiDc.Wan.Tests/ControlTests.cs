@@ -41,6 +41,7 @@ public sealed class ControlTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void Requests_and_replies_have_the_bytes_of_the_golden_file()
     {
         network.Send(0, WanNetworkTests.Packet("10.77.2.1", 1), 0);

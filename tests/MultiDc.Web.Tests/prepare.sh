@@ -16,4 +16,5 @@ cd "$copy"
 npm ci --include=dev --no-audit --no-fund --prefer-offline
 npm run check
 npm run build
+rm -rf "$results/Bundle"
 mv Bundle "$results"

@@ -5,6 +5,8 @@
 source infra/functions.sh
 # shellcheck source=tests/scripts/schedule.sh
 source tests/scripts/schedule.sh
+# shellcheck source=tests/scripts/failures.sh
+source tests/scripts/failures.sh
 
 # The longest come first, so that the lanes end together.
 all_projects() {
@@ -18,6 +20,25 @@ patient='Simulation|Raft'
 computing='KnownBugs|Linearizability'
 # These start many processes. Side by side on two processors, their clients do not even connect in time. So they share a lane.
 crowded='EndToEnd|Upgrade'
+
+require_dotnet() { command -v dotnet >/dev/null || die 69 "dotnet is not on the PATH: install the .NET SDK that global.json names"; }
+
+set_up_environment() {
+    export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+    export DOTNET_CLI_UI_LANGUAGE=en # these scripts read the messages of the test runner
+    unset MULTIDC_CONFIG MULTIDC_CONNECTION # no test may reach the caller's own system
+    unset TEST_PART TEST_RECORD # the tests of these scripts inherit them
+    # Some machines turn the compiler's server off. Then each project starts a compiler, and loads its analyzers and generators anew.
+    export UseSharedCompilation=true
+}
+
+# Tests start hundreds of silos that live for seconds. Profiling their code, collecting garbage beside them, mapping compiled code twice
+# and spinning in idle threads only take processor time from the tests beside them. Long tests keep the defaults that users have.
+tune_runtime() {
+    export DOTNET_gcConcurrent=0 DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+    # shellcheck source=infra/local/runtime.sh
+    source infra/local/runtime.sh
+}
 
 is_ci() { [ "${CI:-}" = true ]; }
 
@@ -33,10 +54,13 @@ has_trait() { grep -rqE --include='*.cs' --exclude-dir={bin,obj,node_modules} "T
 # jobs_of PART NAMES. A job, such as Server.slow or EndToEnd.load, is one process of tests.
 jobs_of() {
     local name
+    [ "$1" != failed ] || { failed_jobs && return; }
     for name in $2; do
         case $1 in
             quick) is_all_slow "$name" || echo "$name.quick" ;;
             long) ! has_trait "$name" Tier long || echo "$name.long" ;;
+            checks) ! has_trait "$name" Check true || echo "$name.checks" ;;
+            orleans) ! has_trait "$name" Orleans internals || echo "$name.orleans" ;;
             named) quick_and_slow_jobs "$name" ;;
             gate) is_all_in_a_group "$name" || quick_and_slow_jobs "$name" ;;
             *) ! has_trait "$name" Group "$1" || echo "$name.$1" ;;
@@ -57,10 +81,11 @@ projects_of_jobs() { awk '{ sub(/\.[a-z]+$/, "") } !seen[$0]++'; }
 
 # solution_of NAMES: writes a solution filter, and prints its path.
 solution_of() {
-    local projects
+    local projects file=tests/TestResults/tests.slnf
+    mkdir -p "${file%/*}"
     projects=$(awk '{ printf "%s\"tests/MultiDc.%s.Tests/MultiDc.%s.Tests.csproj\"", (NR > 1 ? ", " : ""), $0, $0 }' <<<"$1")
-    echo "{ \"solution\": { \"path\": \"../../MultiDc.sln\", \"projects\": [ $projects ] } }" >"$TEST_RESULTS/tests.slnf"
-    echo "$TEST_RESULTS/tests.slnf"
+    echo "{ \"solution\": { \"path\": \"../../MultiDc.sln\", \"projects\": [ $projects ] } }" >"$file"
+    echo "$file"
 }
 
 build() {
@@ -94,6 +119,41 @@ lint_workflows() {
 in_lanes() {
     # shellcheck disable=SC2016 # the inner shell expands it
     [ -z "$2" ] || xargs -L 1 -P "${TEST_LANES:-2}" bash -c 'source tests/scripts/steps.sh; "$0" "$@" || exit 1' "$1" <<<"$2"
+}
+
+# matching_jobs JOBS: those with a test that TEST_FILTER selects. The others need no preparation, which can take minutes.
+matching_jobs() {
+    if [ -n "${TEST_FILTER:-}" ]; then in_lanes print_if_matching "$1"; else echo "$1"; fi
+}
+
+print_if_matching() {
+    local tests
+    # The runner can succeed although it could not parse the filter or load the tests.
+    if ! tests=$(dotnet test "$(assembly_of "$1")" --list-tests --filter "$(filter_of "$1")" 2>&1) ||
+        grep -qE '^[^ ].*(exception occurred|Exception discovering)' <<<"$tests"; then
+        say "the tests of $1 could not be selected:"$'\n'"$(grep -v '^    ' <<<"$tests")"
+        return 1
+    fi
+    if grep -q '^    ' <<<"$tests"; then echo "$1"; fi
+}
+
+# prepare_and_run JOBS, which belong to one part.
+prepare_and_run() {
+    local slow
+    if [[ $1 == *.checks ]]; then
+        in_lanes run_jobs "$1"
+        return
+    fi
+
+    # No compiler runs beside a test, so first make what the tests would build themselves.
+    slow=$(sed '/\.quick$/d' <<<"$1" | projects_of_jobs)
+    [ -z "$slow" ] || prepare_projects "$slow" || return 1
+    dotnet build-server shutdown --vbcscompiler >/dev/null || echo "the compiler's server did not stop"
+    if [[ $1 == *.long ]]; then
+        TEST_LANES=1 in_lanes run_jobs "$1"
+    else
+        run_side_by_side "$1"
+    fi
 }
 
 # prepare_projects NAMES
@@ -132,7 +192,7 @@ run_side_by_side() {
     in_lanes run_jobs "$(only "$computing")" || code=1
     in_lanes run_tuned_jobs "$(only "$crowded" | xargs | grep .; without "$computing|$patient|$crowded")" || code=1
     wait $background || code=1
-    print_etcd_figures "$jobs" || code=1
+    [ -n "${TEST_FILTER:-}" ] || print_etcd_figures "$jobs" || code=1
     return $code
 }
 
@@ -166,27 +226,51 @@ run_when_idle() {
     nice -n 19 bash -c 'source tests/scripts/steps.sh; run_job "$0" 60min' "$1"
 }
 
+assembly_of() { echo "tests/MultiDc.${1%.*}.Tests/bin/Release/net10.0/MultiDc.${1%.*}.Tests.dll"; }
+
+# filter_of JOB
+filter_of() {
+    local filter
+    case ${1##*.} in
+        quick) filter='Tier!=cluster&Tier!=system&Tier!=long' ;;
+        slow) filter='(Tier=cluster|Tier=system)&Tier!=long' ;;
+        all) filter='Tier!=long' ;;
+        long) filter='Tier=long' ;;
+        checks) filter='Check=true&Tier!=long' ;;
+        orleans) filter='Orleans=internals&Tier!=long' ;;
+        *) filter="Group=${1##*.}&Tier!=long" ;;
+    esac
+    [ "${TEST_PART:-}" != gate ] || filter+='&Check!=true'$(all_groups | xargs printf '&Group!=%s')
+    [ -z "${TEST_FILTER:-}" ] || filter+="&($TEST_FILTER)"
+    echo "$filter"
+}
+
 # run_job JOB [HANG]
 # A test that hangs is named and fails. The processor time lacks processes that leave their parent, such as those of local.sh.
 run_job() {
-    local name=${1%.*} outcome=passed filter hang=${2:-20min} settings=() count times TIMEFORMAT='%0R %0U %0S' wall user system
+    local output=$TEST_RESULTS/${TEST_RECORD:-$1} outcome=passed hang=${2:-20min} settings=() count
+    local times TIMEFORMAT='%0R %0U %0S' wall user system
     case ${1##*.} in
         # More threads than processors would only starve the few silos among the quick tests.
-        quick) filter='Tier!=cluster&Tier!=system&Tier!=long' settings=(-- xUnit.MaxParallelThreads=1x) ;;
-        slow) filter='(Tier=cluster|Tier=system)&Tier!=long' ;;
-        all) filter='Tier!=long' ;;
-        long) filter='Tier=long' hang=4h ;;
-        *) filter="Group=${1##*.}&Tier!=long" ;;
+        quick | checks | orleans) settings=(-- xUnit.MaxParallelThreads=1x) ;;
+        long) hang=4h ;;
     esac
-    [ "${TEST_PART:-}" != gate ] || filter+=$(all_groups | xargs printf '&Group!=%s')
-    times=$({ time dotnet test "tests/MultiDc.$name.Tests/bin/Release/net10.0/MultiDc.$name.Tests.dll" --filter "$filter" \
-        --results-directory "$TEST_RESULTS" --logger "console;verbosity=minimal" --logger "trx;LogFileName=$1.trx" \
-        --blame-hang-timeout "$hang" --blame-hang-dump-type none "${settings[@]}" >"$TEST_RESULTS/$1.log" 2>&1; } 2>&1) || outcome=FAILED
-    count=$(grep -sc '<UnitTestResult ' "$TEST_RESULTS/$1.trx") || outcome='FAILED: it ran no test'
-    [ "$outcome" = passed ] || mv "$TEST_RESULTS/$1.log" "$TEST_RESULTS/$1.failed.log"
+    trap 'exit 130' INT # a job that Ctrl-C ends has not failed
+    times=$({ time dotnet test "$(assembly_of "$1")" --filter "$(filter_of "$1")" \
+        --results-directory "$TEST_RESULTS" --logger "console;verbosity=minimal" --logger "trx;LogFileName=${output##*/}.trx" \
+        --blame-hang-timeout "$hang" --blame-hang-dump-type none "${settings[@]}" >"$output.log" 2>&1; } 2>&1) || outcome=FAILED
+    count=$(grep -sc '<UnitTestResult ' "$output.trx") || outcome='FAILED: it ran no test'
     read -r wall user system <<<"${times##*$'\n'}"
     printf '%-28s %5d tests %5d s, processor %4d s  %s\n' "$1" "${count:-0}" "$wall" $((user + system)) "$outcome"
-    [ "$outcome" = passed ]
+    if [ "$outcome" = passed ]; then
+        forget_failure "$1"
+        return
+    fi
+
+    remember_failure "$1" "$output.trx"
+    mv "$output.log" "$output.failed.log"
+    cat "$output.failed.log"
+    return 1
 }
 
 # print_etcd_figures JOBS: how far our Raft agrees with the cases of etcd's library.
@@ -195,7 +279,7 @@ print_etcd_figures() { ! grep -qxF Raft.all <<<"$1" || dotnet tests/MultiDc.Raft
 # The logs of a failed run outlive later runs, because a rare failure may not happen again.
 clear_results() {
     mkdir -p "$TEST_RESULTS"
-    find "$TEST_RESULTS" -mindepth 1 -maxdepth 1 ! -name last-failure -exec rm -rf {} +
+    find "$TEST_RESULTS" -mindepth 1 -maxdepth 1 ! -name last-failure ! -name failed -exec rm -rf {} +
 }
 
 keep_failure() {
@@ -204,11 +288,13 @@ keep_failure() {
     find "$TEST_RESULTS" -maxdepth 1 -type f -exec cp {} "$TEST_RESULTS/last-failure" \;
 }
 
-# Failures come last, because who reads a long log reads its end.
+# CI may keep only the end of the output, so there the logs of failed jobs are printed again.
 report() {
     local log
     for log in "$TEST_RESULTS"/*.failed.log; do
-        [ ! -f "$log" ] || { echo "== ${log##*/}"; cat "$log"; }
+        [ -f "$log" ] || continue
+        echo "log of a failed job: ${log##*/}"
+        if is_ci; then cat "$log"; fi
     done
     compgen -G "$TEST_RESULTS/*.trx" >/dev/null || { echo "no test has run"; return 1; }
     awk -v allowedSkips="$(! is_ci || echo tests/scripts/allowed-skips.txt)" -f tests/scripts/report.awk "$TEST_RESULTS"/*.trx

@@ -5,6 +5,7 @@ using Orleans.Serialization;
 namespace MultiDc.Client.Tests.Calls;
 
 /// <summary>What calls of many requests look like on the wire, which clients and silos of other versions read and write.</summary>
+[Trait("Check", "true")]
 public sealed class CallGoldenTests : IDisposable
 {
     // As versions wrote them that noted every object and all bytes in the serializer's table of references. Since then, requests have a last

@@ -13,6 +13,7 @@ public sealed class RefusalNoticeTests
 
     /// <summary>Silos and clients of different versions send each other these bytes.</summary>
     [Fact]
+    [Trait("Check", "true")]
     public void Its_bytes_do_not_change() =>
         Assert.Equal(Golden, Encoding.UTF8.GetString(RefusalNotice.Encode("your certificate is for 'ann'")));
 

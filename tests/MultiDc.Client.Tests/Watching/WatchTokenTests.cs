@@ -5,6 +5,7 @@ namespace MultiDc.Client.Tests.Watching;
 public sealed class WatchTokenTests
 {
     [Fact]
+    [Trait("Check", "true")]
     public void The_text_is_pinned()
     {
         Assert.Equal("w1:default:8:3=120:e03e2bc7", WatchToken.OfShard("default", 8, 3, new(120)).ToString());

@@ -8,6 +8,7 @@ using MultiDc.Consul.Sessions;
 namespace MultiDc.Consul.Tests.Pure;
 
 /// <summary>Format1.txt holds what users have stored. Never change a line of it: add a format.</summary>
+[Trait("Check", "true")]
 public sealed class StoredFormatTests
 {
     private static readonly Guid Id = new("0b8e7a52-6c1d-4e0f-9a37-5d2f6a1c9e44");

@@ -18,6 +18,7 @@ public sealed class BackupFileTests : IDisposable
     public void Dispose() => run.Dispose();
 
     [Fact]
+    [Trait("Check", "true")]
     public void A_backup_has_the_same_bytes_as_ever()
     {
         Store();

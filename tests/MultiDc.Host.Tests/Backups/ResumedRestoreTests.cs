@@ -255,6 +255,7 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("restore-checkpoint.txt", false)]
     [InlineData("restore-checkpoint-2.txt", true)]
+    [Trait("Check", "true")]
     public void The_checkpoint_keeps_its_format_and_a_damaged_one_is_none(string golden, bool hasPosition)
     {
         var work = new BackupWork(system, run.Folder, default, new(null, time), new(null, Assert.Fail, time), time, new());

@@ -3,6 +3,7 @@ using MultiDc.Backup.Chains;
 namespace MultiDc.Host.Tests.Buckets;
 
 /// <summary>Format 1 of chains. The file has an object in each line: its name, and its bytes in Base64. Its key is 32 zeros.</summary>
+[Trait("Check", "true")]
 public sealed class GoldenChainTests
 {
     [Fact]

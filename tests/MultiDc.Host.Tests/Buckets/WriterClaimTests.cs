@@ -32,6 +32,7 @@ public sealed class WriterClaimTests
 
     /// <summary>Format 1. The file has the record in the ring, the name of the object, and its content.</summary>
     [Fact]
+    [Trait("Check", "true")]
     public void The_formats_are_those_of_the_golden_file()
     {
         var golden = Repository.Read("tests", "MultiDc.Host.Tests", "Buckets", "claim-1.txt").Split('\n', 3);

@@ -14,6 +14,7 @@ namespace MultiDc.Host.Tests.Deploy;
 
 /// <summary>The files of infra/deploy fit each other, docs/operate/deploy.md and the program.</summary>
 [Trait("Tier", "quick")]
+[Trait("Check", "true")]
 public sealed partial class DeployFileTests : IDisposable
 {
     private const string SettingsFolder = "/etc/multidc";

@@ -3,6 +3,7 @@ using MultiDc.Trials.Drills;
 namespace MultiDc.Host.Tests.Drills;
 
 /// <summary>What each drill prints, to the letter: for people, then the JSON object for programs.</summary>
+[Trait("Check", "true")]
 public sealed class DrillReportTests
 {
     public static TheoryData<string> Names => [.. SampleReports.All.Keys];

@@ -86,6 +86,7 @@ public sealed class SoakGrowthTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void Samples_keep_their_format()
     {
         var file = Repository.PathOf("tests", "MultiDc.Host.Tests", "Drills", "Reports", "soak.samples.csv");

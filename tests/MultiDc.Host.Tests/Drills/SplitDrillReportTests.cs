@@ -5,6 +5,7 @@ using MultiDc.Trials.Drills.Splitting;
 namespace MultiDc.Host.Tests.Drills;
 
 /// <summary>What the split drill makes of planted faults.</summary>
+[Trait("Check", "true")]
 public sealed class SplitDrillReportTests
 {
     private static readonly SplitSeen Good = new(1, 9, 10, 10, default, default, 0, 0, RightKeys: 100, 5, null);

@@ -4,6 +4,7 @@ using MultiDc.Host.Tests.Commands;
 namespace MultiDc.Host.Tests.Examples;
 
 [Trait("Tier", "quick")]
+[Trait("Check", "true")]
 public sealed class DemoHelpTests
 {
     /// <summary>

@@ -4,6 +4,7 @@ using System.Reflection;
 namespace MultiDc.Host.Tests.Examples;
 
 /// <summary>Each number in the table of docs/reference/limits.md is that of the code.</summary>
+[Trait("Check", "true")]
 public sealed class LimitsPageTests
 {
     private const BindingFlags Any = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;

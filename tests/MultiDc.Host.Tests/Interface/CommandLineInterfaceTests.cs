@@ -10,6 +10,7 @@ namespace MultiDc.Host.Tests.Interface;
 /// </summary>
 [Collection(Alone.Name)]
 [Trait("Tier", "quick")]
+[Trait("Check", "true")]
 public sealed class CommandLineInterfaceTests
 {
     private const string Advice = "The command line has changed: bring back what was released (the lines with *REMOVED* below), "

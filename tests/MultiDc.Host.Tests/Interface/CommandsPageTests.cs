@@ -8,6 +8,7 @@ namespace MultiDc.Host.Tests.Interface;
 
 /// <summary>docs/reference/commands.md contains the help of every command. MULTIDC_REWRITE=1 regenerates it.</summary>
 [Trait("Tier", "quick")]
+[Trait("Check", "true")]
 public sealed class CommandsPageTests
 {
     private const string Mark = "<!-- The rest is generated from the code: MULTIDC_REWRITE=1 tests/run.sh Host -->\n";

@@ -13,6 +13,7 @@ using MultiDc.Server.Hosting;
 namespace MultiDc.Host.Tests.Interface;
 
 /// <summary>docs/configuration.md lists every setting, with the words of its property. MULTIDC_REWRITE=1 writes the list.</summary>
+[Trait("Check", "true")]
 public sealed partial class ConfigurationPageTests
 {
     private const string Mark = "<!-- The rest is written from the code: MULTIDC_REWRITE=1 tests/run.sh Host -->\n";

@@ -147,6 +147,7 @@ public sealed class ResumedLoadTests : IDisposable
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_checkpoint_keeps_its_format_and_no_damage_changes_its_count()
     {
         var digest = new RowDigest();

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace MultiDc.Host.Tests.Manual;
 
 /// <summary>Every link leads somewhere, and every page of the manual can be found.</summary>
+[Trait("Check", "true")]
 public sealed partial class ManualLinkTests
 {
     private const string IndexPage = "docs/README.md";

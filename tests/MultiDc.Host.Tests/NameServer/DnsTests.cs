@@ -94,6 +94,7 @@ public sealed class DnsTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void A_response_keeps_its_bytes() => Assert.Equal(
         "123485000001000100000001" + "025632037765420773657276696365" + "06636F6E73756C00" + "00010001"
             + "C00C00010001000000000004" + "0A020001" + "0000291000000000000000",

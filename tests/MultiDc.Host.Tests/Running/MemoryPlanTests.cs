@@ -15,6 +15,7 @@ public sealed class MemoryPlanTests
     [InlineData(1024)]
     [InlineData(2048)]
     [InlineData(4096)]
+    [Trait("Check", "true")]
     public void A_container_is_divided_like_a_set_limit_and_as_the_manual_says(long limitMiB)
     {
         MemoryPlan[] plans = [MemoryPlan.Of(Machine, new(limitMiB * MiB)), MemoryPlan.Of(Container(limitMiB), new())];

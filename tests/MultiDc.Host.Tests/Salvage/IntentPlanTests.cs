@@ -31,6 +31,7 @@ public sealed class IntentPlanTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void Transactions_in_a_salvage_file_are_written_as_ever_and_read()
     {
         const string Golden = """

@@ -33,6 +33,7 @@ public sealed class SalvagePartsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_file_has_the_bytes_of_the_golden_one()
     {
         var golden = Repository.PathOf("tests", "MultiDc.Host.Tests", "Salvage", "Golden", "1.salvage");

@@ -37,6 +37,7 @@ public sealed class SalvagedRegistersTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_settings_of_registers_have_their_golden_form() => Assert.Equal(
         """{"format":8,"version":1,"members":[],"keyspaces":[{"name":"flags","shardCount":1,"datacenters":["a","b","c"]"""
             + ""","acceptorGeneration":1}]}""",

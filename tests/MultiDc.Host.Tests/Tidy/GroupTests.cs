@@ -6,6 +6,7 @@ namespace MultiDc.Host.Tests.Tidy;
 /// Every test belongs to the gate, a group or the long tier. tests/run.sh finds tests by their project's name and the text of their traits,
 /// so these checks reject whatever it would miss.
 /// </summary>
+[Trait("Check", "true")]
 public sealed partial class GroupTests
 {
     private static readonly string[] Groups = File.ReadAllLines(Repository.PathOf("tests", "scripts", "groups.txt"));
@@ -32,6 +33,8 @@ public sealed partial class GroupTests
     [InlineData("MultiDc.A.Tests", "[Trait(\"Group\", Load)]", "cannot read")]
     [InlineData("MultiDc.A.Tests", "[Fact, Trait(\"Tier\",\"long\")]", "cannot read")]
     [InlineData("MultiDc.A.Tests", "[Trait(\"tier\", \"long\")]", "cannot read")]
+    [InlineData("MultiDc.A.Tests", "[Trait(\"Check\", \"true\"), Trait(\"Orleans\", \"internals\")]", null)]
+    [InlineData("MultiDc.A.Tests", "[Trait(\"Check\", \"True\")]", "cannot read")]
     [InlineData("MultiDc.A.Test", "    [Theory]", "never runs")]
     [InlineData("MultiDc.Testing", "public abstract class A\n    [Fact]", null)]
     [InlineData("MultiDc.Testing", "public abstract class A\n    [Fact, Trait(\"Tier\", \"long\")]", "does not see")]
@@ -65,7 +68,7 @@ public sealed partial class GroupTests
             var isGroup = literal.Groups["name"].Value == "Group";
             if (!literal.Success)
             {
-                yield return $"{path}: tests/run.sh cannot read {trait}. Write the tier or group exactly as tests/README.md shows";
+                yield return $"{path}: tests/run.sh cannot read {trait}. Write the trait exactly as tests/README.md shows";
             }
             else if (isGroup && !Groups.Contains(value))
             {
@@ -97,6 +100,6 @@ public sealed partial class GroupTests
     [GeneratedRegex("""Trait(?<=^ *\[(?:[^"\n]|"[^"\\\n]+")*)(Attribute)?\([^)]*\)""", RegexOptions.Multiline)]
     private static partial Regex AnyTrait();
 
-    [GeneratedRegex("""Trait\("(?<name>Tier|Group)", "(?<value>[^"]*)"\)""")]
+    [GeneratedRegex("""Trait\(("(?<name>Tier|Group)", "(?<value>[^"]*)"|"Check", "true"|"Orleans", "internals")\)""")]
     private static partial Regex LiteralTrait();
 }

@@ -5,6 +5,7 @@ using System.Xml.Linq;
 namespace MultiDc.Host.Tests.Tidy;
 
 /// <summary>What may use what: the folders of the server, and the projects.</summary>
+[Trait("Check", "true")]
 public sealed partial class LayerTests
 {
     private const int MostServices = 10;

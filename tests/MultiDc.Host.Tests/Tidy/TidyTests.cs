@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 namespace MultiDc.Host.Tests.Tidy;
 
 /// <summary>Rules of the house that no compiler looks after.</summary>
+[Trait("Check", "true")]
 public sealed partial class TidyTests
 {
     private const int WidestLine = 140;
@@ -47,6 +48,11 @@ public sealed partial class TidyTests
         Assert.True(broken.Length == 0, $"these lines are wider than {WidestLine} columns; break them: {string.Join(", ", broken)}");
     }
 
+    /// <summary>CI maps the compiler's paths, so such a test would fail only there. Use <see cref="Repository"/> instead.</summary>
+    [Fact]
+    public void No_test_asks_the_compiler_for_its_source_path() =>
+        Assert.DoesNotContain(SourceFiles("tests"), static file => SourcePathAttribute().IsMatch(File.ReadAllText(file)));
+
     [Theory]
     [InlineData("src/README.md")]
     [InlineData("src/CHANGING.md")]
@@ -69,6 +75,9 @@ public sealed partial class TidyTests
 
     [GeneratedRegex(@"\[LoggerMessage\(\s*(EventId = )?(?<id>\d*)")]
     private static partial Regex LogMessage();
+
+    [GeneratedRegex(@"CallerFilePath\w*\]")]
+    private static partial Regex SourcePathAttribute();
 
     [GeneratedRegex(@"`([\w./]+\.cs)`")]
     private static partial Regex NamedFile();

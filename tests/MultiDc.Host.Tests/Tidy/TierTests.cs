@@ -2,6 +2,7 @@ namespace MultiDc.Host.Tests.Tidy;
 
 /// <summary>A test without a tier is in the quick one. So whoever starts a silo or a process must choose: see tests/README.md.</summary>
 [Trait("Tier", "quick")]
+[Trait("Check", "true")]
 public sealed class TierTests
 {
     private const string Cluster = "[Trait(\"Tier\", \"cluster\")]\n";

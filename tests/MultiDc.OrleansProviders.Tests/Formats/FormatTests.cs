@@ -10,6 +10,7 @@ using static MultiDc.OrleansProviders.Tests.Support.Given;
 namespace MultiDc.OrleansProviders.Tests.Formats;
 
 [Trait("Tier", "quick")]
+[Trait("Check", "true")]
 public sealed class FormatTests : ProviderTests
 {
     private static readonly string GoldenFile = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/version-1.txt");

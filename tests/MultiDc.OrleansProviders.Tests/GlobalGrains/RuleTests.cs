@@ -106,6 +106,7 @@ public sealed class RuleTests : ProviderTests
 
     /// <summary>MULTIDC_REWRITE=1 writes the file. If it changes, a format has changed.</summary>
     [Fact]
+    [Trait("Check", "true")]
     public void Records_and_frames_are_those_of_the_golden_file()
     {
         var (keys, header) = (new ApplicationKeys("shop"), new byte[Frame.HeaderBytes]);

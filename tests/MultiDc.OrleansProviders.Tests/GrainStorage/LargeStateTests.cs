@@ -249,6 +249,7 @@ public sealed class LargeStateTests : ProviderTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public async Task Keys_and_values_are_those_of_the_golden_file_and_the_reader_of_format_1_refuses_them()
     {
         var (writing, _, resume) = await StopAtAsync(Commit, () => storage.SetAsync(Ada, new('x', 1_048_580 - 11)));

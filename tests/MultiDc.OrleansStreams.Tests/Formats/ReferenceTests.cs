@@ -7,6 +7,7 @@ namespace MultiDc.OrleansStreams.Tests.Formats;
 
 /// <summary>Stream references and subscription handles in grain state.</summary>
 [Trait("Tier", "quick")]
+[Trait("Check", "true")]
 public sealed class ReferenceTests(UnstartedHosts hosts) : IClassFixture<UnstartedHosts>
 {
     internal const string Newtonsoft = "newtonsoft";

@@ -8,6 +8,7 @@ using static MultiDc.OrleansStreams.Tests.Formats.Examples;
 namespace MultiDc.OrleansStreams.Tests.Formats;
 
 [Trait("Tier", "quick")]
+[Trait("Check", "true")]
 public sealed class StoredFormatTests(UnstartedHosts hosts) : IClassFixture<UnstartedHosts>
 {
     private const long Noon = 1_767_268_800_000;

@@ -9,6 +9,7 @@ using static MultiDc.OrleansStreams.Tests.Formats.Examples;
 namespace MultiDc.OrleansStreams.Tests.Formats;
 
 [Trait("Tier", "quick")]
+[Trait("Check", "true")]
 public sealed class WireFormatTests(UnstartedHosts hosts) : IClassFixture<UnstartedHosts>
 {
     [Fact]

@@ -6,6 +6,7 @@ namespace MultiDc.Raft.Tests;
 /// The bytes of every format version, frozen. A failure here means that running silos and existing disks would not understand this build:
 /// add a version, do not rewrite these files.
 /// </summary>
+[Trait("Check", "true")]
 public sealed class GoldenTests
 {
     private static readonly ReplicaId One = new(1);

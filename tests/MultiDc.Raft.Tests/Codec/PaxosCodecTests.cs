@@ -40,6 +40,7 @@ public sealed class PaxosCodecTests
         });
 
     [Fact]
+    [Trait("Check", "true")]
     public void Messages_and_acceptors_keep_their_bytes() => Assert.All(Golden, static golden =>
     {
         Assert.Equal(golden.Key, Convert.ToHexStringLower(Encode(golden.Value)));
@@ -47,6 +48,7 @@ public sealed class PaxosCodecTests
     });
 
     [Fact]
+    [Trait("Check", "true")]
     public void Every_message_type_has_golden_bytes() => Assert.All(
         typeof(Acceptor).Assembly.GetTypes()
             .Where(static type => type.IsSubclassOf(typeof(AcceptorRequest)) || type.IsSubclassOf(typeof(AcceptorReply))),

@@ -84,6 +84,7 @@ public sealed class AccessPolicyTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_record_is_stored_as_in_every_version()
     {
         const string golden = """{"format":1,"version":2,"roles":[{"user":"*","keyspace":"news","prefix":"","right":"read"},"""

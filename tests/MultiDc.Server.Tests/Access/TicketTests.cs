@@ -13,6 +13,7 @@ public sealed class TicketTests
     private readonly FakeTimeProvider time = new(Start);
 
     [Fact]
+    [Trait("Check", "true")]
     public void A_ticket_is_written_as_in_every_version()
     {
         const string golden =
@@ -25,6 +26,7 @@ public sealed class TicketTests
     [InlineData("10.1.0.7", "040A010007")]
     [InlineData("::1", "1000000000000000000000000000000001")]
     [InlineData(null, "00")]
+    [Trait("Check", "true")]
     public void One_that_names_its_origin_is_written_as_in_every_version(string? address, string golden)
     {
         var origin = new LoginOrigin(address is null ? null : IPAddress.Parse(address), "0A1B");

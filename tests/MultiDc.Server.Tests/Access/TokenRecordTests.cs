@@ -11,6 +11,7 @@ public sealed class TokenRecordTests
         File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Access", "Golden", "tokens-1.json")).TrimEnd();
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_record_is_stored_as_in_every_version()
     {
         var record = TokenRecord.Empty

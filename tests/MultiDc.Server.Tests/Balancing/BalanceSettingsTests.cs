@@ -6,6 +6,7 @@ namespace MultiDc.Server.Tests.Balancing;
 public sealed class BalanceSettingsTests
 {
     [Fact]
+    [Trait("Check", "true")]
     public void They_are_stored_as_in_every_version()
     {
         const string golden = """{"format":1,"isOn":true,"movesAtOnce":2,"leaving":["silo-1","silo-3"]}""";

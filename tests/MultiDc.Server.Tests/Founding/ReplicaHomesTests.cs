@@ -234,6 +234,7 @@ public sealed class ReplicaHomesTests
     [Theory]
     [InlineData(0, "000102030405060708090A0B0C0D0E0F")]
     [InlineData(3, "0203000000000102030405060708090A0B0C0D0E0F")]
+    [Trait("Check", "true")]
     public void Homes_are_what_they_were_in_every_version(int generation, string golden)
     {
         var home = new ReplicaHome(new Guid("03020100-0504-0706-0809-0a0b0c0d0e0f"), generation);
@@ -246,6 +247,7 @@ public sealed class ReplicaHomesTests
     [InlineData(0, 0, true, "030000000000000000000102030405060708090A0B0C0D0E0F01000000000000000000000000000000")]
     [InlineData(2, 2, false, "030200000002000000000102030405060708090A0B0C0D0E0F00000000000000000000000000000000")]
     [InlineData(5, 3, true, "030500000003000000000102030405060708090A0B0C0D0E0F01000000000000000000000000000000")]
+    [Trait("Check", "true")]
     public void Homes_of_replicas_that_move_stay_readable(int generation, int turn, bool isMoving, string golden)
     {
         var home =

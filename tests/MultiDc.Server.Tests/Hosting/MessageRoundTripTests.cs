@@ -8,6 +8,7 @@ using Orleans.Serialization;
 namespace MultiDc.Server.Tests.Hosting;
 
 /// <summary>Sends messages through Orleans' serializer, which the simulators and calls within a silo skip.</summary>
+[Trait("Check", "true")]
 public sealed partial class MessageRoundTripTests : IDisposable
 {
     private const int Seeds = 12;

@@ -14,6 +14,7 @@ public sealed class RenewalWireTests
     private static readonly RenewalRequest Request = new("s", [9], TimeSpan.FromMilliseconds(100), [new("g", "k", new(2), new(3))]);
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_bytes_of_version_1_stay()
     {
         Assert.Equal(GoldenRequest, Convert.ToHexString(RenewalWire.Encode(Request)));

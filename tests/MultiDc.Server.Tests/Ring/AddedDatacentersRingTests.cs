@@ -74,6 +74,7 @@ public sealed class AddedDatacentersRingTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_ring_is_in_format_5_while_it_has_added_datacenters()
     {
         Assert.Equal(Golden, Encoding.UTF8.GetString(RingSnapshotJson.Serialize(Ring)));

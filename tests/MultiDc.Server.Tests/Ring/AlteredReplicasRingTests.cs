@@ -90,6 +90,7 @@ public sealed class AlteredReplicasRingTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_ring_is_in_format_5_while_replicas_change_and_in_an_earlier_one_otherwise()
     {
         const string Golden = """{"format":5,"version":2,"members":[],"keyspaces":"""

@@ -78,6 +78,7 @@ public sealed class DroppedKeyspaceTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void A_ring_with_drops_keeps_its_bytes_and_one_without_is_read_by_earlier_versions()
     {
         var ring = RingSnapshot.Empty.WithMembersOf(Ber, [new("b1", Ber, 1)]).WithKeyspace(new("a", 2, [Ber])).WithKeyspace(new("b", 1, [Ber])).WithoutKeyspace("a", null).WithKeyspace(new("a", 1, [Ber]));

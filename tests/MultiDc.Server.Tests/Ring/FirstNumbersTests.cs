@@ -48,6 +48,7 @@ public sealed class FirstNumbersTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void A_shard_descriptor_keeps_its_first_index_in_format_5()
     {
         const string Golden = """{"format":5,"firstHash":0,"lastHash":18446744073709551615,"datacenters":["dc1"],"firstIndex":7}""";

@@ -10,6 +10,7 @@ public sealed class FollowerCommitsOptionTests
     private static readonly RingSnapshot On = Off.WithChange("k", new() { FollowerCommits = true });
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_option_is_stored_only_when_on_and_raises_no_format()
     {
         const string Golden = """{"format":1,"version":2,"members":[],"keyspaces":["""

@@ -44,6 +44,7 @@ public sealed class HashRingTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void Owners_and_hashes_are_what_they_always_were()
     {
         // Placement by every silo of every version rests on these.

@@ -182,6 +182,7 @@ public sealed class KeyspaceDescriptorTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void A_limit_of_shards_is_altered_and_kept_and_without_one_earlier_versions_read_the_ring()
     {
         var ring = RingSnapshot.Empty.WithKeyspace(new("k", 1, Three));

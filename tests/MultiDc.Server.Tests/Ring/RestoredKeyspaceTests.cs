@@ -92,6 +92,7 @@ public sealed class RestoredKeyspaceTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_ring_is_in_format_6_while_it_has_some()
     {
         Assert.Equal(Golden, Encoding.UTF8.GetString(RingSnapshotJson.Serialize(Dropped)));

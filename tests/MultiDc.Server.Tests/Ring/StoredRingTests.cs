@@ -39,6 +39,7 @@ public sealed class StoredRingTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public async Task The_bytes_stay_what_they_are()
     {
         await Open().KeepAsync(Ring(1));

@@ -18,6 +18,7 @@ public sealed class TransactionsOptionTests
     private static readonly RingSnapshot On = Off.WithChange("bank", TurnOn);
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_ring_is_in_format_9_only_while_a_keyspace_has_transactions()
     {
         Assert.Equal(Golden, TextOf(On));

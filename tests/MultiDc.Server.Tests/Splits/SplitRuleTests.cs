@@ -22,6 +22,7 @@ public sealed class SplitRuleTests
     };
 
     [Fact]
+    [Trait("Check", "true")]
     public void Rings_commands_rows_and_messages_are_written_as_ever_and_read()
     {
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();

@@ -13,6 +13,7 @@ namespace MultiDc.Server.Tests.StateMachine;
 /// The bytes of format version 1, frozen. A failure here means that running silos and existing disks would not understand this build: add a
 /// version, do not change these.
 /// </summary>
+[Trait("Check", "true")]
 public sealed class GoldenTests
 {
     private static readonly Dictionary<string, (KeyValueCommand Command, string Hex)> Commands = new()

@@ -5,6 +5,7 @@ using static MultiDc.Server.Tests.StateMachine.OperationDraft;
 namespace MultiDc.Server.Tests.StateMachine;
 
 /// <summary>The bytes of commands of version 2, of session rows with answers and of guard rows, frozen: see <see cref="GoldenTests"/>.</summary>
+[Trait("Check", "true")]
 public sealed class OperationGoldenTests
 {
     private const string Session = "0807060504030201" + "0900000000000000";

@@ -7,6 +7,7 @@ using Orleans.Serialization;
 namespace MultiDc.Server.Tests.Transactions;
 
 /// <summary>What transactions and cuts look like on the wire.</summary>
+[Trait("Check", "true")]
 public sealed class StepGoldenTests
 {
     private const string Hex =

@@ -8,6 +8,7 @@ using Orleans.Serialization;
 namespace MultiDc.Server.Tests.Transport;
 
 /// <summary>What a parcel looks like on the wire, which silos of other versions read and write.</summary>
+[Trait("Check", "true")]
 public sealed class ParcelGoldenTests : IDisposable
 {
     // As versions wrote it that noted frames and their bytes in the serializer's table of references.

@@ -4,6 +4,7 @@ using MultiDc.Raft;
 namespace MultiDc.Storage.Tests;
 
 // The bytes of layout version 1. They are on the disks of users: when one of these fails, it is the code that is wrong.
+[Trait("Check", "true")]
 public sealed class LayoutTests
 {
     private static readonly StoreIdentity Identity = new("cluster", Guid.Parse("00112233-4455-6677-8899-aabbccddeeff"));

@@ -22,6 +22,7 @@ public sealed class RouteTests(ITestOutputHelper output)
     private static readonly SiloDetails Details = new("0.3.0", "192.0.2.1:11111", "http://192.0.2.1:8090/", 1, 2, 3, 4, 5, 6, 7, 8);
 
     [Fact]
+    [Trait("Check", "true")]
     public void The_routes_answer_as_in_the_golden_files()
     {
         var system = new Journals();
@@ -73,6 +74,7 @@ public sealed class RouteTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void History_and_the_details_of_silos_are_sent_as_in_the_golden_file()
     {
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();

@@ -20,6 +20,7 @@ public sealed partial class AlertsTests
 
     /// <summary>A rule or a panel with a wrong name finds nothing, and nobody notices.</summary>
     [Fact]
+    [Trait("Check", "true")]
     public void They_name_only_metrics_that_exist()
     {
         var known = All(Metric(), Repository.Read("docs", "reference", "metrics.md"))
@@ -35,6 +36,7 @@ public sealed partial class AlertsTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public void Each_alert_has_a_section_that_says_what_to_do_and_a_test_in_which_it_fires()
     {
         Assert.NotEmpty(Alerts);

@@ -4,6 +4,7 @@ using MultiDc.Web.Metrics;
 namespace MultiDc.Web.Tests.Metrics;
 
 /// <summary>docs/reference/metrics.md lists every metric of the code. MULTIDC_REWRITE=1 writes the list again.</summary>
+[Trait("Check", "true")]
 public sealed partial class MonitoringPageTests
 {
     private const string Begin = "<!-- metrics: begin -->\n";
