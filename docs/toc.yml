@@ -173,5 +173,7 @@
     href: ../src/CHANGING.md
   - name: Tests
     href: ../tests/README.md
+  - name: Simulation
+    href: ../tests/MultiDc.Simulation/README.md
   - name: Scripts
     href: ../infra/README.md
