@@ -8,6 +8,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tests/scripts/steps.sh
 source tests/scripts/steps.sh
+# shellcheck source=tests/scripts/cleanup.sh
+source tests/scripts/cleanup.sh
 
 if is_one_of "${1:-}" -h --help; then sed -n '2,/^set /s/^# //p' tests/orleans.sh && exit; fi
 [[ $# -eq 1 && $1 =~ ^(latest|[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?)$ ]] || die 64 "name one version, such as 10.5.0, or 'latest'"
@@ -52,7 +54,7 @@ build "$(solution_of "$(projects_of_jobs <<<"$jobs")")" -p:OrleansVersions="[$ve
     -p:RestorePackagesWithLockFile=false -p:CentralPackageTransitivePinningEnabled=false -p:TreatWarningsAsErrors=false -p:WarningsAsErrors=
 
 code=0
-in_lanes run_jobs "$jobs" || code=1
+(clean_up_on_exit && in_lanes run_jobs "$jobs") || code=1
 report || code=1
 [ $code -eq 0 ] || die 1 "FAILED with Orleans $version. Logs are in tests/TestResults/orleans"
 echo "passed with Orleans $version after $(duration $SECONDS)"
