@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
@@ -64,11 +65,8 @@ internal sealed class Application
         type.Namespace?.Split('.') is [.., "Plain" or "Messages"] or ["Google" or "NodaTime", ..] or ["Microsoft", "FSharp", ..];
 
     // This is a separate method because earlier releases lack the property.
-    private static void UseBinaryFormat(MultiDcStorageOptions options)
-    {
-        var format = typeof(MultiDcStorageOptions).GetProperty("StateFormat") ?? throw new MissingMemberException("StateFormat");
-        format.SetValue(options, Enum.Parse(format.PropertyType, "Binary"));
-    }
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void UseBinaryFormat(MultiDcStorageOptions options) => options.StateFormat = GrainStateFormat.Binary;
 
     private void Configure(MultiDcStorageOptions options)
     {
