@@ -19,6 +19,7 @@ internal sealed class Corpus
         JsonCases.AddTo(corpus);
         GeneratedClassCases.AddTo(corpus);
         PlainClassCases.AddTo(corpus);
+        IdiomCases.AddTo(corpus);
         OrleansCases.AddTo(corpus);
         ProtobufCases.AddTo(corpus);
         NodaTimeCases.AddTo(corpus);

@@ -7,7 +7,7 @@ namespace MultiDc.StateCorpus.Judging;
 /// <summary>Runs a writing and a reading process for each version, and reports the broken rules.</summary>
 internal sealed class Comparison(RunOptions options)
 {
-    private static readonly TimeSpan HangLimit = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan HangLimit = TimeSpan.FromMinutes(3);
 
     private readonly string folder = Directory.CreateTempSubdirectory("multidc-corpus-").FullName;
 
@@ -60,12 +60,18 @@ internal sealed class Comparison(RunOptions options)
         using var process = Process.Start(start)!;
         using var limit = new CancellationTokenSource(HangLimit);
         using var killing = limit.Token.Register(process.Kill);
-        var progress = await process.StandardOutput.ReadToEndAsync();
+        var step = "starting";
+        while (await process.StandardOutput.ReadLineAsync() is { } line)
+        {
+            step = line;
+            limit.CancelAfter(HangLimit);
+        }
+
         await process.WaitForExitAsync();
         if (process.ExitCode != 0)
         {
-            var step = progress.TrimEnd().Split('\n')[^1];
-            throw new InvalidOperationException($"The worker for {version} exited with code {process.ExitCode}. Its last step: {step}");
+            var outcome = limit.IsCancellationRequested ? "stopped responding" : $"exited with code {process.ExitCode}";
+            throw new InvalidOperationException($"The worker for {version} {outcome}. Its last step: {step}");
         }
     }
 }
