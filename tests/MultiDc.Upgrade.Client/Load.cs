@@ -50,7 +50,7 @@ internal sealed class Load(IMultiDcClient client, int firstClient)
 
     // Clients up to 0.4.0 throw this if Orleans reloads its manifest while a datacenter's only silo stops.
     private static bool IsEmptyManifestOfEarlierRelease(ArgumentException exception) =>
-#if TODAY
+#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0
         false;
 #else
         exception.Message.StartsWith("Could not find an implementation for interface", StringComparison.Ordinal);

@@ -11,6 +11,8 @@ using MultiDc.Upgrade.Client;
 //   It takes orders meanwhile: "work COUNT" waits for so many operations, "tour" is as above, "values ROUND" runs StoredValues,
 //   and "large KEYSPACE ROUND" runs LargeState.
 // twice FILE keeps|forgets: writes, and again when standard input ends. Meanwhile the system restarts, and keeps or forgets its keys.
+// streams FILE KEYSPACE PORT: runs StreamSilo until standard input ends.
+// follower FILE KEYSPACE VALUE: runs FollowerWrite.
 // json: prints results in the form of release 0.2.0.
 #if RELEASE_0_2_0 || TODAY
 if (args is ["json"])
@@ -23,6 +25,18 @@ if (args is ["json"])
 var builder = Host.CreateEmptyApplicationBuilder(new());
 builder.Configuration.AddJsonFile(Path.GetFullPath(args[1]));
 builder.Logging.AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.Trace).SetMinimumLevel(LogLevel.Error);
+#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0
+switch (args)
+{
+    case ["streams", _, var keyspace, var port]:
+        await StreamSilo.RunAsync(builder, keyspace, int.Parse(port));
+        return;
+    case ["follower", _, var keyspace, var value]:
+        await FollowerWrite.RunAsync(builder, keyspace, value);
+        return;
+}
+#endif
+
 builder.Services.AddMultiDcClient(builder.Configuration);
 using var host = builder.Build();
 await host.StartAsync();

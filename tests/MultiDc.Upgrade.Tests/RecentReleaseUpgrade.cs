@@ -6,17 +6,19 @@ namespace MultiDc.Upgrade.Tests;
 /// <summary>
 /// A rolling upgrade from 0.4.0 or later, on one system under load. The earlier release splits a keyspace, stores a large grain state,
 /// writes a backup chain and runs global grains. Each round checks what the previous one stored, with another mix of releases.
+/// Since 0.5.0, it also uses follower commits, and leaves undelivered stream events and a pending outbox.
 /// </summary>
 internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms programs, BankApplication bank, Release earlier)
 {
     private const string Shop = "shop";
     private const int Unavailable = 5;
 
-    private static readonly KeyspaceChange FollowerCommitsOn = new() { FollowerCommits = true };
-
+    private readonly StreamBacklog streams = new(system, Shop);
     private int round;
 
     private static Release Today => Release.Today;
+
+    private bool HasStreamsAndFollowerCommits => earlier.Name != "release 0.4.0";
 
     public static async Task RunAsync(string version)
     {
@@ -41,6 +43,13 @@ internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms 
         await Until.AppliedAsync(() => client.CreateKeyspaceAsync(RegisterSteps.Flags));
         await AdvanceAsync(earlier);
         await SplitAsync(earlier, shards: 4);
+        if (HasStreamsAndFollowerCommits)
+        {
+            await FollowerCommitSteps.TurnOnAsync(system, earlier, "default", Shop);
+            await FollowerCommitSteps.RequireInUseAsync(system, earlier);
+            await streams.BeginAsync(earlier);
+        }
+
         await bank.StartAllAsync(earlier.Bank);
         await bank.WorkAsync();
         return await NextPointAsync();
@@ -50,6 +59,11 @@ internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms 
     {
         await programs.ReplaceAsync("dc3", Today);
         await AdvanceAsync(Today);
+        if (HasStreamsAndFollowerCommits)
+        {
+            await FollowerCommitSteps.RequireInUseAsync(system, earlier);
+        }
+
         await bank.ReplaceAsync(0, Today.Bank);
         await programs.ReplaceAsync("dc2", Today);
 
@@ -57,13 +71,27 @@ internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms 
         await programs.ReplaceAsync("dc3", earlier);
         await AdvanceAsync(earlier);
         await bank.WorkAsync();
-        await RequireFollowerCommitsRefusedAsync();
+        if (HasStreamsAndFollowerCommits)
+        {
+            await FollowerCommitSteps.RequireInUseAsync(system, Today);
+        }
+        else
+        {
+            await RequireFollowerCommitsRefusedAsync();
+        }
+
         await RequireRestoredAsync(before, "mixed");
         var during = await NextPointAsync();
 
         await programs.ReplaceAsync("dc1", Today);
         await programs.ReplaceAsync("dc3", Today);
-        await TurnOnFollowerCommitsAsync();
+        if (!HasStreamsAndFollowerCommits)
+        {
+            // The earlier release's program keeps running, so the remaining rounds show that it can use such keyspaces.
+            await FollowerCommitSteps.TurnOnAsync(system, Today, "default", Shop);
+        }
+
+        await FollowerCommitSteps.RequireInUseAsync(system, Today);
         await bank.WorkAsync();
         await bank.ReplaceAsync(1, Today.Bank);
         return during;
@@ -72,6 +100,12 @@ internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms 
     private async Task CheckUpgradedSystemAsync(RestorePoint before, RestorePoint during)
     {
         Assert.Empty((await bank.FinishAsync()).FindProblems());
+        if (HasStreamsAndFollowerCommits)
+        {
+            await streams.TakeOverAsync(Today);
+            await streams.TakeOverAsync(earlier);
+        }
+
         await AdvanceAsync(Today);
         var after = await NextPointAsync();
         await SplitAsync(Today, shards: 8);
@@ -85,22 +119,11 @@ internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms 
 
     private async Task RequireFollowerCommitsRefusedAsync()
     {
-        if (earlier.Name == "release 0.4.0")
-        {
-            var client = await system.ClientAsync("dc2");
-            var refused = await Until.SeenAsync(
-                () => client.AlterKeyspaceAsync(Shop, FollowerCommitsOn),
-                static result => result is Applied or Rejected { Reason: RejectionReason.PreconditionFailed });
-            Assert.Contains("has no follower commits", Assert.IsType<Rejected>(refused).Detail, StringComparison.Ordinal);
-        }
-    }
-
-    // The earlier release's program keeps running, so the remaining rounds show that it can use such keyspaces.
-    private async Task TurnOnFollowerCommitsAsync()
-    {
         var client = await system.ClientAsync("dc2");
-        await Until.AppliedAsync(() => client.AlterKeyspaceAsync("default", FollowerCommitsOn));
-        await Until.AppliedAsync(() => client.AlterKeyspaceAsync(Shop, FollowerCommitsOn));
+        var refused = await Until.SeenAsync(
+            () => client.AlterKeyspaceAsync(Shop, new KeyspaceChange { FollowerCommits = true }),
+            static result => result is Applied or Rejected { Reason: RejectionReason.PreconditionFailed });
+        Assert.Contains("has no follower commits", Assert.IsType<Rejected>(refused).Detail, StringComparison.Ordinal);
     }
 
     private async Task AdvanceAsync(Release program)

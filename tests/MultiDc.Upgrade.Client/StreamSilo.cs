@@ -1,0 +1,78 @@
+#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Streams;
+
+namespace MultiDc.Upgrade.Client;
+
+/// <summary>An application with one stream of numbered parcels, and an implicit and an explicit subscriber.</summary>
+internal sealed class StreamSilo(IClusterClient client)
+{
+    public const string Provider = "events";
+    public const string Namespace = "parcels";
+    public const string Key = "north";
+
+    private const int MaxBacklogBytes = 10_000;
+
+    private volatile bool isHolding;
+
+    /// <summary>Once this is true, the subscribers refuse all events for as long as the process runs.</summary>
+    public bool IsHolding => isHolding;
+
+    public static IAsyncStream<Parcel> StreamOf(IStreamProvider provider) => provider.GetStream<Parcel>(Namespace, Key);
+
+    /// <summary>Runs the commands on standard input, and answers each with the command, a tab and the result.</summary>
+    public static async Task RunAsync(HostApplicationBuilder builder, string keyspace, int port)
+    {
+        builder.Configuration["MultiDc:Application"] = "post";
+        builder.Services.AddSingleton<StreamSilo>();
+        builder.UseOrleans(silo => silo
+            .UseLocalhostClustering(port, gatewayPort: 0)
+            .AddMultiDcGrainStorageAsDefault(options => options.Keyspace = keyspace)
+            .AddMultiDcStreams(Provider, options =>
+            {
+                options.Keyspace = keyspace;
+                options.MaxBacklogBytes = MaxBacklogBytes;
+                options.ParkPoisonEvents = false;
+                options.WaitForAbsentSubscribers = true;
+            }));
+        using var host = builder.Build();
+        await host.StartAsync();
+        var application = host.Services.GetRequiredService<StreamSilo>();
+        while (await Task.Run(Console.ReadLine) is { } command)
+        {
+            Console.WriteLine($"{command}\t{await application.ExecuteAsync(command)}");
+        }
+
+        await host.StopAsync();
+    }
+
+    private async Task<string> ExecuteAsync(string command)
+    {
+        var stream = StreamOf(client.GetStreamProvider(Provider));
+        var explicitOne = client.GetGrain<IExplicitSubscriber>(Key);
+        switch (command.Split(' '))
+        {
+            case ["subscribe"]:
+                await explicitOne.SubscribeAsync();
+                return "";
+            case ["hold"]:
+                isHolding = true;
+                return "";
+            case ["publish", var number]:
+                await stream.OnNextAsync(new Parcel(int.Parse(number), []));
+                return "";
+            case ["fill", var number]:
+                await stream.OnNextAsync(new Parcel(int.Parse(number), new byte[MaxBacklogBytes]));
+                return "";
+            case ["outbox", var number]:
+                await client.GetGrain<ISenderGrain>(Key).SendAsync(int.Parse(number));
+                return "";
+            case ["received"]:
+                return $"{await client.GetGrain<IImplicitSubscriber>(Key).ListAsync()}; {await explicitOne.ListAsync()}";
+            default:
+                throw new ArgumentException($"'{command}' is not a command.", nameof(command));
+        }
+    }
+}
+#endif
