@@ -14,7 +14,6 @@ public sealed partial class OrleansBoundaryTests
         "MultiDc.OrleansProviders/GrainStorage/Serialization/",
         "MultiDc.Server/Access/AccessRules.cs",
         "MultiDc.Server/Serving/DirectCall.cs",
-        "MultiDc.TestingHost/Cluster/FaultyGrain.cs",
     ];
 
     [Fact]
@@ -48,7 +47,7 @@ public sealed partial class OrleansBoundaryTests
     [InlineData("""IsListed("Orleans.Streams.IPubSubRendezvousGrain")""", true)]
     [InlineData("""key.StartsWith("hosted-")""", true)]
     [InlineData("OrleansRuntime.Package.Declare(name)", true)]
-    [InlineData("typeof(IStreamProvider).GetMethod(nameof(IStreamProvider.GetStream))", false)]
+    [InlineData("typeof(FaultyGrain).GetMethod(nameof(AskAsync), BindingFlags.NonPublic)", false)]
     [InlineData("""json.GetProperty("leader")""", false)]
     [InlineData("""AddFilter("Orleans.Runtime.Silo", LogLevel.Error)""", false)]
     public void Uses_of_internals_are_recognized(string line, bool expected) => Assert.Equal(expected, UsesInternals(line));
@@ -66,9 +65,10 @@ public sealed partial class OrleansBoundaryTests
         where !text.StartsWith("//", StringComparison.Ordinal)
         select (file, text);
 
+    // The compiler checks a member that is named with nameof.
     [GeneratedRegex(
         """
-        UnsafeAccessor | NonPublic | GetRuntime(Field|Method|Propert) | \.Declared(Field|Method|Propertie|Member)s
+        UnsafeAccessor | NonPublic(?<!\(nameof\(.*) | GetRuntime(Field|Method|Propert) | \.Declared(Field|Method|Propertie|Member)s
         | \.GetType\((?!\)) | \.Get(Field|Method|Member|NestedType)\((?!\)|nameof)
         | (typeof\([^)]*\)|GetType\(\)|[tT]ype)[?!]?\.GetProperty\((?!nameof)
         | (GetType\(\)|[tT]ype)\??\.(Full)?Name\s(==|!=|is|is\snot)\s"
