@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
@@ -43,10 +42,10 @@ internal sealed class FormerStorage(IServiceProvider services, IGrainStorage sou
 
     /// <summary>The bytes that another release, or another format, may have produced when it copied a stored state.</summary>
     public Task<IEnumerable<byte[]>> ReadAllFormsAsync(DeclaredState state, GrainId grainId, CancellationToken cancellationToken) =>
-        (Task<IEnumerable<byte[]>>)typeof(FormerStorage).GetMethod(nameof(ReadFormsAsync), BindingFlags.Instance | BindingFlags.NonPublic)!
+        (Task<IEnumerable<byte[]>>)typeof(FormerStorage).GetMethod(nameof(ReadFormsAsync))!
             .MakeGenericMethod(state.Stored).Invoke(this, [state.Name, grainId, cancellationToken])!;
 
-    private async Task<IEnumerable<byte[]>> ReadFormsAsync<T>(string stateName, GrainId grainId, CancellationToken cancellationToken)
+    public async Task<IEnumerable<byte[]>> ReadFormsAsync<T>(string stateName, GrainId grainId, CancellationToken cancellationToken)
     {
         var stored = new GrainState<T>(New<T>());
         await source.ReadStateAsync(stateName, grainId, stored, cancellationToken);

@@ -78,6 +78,37 @@ public sealed class BinaryFormatTests : StoredStateTests
         Assert.DoesNotContain("secret", await StoredAsync(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task What_a_constructor_connects_stays_connected()
+    {
+        var read = await RoundTripAsync(Binary, new Viewing { Items = { 1 } });
+        Assert.Equal(1, read.CountInView());
+    }
+
+    [Fact]
+    public async Task A_long_chain_is_refused_instead_of_overflowing_the_stack()
+    {
+        var chain = Enumerable.Range(0, 100_000).Aggregate(new Link(null), static (next, _) => new(next));
+        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => RoundTripAsync(Binary, chain));
+        Assert.Contains("nested too deeply", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [GenerateSerializer]
+    internal sealed record Link(Link? Next);
+
+    [GenerateSerializer]
+    internal sealed class Viewing
+    {
+        private readonly System.Collections.ObjectModel.ReadOnlyCollection<int> view;
+
+        public Viewing() => view = Items.AsReadOnly();
+
+        [Id(0)]
+        public List<int> Items { get; } = [];
+
+        public int CountInView() => view.Count;
+    }
+
     [GenerateSerializer]
     internal sealed class Renamed
     {

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
+using System.Text.Json.Nodes;
+using System.Xml.Linq;
 using MultiDc.Seeding;
 using Newtonsoft.Json;
 
@@ -30,6 +32,14 @@ public sealed class ExactCopyTests : StoredStateTests
     }
 
     [Fact]
+    public async Task A_stored_private_field_is_logged_once()
+    {
+        await RoundTripAsync(Json, Sample.Create());
+        await RoundTripAsync(Json, Sample.Create());
+        Assert.Contains("Sample.visits", Assert.Single(Log.Of(6337)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Any_text_reads_back_as_a_key_and_as_a_value()
     {
         var random = new Random(unchecked((int)TestSeed.First));
@@ -43,6 +53,18 @@ public sealed class ExactCopyTests : StoredStateTests
         }
 
         Assert.Empty(Log.Of(DifferenceEvent));
+    }
+
+    [Theory]
+    [InlineData(0x0B)]
+    [InlineData(0x0D)]
+    [InlineData(0xD83D)]
+    public async Task Any_character_reads_back_in_a_document(int character)
+    {
+        var text = $"a{(char)character}b";
+        var read = await RoundTripAsync(Json, new Positional<XElement, JsonObject>(new("note", text), new() { ["note"] = text }));
+        Assert.Equal(text, read.A.Value);
+        Assert.Equal(text, (string?)read.B["note"]);
     }
 
     [Fact]

@@ -56,6 +56,7 @@ public sealed class RoundTripTests : ProviderTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
     public async Task The_format_matches_its_golden_file()
     {
         await CheckAsync(Preferences.Changed());

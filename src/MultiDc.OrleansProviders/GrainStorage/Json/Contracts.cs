@@ -1,3 +1,4 @@
+using System.Collections;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
@@ -32,9 +33,22 @@ internal static class Contracts
     public static object? FromNewInstance(JsonObjectContract contract, Func<object, object?> read) =>
         TryGet(() => Construct(contract, static _ => null) is { } instance ? read(instance) : null);
 
-    /// <summary>A new instance whose constructor got the same arguments as that of the model. Null if that is not possible.</summary>
-    public static object? ConstructLike(JsonObjectContract contract, object model) => TryGet(() => Construct(
-        contract, parameter => contract.Properties.GetClosestMatchProperty(parameter.PropertyName!)?.ValueProvider?.GetValue(model)));
+    /// <summary>
+    /// A new instance whose constructor got similar arguments as that of the model. Null if that is not possible. A constructor may adopt
+    /// what it is given, so it gets empty collections, and other objects only if <paramref name="sharesObjects"/> allows that.
+    /// </summary>
+    public static object? ConstructLike(JsonObjectContract contract, object model, bool sharesObjects) =>
+        TryGet(() => Construct(contract, parameter =>
+        {
+            var value = contract.Properties.GetClosestMatchProperty(parameter.PropertyName!)?.ValueProvider?.GetValue(model);
+            return value switch
+            {
+                null or ValueType or string => value,
+                object[] items => Array.CreateInstanceFromArrayType(items.GetType(), 0),
+                IEnumerable when Of(value.GetType()).DefaultCreator is { } create && Collections.IsMutable(value) => create(),
+                _ => sharesObjects ? value : null,
+            };
+        }));
 
     /// <summary>
     /// Runs code of the application that may not support this call, such as a getter of an empty object. Null if it throws.

@@ -76,15 +76,12 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runs
         property.DeclaringType!.GetMember(property.UnderlyingName!, ObjectFields.Declared) is [PropertyInfo { CanWrite: true } member]
         && (member.IsDefined(typeof(IdAttribute)) || IsPlainScalar(member));
 
-    // In a class that marks no members, each auto-property is state.
+    // In a class that marks no members, each auto-property is state. Its initializer may give another value tomorrow.
     private static bool IsPlainScalar(PropertyInfo member) =>
         Scalars.Includes(Nullable.GetUnderlyingType(member.PropertyType) ?? member.PropertyType)
         && member.GetAccessors(nonPublic: true).All(static one => one.IsDefined(typeof(CompilerGeneratedAttribute)))
-        && !HiddenMembers.IsIgnored(member)
+        && !HiddenMembers.IsIgnored(member) && !FieldUse.IsConstant(member)
         && !member.DeclaringType!.GetMembers(ObjectFields.Declared).Any(static one => one.IsDefined(typeof(IdAttribute)));
-
-    // An initializer such as DateTime.Today gives the same value during the check of a write, and another one tomorrow.
-    private static bool IsPlainDate(PropertyInfo member) => IsPlainScalar(member) && Scalars.IsDate(member.PropertyType);
 
     // Orleans' own serializer sets such a field too. Other types are filled in place.
     private static FieldInfo? FindReadOnlyField(JsonProperty property)
@@ -92,7 +89,7 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runs
         var owner = property.DeclaringType!;
         var isValue = property.PropertyType!.IsValueType || property.PropertyType == typeof(string);
         return isValue && owner.GetMember(property.UnderlyingName!, ObjectFields.Declared) is [PropertyInfo { CanWrite: false } member]
-            && (HiddenMembers.HasId(member) || IsPlainDate(member))
+            && (HiddenMembers.HasId(member) || IsPlainScalar(member))
                 ? owner.GetField($"<{member.Name}>k__BackingField", ObjectFields.Declared)
                 : null;
     }

@@ -42,7 +42,8 @@ internal sealed class SetterProbe
             return true;
         }
 
-        if (Contracts.ConstructLike(contract, owner) is not { } fresh || !Equals(value, Contracts.TryGet(() => property.GetValue(fresh))))
+        if (Contracts.ConstructLike(contract, owner, sharesObjects: false) is not { } fresh
+            || !Equals(value, Contracts.TryGet(() => property.GetValue(fresh))))
         {
             return true;
         }

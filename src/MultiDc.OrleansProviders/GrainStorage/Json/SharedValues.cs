@@ -42,7 +42,9 @@ internal static class SharedValues
     {
         if (twins is null || !twins.TryGetValue(target, out var twin))
         {
-            twin = Contracts.Of(target.GetType()) is JsonObjectContract contract ? Contracts.ConstructLike(contract, target) : null;
+            twin = Contracts.Of(target.GetType()) is JsonObjectContract contract
+                ? Contracts.ConstructLike(contract, target, sharesObjects: true)
+                : null;
             (twins ??= new(ReferenceEqualityComparer.Instance))[target] = twin;
         }
 

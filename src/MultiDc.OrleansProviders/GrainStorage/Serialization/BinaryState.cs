@@ -1,6 +1,7 @@
 using System.Buffers;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+using Newtonsoft.Json.Serialization;
 using Orleans.Serialization;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Serialization;
@@ -19,36 +20,63 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
     {
         try
         {
-            var buffer = new ArrayBufferWriter<byte>();
+            var buffer = new DepthLimitedBuffer();
             buffer.Write(Header);
             orleans.Serialize(state, buffer);
-            var comparison = StateComparer.Compare(shapes, state, Read<T>(buffer.WrittenSpan));
-            if (comparison.FirstCallback is { } callback)
+            string? obstacle = null;
+            var differences = StateComparer.Compare(
+                shapes, state, Read<T>(buffer.WrittenSpan),
+                (shape, written, read, path) => obstacle ??= FindObstacle(shape, written, read, path));
+            if (obstacle is not null)
             {
-                return Attempt.Failed($"{callback} has an [OnDeserialized] method, which Orleans would not call.");
+                return Attempt.Failed(obstacle);
             }
 
-            if (comparison.FirstConverter is { } converted)
-            {
-                return Attempt.Failed($"{converted} uses [JsonConverter], which Orleans would bypass.");
-            }
-
-            if (comparison.FirstUninitialized is { } bare)
-            {
-                return Attempt.Failed($"{bare} has no parameterless constructor, so its members without [Id] would not be initialized.");
-            }
-
-            if (comparison.Differences.Find(MayBeAvoided) is { } difference)
+            if (differences.Find(MayBeAvoided) is { } difference)
             {
                 return Attempt.Failed($"{difference.Path} would change. Check that it has an [Id].");
             }
 
-            return new(buffer.WrittenSpan.ToArray(), comparison.Differences);
+            return new(buffer.WrittenSpan.ToArray(), differences);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
             return Attempt.Failed(exception.GetBaseException().Message);
         }
+    }
+
+    // Finds code that a class relies on under JSON, and that Orleans does not run.
+    private static string? FindObstacle(TypeShape shape, object written, object read, StatePath path)
+    {
+        if (shape.IsPlatform)
+        {
+            return null;
+        }
+
+        var contract = shape.Contract;
+        if (shape.HasCallback || contract.OnSerializingCallbacks.Count > 0 || contract.OnDeserializingCallbacks.Count > 0)
+        {
+            return $"{path} has a callback such as [OnDeserialized], which Orleans would not call.";
+        }
+
+        if (shape.DeclaresConverter)
+        {
+            return $"{path} uses [JsonConverter], which Orleans would bypass.";
+        }
+
+        // Orleans calls only a parameterless constructor, and then replaces the objects that it has created and connected.
+        var skipsConstructor = contract.DefaultCreator is null;
+        var usesOtherConstructor = !skipsConstructor && contract is JsonObjectContract { OverrideCreator: not null };
+        foreach (var field in shape.UnstoredFields)
+        {
+            var needsConstructor = skipsConstructor || field.IsInitOnly || field.FieldType.IsAssignableTo(typeof(Delegate));
+            if (usesOtherConstructor || (needsConstructor && StateComparer.Lacks(field, written, read)))
+            {
+                return $"{path}.{field.Name} has no [Id], and would lose what a constructor may have put there.";
+            }
+        }
+
+        return null;
     }
 
     // No format stores an unmarked member, but Orleans calls every setter, and a setter may change such a member.

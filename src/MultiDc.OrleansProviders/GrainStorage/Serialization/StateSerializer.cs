@@ -144,6 +144,11 @@ internal sealed class StateSerializer : IGrainStorageSerializer
             warnings.OnDifference(type, difference);
         }
 
+        foreach (var member in attempt.PrivateFields)
+        {
+            warnings.OnPrivateField(member);
+        }
+
         return new(attempt.Content);
     }
 }

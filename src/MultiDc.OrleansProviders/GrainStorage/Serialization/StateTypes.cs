@@ -151,7 +151,7 @@ internal sealed partial class StateTypes(IServiceProvider services, TypeShapes s
     }
 
     private bool IsStored(StateMember member) =>
-        member.Role == MemberRole.Data || ((member.Property ?? member.Storage) is not null && !shapes.IsResource(member.Type));
+        member.Role == MemberRole.Data || ((member.Property ?? member.Storage) is not null && !shapes.IsResourceIn(member, member.Type));
 }
 
 /// <summary>The type that a stored name stands for, and whether the silo's settings permit it in any state.</summary>

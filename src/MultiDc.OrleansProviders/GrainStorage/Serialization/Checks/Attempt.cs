@@ -1,3 +1,5 @@
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+
 namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
 
 /// <summary>One way to store a state, and how the state would read back from it.</summary>
@@ -6,6 +8,9 @@ namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
 /// <param name="Failure">Why a value could not be written or read, with the remedy.</param>
 internal sealed record Attempt(byte[]? Content, List<Difference> Differences, string? Failure = null)
 {
+    /// <summary>The stored fields that may be caches or secrets.</summary>
+    public StateMember[] PrivateFields { get; init; } = [];
+
     public bool IsTooLarge => Content?.Length > LargeState.MaxBytes;
 
     public bool IsUsable => Content is not null && !IsTooLarge;

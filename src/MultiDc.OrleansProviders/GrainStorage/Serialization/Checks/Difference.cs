@@ -41,7 +41,7 @@ internal sealed record Difference(StatePath Path, Severity Severity, Cause Cause
 
         if (Path.Members.Any(static one => one.Role == MemberRole.Unmarked))
         {
-            return $"{Path} is not stored, because it has no [Id]. Add one, {OrIgnore}.";
+            return $"{Path} is not stored, because nothing marks it as data. Add [Id] or [JsonProperty], {OrIgnore}.";
         }
 
         return Cause switch

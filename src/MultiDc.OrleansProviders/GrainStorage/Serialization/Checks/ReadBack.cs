@@ -13,22 +13,23 @@ internal static class ReadBack
     public static List<Difference> Check(
         TypeShapes shapes, object? state, Func<bool, object?> read, Func<StateMember, bool> isStoredPrivately)
     {
-        var comparison = StateComparer.Compare(shapes, state, read(true));
-        if (comparison.FirstCallback is null || comparison.Differences.Count == 0)
+        var hasCallback = false;
+        var found = StateComparer.Compare(shapes, state, read(true), (shape, _, _, _) => hasCallback |= shape.HasCallback);
+        if (!hasCallback || found.Count == 0)
         {
-            return comparison.Differences;
+            return found;
         }
 
-        if (Contracts.TryGet(() => StateComparer.Compare(shapes, state, read(false))) is not StateComparer untouched)
+        if (Contracts.TryGet(() => StateComparer.Compare(shapes, state, read(false))) is not List<Difference> untouched)
         {
             // The constructors or setters need the methods, so nothing tells what those have changed.
-            return comparison.Differences.ConvertAll(one => IsWithinCallback(shapes, one) ? AsDoubtful(one) : one);
+            return found.ConvertAll(one => IsWithinCallback(shapes, one) ? AsDoubtful(one) : one);
         }
 
-        var differsAnyway = untouched.Differences.Select(static one => one.Path.Members.FirstOrDefault()).ToHashSet();
+        var differsAnyway = untouched.Select(static one => one.Path.Members.FirstOrDefault()).ToHashSet();
         HashSet<StateMember?> changedOnPurpose = [];
         List<Difference> differences = [];
-        foreach (var difference in comparison.Differences)
+        foreach (var difference in found)
         {
             var members = difference.Path.Members.DefaultIfEmpty();
             if (members.Any(differsAnyway.Contains))
@@ -46,7 +47,7 @@ internal static class ReadBack
         }
 
         // A method that removes an item from a list must not hide a loss within the other items.
-        differences.AddRange(untouched.Differences.Where(one => one.Path.Members.Any(changedOnPurpose.Contains)));
+        differences.AddRange(untouched.Where(one => one.Path.Members.Any(changedOnPurpose.Contains)));
         return differences;
     }
 

@@ -13,30 +13,29 @@ namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
 internal sealed class StateComparer
 {
     private readonly TypeShapes shapes;
+    private readonly Visitor? visit;
+    private readonly List<Difference> differences = [];
     private readonly HashSet<Identities> visited = [];
-    private readonly HashSet<object> writtenCollections = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<object, List<Item>> writtenItems = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<object> readCollections = new(ReferenceEqualityComparer.Instance);
 
     // One queue for each severity, so that an object that is both data and cached is compared as data.
     private readonly Queue<Pair>[] pending = [new(), new(), new()];
 
-    private StateComparer(TypeShapes shapes) => this.shapes = shapes;
+    private StateComparer(TypeShapes shapes, Visitor? visit)
+    {
+        this.shapes = shapes;
+        this.visit = visit;
+    }
 
-    public List<Difference> Differences { get; } = [];
-
-    /// <summary>The first object with an <c>[OnDeserialized]</c> method.</summary>
-    public StatePath? FirstCallback { get; private set; }
-
-    /// <summary>The first object that has <c>[JsonConverter]</c> on its class or on a member.</summary>
-    public StatePath? FirstConverter { get; private set; }
-
-    /// <summary>The first object that has no parameterless constructor, and whose copy lacks the value of an unstored field.</summary>
-    public StatePath? FirstUninitialized { get; private set; }
+    /// <summary>Is called for each object or collection whose copy has the same type.</summary>
+    public delegate void Visitor(TypeShape shape, object written, object read, StatePath path);
 
     private ItemMatcher Matcher => field ??= new(shapes);
 
-    public static StateComparer Compare(TypeShapes shapes, object? written, object? read)
+    public static List<Difference> Compare(TypeShapes shapes, object? written, object? read, Visitor? visit = null)
     {
-        var comparer = new StateComparer(shapes);
+        var comparer = new StateComparer(shapes, visit);
         if (!AreSame(written, read))
         {
             comparer.Enqueue(written, read, StatePath.Root);
@@ -50,18 +49,19 @@ internal sealed class StateComparer
             }
         }
 
-        return comparer;
+        return comparer.differences;
     }
 
     private static bool AreSame(object? written, object? read) =>
         ReferenceEquals(written, read)
         || (written is not null && read is not null && Scalars.Includes(written.GetType()) && Scalars.AreSame(written, read));
 
-    private static bool Differs(FieldInfo field, object written, object read) => field.GetValue(written) switch
+    /// <summary>True if the copy evidently lacks what a field holds. It does not look into the field's objects.</summary>
+    public static bool Lacks(FieldInfo field, object written, object read) => field.GetValue(written) switch
     {
         null => false,
         ValueType value => !value.Equals(field.GetValue(read)),
-        IEnumerable items when Collections.IsMutable(items) && field.GetValue(read) is IEnumerable copy =>
+        IEnumerable items when (items is ICollection || Collections.IsMutable(items)) && field.GetValue(read) is IEnumerable copy =>
             Collections.IsEmpty(items) != Collections.IsEmpty(copy),
         _ => field.GetValue(read) is null,
     };
@@ -69,7 +69,7 @@ internal sealed class StateComparer
     private void Enqueue(object? written, object? read, StatePath path) => pending[(int)path.Limit].Enqueue(new(written, read, path));
 
     private void Report(StatePath path, Severity severity = Severity.Loss, Cause cause = Cause.Value) =>
-        Differences.Add(new(path, path.AtMost(severity).Limit, cause));
+        differences.Add(new(path, path.AtMost(severity).Limit, cause));
 
     private void ComparePair(Pair pair)
     {
@@ -123,16 +123,6 @@ internal sealed class StateComparer
     private void CompareContents(TypeShape shape, object written, object read, StatePath path)
     {
         var readShape = shapes.Of(read.GetType());
-        if (shape.HasCallback)
-        {
-            FirstCallback ??= path;
-        }
-
-        if (shape.DeclaresConverter)
-        {
-            FirstConverter ??= path;
-        }
-
         if (shape.Collection is not null && readShape.Collection is not null)
         {
             CompareCollections(shape, readShape, written, read, path);
@@ -162,6 +152,7 @@ internal sealed class StateComparer
 
         if (shape == readShape)
         {
+            visit?.Invoke(shape, written, read, path);
             CompareMembers(shape, written, read, path);
         }
     }
@@ -191,14 +182,6 @@ internal sealed class StateComparer
         {
             RunGetter(getter, written);
             RunGetter(getter, read);
-        }
-
-        foreach (var field in shape.Contract.DefaultCreator is null && !shape.IsPlatform ? shape.UnstoredFields : [])
-        {
-            if (field.GetValue(written) is not null && field.GetValue(read) is null)
-            {
-                FirstUninitialized ??= path;
-            }
         }
 
         foreach (var member in shape.Members)
@@ -245,13 +228,14 @@ internal sealed class StateComparer
         && !AreSame(value, member.Get(owner));
 
     private bool LacksUnstoredValue(TypeShape shape, object written, object read) =>
-        Array.Exists(shape.UnstoredFields, field => Differs(field, written, read))
+        Array.Exists(shape.UnstoredFields, field => Lacks(field, written, read))
         || Array.Exists(shape.Members, one => shapes.HoldsResource(one, one.Get(written)) && one.Get(read) is null);
 
     private void CompareCollections(TypeShape shape, TypeShape readShape, object written, object read, StatePath path)
     {
         var collection = shape.Collection!;
-        var items = collection.ItemsOf(written);
+        var wasSeen = writtenItems.TryGetValue(written, out var known);
+        var items = writtenItems[written] = known ?? collection.ItemsOf(written);
         var copies = readShape.Collection!.ItemsOf(read);
         CompareComparers(collection.ComparersOf(written), readShape.Collection.ComparersOf(read), path);
         if (items.Count != copies.Count || !HaveSameLengths(written, read))
@@ -266,7 +250,9 @@ internal sealed class StateComparer
             Report(path, shape.Members.Length > 0 ? Severity.Loss : Severity.Doubtful);
         }
 
-        if (collection.IsUnset(written) != readShape.Collection.IsUnset(read) || IsNoLongerShared(written))
+        // If two members held one list, a change through one of them would no longer reach the other. The reverse can happen too.
+        var isSharedDifferently = (!readCollections.Add(read) || wasSeen) && (read is Array { Length: > 0 } || Collections.IsMutable(read));
+        if (isSharedDifferently || collection.IsUnset(written) != readShape.Collection.IsUnset(read))
         {
             Report(path, Severity.Doubtful);
         }
@@ -300,11 +286,6 @@ internal sealed class StateComparer
         return read is Array copy && copy.Rank == array.Rank && Enumerable.Range(0, array.Rank).All(
             rank => array.GetLength(rank) == copy.GetLength(rank) && array.GetLowerBound(rank) == copy.GetLowerBound(rank));
     }
-
-    // If two members held one list, a change through one of them would no longer reach the other.
-    private bool IsNoLongerShared(object written) =>
-        written is not ValueType && !writtenCollections.Add(written)
-        && (written is Array { Length: > 0 } || Collections.IsMutable(written));
 
     private void CompareComparers(object?[] written, object?[] read, StatePath path)
     {

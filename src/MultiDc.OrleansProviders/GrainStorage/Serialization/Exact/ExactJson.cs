@@ -34,7 +34,7 @@ internal sealed class ExactJson(TypeShapes shapes, StateTypes types)
                     shapes, state, callbacks => Read(attempt.Content, type, cursor, callbacks), plan.SetsDirectly);
                 if (!plan.Avoid(differences))
                 {
-                    return new(attempt.Content, differences, failure);
+                    return new(attempt.Content, differences, failure) { PrivateFields = [.. plan.PrivateFields] };
                 }
             }
             catch (Exception exception) when (exception is not OutOfMemoryException)

@@ -15,6 +15,7 @@ namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Exact;
 internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCursor cursor, bool runsCallbacks)
 {
     private readonly Dictionary<int, object> objects = [];
+    private readonly HashSet<object> filled = new(ReferenceEqualityComparer.Instance);
     private readonly ConverterCalls converters = new(shapes.Settings, binder);
     private Dictionary<int, JsonElement>? definitions;
     private JsonElement root;
@@ -67,7 +68,7 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
 
         if (!node.TryGetProperty(ExactFormat.Type, out var name))
         {
-            return ReadConverted(node, slot, place.TakeToFill());
+            return ReadConverted(node, slot, TakeToFill(place));
         }
 
         return Register(node, ReadDefinition(node, shapes.Of(binder.TypeOf(name.GetString()!, slot.PlainType)), slot, place));
@@ -174,7 +175,7 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
         }
 
         var constant = shape.Constants.FirstOrDefault(one => name.ValueEquals(one.Value)).Key;
-        return StateComparer.Compare(shapes, stored, constant).Differences.Count == 0 ? constant : null;
+        return StateComparer.Compare(shapes, stored, constant).Count == 0 ? constant : null;
     }
 
     private object Create(JsonElement node, TypeShape shape, Slot slot, Place place, HashSet<string> arguments)
@@ -189,7 +190,7 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
             return Has(node, ExactFormat.Items) ? ReadCollection(node, shape, slot, place) : Activator.CreateInstance(shape.Type)!;
         }
 
-        if (place.Initial?.GetType() == shape.Type && place.TakeToFill() is { } initial)
+        if (place.Initial?.GetType() == shape.Type && TakeToFill(place) is { } initial)
         {
             return initial;
         }
@@ -277,7 +278,7 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
         MoveTo(shape, member);
         var mayBeFilled = node.ValueKind == JsonValueKind.Object && member.Readable;
         var initial = mayBeFilled ? Contracts.TryGet(() => member.ValueProvider!.GetValue(target)) : null;
-        var value = ReadValue(node, slot, new(member, target, initial));
+        var value = member.Writable || initial is not null ? ReadValue(node, slot, new(member, target, initial)) : null;
         var fits = value is not null || !slot.Type.IsValueType || slot.Type != slot.PlainType;
         if (member.Writable && fits && (value is null || value != initial))
         {
@@ -295,7 +296,7 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
         var stored = node.GetProperty(ExactFormat.Items);
         if (shape.Type.IsArray)
         {
-            return ReadArray(node, shape, ReadItems(stored, shape, slot));
+            return ReadArray(node, stored, shape, slot);
         }
 
         var builder = CollectionBuilder.For(shape);
@@ -311,7 +312,7 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
         // The initial collection may have event handlers.
         var suits = place.Initial?.GetType() == shape.Type
             && initialComparers.Index().All(one => IsSameComparer(one.Item, comparers.ElementAtOrDefault(one.Index)));
-        var initial = suits ? place.TakeToFill() : null;
+        var initial = suits ? TakeToFill(place) : null;
         var collection = Register(node, initial ?? Run(shape, () => builder.CreateEmpty(comparers)));
         var items = ReadItems(stored, shape, slot);
         cursor.Running = shape;
@@ -322,18 +323,20 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
 
     private bool IsSameComparer(object? initial, object? stored) =>
         Equals(initial, stored)
-            || (Comparers.NameOf(stored) is null && StateComparer.Compare(shapes, stored, initial).Differences.Count == 0);
+            || (Comparers.NameOf(stored) is null && StateComparer.Compare(shapes, stored, initial).Count == 0);
 
-    private static Array ReadArray(JsonElement node, TypeShape shape, List<Item> items)
+    private Array ReadArray(JsonElement node, JsonElement items, TypeShape shape, Slot slot)
     {
-        var lengths = node.TryGetProperty(ExactFormat.Lengths, out var stored) ? stored.Deserialize<int[]>()! : [items.Count];
-        if (lengths.Aggregate(1L, static (product, length) => checked(product * length)) != items.Count)
+        var count = items.ValueKind == JsonValueKind.String ? items.GetBytesFromBase64().Length : items.GetArrayLength();
+        var lengths = node.TryGetProperty(ExactFormat.Lengths, out var stored) ? stored.Deserialize<int[]>()! : [count];
+        if (lengths.Aggregate(1L, static (product, length) => checked(product * length)) != count)
         {
             throw new FormatException("The lengths of an array do not match its items.");
         }
 
         var array = Array.CreateInstanceFromArrayType(shape.Type, lengths);
-        CollectionBuilder.FillArray(array, items);
+        Register(node, array);
+        CollectionBuilder.FillArray(array, ReadItems(items, shape, slot));
         return array;
     }
 
@@ -388,11 +391,17 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
         return result;
     }
 
-    /// <summary>The member that receives a value, and what its initializer has put there.</summary>
-    private readonly record struct Place(JsonProperty? Member, object? Owner, object? Initial)
+    // Returns the initial value, cleared if it is a collection, or null if it must be replaced. Two members can begin with the same one.
+    private object? TakeToFill(Place place)
     {
-        /// <summary>The initial value, cleared if it is a collection. Null if it must be replaced.</summary>
-        public object? TakeToFill() =>
-            Initial is not null && InitialValues.PrepareToFill(Member!, Member!.ValueProvider!, Owner!, Initial) ? Initial : null;
+        if (place is not { Member: { } member, Owner: { } owner, Initial: { } initial } || !filled.Add(initial))
+        {
+            return null;
+        }
+
+        return InitialValues.PrepareToFill(member, member.ValueProvider!, owner, initial) ? initial : null;
     }
+
+    /// <summary>The member that receives a value, and what its initializer has put there.</summary>
+    private readonly record struct Place(JsonProperty? Member, object? Owner, object? Initial);
 }

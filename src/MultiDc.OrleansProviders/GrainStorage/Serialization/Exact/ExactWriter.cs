@@ -202,17 +202,7 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
             return member.IsConverted;
         }
 
-        if (member.IsArgument || member.Role == MemberRole.Filled)
-        {
-            return true;
-        }
-
-        if (property.Writable)
-        {
-            return SetterProbe.For(shape.Type, property)?.MustCall(owner) != false;
-        }
-
-        return member.Role == MemberRole.Data || member.IsConverted || Scalars.IsDate(member.Type);
+        return SetterProbe.For(shape.Type, property)?.MustCall(owner) != false;
     }
 
     private void WriteFields(object value, TypeShape shape, bool byFields)

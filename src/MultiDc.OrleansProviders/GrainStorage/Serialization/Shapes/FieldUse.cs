@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Reflection;
 using System.Reflection.Emit;
+using System.Runtime.CompilerServices;
+using MultiDc.OrleansProviders.GrainStorage.Json;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 
@@ -12,15 +14,23 @@ internal sealed class FieldUse
 
     private readonly List<FieldInfo> read = [];
     private readonly List<FieldInfo> written = [];
+    private readonly List<FieldInfo> writtenWithLiteral = [];
     private bool makesCalls;
 
     /// <summary>True if the method assigns one field and does nothing else.</summary>
     public bool IsPlainAssignment => !makesCalls && read.Count == 0 && written.Count == 1;
 
-    public static FieldUse Of(MethodInfo? method)
+    /// <summary>True if the method reads one field and calls nothing.</summary>
+    public bool IsPlainRead => !makesCalls && ReadsOneField;
+
+    public bool ReadsOneField => read.Distinct().Count() == 1;
+
+    public static FieldUse Of(MethodBase? method)
     {
         var use = new FieldUse();
         ReadOnlySpan<byte> rest = method?.GetMethodBody()?.GetILAsByteArray();
+        var last = OpCodes.Nop;
+        var hasLiteralOperand = false;
         while (!rest.IsEmpty)
         {
             var code = Codes[rest[0] == OpCodes.Prefix1.Value ? BinaryPrimitives.ReadInt16BigEndian(rest) : rest[0]];
@@ -32,8 +42,15 @@ internal sealed class FieldUse
             else if (code == OpCodes.Stfld)
             {
                 use.written.Add(Resolve(method!, rest));
+                if (hasLiteralOperand)
+                {
+                    use.writtenWithLiteral.Add(use.written[^1]);
+                }
             }
 
+            var isLiteral = code == OpCodes.Ldstr || code.Name!.StartsWith("ldc.", StringComparison.Ordinal);
+            hasLiteralOperand = isLiteral && last == OpCodes.Ldarg_0;
+            last = code;
             use.makesCalls |= code.FlowControl == FlowControl.Call || code == OpCodes.Stsfld;
             rest = rest[OperandBytes(code, rest)..];
         }
@@ -41,12 +58,30 @@ internal sealed class FieldUse
         return use;
     }
 
+    /// <summary>True for a member such as <c>int MaxItems { get; } = 10</c>, which belongs to the code and not to the state.</summary>
+    public static bool IsConstant(PropertyInfo property)
+    {
+        var owner = property.DeclaringType!;
+        if (property.CanWrite || owner.IsValueType
+            || owner.GetField($"<{property.Name}>k__BackingField", ObjectFields.Declared) is not { } field)
+        {
+            return false;
+        }
+
+        FieldUse[] constructors = [.. owner.GetConstructors(ObjectFields.Declared).Where(IsHandWritten).Select(Of)];
+        return constructors is [var only] && only.written.Count(field.HasSameMetadataDefinitionAs) == 1
+            && only.writtenWithLiteral.Exists(field.HasSameMetadataDefinitionAs);
+    }
+
     public bool Reads(FieldInfo field) => read.Exists(field.HasSameMetadataDefinitionAs);
 
     public bool Writes(FieldInfo field) => written.Exists(field.HasSameMetadataDefinitionAs);
 
-    private static FieldInfo Resolve(MethodInfo method, ReadOnlySpan<byte> operand) => method.Module.ResolveField(
-        BinaryPrimitives.ReadInt32LittleEndian(operand), method.DeclaringType!.GetGenericArguments(), method.GetGenericArguments())!;
+    private static bool IsHandWritten(ConstructorInfo constructor) => !constructor.IsDefined(typeof(CompilerGeneratedAttribute));
+
+    private static FieldInfo Resolve(MethodBase method, ReadOnlySpan<byte> operand) => method.Module.ResolveField(
+        BinaryPrimitives.ReadInt32LittleEndian(operand), method.DeclaringType!.GetGenericArguments(),
+        method.IsGenericMethod ? method.GetGenericArguments() : null)!;
 
     private static int OperandBytes(OpCode code, ReadOnlySpan<byte> operand) => code.OperandType switch
     {

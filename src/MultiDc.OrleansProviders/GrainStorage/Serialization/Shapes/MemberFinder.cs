@@ -13,14 +13,16 @@ internal sealed class MemberFinder
 {
     private readonly Type type;
     private readonly ShapeKind kind;
+    private readonly Predicate<Type> isResource;
     private readonly JsonObjectContract? contract;
     private readonly MemberInfo[] declared;
     private readonly Getter[] getters;
     private readonly HashSet<MemberInfo> covered = [];
     private readonly HashSet<string> storageNames = [];
 
-    public MemberFinder(Type type, ShapeKind kind)
+    public MemberFinder(Type type, ShapeKind kind, Predicate<Type> isResource)
     {
+        this.isResource = isResource;
         this.type = type;
         this.kind = kind;
         contract = kind == ShapeKind.Object ? Contracts.Of(type) as JsonObjectContract : null;
@@ -54,6 +56,9 @@ internal sealed class MemberFinder
 
     /// <summary>Public getters that assign a compared field on first use.</summary>
     public HashSet<PropertyInfo> LazyGetters { get; } = [];
+
+    // Orleans stores no unmarked field of such a class, not even those of a base class such as an aggregate root with pending events.
+    private bool IsSerializedByOrleans => kind == ShapeKind.Object && type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false);
 
     private static string NameOf(MemberInfo member) => member.Name.StartsWith('<') ? member.Name.Split('<', '>')[1] : member.Name;
 
@@ -110,7 +115,11 @@ internal sealed class MemberFinder
             storage ??= member;
         }
 
-        covered.UnionWith([member, field ?? member]);
+        if (role != MemberRole.Filled)
+        {
+            covered.UnionWith([member, field ?? member]);
+        }
+
         Members.Add(new(member.Name, property.PropertyType, member.DeclaringType!, role, property.ValueProvider!)
         {
             Property = property,
@@ -128,7 +137,13 @@ internal sealed class MemberFinder
             return MemberRole.Data;
         }
 
-        if (field is not null && !MarksMembers(member.DeclaringType!) && !IsLeftOut(field))
+        if (member is PropertyInfo constant && FieldUse.IsConstant(constant))
+        {
+            // Its field is still compared, in case the constructor assigns it only under a condition.
+            return null;
+        }
+
+        if (field is not null && !MarksMembers(member.DeclaringType!) && !IsLeftOut(field) && !isResource(field.FieldType))
         {
             return MemberRole.Exposed;
         }
@@ -146,7 +161,8 @@ internal sealed class MemberFinder
         }
 
         return owner => isWanted?.Invoke(owner) != false
-            && Contracts.TryGet(() => property.ValueProvider!.GetValue(owner)) is { } value && ObjectFields.Holds(owner, value)
+            && Contracts.TryGet(() => property.ValueProvider!.GetValue(owner)) is { } value
+            && (ObjectFields.Holds(owner, value) || (value is IEnumerable && value == property.ValueProvider!.GetValue(owner)))
             && (value is not IEnumerable || Collections.IsMutable(value));
     }
 
@@ -167,7 +183,7 @@ internal sealed class MemberFinder
 
     private void AddField(FieldInfo field, bool hasOnlyFields)
     {
-        var lazy = Array.Find(getters, one => one.IsPublic && one.Use.Writes(field));
+        var lazy = Array.Find(getters, one => one.IsPublic && !HiddenMembers.IsIgnored(one.Property) && one.Use.Writes(field));
         var role = RoleOfField(field, hasOnlyFields, isLazy: lazy is not null);
         if (role is null or MemberRole.Unmarked)
         {
@@ -203,7 +219,7 @@ internal sealed class MemberFinder
             return Platform.IsOrleans(owner) ? MemberRole.Private : MemberRole.Data;
         }
 
-        if (MarksMembers(owner))
+        if (MarksMembers(owner) || (!hasOnlyFields && IsSerializedByOrleans))
         {
             var isVisible = field.IsPublic || Array.Exists(getters, one => one.IsPublic && one.Use.Reads(field));
             var isOptIn = contract?.MemberSerialization == MemberSerialization.OptIn;
@@ -217,13 +233,32 @@ internal sealed class MemberFinder
             return null;
         }
 
-        if (!isLazy && (hasOnlyFields || (isShown && MayBeSet(field))))
+        // A field with an interface may hold a strategy that the grain assigns when it activates.
+        var mayBeStrategy = field.FieldType.IsInterface && !field.FieldType.IsAssignableTo(typeof(IEnumerable));
+        if (!isLazy && (hasOnlyFields || (isShown && MayBeSet(field) && !mayBeStrategy)))
         {
             return MemberRole.Exposed;
         }
 
-        return MemberRole.Private;
+        return IsGuard(field) ? MemberRole.Unmarked : MemberRole.Private;
     }
+
+    // As in "if (!isSubscribed) { ...; isSubscribed = true; }", which must run again after each activation. A number
+    // counts too if it tracks an ignored field, such as the items that are already in an index.
+    private bool IsGuard(FieldInfo field)
+    {
+        if (!field.FieldType.IsPrimitive || kind != ShapeKind.Object || type.IsValueType)
+        {
+            return false;
+        }
+
+        FieldUse[] readers = [.. declared.OfType<MethodInfo>().Select(FieldUse.Of).Where(use => use.Reads(field))];
+        return readers.Length > 0
+            && Array.TrueForAll(readers, use => use.Writes(field) && (field.FieldType == typeof(bool) || UsesIgnoredField(use)));
+    }
+
+    private bool UsesIgnoredField(FieldUse use) =>
+        declared.OfType<FieldInfo>().Any(one => use.Reads(one) && one.FieldType.IsAssignableTo(typeof(IEnumerable)) && IsLeftOut(one));
 
     // The application has said that the field is not stored, or decides how its property is stored.
     private bool IsLeftOut(FieldInfo field)
@@ -234,7 +269,23 @@ internal sealed class MemberFinder
             return true;
         }
 
-        return !field.IsDefined(typeof(IdAttribute)) && Array.Exists(getters, one => one.Shows(field) && IsControlled(one.Property));
+        return !field.IsDefined(typeof(IdAttribute)) && Array.Exists(getters, one => IsControlled(one.Property) && IsBehind(field, one));
+    }
+
+    // A property that is merely computed from a field, such as a filtered list, says nothing about it if another one shows the field.
+    private bool IsBehind(FieldInfo field, Getter getter)
+    {
+        if (FieldUse.Of(getter.Property.SetMethod).Writes(field) && field.FieldType == getter.Property.PropertyType)
+        {
+            return true;
+        }
+
+        if (!getter.Shows(field) || !(getter.Use.ReadsOneField || getter.Use.Writes(field)))
+        {
+            return false;
+        }
+
+        return getter.Use.IsPlainRead || !Array.Exists(getters, one => one.IsPublic && one.Shows(field) && !IsControlled(one.Property));
     }
 
     private bool IsControlled(PropertyInfo property) =>
@@ -247,7 +298,7 @@ internal sealed class MemberFinder
     {
         foreach (var method in declared.OfType<MethodInfo>())
         {
-            if (method.Name == nameof(GetHashCode) && FieldUse.Of(method).Writes(field))
+            if (method.Name == nameof(GetHashCode) && IsHashCode(field, FieldUse.Of(method)))
             {
                 return true;
             }
@@ -261,6 +312,11 @@ internal sealed class MemberFinder
 
         return false;
     }
+
+    private static bool IsHashCode(FieldInfo field, FieldUse getHashCode) =>
+        getHashCode.Writes(field)
+        || (getHashCode.IsPlainRead && getHashCode.Reads(field) && field is { IsPrivate: true, IsInitOnly: true }
+            && !field.IsDefined(typeof(IdAttribute)) && field.Name.Contains("hash", StringComparison.OrdinalIgnoreCase));
 
     private bool IsExtensionData(FieldInfo field) =>
         field.IsDefined(typeof(JsonExtensionDataAttribute))

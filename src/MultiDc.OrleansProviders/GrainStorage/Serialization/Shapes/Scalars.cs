@@ -25,8 +25,6 @@ internal static class Scalars
 
     public static bool Includes(Type type) => type.IsEnum || Parsers.ContainsKey(type);
 
-    public static bool IsDate(Type type) => type == typeof(DateTime) || type == typeof(DateTimeOffset) || type == typeof(DateOnly);
-
     public static string Format(object value) => value switch
     {
         byte[] bytes => Convert.ToBase64String(bytes),

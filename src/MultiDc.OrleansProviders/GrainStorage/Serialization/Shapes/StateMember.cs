@@ -18,7 +18,7 @@ internal enum MemberRole
     /// <summary>It has no setter, but JSON fills the object that it returns.</summary>
     Filled,
 
-    /// <summary>It is visible from outside, but its class marks other members and not this one. It is never stored.</summary>
+    /// <summary>It is compared but never stored: a visible member that its class has not marked, or a flag that guards a setup.</summary>
     Unmarked,
 }
 

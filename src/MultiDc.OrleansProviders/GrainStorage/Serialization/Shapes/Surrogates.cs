@@ -22,7 +22,6 @@ internal sealed record Surrogate(Type Type, Type ContentType, Func<object, objec
 internal static class Surrogates
 {
     private const int MaxJsonDepth = 1000;
-    private const SaveOptions Unformatted = SaveOptions.DisableFormatting;
 
     private static readonly JsonDocumentOptions Lenient =
         new() { MaxDepth = MaxJsonDepth, AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
@@ -33,7 +32,9 @@ internal static class Surrogates
         Of<JsonElement, string?>(
             static one => one.ValueKind == JsonValueKind.Undefined ? null : one.GetRawText(),
             static text => text is null ? default : JsonElement.Parse(text, Lenient)),
-        OfNode<JsonObject>(), OfNode<JsonArray>(), OfNode<JsonValue>(),
+        Of<JsonObject, Dictionary<string, JsonNode?>>(ToMembers, ToJsonObject),
+        Of<JsonArray, JsonNode?[]>(static one => [.. one], static items => new(items)),
+        Of<JsonValue, string>(ToText, ToJsonValue),
         Of<JObject, Dictionary<string, JToken>>(
             static one => one.Properties().ToDictionary(static member => member.Name, static member => member.Value),
             static members => new(members.Select(static member => new JProperty(member.Key, member.Value)))),
@@ -46,10 +47,8 @@ internal static class Surrogates
     [
         .. OfJson,
         Of<JsonDocument, string>(static one => one.RootElement.GetRawText(), static text => JsonDocument.Parse(text, Lenient)),
-        Of<XElement, string>(static one => one.ToString(Unformatted), static text => XElement.Parse(text, LoadOptions.PreserveWhitespace)),
-        Of<XDocument, string>(
-            static one => $"{one.Declaration}{one.ToString(Unformatted)}",
-            static text => text.Length == 0 ? new() : XDocument.Parse(text, LoadOptions.PreserveWhitespace)),
+        Of<XElement, object?[]>(XmlPart.Of, static part => (XElement)XmlPart.ToXml(part)),
+        Of<XDocument, object?[]>(XmlPart.Of, static part => (XDocument)XmlPart.ToXml(part)),
         Of<StringBuilder, string>(static one => one.ToString(), static text => new(text)),
         Of<BitArray, bool[]>(static one => [.. one.Cast<bool>()], static bits => new(bits)),
         Of<DictionaryEntry, object?[]>(static one => [one.Key, one.Value], static pair => new(pair[0]!, pair[1])),
@@ -103,10 +102,25 @@ internal static class Surrogates
         return Of(wrapper => (TInner)inner.GetValue(wrapper)!, wrap);
     }
 
-    private static Surrogate OfNode<T>()
-        where T : JsonNode => Of<T, (string Json, bool IgnoresCase)>(
-        static one => (one.ToJsonString(), one.Options?.PropertyNameCaseInsensitive == true),
-        static node => (T)JsonNode.Parse(node.Json, new() { PropertyNameCaseInsensitive = node.IgnoresCase }, Lenient)!);
+    // An assigned string is kept as it is, because writing it as JSON would replace half of a surrogate pair.
+    private static string ToText(JsonValue value)
+    {
+        if (value.TryGetValue<JsonElement>(out var parsed))
+        {
+            return parsed.GetRawText();
+        }
+
+        return value.TryGetValue<string>(out var text) ? $"'{text}" : value.ToJsonString();
+    }
+
+    private static JsonValue ToJsonValue(string text) =>
+        text.StartsWith('\'') ? JsonValue.Create(text[1..]) : JsonValue.Create(JsonElement.Parse(text))!;
+
+    private static Dictionary<string, JsonNode?> ToMembers(JsonObject node) =>
+        new(node, node.Options?.PropertyNameCaseInsensitive == true ? StringComparer.OrdinalIgnoreCase : null);
+
+    private static JsonObject ToJsonObject(Dictionary<string, JsonNode?> members) =>
+        new(members, new() { PropertyNameCaseInsensitive = members.Comparer == StringComparer.OrdinalIgnoreCase });
 
     private static MemoryStream ToStream((byte[] Bytes, long Position) content)
     {

@@ -32,7 +32,7 @@ internal enum Conversion
 /// <summary>Describes the content of the values of one type.</summary>
 internal sealed class TypeShape
 {
-    public TypeShape(Type type, JsonSerializerSettings settings)
+    public TypeShape(Type type, JsonSerializerSettings settings, Predicate<Type> isResource)
     {
         Type = type;
         Contract = Contracts.Of(type);
@@ -48,7 +48,7 @@ internal sealed class TypeShape
 
         if (Kind == ShapeKind.Object || Collection?.StoredType == type || (Kind == ShapeKind.Converted && !HasConverter))
         {
-            var finder = new MemberFinder(type, Kind);
+            var finder = new MemberFinder(type, Kind, isResource);
             Members = [.. finder.Members];
             UnstoredFields = [.. finder.UnstoredFields];
             LazyGetters = [.. finder.LazyGetters];

@@ -21,13 +21,18 @@ internal sealed class TypeShapes(JsonSerializerSettings settings, IServiceProvid
 
     public JsonSerializerSettings Settings => settings;
 
-    public TypeShape Of(Type type) => shapes.GetOrAdd(type, static (one, settings) => new(one, settings), settings);
+    public TypeShape Of(Type type) => shapes.GetOrAdd(type, static (one, self) => new(one, self.Settings, self.IsResource), this);
 
     /// <summary>True for something that belongs to this process, such as a lock or a service, in a member that need not be data.</summary>
     public bool HoldsResource(StateMember member, object? value) =>
-        member.Role != MemberRole.Data && value is not null && (IsResource(member.Type) || IsResource(value.GetType()));
+        value is not null && (IsResourceIn(member, member.Type) || IsResourceIn(member, value.GetType()));
 
-    public bool IsResource(Type type) => resources.GetOrAdd(type, static (one, self) => self.FindIsResource(one), this);
+    /// <summary>JSON fills the public members of an application's object, even if its class is disposable or also a service.</summary>
+    public bool IsResourceIn(StateMember member, Type type) =>
+        member.Role != MemberRole.Data && IsResource(type)
+        && (member.Role != MemberRole.Filled || Platform.Owns(type) || type.IsAssignableTo(typeof(Delegate)));
+
+    private bool IsResource(Type type) => resources.GetOrAdd(type, static (one, self) => self.FindIsResource(one), this);
 
     private bool FindIsResource(Type type)
     {
