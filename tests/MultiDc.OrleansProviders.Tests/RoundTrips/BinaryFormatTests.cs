@@ -93,8 +93,13 @@ public sealed class BinaryFormatTests : StoredStateTests
         Assert.Contains("nested too deeply", refusal.Message, StringComparison.Ordinal);
     }
 
+#pragma warning disable ORLEANS0004 // These classes have members without [Id] on purpose.
     [GenerateSerializer]
-    internal sealed record Link(Link? Next);
+    internal sealed class Link(Link? next)
+    {
+        [Id(0)]
+        public Link? Next { get; } = next;
+    }
 
     [GenerateSerializer]
     internal sealed class Viewing

@@ -69,10 +69,11 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
         var usesOtherConstructor = !skipsConstructor && contract is JsonObjectContract { OverrideCreator: not null };
         foreach (var field in shape.UnstoredFields)
         {
-            var needsConstructor = skipsConstructor || field.IsInitOnly || field.FieldType.IsAssignableTo(typeof(Delegate));
-            if (usesOtherConstructor || (needsConstructor && StateComparer.Lacks(field, written, read)))
+            var needsCode = skipsConstructor || HasAccessorCode(shape) || field.IsInitOnly
+                || field.FieldType.IsAssignableTo(typeof(Delegate));
+            if (usesOtherConstructor || (needsCode && StateComparer.Lacks(field, written, read)))
             {
-                return $"{path}.{field.Name} has no [Id], and would lose what a constructor may have put there.";
+                return $"{path}.{field.Name} has no [Id], and would lose what a constructor or setter may have put there.";
             }
         }
 
@@ -88,7 +89,9 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
         }
 
         var owner = shapes.Of(member.Owner);
-        return owner.Contract.DefaultCreator is null
-            || Array.Exists(owner.Members, static one => one is { IsComputed: true, Role: MemberRole.Data });
+        return owner.Contract.DefaultCreator is null || HasAccessorCode(owner);
     }
+
+    private static bool HasAccessorCode(TypeShape shape) =>
+        Array.Exists(shape.Members, static one => one is { IsComputed: true, Role: MemberRole.Data });
 }

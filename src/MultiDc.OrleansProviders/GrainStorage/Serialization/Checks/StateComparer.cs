@@ -92,7 +92,8 @@ internal sealed class StateComparer
             path = path.Converted();
         }
 
-        if (written is null || read is null)
+        // No copy of a task ever completes, so its getters would block.
+        if (written is null || read is null || written is Task)
         {
             Report(path);
         }
@@ -257,6 +258,12 @@ internal sealed class StateComparer
             Report(path, Severity.Doubtful);
         }
 
+        // In a cycle, an object can be added to a set before the members that make its hash code are restored.
+        if (!readShape.Collection.FindsItsKeys(read) && collection.FindsItsKeys(written))
+        {
+            Report(path, Severity.Doubtful);
+        }
+
         if (items.Count > 1 && (collection.IsUnordered || readShape.Collection.IsUnordered))
         {
             copies = Matcher.Arrange(items, copies);
@@ -278,7 +285,7 @@ internal sealed class StateComparer
 
     private static bool HaveSameLengths(object written, object read)
     {
-        if (written is not Array { Rank: > 1 } array)
+        if (written is not Array array || array.GetType().IsSZArray)
         {
             return true;
         }

@@ -125,7 +125,7 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
 
     private void WriteDefinition(object value, TypeShape shape, Slot slot, bool widens)
     {
-        if (value is Delegate)
+        if (value is Delegate or Task)
         {
             throw UnstorableValueException.Of(shape.Type);
         }
@@ -220,7 +220,9 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
     {
         var path = cursor.Path;
         var isOpen = false;
-        foreach (var member in shape.Members)
+
+        // Plain values come first, so that the object has its hash code before a cycle adds it to a set.
+        foreach (var member in shape.Members.OrderBy(static one => one.IsComputed || !Scalars.Includes(one.Type)))
         {
             if (plan.Excludes(member) || member.IsPresent?.Invoke(owner) == false || !isSelected(member))
             {

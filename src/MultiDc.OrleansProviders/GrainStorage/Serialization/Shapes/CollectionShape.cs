@@ -23,6 +23,7 @@ internal sealed class CollectionShape
     ];
 
     private readonly Func<object, List<Item>> read = ReadSequence;
+    private readonly Func<object, bool>? findsKeys;
     private readonly ComparerSlot[] comparers;
     private readonly object? unset;
 
@@ -49,6 +50,13 @@ internal sealed class CollectionShape
         var isCustom = !type.IsArray && !Platform.IsDotNet(type)
             && ObjectFields.CollectionFieldsOf(type).Any(static one => IsHashed(one.FieldType));
         IsUnordered = isCustom || IsHashed(type);
+        var key = pair?[0] ?? ArgumentsOf(type, typeof(ISet<>))?[0];
+        if (key is not null && !Scalars.Includes(key))
+        {
+            findsKeys = typeof(CollectionShape).GetMethod(nameof(FindsKeys), BindingFlags.Static | BindingFlags.NonPublic)!
+                .MakeGenericMethod(key, ValueType).CreateDelegate<Func<object, bool>>();
+        }
+
         comparers = FindComparers(type);
         unset = type.IsValueType ? RuntimeHelpers.GetUninitializedObject(type) : null;
         StoredType = IsView(type) ? typeof(List<>).MakeGenericType(element) : TypeShape.PublicBaseOf(type);
@@ -77,6 +85,16 @@ internal sealed class CollectionShape
 
     /// <summary>The comparer of the keys, and then that of the values, if the collection has them. Null stands for the default.</summary>
     public object?[] ComparersOf(object collection) => comparers.Length == 0 ? [] : [.. comparers.Select(slot => slot.Get(collection))];
+
+    /// <summary>False for a set or dictionary in which the lookup of one of its own keys fails.</summary>
+    public bool FindsItsKeys(object collection) => findsKeys?.Invoke(collection) != false;
+
+    private static bool FindsKeys<TKey, TValue>(object collection) => collection switch
+    {
+        ISet<TKey> set => set.All(set.Contains),
+        IDictionary<TKey, TValue> dictionary => dictionary.Keys.All(dictionary.ContainsKey),
+        _ => true,
+    };
 
     private static bool IsHashed(Type type) => Array.Exists(OrderedByHash, one => Is(type, one));
 

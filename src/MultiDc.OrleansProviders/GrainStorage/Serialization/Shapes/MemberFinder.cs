@@ -233,9 +233,12 @@ internal sealed class MemberFinder
             return null;
         }
 
+        // A class of .NET keeps its content in collections, as an identity does with its claims.
+        var isContent = Platform.IsDotNet(owner) && field.FieldType.IsGenericType && field.FieldType.IsAssignableTo(typeof(IEnumerable));
+
         // A field with an interface may hold a strategy that the grain assigns when it activates.
         var mayBeStrategy = field.FieldType.IsInterface && !field.FieldType.IsAssignableTo(typeof(IEnumerable));
-        if (!isLazy && (hasOnlyFields || (isShown && MayBeSet(field) && !mayBeStrategy)))
+        if (!isLazy && (hasOnlyFields || isContent || (isShown && MayBeSet(field) && !mayBeStrategy)))
         {
             return MemberRole.Exposed;
         }

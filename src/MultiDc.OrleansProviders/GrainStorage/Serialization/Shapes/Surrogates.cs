@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections;
+using System.Collections.Concurrent;
 using System.Collections.ObjectModel;
 using System.Collections.Specialized;
 using System.Reflection;
@@ -69,7 +70,7 @@ internal static class Surrogates
         var visible = TypeShape.PublicBaseOf(type);
         var candidates = NonGeneric;
         if (visible.IsGenericType && !visible.ContainsGenericParameters
-            && visible.Namespace is "System" or "System.Buffers" or "System.Collections.ObjectModel"
+            && visible.Namespace is "System" or "System.Buffers" or "System.Collections.ObjectModel" or "System.Collections.Concurrent"
             && visible.GenericTypeArguments is { Length: <= 2 } arguments && !arguments.Any(static one => one.IsByRefLike))
         {
             candidates = (Surrogate[])typeof(Surrogates).GetMethod(nameof(Generic), BindingFlags.Static | BindingFlags.NonPublic)!
@@ -85,6 +86,8 @@ internal static class Surrogates
         Of<Memory<T>, T[]>(static one => one.ToArray(), static items => items),
         Of<ReadOnlyMemory<T>, T[]>(static one => one.ToArray(), static items => items),
         Of<ReadOnlySequence<T>, T[]>(static one => one.ToArray(), static items => new(items)),
+        Of<BlockingCollection<T>, (T[] Items, int Capacity, bool IsComplete)>(
+            static one => ([.. one], one.BoundedCapacity, one.IsAddingCompleted), ToBlocking),
         OfWrapper<ReadOnlyCollection<T>, IList<T>>("Items", static inner => new(inner)),
         OfWrapper<ReadOnlyObservableCollection<T>, ObservableCollection<T>>("Items", static inner => new(inner)),
         OfWrapper<ReadOnlySet<T>, ISet<T>>("Set", static inner => new(inner)),
@@ -121,6 +124,18 @@ internal static class Surrogates
 
     private static JsonObject ToJsonObject(Dictionary<string, JsonNode?> members) =>
         new(members, new() { PropertyNameCaseInsensitive = members.Comparer == StringComparer.OrdinalIgnoreCase });
+
+    private static BlockingCollection<T> ToBlocking<T>((T[] Items, int Capacity, bool IsComplete) content)
+    {
+        var items = new ConcurrentQueue<T>(content.Items);
+        BlockingCollection<T> collection = content.Capacity < 0 ? new(items) : new(items, content.Capacity);
+        if (content.IsComplete)
+        {
+            collection.CompleteAdding();
+        }
+
+        return collection;
+    }
 
     private static MemoryStream ToStream((byte[] Bytes, long Position) content)
     {

@@ -104,6 +104,11 @@ internal sealed class TypeShape
 
     public static Type PublicBaseOf(Type type)
     {
+        if (type.IsAssignableTo(typeof(Type)))
+        {
+            return typeof(Type);
+        }
+
         var visible = type;
         while (Platform.IsDotNet(visible) && !visible.IsArray && !visible.IsPublic && !visible.IsNestedPublic
             && visible.BaseType is { } next)
