@@ -180,8 +180,8 @@ public sealed class RoundTripTests : ProviderTests
     {
         former.Put("0", Ada, Preferences.Changed());
         AssertSame(Preferences.Changed(), await ReadAsync<Preferences>());
-        former.Put($"{++writes}", Ada, new Random());
-        await Assert.ThrowsAsync<MultiDcRejectedException>(ReadAsync<Random>);
+        former.Put($"{++writes}", Ada, new Positional<int, Random>(1, new()));
+        await Assert.ThrowsAsync<MultiDcRejectedException>(ReadAsync<Positional<int, Random>>);
     }
 
     [Fact]

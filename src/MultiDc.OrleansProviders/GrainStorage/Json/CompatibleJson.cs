@@ -41,6 +41,10 @@ internal sealed class CompatibleJson
         reading = new(
             new(complete) { ContractResolver = new ReadingResolver(settings, runsCallbacks: true) },
             new(complete) { ContractResolver = new ReadingResolver(settings, runsCallbacks: false) });
+        var writingOlder = new JsonSerializerSettings(settings)
+        {
+            ContractResolver = JsonConvert.DefaultSettings?.Invoke().ContractResolver ?? new NonBlockingResolver(),
+        };
         var checkingOlder = new Readers(
             new(settings) { ContractResolver = new OlderReadingResolver(runsCallbacks: true) },
             new(settings) { ContractResolver = new OlderReadingResolver(runsCallbacks: false) });
@@ -49,7 +53,7 @@ internal sealed class CompatibleJson
             new(Writing(includesHidden: false, probesSetters: true), reading, static _ => true),
             new(complete, reading, static best => !best.IsUsable || best.Differences.Exists(static one => one.Cause == Cause.Value)),
             new(new(complete) { NullValueHandling = NullValueHandling.Ignore }, reading, static best => best.Content is null),
-            new(settings, checkingOlder, static best => !best.HasNothing(Severity.Loss)),
+            new(writingOlder, checkingOlder, static best => !best.HasNothing(Severity.Loss)),
             new(Writing(includesHidden: true, probesSetters: false), reading, LacksHiddenMember),
         ];
 

@@ -7,7 +7,7 @@ namespace MultiDc.OrleansProviders.GrainStorage.Json;
 /// <summary>
 /// Checks format 1. It reads as Orleans' serializer does, except that it leaves out the members for which that would fill a shared value.
 /// </summary>
-internal sealed class OlderReadingResolver(bool runsCallbacks) : DefaultContractResolver
+internal sealed class OlderReadingResolver(bool runsCallbacks) : NonBlockingResolver
 {
     protected override JsonObjectContract CreateObjectContract(Type objectType)
     {

@@ -8,7 +8,7 @@ using Newtonsoft.Json.Serialization;
 namespace MultiDc.OrleansProviders.GrainStorage.Json;
 
 /// <summary>Makes stored values override the initial values of members.</summary>
-internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runsCallbacks) : DefaultContractResolver
+internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runsCallbacks) : NonBlockingResolver
 {
     protected override JsonObjectContract CreateObjectContract(Type objectType)
     {

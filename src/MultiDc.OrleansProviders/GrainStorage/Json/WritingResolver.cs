@@ -8,7 +8,7 @@ namespace MultiDc.OrleansProviders.GrainStorage.Json;
 /// Omits the default of a struct or a converted member unless it must override an initial value. Many such defaults cannot be written or
 /// read, such as that of <c>ImmutableArray</c>.
 /// </summary>
-internal sealed class WritingResolver(JsonSerializerSettings settings, bool includesHidden, bool probesSetters) : DefaultContractResolver
+internal sealed class WritingResolver(JsonSerializerSettings settings, bool includesHidden, bool probesSetters) : NonBlockingResolver
 {
     protected override JsonObjectContract CreateObjectContract(Type objectType)
     {

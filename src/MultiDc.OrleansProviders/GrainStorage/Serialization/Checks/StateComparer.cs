@@ -185,7 +185,7 @@ internal sealed class StateComparer
             RunGetter(getter, read);
         }
 
-        foreach (var member in shape.Members)
+        foreach (var member in shape.MembersBeforeViews)
         {
             if (member.IsPresent is null || (member.IsPresent(written) && (member.Role != MemberRole.Filled || member.IsPresent(read))))
             {

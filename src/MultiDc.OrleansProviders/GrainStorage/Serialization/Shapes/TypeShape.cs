@@ -88,6 +88,9 @@ internal sealed class TypeShape
 
     public StateMember[] Members { get; } = [];
 
+    /// <summary>The same members, ordered so that a difference is reported for a field and not for the property that shows it.</summary>
+    public StateMember[] MembersBeforeViews => field ??= [.. Members.OrderBy(static one => one.Role == MemberRole.Filled)];
+
     public FieldInfo[] UnstoredFields { get; } = [];
 
     public PropertyInfo[] LazyGetters { get; } = [];
