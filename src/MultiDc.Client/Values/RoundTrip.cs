@@ -21,10 +21,10 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
     // Maps an object to the copy that it matches, so that an object with many references to it is compared only once.
     private readonly Dictionary<object, object> matched = new(ReferenceEqualityComparer.Instance);
 
-    private int lostComparers;
+    private int lostDetails;
     private int memoryDepth;
 
-    /// <returns>The number of collections that come back with the same elements, but with another comparer.</returns>
+    /// <returns>The number of comparers and media types that do not come back.</returns>
     /// <exception cref="ArgumentException">The value does not come back as it is.</exception>
     public static int Require<T>(T value, Func<T?> readBack, JsonTypeInfo<T> json)
     {
@@ -55,7 +55,7 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
                 $"{NameOf(typeof(T))}{loss}. {remedy}, or mark it [JsonIgnore] if it need not be stored", nameof(value));
         }
 
-        return trip.lostComparers;
+        return trip.lostDetails;
     }
 
     private string? FindLoss<T>(T value, Func<T?> readBack, JsonTypeInfo<T> json)
@@ -88,7 +88,7 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         // Properties that remember their result have run for the value, but not yet for the copy.
         JsonSerializer.Serialize(Stream.Null, copy!, json);
         matched.Clear();
-        lostComparers = 0;
+        lostDetails = 0;
         return FindLoss(value, copy);
     }
 
@@ -133,6 +133,11 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         if (put is string text)
         {
             return text.Equals(back) ? null : FindLossOfText(text, back);
+        }
+
+        if (put is BinaryData data && data.MediaType != (back as BinaryData)?.MediaType)
+        {
+            lostDetails++;
         }
 
         // Converters are trusted, because they may round on purpose. Those of Orleans, however, damage a key that is not valid UTF-8.
@@ -236,7 +241,7 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
 
         if (loss is null && !CollectionComparers.AreAlike(CollectionComparers.Of(put), CollectionComparers.Of(back)))
         {
-            lostComparers++;
+            lostDetails++;
         }
 
         if (loss is not null || put.GetType() != back.GetType())

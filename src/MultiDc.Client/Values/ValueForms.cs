@@ -10,19 +10,19 @@ namespace MultiDc.Client.Values;
 /// </summary>
 internal static class ValueForms
 {
-    private static readonly JsonSerializerOptions WithoutUnsetMembers = new(WholeValues.WithComparers)
+    private static readonly JsonSerializerOptions WithoutUnsetMembers = new(WholeValues.WithAnnotations)
     {
-        TypeInfoResolver = WholeValues.WithComparers.TypeInfoResolver!.WithAddedModifier(OmitUnsetMembers),
+        TypeInfoResolver = WholeValues.WithAnnotations.TypeInfoResolver!.WithAddedModifier(OmitUnsetMembers),
     };
 
     /// <exception cref="ArgumentException">The value does not come back in any form.</exception>
     public static byte[] Write<T>(T value)
     {
         var (ordinary, used) = WholeValues.Write(value);
-        int lostComparers;
+        int lostDetails;
         try
         {
-            lostComparers = Check(value, ordinary, used);
+            lostDetails = Check(value, ordinary, used);
         }
         catch (ArgumentException)
         {
@@ -34,21 +34,21 @@ internal static class ValueForms
             throw;
         }
 
-        if (lostComparers == 0)
+        if (lostDetails == 0)
         {
             return ordinary;
         }
 
-        // Earlier releases accepted a value without its comparers, so one that cannot be stored is no reason to refuse the put.
-        return TryWrite(value, WholeValues.WithComparers, lostComparers - 1) ?? ordinary;
+        // Earlier releases accepted a value without its comparers and media types, so their loss is no reason to refuse the put.
+        return TryWrite(value, WholeValues.WithAnnotations, lostDetails - 1) ?? ordinary;
     }
 
-    private static byte[]? TryWrite<T>(T value, JsonSerializerOptions options, int maxLostComparers)
+    private static byte[]? TryWrite<T>(T value, JsonSerializerOptions options, int maxLostDetails)
     {
         try
         {
-            var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
-            return Check(value, bytes, options) <= maxLostComparers ? bytes : null;
+            var bytes = RootComparer.Append(JsonSerializer.SerializeToUtf8Bytes(value, options), value);
+            return Check(value, bytes, options) <= maxLostDetails ? bytes : null;
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {

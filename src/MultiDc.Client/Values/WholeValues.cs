@@ -29,9 +29,9 @@ internal static class WholeValues
     };
 
     /// <summary>The options that also write and read the comparers of collections.</summary>
-    public static JsonSerializerOptions WithComparers { get; } = new(Options)
+    public static JsonSerializerOptions WithAnnotations { get; } = new(Options)
     {
-        TypeInfoResolver = Options.TypeInfoResolver!.WithAddedModifier(ComparerAnnotations.AddTo),
+        TypeInfoResolver = Options.TypeInfoResolver!.WithAddedModifier(MemberAnnotations.AddTo),
     };
 
     /// <summary>The options that read what the given ones write.</summary>
@@ -51,14 +51,16 @@ internal static class WholeValues
         }
     }
 
-    public static T? Read<T>(ReadOnlyMemory<byte> bytes)
+    public static T? Read<T>(ReadOnlyMemory<byte> bytes) => RootComparer.Restore(bytes.Span, ReadJson<T>(bytes));
+
+    private static T? ReadJson<T>(ReadOnlyMemory<byte> bytes)
     {
         var before = restored;
-        var comparersBefore = ComparerAnnotations.Restored;
+        var annotationsBefore = MemberAnnotations.Restored;
         try
         {
-            var whole = JsonSerializer.Deserialize<T>(bytes.Span, ReadingWith(WithComparers));
-            var writtenWith = ComparerAnnotations.Restored == comparersBefore ? Options : WithComparers;
+            var whole = JsonSerializer.Deserialize<T>(bytes.Span, ReadingWith(WithAnnotations));
+            var writtenWith = MemberAnnotations.Restored == annotationsBefore ? Options : WithAnnotations;
             return restored == before ? whole : Better(whole, bytes, writtenWith);
         }
         catch (Exception exception) when (IsOfType(exception))

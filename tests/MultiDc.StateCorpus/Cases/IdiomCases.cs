@@ -98,8 +98,7 @@ internal static class IdiomCases
             refusable: true);
         corpus.Member("idiom/delegate", () => (Func<int>)(() => 1), v => Print(v()), refusable: true);
         corpus.Member("idiom/task", () => Task.FromResult(1), v => Print(v.IsCompleted), refusable: true);
-        corpus.Member("idiom/media-type", () => new BinaryData("a", "text/plain"), v => Print(v.MediaType), refusable: true)
-            .MayDifferAsValue = true;
+        corpus.Member("idiom/media-type", () => new BinaryData("a", "text/plain"), v => Print(v.MediaType), refusable: true);
         corpus.Member(
             "idiom/claims",
             () => new System.Security.Claims.ClaimsIdentity([new("role", "admin")], "cookie"),

@@ -7,9 +7,10 @@ namespace MultiDc.Client.Values;
 
 /// <summary>
 /// Stores the comparer of a member's collection in an additional property, such as <c>"tags@comparer":"OrdinalIgnoreCase"</c>.
+/// The media type of a <see cref="BinaryData"/> is stored in the same way.
 /// Earlier releases ignore the property. It never names a type, so stored data cannot choose which code runs.
 /// </summary>
-internal static class ComparerAnnotations
+internal static class MemberAnnotations
 {
     // Stands for the comparer that the member has in a new object.
     private const string Initial = "Initial";
@@ -22,7 +23,7 @@ internal static class ComparerAnnotations
         ["InvariantCultureIgnoreCase"] = StringComparer.InvariantCultureIgnoreCase,
     };
 
-    /// <summary>The number of comparers that this thread has restored.</summary>
+    /// <summary>The number of annotations that this thread has restored.</summary>
     [field: ThreadStatic]
     public static int Restored { get; private set; }
 
@@ -35,14 +36,34 @@ internal static class ComparerAnnotations
 
         foreach (var member in type.Properties.Where(MayHaveComparer).ToList())
         {
-            var annotation = type.CreateJsonPropertyInfo(typeof(string), $"{member.Name}@comparer");
-            annotation.Order = int.MaxValue;
+            var annotation = Add(type, $"{member.Name}@comparer");
             annotation.Get = owner => FindName(type, member, owner);
             annotation.Set = (owner, name) => Restore(type, member, owner, (string?)name);
-            annotation.ShouldSerialize = static (_, name) => name is not null;
-            type.Properties.Add(annotation);
+        }
+
+        foreach (var member in type.Properties.Where(MayHaveMediaType).ToList())
+        {
+            var annotation = Add(type, $"{member.Name}@mediaType");
+            annotation.Get = owner => ((BinaryData?)member.Get!(owner))?.MediaType;
+            annotation.Set = (owner, name) =>
+            {
+                member.Set!(owner, ((BinaryData?)member.Get!(owner))?.WithMediaType((string?)name));
+                Restored++;
+            };
         }
     }
+
+    private static JsonPropertyInfo Add(JsonTypeInfo type, string name)
+    {
+        var annotation = type.CreateJsonPropertyInfo(typeof(string), name);
+        annotation.Order = int.MaxValue;
+        annotation.ShouldSerialize = static (_, value) => value is not null;
+        type.Properties.Add(annotation);
+        return annotation;
+    }
+
+    private static bool MayHaveMediaType(JsonPropertyInfo member) =>
+        member is { Get: not null, Set: not null, CustomConverter: null } && member.PropertyType == typeof(BinaryData);
 
     // An anonymous object is read as some other type, which may be a dictionary.
     private static bool AllowsUnknownProperties(JsonTypeInfo type) =>
