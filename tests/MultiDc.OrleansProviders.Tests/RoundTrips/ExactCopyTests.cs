@@ -91,6 +91,14 @@ public sealed class ExactCopyTests : StoredStateTests
     }
 
     [Fact]
+    public async Task A_renamed_private_field_is_found_by_its_former_name()
+    {
+        await RoundTripAsync(Json, Sample.Create());
+        await StoreAsync((await StoredAsync()).Replace(nameof(Sample), nameof(RenamedSample), StringComparison.Ordinal));
+        Assert.Equal(2, (await ReadAsync<RenamedSample>(Json)).Visit());
+    }
+
+    [Fact]
     public async Task An_older_release_fails_if_there_is_only_the_exact_copy()
     {
         Assert.Equal("a", (await RoundTripAsync(Json, new Dictionary<string, string> { ["$ref"] = "a", ["b"] = "c" }))["$ref"]);
@@ -173,6 +181,14 @@ public sealed class ExactCopyTests : StoredStateTests
         }
 
         public int Visit() => ++visits;
+    }
+
+    internal sealed class RenamedSample
+    {
+        [JsonProperty("visits")]
+        private int count;
+
+        public int Visit() => ++count;
     }
 
     internal sealed class NextSample

@@ -34,14 +34,16 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
 
             if (differences.Find(MayBeAvoided) is { } difference)
             {
-                return Attempt.Failed($"{difference.Path} would change. Check that it has an [Id].");
+                return Attempt.Failed($"{difference.Path} would change. It may lack an [Id], or contain half of an emoji.");
             }
 
             return new(buffer.WrittenSpan.ToArray(), differences);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            return Attempt.Failed(exception.GetBaseException().Message);
+            var cause = exception.GetBaseException();
+            var remedy = cause is CodecNotFoundException ? " Mark it with [GenerateSerializer], and its members with [Id]." : "";
+            return Attempt.Failed(cause.Message + remedy);
         }
     }
 

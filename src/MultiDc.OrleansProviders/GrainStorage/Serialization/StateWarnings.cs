@@ -39,7 +39,7 @@ internal sealed partial class StateWarnings(ILogger<StateWarnings> logger)
     [LoggerMessage(6335, LogLevel.Warning, "A state of type {Type} will not read back exactly as it was written. {Difference}")]
     private static partial void LogDifference(ILogger logger, string type, string difference);
 
-    [LoggerMessage(6336, LogLevel.Warning, "The binary format cannot preserve a state of type {Type}, so it is stored as JSON. {Reason}")]
+    [LoggerMessage(6336, LogLevel.Warning, "The binary format cannot preserve a state of type {Type}, so JSON is used instead. {Reason}")]
     private static partial void LogNotBinary(ILogger logger, string type, string reason);
 
     [LoggerMessage(6337, LogLevel.Information, "The private field {Type}.{Field} is stored with the grain state, because it may hold data. "

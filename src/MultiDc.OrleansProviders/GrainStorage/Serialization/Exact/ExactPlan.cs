@@ -19,8 +19,9 @@ internal sealed class ExactPlan
     /// <summary>If false, a collection with the default comparer gets that of its initializer, which a later version may add.</summary>
     public bool StoresDefaultComparers { get; private set; }
 
-    /// <summary>The stored fields that nothing marks or shows as data.</summary>
-    public IEnumerable<StateMember> PrivateFields => direct.Where(one => one.Role == MemberRole.Private && !Excludes(one));
+    /// <summary>The private fields that are stored although nothing marks them as data.</summary>
+    public IEnumerable<StateMember> PrivateFields =>
+        direct.Where(one => one is { Property: null, Role: not MemberRole.Data } && !Excludes(one));
 
     public bool SetsDirectly(StateMember member) => direct.Contains(member);
 

@@ -10,5 +10,5 @@ internal sealed class UnstorableValueException(string message) : Exception(messa
 
     public static UnstorableValueException NotPermitted(Type type) => new(
         $"has the type {TypeNames.Short(type)}, which the state does not declare. "
-        + "Mark that type with [GenerateSerializer], or permit it with TypeManifestOptions.AddAllowedType.");
+        + "Mark that type with [GenerateSerializer] and its members with [Id], or permit it with TypeManifestOptions.AddAllowedType.");
 }
