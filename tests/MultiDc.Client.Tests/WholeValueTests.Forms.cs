@@ -19,10 +19,6 @@ public sealed partial class WholeValueTests
     }
 
     [Fact]
-    public void The_comparer_of_the_value_itself_follows_its_JSON() =>
-        Assert.Same(StringComparer.OrdinalIgnoreCase, Back(Names, """["Ada"]""" + new string(' ', 18)).Comparer);
-
-    [Fact]
     public void A_media_type_is_stored_beside_its_data()
     {
         var read = Back(new Box<BinaryData>(new("a", "text/plain")), """{"content":"YQ==","content@mediaType":"text/plain"}""");

@@ -47,7 +47,7 @@ internal static class ValueForms
     {
         try
         {
-            var bytes = RootComparer.Append(JsonSerializer.SerializeToUtf8Bytes(value, options), value);
+            var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
             return Check(value, bytes, options) <= maxLostDetails ? bytes : null;
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)

@@ -51,9 +51,7 @@ internal static class WholeValues
         }
     }
 
-    public static T? Read<T>(ReadOnlyMemory<byte> bytes) => RootComparer.Restore(bytes.Span, ReadJson<T>(bytes));
-
-    private static T? ReadJson<T>(ReadOnlyMemory<byte> bytes)
+    public static T? Read<T>(ReadOnlyMemory<byte> bytes)
     {
         var before = restored;
         var annotationsBefore = MemberAnnotations.Restored;

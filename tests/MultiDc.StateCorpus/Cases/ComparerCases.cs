@@ -83,7 +83,7 @@ internal static class ComparerCases
         corpus.Root(
             "comparer/assigned/HashSet",
             () => new HashSet<string>(IgnoreCase) { "Ada" },
-            v => Print(v.Contains("ADA")), refusable: true);
+            v => Print(v.Contains("ADA")), refusable: true).MayDifferAsValue = true;
     }
 
     // An application that only lists the items worked in earlier releases. One that looks them up needs the comparer.
