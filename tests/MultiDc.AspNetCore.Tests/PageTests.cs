@@ -8,7 +8,7 @@ using MultiDc.CommandLine.Connecting;
 
 namespace MultiDc.AspNetCore.Tests;
 
-/// <summary>Runs docs/aspnetcore.md. ReadmeExampleTests of MultiDc.Server.Tests compares its C# with <see cref="PageExamples"/>.</summary>
+/// <summary>Runs docs/aspnetcore.md. CodeBlockTests of MultiDc.Server.Tests compares its C# with <see cref="PageExamples"/>.</summary>
 public sealed partial class PageTests
 {
     [Fact]

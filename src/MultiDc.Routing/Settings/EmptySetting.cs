@@ -68,8 +68,13 @@ internal sealed class EmptySetting(string path, object owner, PropertyInfo prope
             return false;
         }
 
+#if MULTIDC_PROVIDERS
+        // No mode of a provider affects security.
+        return string.IsNullOrWhiteSpace(setting.Value);
+#else
         // The binder refuses "" for a mode. That must stay, or an unset variable could turn Access:Mode off.
         return type.IsEnum ? setting.Value is null : string.IsNullOrWhiteSpace(setting.Value);
+#endif
     }
 
     // AsEnumerable would return null for a value that its source hides, as AddConfiguration does, and the binder would assign that null.
