@@ -63,6 +63,9 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>Earlier silos can decode neither a follower's request for a read index, nor a commit offer.</summary>
     public static ReleaseGate FollowerAnswers => new(5);
 
+    /// <summary>Earlier silos do not report their delays.</summary>
+    public static ReleaseGate Health => new(6);
+
     /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
     public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;
 

@@ -3,6 +3,8 @@ namespace MultiDc.Raft;
 /// <summary>How a replica stands for election (§3.4), after it has asked for pre-votes (§9.6), and how it becomes a follower.</summary>
 public sealed partial class RaftNode
 {
+    private const ulong MaxTimerDoublings = 4;
+
     private readonly SortedDictionary<ReplicaId, bool> preVotes = [];
 
     // The votes of this term. A candidate that has waited too long asks for pre-votes again, and keeps them meanwhile. A vote is sent
@@ -10,6 +12,10 @@ public sealed partial class RaftNode
     private readonly SortedDictionary<ReplicaId, bool> votes = [];
     private int ticksSinceReset;
     private int campaignAfterTicks;
+    private Term termOfLastLeader;
+
+    /// <summary>True if this replica waits one more election timeout before it campaigns, so that it leads only if no other can.</summary>
+    public bool CampaignsLast { get; set; }
 
     private void TickElection()
     {
@@ -31,7 +37,7 @@ public sealed partial class RaftNode
         }
     }
 
-    private bool IsTimeToStand => ticksSinceReset >= campaignAfterTicks;
+    private bool IsTimeToStand => ticksSinceReset >= campaignAfterTicks + (CampaignsLast ? options.ElectionTimeoutTicks : 0);
 
     /// <summary>Asks whether an election could be won, without raising the term (§9.6).</summary>
     private void PreCampaign()
@@ -166,6 +172,7 @@ public sealed partial class RaftNode
         }
 
         ticksSinceLeaderHeard = 0;
+        termOfLastLeader = Term;
         missedLeader.Forget();
         preVoteHeldBack = null;
         BecomeFollower(Term, from);
@@ -218,6 +225,10 @@ public sealed partial class RaftNode
     {
         ticksSinceReset = 0;
         campaignAfterTicks = random.Next(minTicks, maxTicksExclusive);
+        if (options.BackOffElections && Term > termOfLastLeader)
+        {
+            campaignAfterTicks <<= (int)Math.Min(Term.Value - termOfLastLeader.Value - 1, MaxTimerDoublings);
+        }
     }
 
     private void SendToOthers(Func<ReplicaId, RaftMessage> message)

@@ -13,6 +13,7 @@ public sealed partial class RaftNode
         leadership = new Leadership(log, options, Commit);
         Role = RaftRole.Leader;
         Leader = Id;
+        termOfLastLeader = Term;
         ForgetVotes();
         ReportGone(missedLeader.Id);
     }

@@ -34,6 +34,15 @@ public sealed partial class RaftNode
     public bool HandOverLeadership() =>
         leadership is { } leading && FindSuccessor(leading) is { IsNone: false } successor && TransferLeadership(successor);
 
+    /// <summary>The same, for a leader that can stay. It considers only replicas that have caught up and that the host accepts.</summary>
+    public bool HandOverLeadership(Predicate<ReplicaId> isEligible)
+    {
+        ArgumentNullException.ThrowIfNull(isEligible);
+        return leadership is { } leading
+            && FindSuccessor(leading, id => isEligible(id) && leading.Followers.IsCaughtUp(id)) is { IsNone: false } successor
+            && TransferLeadership(successor);
+    }
+
     /// <summary>
     /// Begins to hand the leadership to the replica that <see cref="PreferredLeader"/> chooses, if there is one. The host calls this on
     /// ticks. A transfer stops proposals for a round trip or more, so there is no haste: nothing happens within five election timeouts
@@ -45,15 +54,21 @@ public sealed partial class RaftNode
     public ReplicaId MoveToPreferredLeader(IReadOnlyList<DatacenterTag> order) => MoveToPreferredLeader(order, static _ => false);
 
     /// <summary>The same, but nothing happens while the host suspects the replica that would be chosen.</summary>
-    public ReplicaId MoveToPreferredLeader(IReadOnlyList<DatacenterTag> order, Predicate<ReplicaId> isSuspected)
+    public ReplicaId MoveToPreferredLeader(IReadOnlyList<DatacenterTag> order, Predicate<ReplicaId> isSuspected) =>
+        MoveToPreferredLeader(order, isSuspected, static _ => true);
+
+    /// <summary>The same, but replicas that are not eligible are skipped in favor of the next best.</summary>
+    public ReplicaId MoveToPreferredLeader(
+        IReadOnlyList<DatacenterTag> order, Predicate<ReplicaId> isSuspected, Predicate<ReplicaId> isEligible)
     {
+        ArgumentNullException.ThrowIfNull(isEligible);
         ArgumentNullException.ThrowIfNull(isSuspected);
         if (leadership is not { Transfer.MayMove: true } leading || !IsTermCommitted || !IsConfigurationCommitted)
         {
             return ReplicaId.None;
         }
 
-        var target = PreferredLeader.Choose(order, Configuration, Id, leading.Followers.IsCaughtUp);
+        var target = PreferredLeader.Choose(order, Configuration, Id, id => isEligible(id) && leading.Followers.IsCaughtUp(id));
         if (target.IsNone || isSuspected(target) || !TransferLeadership(target))
         {
             return ReplicaId.None;
@@ -97,7 +112,7 @@ public sealed partial class RaftNode
     /// The replica that can take over soonest: of the full voters that were heard lately, the one that holds the most of the log. Among
     /// equals, it is the target of a transfer that is under way, because that one may campaign already. Otherwise it is the quickest.
     /// </summary>
-    private ReplicaId FindSuccessor(Leadership leading)
+    private ReplicaId FindSuccessor(Leadership leading, Predicate<ReplicaId>? isEligible = null)
     {
         var followers = leading.Followers;
         var quickest = leading.QuickestToAnswer.First(followers.Count, followers.IsNoVoter);
@@ -105,7 +120,7 @@ public sealed partial class RaftNode
         foreach (var id in (ReplicaId[])[leading.Transfer.Target, .. quickest, .. followers.ById.Keys])
         {
             var isAble = !followers.IsNoVoter(id) && !Configuration.IsWitness(id) && !followers.IsAway(id);
-            if (isAble && (best.IsNone || followers[id].Match > match))
+            if (isAble && isEligible?.Invoke(id) != false && (best.IsNone || followers[id].Match > match))
             {
                 (best, match) = (id, followers[id].Match);
             }

@@ -30,6 +30,7 @@ public sealed partial class RaftNode
         Invariant.Require(recovery.HardState.Commit <= log.Last.Index, "what was committed here is still here");
         Invariant.Require(snapshot <= applied && applied <= log.Last.Index, "what was applied is in the snapshot or the log");
         Term = recovery.HardState.Term;
+        termOfLastLeader = Term;
         votedFor = recovery.HardState.VotedFor;
         Commit = recovery.HardState.Commit > applied ? recovery.HardState.Commit : applied;
         Applied = appliedHandedOut = applied;

@@ -95,6 +95,12 @@ public sealed record RaftNodeOptions
     /// </summary>
     public int QuiesceAfterTicks { get; init; }
 
+    /// <summary>
+    /// True if election timers double with each term that ends without a leader, up to 16 times their length. An election then succeeds
+    /// even if a vote takes longer to persist than the election timeout. Default: false.
+    /// </summary>
+    public bool BackOffElections { get; init; }
+
     /// <summary>Leader leases (§6.4.1). Null: there are none, and reads ask a quorum every time.</summary>
     public LeaseOptions? Lease { get; init; }
 

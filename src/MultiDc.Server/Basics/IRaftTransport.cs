@@ -32,6 +32,9 @@ internal sealed record ReplicaSender(ReplicaAddress Address, Guid StoreId, Stora
     /// <inheritdoc cref="ReplicaFrame.AnswersProbes"/>
     public bool AnswersProbes { get; init; }
 
+    /// <inheritdoc cref="ReplicaFrame.Fitness"/>
+    public Func<Fitness> ReadFitness { get; set; } = static () => Fitness.Healthy;
+
     public BacklogNotice Backlog { get; } = new();
 
     /// <summary>What its watchers wait for. Its leader tells it of these changes at once.</summary>
@@ -44,6 +47,7 @@ internal sealed record ReplicaSender(ReplicaAddress Address, Guid StoreId, Stora
         new(shard, from, StoreId, Epoch.Value, OpeningId, FrameMessages.Encode(messages, to))
         {
             Member = Member,
+            Fitness = ReadFitness(),
             AnswersProbes = AnswersProbes,
             NeededFrom = Backlog.NeededFrom,
             UrgentOffset = Backlog.UrgentOffset,

@@ -77,6 +77,12 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public IList<string> PreferredLeaderDatacenters { get; init; } = [];
 
     /// <summary>
+    /// Whether this silo hands over its leaders while its disk, process or network is much slower than those of the other silos. If false,
+    /// the silo is still reported as degraded, but it keeps its leaders until a write has hung for eight election timeouts. Default: true.
+    /// </summary>
+    public bool AvoidDegradedSilos { get; set; } = true;
+
+    /// <summary>
     /// True if leaders may serve linearizable reads under a lease, without asking a quorum each time. That saves a round trip between
     /// datacenters for each read, but depends on clocks. The rates of the silos' monotonic clocks must not differ by more than
     /// <see cref="LeaseMaxDriftPpm"/>, and the clocks must not stop while a machine is suspended. Leaders check what they can, and ask a

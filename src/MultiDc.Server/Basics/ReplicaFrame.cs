@@ -52,6 +52,10 @@ internal sealed record ReplicaFrame(
     [Id(13)]
     public ulong WatchedHashes { get; init; }
 
+    /// <summary>How suitable the sender's silo is for leaders. Since release 0.6.0.</summary>
+    [Id(14)]
+    public Fitness Fitness { get; init; }
+
     /// <summary>The sender, according to the frame.</summary>
     public GroupMember Sender => GroupMember.Of(Shard, From, Member);
 

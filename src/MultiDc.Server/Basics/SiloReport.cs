@@ -84,6 +84,14 @@ internal sealed record SiloReport(
     /// <summary>How far it is from the other datacenters. Null up to release 0.4.0.</summary>
     [Id(7)]
     public DistanceReport[]? LeastRoundTrips { get; init; }
+
+    /// <summary>The verdicts on this silo and on those that it pings. Null up to release 0.5.0.</summary>
+    [Id(8)]
+    public Degradation[]? Verdicts { get; init; }
+
+    /// <summary>True if it accepts no leaders, because it is degraded or recovering.</summary>
+    [Id(9)]
+    public bool RefusesLeaders { get; init; }
 }
 
 /// <summary>The shortest recent round trip from a silo to a datacenter, which is named by its <see cref="Grains.RequestOrigin"/>.</summary>

@@ -56,7 +56,7 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
     /// The protocol of this release. Since 1, silos send their credential with every request to a system shard. <see cref="ReleaseGate"/>
     /// lists what else each protocol brings.
     /// </summary>
-    public const int Protocol = 5;
+    public const int Protocol = 6;
 
     /// <summary>What a silo says that does not check rights, or has no TLS.</summary>
     public const string Off = nameof(AccessMode.Off);

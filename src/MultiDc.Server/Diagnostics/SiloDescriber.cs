@@ -2,6 +2,7 @@ using System.Net;
 using MultiDc.Grains;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Basics;
+using MultiDc.Server.Replicas.Suspicion;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Diagnostics;
@@ -9,7 +10,7 @@ namespace MultiDc.Server.Diagnostics;
 /// <summary>Tells consoles about this silo's process. It never waits for the disk.</summary>
 internal sealed class SiloDescriber(
     ILocalSiloDetails silo, IReplicaStore store, ConnectionSecurity security, SplitFailures splits, TimeProvider time,
-    DistanceMeter distances, IBackupReporter? backups = null)
+    DistanceMeter distances, HealthMonitor health, IBackupReporter? backups = null)
 {
     private readonly long startedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -25,6 +26,10 @@ internal sealed class SiloDescriber(
     public StalledSplit[]? StalledSplits => splits.FindStalled();
 
     public DistanceReport[] ReadDistances() => distances.Read();
+
+    public Degradation[] Verdicts => health.Verdicts;
+
+    public bool RefusesLeaders => health.Report.Verdict is not null && health.Fitness != Fitness.Healthy;
 
     public long? DiskSpareBytes => store.SpareBytes;
 

@@ -52,6 +52,8 @@ internal sealed class UsageService(
             Problem = condition.Problem?.Problem,
             Details = describer.Describe(),
             LeastRoundTrips = describer.ReadDistances(),
+            Verdicts = describer.Verdicts,
+            RefusesLeaders = describer.RefusesLeaders,
             Backups = describer.Backups,
         });
 

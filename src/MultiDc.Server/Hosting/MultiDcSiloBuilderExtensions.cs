@@ -52,6 +52,7 @@ public static class MultiDcSiloBuilderExtensions
         builder.AddGrainDirectory(SiloLocalGrainDirectory.Name, static (_, _) => new SiloLocalGrainDirectory());
         builder.AddGrainService<ReplicaHomeService>();
         builder.AddGrainService<UsageService>();
+        builder.AddGrainService<Replicas.Suspicion.HealthService>();
         builder.AddGrainService<Serving.BundleService>();
         AddNames(builder.Services, settings);
         OrleansClocks.AddTo(builder.Services);

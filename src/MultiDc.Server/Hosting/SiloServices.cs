@@ -130,9 +130,14 @@ internal static class SiloServices
             .AddSingleton<FormerSeats>()
             .AddSingleton<ReplicaSetChanger>()
             .AddSingleton(static provider => new SiloLoad(provider.Get<IReplicaStore>().MeasureLoad, provider.Get<TimeProvider>()))
-            .AddSingleton<SiloProber>()
-            .AddSingleton<ISuspicions>(static provider => provider.Get<SiloProber>())
-            .AddHostedService(static provider => provider.Get<SiloProber>())
+            .AddSingleton(static provider => new HealthSettings(
+                provider.Get<IDatacenterLinks>().Local, provider.Get<ILocalSiloDetails>().Name, Random.Shared.NextInt64(),
+                provider.Get<IOptions<MultiDcOptions>>().Value))
+            .AddSingleton<HealthMonitor>()
+            .AddSingleton<ISuspicions>(static provider => provider.Get<HealthMonitor>())
+            .AddSingleton<HealthClient>()
+            .AddSingleton<PingTargets>()
+            .AddHostedService<SiloProber>()
             .AddSingleton<PumpResources>()
             .AddSingleton<ReplicaPumpFactory>()
             .AddHostedService<LostDatacenters>();

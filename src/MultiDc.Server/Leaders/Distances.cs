@@ -12,9 +12,6 @@ internal sealed class Distances
     /// <summary>Five minutes.</summary>
     public const int Rounds = 20;
 
-    // As much as makes followers give up a slow leader, with the default settings.
-    private static readonly TimeSpan SlowMargin = TimeSpan.FromMilliseconds(200);
-
     private readonly Queue<IReadOnlyList<MeasuredTrip>> recent = new(Rounds);
     private Dictionary<(DatacenterId From, DatacenterId To), TimeSpan> least = [];
 
@@ -29,16 +26,6 @@ internal sealed class Distances
         recent.Enqueue([.. trips, .. trips.Select(static trip => trip with { From = trip.To, To = trip.From })]);
         least = recent.SelectMany(static round => round).GroupBy(static trip => (trip.From, trip.To), static trip => trip.RoundTrip)
             .ToDictionary(static way => way.Key, static way => way.Min());
-    }
-
-    /// <summary>True if all round trips to the datacenter have recently become much longer, unlike some between others.</summary>
-    public bool IsSlow(DatacenterId datacenter)
-    {
-        var latest = recent.LastOrDefault([]);
-        var own = latest.Where(trip => trip.From == datacenter).ToArray();
-        return own.Length > 0 && own.All(IsLate) && !latest.All(IsLate);
-
-        bool IsLate(MeasuredTrip trip) => trip.RoundTrip > Between(trip.From, trip.To) + SlowMargin;
     }
 
     /// <summary>Null if it is not known.</summary>

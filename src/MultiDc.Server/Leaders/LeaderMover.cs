@@ -41,7 +41,10 @@ internal sealed partial class LeaderMover(
         var told = (await Task.WhenAll(links.Datacenters.Select(one => AskAsync(one, stoppingToken)))).OfType<Answer>().ToArray();
         reports = told.ToDictionary(static one => one.Datacenter, static one => one.Report);
         var moves = plan.Next(
-            new(free, [.. reports.Keys], [.. FindLeaders()], [.. told.SelectMany(static one => one.Counts)], [.. FindTrips()]),
+            new(free, [.. reports.Keys], [.. FindLeaders()], [.. told.SelectMany(static one => one.Counts)], [.. FindTrips()])
+            {
+                Degraded = [.. reports.Keys.Where(one => reports[one].Silos.All(static silo => silo.RefusesLeaders))],
+            },
             time.GetElapsedTime(startedAt));
 
         // In any order, so that leaders which cannot move do not use up every round.

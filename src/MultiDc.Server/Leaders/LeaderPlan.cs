@@ -14,7 +14,11 @@ internal readonly record struct LeaderMove(ReplicaAddress Leader, DatacenterId T
 /// <param name="Trips">The round trips that the silos have reported.</param>
 internal sealed record LeaderRound(
     IReadOnlyList<KeyspaceDescriptor> Keyspaces, IReadOnlyList<DatacenterId> Answering, IReadOnlyList<ReplicaAddress> Leaders,
-    IReadOnlyList<OriginCount> Counts, IReadOnlyList<MeasuredTrip> Trips);
+    IReadOnlyList<OriginCount> Counts, IReadOnlyList<MeasuredTrip> Trips)
+{
+    /// <summary>The datacenters in which no silo accepts leaders. They are treated as if they were down.</summary>
+    public IReadOnlyList<DatacenterId> Degraded { get; init; } = [];
+}
 
 /// <summary>Decides, round after round, which leaders move. It is only advice, so it is not stored: a new plan watches first.</summary>
 internal sealed class LeaderPlan
@@ -28,9 +32,8 @@ internal sealed class LeaderPlan
 
     public List<LeaderMove> Next(LeaderRound round, TimeSpan now)
     {
-        // Leaders leave a slow datacenter by themselves, and must not be sent back while its earlier distances still count.
         distances.Observe(round.Trips);
-        round = round with { Answering = [.. round.Answering.Where(one => !distances.IsSlow(one))] };
+        round = round with { Answering = [.. round.Answering.Except(round.Degraded)] };
         roundsUp = round.Answering.ToDictionary(static one => one, one => roundsUp.GetValueOrDefault(one) + 1);
         trends = round.Keyspaces.Where(static one => one.LeaderPolicy == LeaderPolicy.Auto)
             .ToDictionary(static one => one.Group, one => trends.GetValueOrDefault(one.Group) ?? new());

@@ -1,19 +1,22 @@
+using MultiDc.Server.Basics;
+
 namespace MultiDc.Server.Pump;
 
 /// <summary>
-/// What a silo suspects of the other datacenters. It finds out once for all its replicas. These are hints: nothing but the length of a
-/// pause depends on them. Any thread may ask.
+/// What a silo has found out, once for all its replicas, about its own health and the other datacenters. These are hints, so safety never
+/// depends on them. Any thread may ask.
 /// </summary>
 internal interface ISuspicions
 {
-    /// <summary>Not zero while all other datacenters answer this silo slowly. Each such period has a number of its own.</summary>
-    long OwnLimp { get; }
+    /// <summary>How suitable this silo is for leaders. Replicas tell their groups with each frame.</summary>
+    Fitness Fitness { get; }
+
+    /// <summary>True if clients should not wait for this silo's followers.</summary>
+    bool IsDegraded => Fitness == Fitness.Degraded;
+
+    /// <summary>True if the load makes this silo slow, so that its leaders would be no quicker elsewhere.</summary>
+    bool KeepsLeaders { get; }
 
     /// <summary>True if a silo of the datacenter is late with its answer, or none is connected.</summary>
     bool IsSuspected(DatacenterId datacenter);
-
-    /// <summary>
-    /// Not zero while all silos of the datacenter are late, and another datacenter is not. Each period has its own number.
-    /// </summary>
-    long LimpOf(DatacenterId datacenter);
 }

@@ -3,11 +3,14 @@ namespace MultiDc.Server.Pump;
 /// <summary>
 /// Moves the leadership to a preferred datacenter, and counts the leaders that are elsewhere. Only the pump's own turns use this class.
 /// </summary>
-internal sealed class LeaderPlacement(ReplicaPumpSetup setup, RaftNode node)
+internal sealed class LeaderPlacement(ReplicaPumpSetup setup, RaftNode node, MemberFitness members)
 {
-    // A limping datacenter has caught up, but would lose the leadership again at once.
-    private readonly Predicate<ReplicaId> isSuspected =
-        id => setup.Members.DatacenterOf(id) is { } datacenter && setup.Suspicions?.IsSuspected(datacenter) == true;
+    // Such a replica may have caught up, but it would soon lose the leadership again.
+    private readonly Predicate<ReplicaId> isSuspected = id =>
+        setup.Suspicions is { } suspicions && setup.Members.DatacenterOf(id) is { } datacenter
+        && (suspicions.KeepsLeaders || suspicions.IsSuspected(datacenter));
+
+    private readonly Predicate<ReplicaId> isHealthy = id => members.Of(id) == Basics.Fitness.Healthy;
 
     private bool isMisplaced;
 
@@ -17,7 +20,7 @@ internal sealed class LeaderPlacement(ReplicaPumpSetup setup, RaftNode node)
     public bool MoveTo(DatacenterId datacenter)
     {
         node.Wake();
-        return Order.Count == 0 && !node.MoveToPreferredLeader([Basics.GroupMembers.TagOf(datacenter)], isSuspected).IsNone;
+        return Order.Count == 0 && !node.MoveToPreferredLeader([Basics.GroupMembers.TagOf(datacenter)], isSuspected, isHealthy).IsNone;
     }
 
     /// <summary>Call this at every tick.</summary>
@@ -30,7 +33,7 @@ internal sealed class LeaderPlacement(ReplicaPumpSetup setup, RaftNode node)
         }
 
         var order = Order;
-        if (order.Count > 0 && node.MoveToPreferredLeader(order, isSuspected) is { IsNone: false } target)
+        if (order.Count > 0 && node.MoveToPreferredLeader(order, isSuspected, isHealthy) is { IsNone: false } target)
         {
             PumpLog.Moving(setup.Logger, setup.Sender.Address, setup.Members.PlaceOf(target));
         }

@@ -1,70 +1,94 @@
+using MultiDc.Server.Basics;
+
 namespace MultiDc.Server.Pump;
 
 /// <summary>
-/// Acts on the silo's suspicions, so that a shard need not wait for its election timeout. Only the pump's own turns use this class.
+/// Replaces a leader that is silent or degraded, without waiting for an election timeout. Only the pump's own turns use this class.
 /// </summary>
-internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node)
+internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, MemberFitness members)
 {
-    // If the load makes a datacenter limp, the next leader's limps too. So leaders must not be chased around.
-    private static readonly TimeSpan BetweenLimps = TimeSpan.FromSeconds(10);
+    // Writes wait during a handover, so a failed one is not retried at once.
+    private const int TimeoutsBetweenHandovers = 3;
 
-    private long? limpHandledAt;
-    private long handledLimp;
-    private long handledOwnLimp;
+    private int ticksUntilHandover;
+    private int ticksUnderDegradedLeader;
+    private Term? deposedIn;
 
     /// <summary>The number of ticks that bring nothing to do here.</summary>
     public int UneventfulTicks =>
         setup.Suspicions is not null && node.TicksUntilLeaderIsLate is { } ticks ? Math.Max(0, ticks - 1) : int.MaxValue;
 
-    private bool MayHandleLimp => limpHandledAt is not { } at || setup.Time.GetElapsedTime(at) >= BetweenLimps;
-
-    /// <summary>Call this at every tick.</summary>
-    public void Tick()
+    public void CountTicks(int ticks)
     {
-        // Under strain, pings are late because they wait behind writes. Another leader would be no quicker.
-        if (setup.Suspicions is not { } suspicions || setup.Load?.IsStrained == true)
+        if (setup.Suspicions is not { } suspicions)
         {
             return;
         }
 
-        if (node.Role == RaftRole.Leader)
+        var own = suspicions.Fitness;
+        node.CampaignsLast = own != Fitness.Healthy;
+        ticksUntilHandover = Math.Max(0, ticksUntilHandover - ticks);
+        if (node.Role != RaftRole.Leader)
         {
-            HandOverIfLimping(suspicions.OwnLimp);
+            WatchLeader(suspicions, ticks);
+        }
+        else if (own == Fitness.Degraded)
+        {
+            HandOver();
+        }
+        else if (!node.Configuration.Witnesses.IsEmpty)
+        {
+            LeaveOutDegradedFollowers();
+        }
+    }
+
+    private void HandOver()
+    {
+        if (ticksUntilHandover > 0 || node.IsHandingOver)
+        {
             return;
         }
 
-        // A replica that is elected during a limp stays. Otherwise leaders would go round and round while all links are slow.
-        handledOwnLimp = suspicions.OwnLimp;
+        if (node.HandOverLeadership(id => members.Of(id) == Fitness.Healthy)
+            || node.HandOverLeadership(id => members.Of(id) == Fitness.Doubtful))
+        {
+            ticksUntilHandover = TimeoutsBetweenHandovers * setup.Node.ElectionTimeoutTicks;
+            PumpLog.LeavingDegradedSilo(setup.Logger, setup.Sender.Address);
+        }
+    }
+
+    // With witnesses, a commit waits for every full replica that is present. A degraded one is treated like one that is down.
+    private void LeaveOutDegradedFollowers()
+    {
+        foreach (var voter in node.Configuration.Voters)
+        {
+            if (members.Of(voter) == Fitness.Degraded)
+            {
+                node.ReportGone(voter);
+            }
+        }
+    }
+
+    private void WatchLeader(ISuspicions suspicions, int ticks)
+    {
         if (setup.Members.DatacenterOf(node.Leader) is not { } datacenter)
         {
             return;
         }
 
-        if (suspicions.LimpOf(datacenter) is not 0 and var limp && limp != handledLimp && MayHandleLimp)
-        {
-            // Once only: if the other followers disagree, this one must not stay without a leader.
-            (handledLimp, limpHandledAt) = (limp, setup.Time.GetTimestamp());
-            PumpLog.Suspected(setup.Logger, setup.Sender.Address, datacenter);
-            node.ForgetSlowLeader();
-        }
-        else if (node.TicksUntilLeaderIsLate == 0 && suspicions.IsSuspected(datacenter))
+        var isLeaderDegraded = members.Of(node.Leader) == Fitness.Degraded && !suspicions.IsDegraded;
+        ticksUnderDegradedLeader = isLeaderDegraded ? ticksUnderDegradedLeader + ticks : 0;
+        if (node.TicksUntilLeaderIsLate == 0 && (isLeaderDegraded || suspicions.IsSuspected(datacenter)))
         {
             PumpLog.Suspected(setup.Logger, setup.Sender.Address, datacenter);
             node.ForgetLeader();
         }
-    }
-
-    private void HandOverIfLimping(long limp)
-    {
-        if (limp == 0 || limp == handledOwnLimp)
+        else if (ticksUnderDegradedLeader > setup.Node.ElectionTimeoutTicks && deposedIn != node.Term)
         {
-            return;
-        }
-
-        var places = node.Configuration.Datacenters;
-        if (places.TryGetValue(node.Id, out var own) && !node.MoveToPreferredLeader([.. places.Values.Where(other => other != own)]).IsNone)
-        {
-            PumpLog.Limping(setup.Logger, setup.Sender.Address);
+            // The handover has failed. Try once per term, because nobody else may be able to lead.
+            deposedIn = node.Term;
+            PumpLog.Suspected(setup.Logger, setup.Sender.Address, datacenter);
+            node.ForgetSlowLeader();
         }
     }
 }

@@ -2,11 +2,11 @@ namespace MultiDc.Server.Pump;
 
 /// <summary>
 /// Tells the group that a replica lives while its pump is held up: by a long apply, by the store, or by other pumps on its thread. It runs
-/// on the thread of the ticks, and stops when the pump or its write makes no progress. So a disk that hangs still silences the replica.
+/// on the thread of the ticks, and stops if the pump is stuck on a degraded silo, where it cannot hand over. As a last resort, it also stops
+/// after eight election timeouts without progress.
 /// <para>
 /// A keepalive only restarts a timer. A leader's is a heartbeat of round 0 without a commit index. A follower's is a
-/// <see cref="WakeRequest"/>. Neither confirms a read, a lease or an entry. Both name a term in which the pump has spoken already, so that
-/// term is durable.
+/// <see cref="WakeRequest"/>. Neither confirms a read, a lease or an entry. Both name a term that is already durable.
 /// </para>
 /// </summary>
 /// <param name="setup">What the pump works with.</param>
@@ -16,8 +16,8 @@ namespace MultiDc.Server.Pump;
 /// <param name="countRowsRead">Shows whether a long round makes progress.</param>
 internal sealed class PumpKeepalive(ReplicaPumpSetup setup, SiloLoad load, RaftNode node, WakeSignal wake, Func<int> countRowsRead)
 {
-    // In election timeouts: how long a busy store may take for one step, and how much longer a strained silo waits for others.
-    private const int BusyTimeouts = 8;
+    // In election timeouts: how long one write or step may take, and how much longer a strained silo waits for others.
+    private const int StuckTimeouts = 8;
     private const int GraceTimeouts = 3;
 
     private readonly int lateTicks = 2 * setup.Node.HeartbeatTicks;
@@ -28,6 +28,8 @@ internal sealed class PumpKeepalive(ReplicaPumpSetup setup, SiloLoad load, RaftN
     private volatile bool isInRound;
     private volatile bool hasDropped;
     private int rowsRead;
+    private bool hasAnnouncedDegradation;
+    private volatile bool isBlocked;
 
     // The ticks raise these, and the pump resets them.
     private long silentTicks;
@@ -36,8 +38,8 @@ internal sealed class PumpKeepalive(ReplicaPumpSetup setup, SiloLoad load, RaftN
     private long stepTicks;
     private long writeTicks;
 
-    /// <summary>True if the store is busy, and the current write does not count as stuck yet.</summary>
-    public bool ExcusesWrite => Volatile.Read(ref writeTicks) < BusyTimeouts * timeoutTicks && load.IsBusy;
+    /// <summary>True if the current write does not count as stuck yet.</summary>
+    public bool ExcusesWrite => Volatile.Read(ref writeTicks) < StuckTimeouts * timeoutTicks;
 
     public void BeginRound() => isInRound = true;
 
@@ -47,25 +49,34 @@ internal sealed class PumpKeepalive(ReplicaPumpSetup setup, SiloLoad load, RaftN
         Volatile.Write(ref roundTicks, 0);
         Volatile.Write(ref stepTicks, 0);
         isInRound = false;
+        ReportBlocked(false);
     }
 
-    public void NoteWrite(Task begun, IReadOnlyList<LogEntry> entries)
+    public void NoteWrite(Task begun, ReadyWrite what)
     {
         Volatile.Write(ref writeTicks, 0);
         write = begun;
-        load.NoteWritten(entries.Sum(SiloLoad.WeighBytes));
+        load.NoteWritten(what.Entries.Sum(SiloLoad.WeighBytes));
+        if (what.Snapshot is null)
+        {
+            load.Timer.Watch(begun);
+        }
+
+        // The term is durable. A follower's first response in it may have to wait for this write.
+        if (what.MayRunInBackground)
+        {
+            ForgetIfOutdated();
+            Prepare();
+        }
     }
 
     public void NoteSent(IReadOnlyList<RaftMessage> messages)
     {
         Volatile.Write(ref silentTicks, 0);
         ForgetIfOutdated();
-        if (keepalives.Length == 0 && !node.Leader.IsNone && messages.Any(ProvesTerm))
+        if (keepalives.Length == 0 && messages.Any(ProvesTerm))
         {
-            preparedFor = (node.Term, node.Leader, node.Configuration);
-            keepalives = node.Role == RaftRole.Leader
-                ? [.. node.Configuration.Members.Where(to => to != node.Id).Select(HeartbeatTo)]
-                : [new WakeRequest(node.Id, node.Leader, node.Term)];
+            Prepare();
         }
     }
 
@@ -93,7 +104,7 @@ internal sealed class PumpKeepalive(ReplicaPumpSetup setup, SiloLoad load, RaftN
     {
         var (isWorking, isWriting, rows) = (isInRound || wake.IsCompleted, !write.IsCompleted, countRowsRead());
         var writing = Count(ref writeTicks, isWriting);
-        var stuck = Math.Max(writing, Count(ref stepTicks, isWorking && rows == rowsRead));
+        var stepping = Count(ref stepTicks, isWorking && rows == rowsRead);
         rowsRead = rows;
         if (Math.Max(writing, Count(ref roundTicks, isWorking)) > 1)
         {
@@ -101,13 +112,24 @@ internal sealed class PumpKeepalive(ReplicaPumpSetup setup, SiloLoad load, RaftN
         }
 
         var (silent, unheard) = (Interlocked.Increment(ref silentTicks), Interlocked.Increment(ref unheardTicks));
+
+        // Only leaders count, because a follower may take minutes to install a snapshot.
+        ReportBlocked(stepping > 1 && isInRound && !isWriting && keepalives is [HeartbeatRequest, ..]);
         if (keepalives is not [var first, ..] messages)
         {
             return true;
         }
 
         var isDue = hasDropped || (silent >= lateTicks && (isWorking || isWriting || first is HeartbeatRequest));
-        if (isDue && (stuck < timeoutTicks / 2 || (stuck < BusyTimeouts * timeoutTicks && load.IsBusy)))
+        var cannotHandOver = first is HeartbeatRequest && stepping >= timeoutTicks / 2 && setup.Suspicions is { IsDegraded: true };
+        if (cannotHandOver)
+        {
+            // The last frame tells the followers why, so that they do not wait for a whole election timeout.
+            isDue = !hasAnnouncedDegradation;
+        }
+
+        hasAnnouncedDegradation = cannotHandOver;
+        if (isDue && Math.Max(writing, stepping) < StuckTimeouts * timeoutTicks)
         {
             hasDropped = false;
             Volatile.Write(ref silentTicks, 0);
@@ -127,6 +149,33 @@ internal sealed class PumpKeepalive(ReplicaPumpSetup setup, SiloLoad load, RaftN
 
         Volatile.Write(ref ticks, 0);
         return 0;
+    }
+
+    private void ReportBlocked(bool isNow)
+    {
+        if (isNow)
+        {
+            load.Timer.NoteBlocked(this);
+            isBlocked = true;
+        }
+
+        // The round may have ended meanwhile, and with it the ticks.
+        if (isBlocked && !(isNow && isInRound))
+        {
+            isBlocked = false;
+            load.Timer.NoteUnblocked(this);
+        }
+    }
+
+    private void Prepare()
+    {
+        if (keepalives.Length == 0 && !node.Leader.IsNone)
+        {
+            preparedFor = (node.Term, node.Leader, node.Configuration);
+            keepalives = node.Role == RaftRole.Leader
+                ? [.. node.Configuration.Members.Where(to => to != node.Id).Select(HeartbeatTo)]
+                : [new WakeRequest(node.Id, node.Leader, node.Term)];
+        }
     }
 
     private HeartbeatRequest HeartbeatTo(ReplicaId to) => new(node.Id, to, node.Term, LogIndex.Zero, Round: 0);

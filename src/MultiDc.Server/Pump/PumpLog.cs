@@ -21,8 +21,8 @@ internal static partial class PumpLog
     [LoggerMessage(1012, LogLevel.Debug, "Replica {Replica} suspects its leader: datacenter {Datacenter} is late with its answers")]
     public static partial void Suspected(ILogger logger, ReplicaAddress replica, DatacenterId datacenter);
 
-    [LoggerMessage(1013, LogLevel.Information, "Replica {Replica} hands the leadership over: all other datacenters answer it slowly")]
-    public static partial void Limping(ILogger logger, ReplicaAddress replica);
+    [LoggerMessage(1013, LogLevel.Information, "Replica {Replica} hands the leadership over: its silo is degraded")]
+    public static partial void LeavingDegradedSilo(ILogger logger, ReplicaAddress replica);
 
     [LoggerMessage(1001, LogLevel.Information, "Replica {Replica} leads no more; term {Term}, leader {Leader}")]
     public static partial void NotLeading(ILogger logger, ReplicaAddress replica, Term term, ReplicaPlace? leader);

@@ -45,7 +45,7 @@ internal sealed partial class PumpLoop
         Arrivals.RefuseThoseOfFormerLeader();
         if (ticks > 0)
         {
-            suspicion.Tick();
+            suspicion.CountTicks(ticks);
             Placement.Tick();
             setup.Sender.Watches.ForgetOld(setup.Time);
             WatchesOfOthers.ForgetOld(setup.Time);

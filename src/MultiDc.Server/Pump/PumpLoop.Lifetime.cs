@@ -53,6 +53,7 @@ internal sealed partial class PumpLoop
             stop = await ExplainAsync(exception);
         }
 
+        Keepalive?.EndRound();
         await CloseAsync(stop);
         return stop;
     }

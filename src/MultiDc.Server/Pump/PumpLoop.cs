@@ -64,8 +64,8 @@ internal sealed partial class PumpLoop
         traces = new(setup.Members);
         Keepalive = setup.Load is { } load ? new(setup, load, Node, inbox.Wake, () => stateMachine.RowsRead) : null;
         writer = new(setup, Node, Arrivals, compaction, traces, inbox.WakeAgain, Keepalive);
-        Placement = new(setup, Node);
-        suspicion = new(setup, Node);
+        Placement = new(setup, Node, Fitness);
+        suspicion = new(setup, Node, Fitness);
         KeyLeases = new(setup, Node, stateMachine, inbox, turns, background, stopping.Token);
         Pause = new(setup.Time);
         Split = new(setup.IsChild);
@@ -98,6 +98,8 @@ internal sealed partial class PumpLoop
     public AwaitedWrites AwaitedWrites { get; }
 
     public RecentWatches WatchesOfOthers { get; } = new();
+
+    public MemberFitness Fitness { get; } = new();
 
     public LeaderPlacement Placement { get; }
 

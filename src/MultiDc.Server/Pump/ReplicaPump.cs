@@ -30,6 +30,10 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
         loop = new(setup, inbox, turns, stopping);
         Admission = new(setup, loop.Status, loop.CatchUps.Throttle);
         stopping.Token.UnsafeRegister(static inbox => ((ReplicaInbox)inbox!).Wake.End(), inbox);
+        if (setup.Suspicions is { } suspicions)
+        {
+            setup.Sender.ReadFitness = () => suspicions.Fitness;
+        }
     }
 
     /// <summary>The keys of the shard.</summary>
@@ -130,6 +134,7 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
     public void LearnOpening(ReplicaId member, ReplicaFrame frame)
     {
         loop.Probes.Learn(member, frame);
+        loop.Fitness.Learn(member, frame.Fitness);
         loop.BacklogNeeds?.Hear(member, frame);
         loop.WatchesOfOthers.Add(new(frame.WatchedLengths, frame.WatchedHashes), time);
     }

@@ -7,8 +7,8 @@ namespace MultiDc.Server.Pump;
 /// is one write at a time. Only the pump's own turns use this class.
 /// <para>
 /// Most writes run in the background (<see cref="ReadyWrite.MayRunInBackground"/>). The pump goes on meanwhile: reads and later entries do
-/// not wait for the disk, and the entries that have come by then are written together. After half an election timeout the pump waits for
-/// the write. So a replica with a stuck disk falls silent, and its group goes on without it. A busy store gets more time.
+/// not wait for the disk, and the entries that have come by then are written together. When <see cref="PumpKeepalive"/> gives up on a
+/// write, the pump waits for it, and so falls silent. A pump without keepalives does that after half an election timeout.
 /// </para>
 /// </summary>
 internal sealed class ReplicaWriter(
@@ -68,7 +68,7 @@ internal sealed class ReplicaWriter(
                 Entries = write.Entries,
             }).AsTask();
             messagesWhenDurable = waitsForWrite ? [.. ready.Messages, .. write.MessagesWhenDurable] : write.MessagesWhenDurable;
-            keepalive?.NoteWrite(CurrentWrite, write.Entries);
+            keepalive?.NoteWrite(CurrentWrite, write);
             isInBackground = write.MayRunInBackground && storage.CanGoOnWhileWriting;
             backgroundTicksLeft = setup.Node.ElectionTimeoutTicks / 2;
             if (isInBackground && !CurrentWrite.IsCompleted)

@@ -41,10 +41,13 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
     /// <summary>Runs a measurement. By default the thread pool does, which also brings the writes that it must slow.</summary>
     public Action<Action> Run { private get; init; } = static work => _ = Background.Begin(() => Task.Run(work));
 
+    /// <summary>Times the store's writes.</summary>
+    public StoreTimer Timer { get; } = new(time);
+
     /// <summary>True if the store is behind, so that writes have a limit.</summary>
     public bool HasPressure => Store.Pressure > 0;
 
-    /// <summary>True if a slow sync is no sign of a broken disk.</summary>
+    /// <summary>True if the store has much to write or to merge.</summary>
     public bool IsBusy => Now.Ticks < Volatile.Read(ref busyUntilTicks) || Store is { IsMerging: true } or { Pressure: > 0 };
 
     /// <summary>True if the store is busy, and pumps were delayed lately. Other silos get the same writes, and may be late too.</summary>

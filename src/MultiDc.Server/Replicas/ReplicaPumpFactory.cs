@@ -55,6 +55,7 @@ internal sealed class ReplicaPumpFactory(
                 ElectionTimeoutTicks = options.Value.ElectionTimeoutTicks,
                 HeartbeatTicks = options.Value.HeartbeatTicks,
                 QuiesceAfterTicks = options.Value.QuiesceAfterTicks,
+                BackOffElections = true,
 
                 // After a restart, the ring's shard guards itself by its own state, even before it has a leader.
                 CommitHintEntries = address.Shard == ShardId.Ring ? 1 : 1024,

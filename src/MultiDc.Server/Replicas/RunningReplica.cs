@@ -113,6 +113,8 @@ internal sealed partial class RunningReplica(
 
     public void Miss(DatacenterId datacenter) => pump.Miss(datacenter);
 
+    public void Wake() => pump.Wake();
+
     public void CheckMembership()
     {
         var status = pump.Status;

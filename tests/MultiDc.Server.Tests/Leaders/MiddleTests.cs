@@ -189,6 +189,7 @@ public sealed class MiddleTests
         var world = new Triangle(65, 75, 135) { Requests = EqualLoad }.With("abc");
         Settle(world);
         world.Sides = [465, 475, 135];
+        world.Degraded = All[..1];
         world.Run(2);
         world.Elect("bcc");
 

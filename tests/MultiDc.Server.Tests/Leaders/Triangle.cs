@@ -25,6 +25,8 @@ internal sealed class Triangle(double ab, double ac, double bc, int seed = 1)
 
     public DatacenterId[] Up { get; set; } = All;
 
+    public DatacenterId[] Degraded { get; set; } = [];
+
     /// <summary>The datacenters that report distances.</summary>
     public DatacenterId[] Measuring { get; set; } = All;
 
@@ -60,7 +62,7 @@ internal sealed class Triangle(double ab, double ac, double bc, int seed = 1)
         var trips = Measuring.Intersect(Up).SelectMany(one => Up.Except([one]), Measure);
         var seen = leaders.Where(at => Up.Contains(at.Value)).Select(static at => new ReplicaAddress(at.Key, at.Value));
         now += TimeSpan.FromSeconds(15);
-        var moves = Plan.Next(new(Keyspaces, Up, [.. seen], [.. Keyspaces.SelectMany(CountsOf)], [.. trips]), now);
+        var moves = Plan.Next(new(Keyspaces, Up, [.. seen], [.. Keyspaces.SelectMany(CountsOf)], [.. trips]) { Degraded = Degraded }, now);
         moves.ForEach(move => leaders[move.Leader.Shard] = move.To);
         return moves.Count;
     });

@@ -28,11 +28,11 @@ public sealed class PumpBusyTests : IDisposable
     [Theory]
     [InlineData(true, true, 70, true)]
     [InlineData(true, true, 130, false)]
-    [InlineData(true, false, 40, false)]
+    [InlineData(true, false, 70, true)]
     [InlineData(false, true, 70, true)]
     [InlineData(false, true, 130, false)]
-    [InlineData(false, false, 40, false)]
-    public void A_sync_may_take_long_only_in_a_busy_store_and_not_for_ever(bool ofLeader, bool isBusy, int ticks, bool stays)
+    [InlineData(false, false, 70, true)]
+    public void A_sync_may_take_long_but_not_for_ever(bool ofLeader, bool isBusy, int ticks, bool stays)
     {
         Start();
         Replica[] slow = ofLeader ? [leader] : group.Followers;
@@ -63,7 +63,7 @@ public sealed class PumpBusyTests : IDisposable
         Task<ApplyResult>[] writes = [.. Enumerable.Range(0, 60).Select(_ => Put())];
         for (var i = 0; i < 50; i++)
         {
-            group.Tick(2);
+            group.Tick(3);
             if (rowsCome)
             {
                 GiveRows(isLast: false);
@@ -87,6 +87,26 @@ public sealed class PumpBusyTests : IDisposable
                 row?.SetResult(null);
             }
         }
+    }
+
+    [Fact]
+    public void A_leader_that_waits_for_a_row_reports_it_and_falls_silent_once_its_silo_is_degraded()
+    {
+        Start(isCold: true);
+        var disk = (ColdStorage)leader.Storage;
+        var row = disk.Row = new();
+        _ = Put();
+        group.Tick(10);
+        leader.Time.Advance(TimeSpan.FromSeconds(1));
+        var unfinished = leader.Load!.Timer.Read().Unfinished;
+        leader.Suspicions.Fitness = Basics.Fitness.Degraded;
+        group.Tick(9);
+        var successor = group.Leader;
+        disk.Row = null;
+        row.SetResult(null);
+        group.Run();
+        Assert.Equal((TimeSpan.FromSeconds(1), TimeSpan.Zero), (unfinished, leader.Load.Timer.Read().Unfinished));
+        Assert.NotSame(leader, successor);
     }
 
     [Fact]
@@ -152,8 +172,7 @@ public sealed class PumpBusyTests : IDisposable
     {
         Start();
         Strain();
-        leader.Suspicions.OwnLimp = 1;
-        Array.ForEach(group.Followers, follower => follower.Suspicions.Limps[leader.Address.Datacenter] = 1);
+        Array.ForEach(group.Followers, follower => follower.Suspicions.Suspected.Add(leader.Address.Datacenter));
         group.Tick(10);
         group.Network.CutOff.Add(leader.Address.Datacenter);
         group.Tick(35);

@@ -4,8 +4,6 @@ namespace MultiDc.Server.Tests.Suspicion;
 
 public sealed class FailureDetectorTests
 {
-    private static readonly DatacenterId B = new("b");
-    private static readonly DatacenterId C = new("c");
     private readonly FailureDetector detector = new(Ms(200));
     private readonly List<(int SentMs, int AnsweredMs)> underWay = [];
     private TimeSpan ownStall;
@@ -41,7 +39,7 @@ public sealed class FailureDetectorTests
     }
 
     [Fact]
-    public void A_limp_stays_late_and_its_end_does_not_hide_the_next_one()
+    public void A_slow_link_stays_late_and_its_end_does_not_hide_the_next_one()
     {
         Run(5_000, 20);
         for (var round = 0; round < 2; round++)
@@ -51,7 +49,7 @@ public sealed class FailureDetectorTests
             // TCP needs some time until it fills the longer way.
             Run(300, 1_000);
             Run(10_000, 420);
-            Assert.True(Late >= SuspicionState.LateForOwnLimp);
+            Assert.True(Late >= 8);
             Run(2_000, 20);
             Assert.Equal(0, Late);
         }
@@ -63,36 +61,6 @@ public sealed class FailureDetectorTests
         Run(5_000, 20);
         Run((int)FailureDetector.UsualMemory.TotalMilliseconds, 420);
         Assert.Null(Run(5_000, 420));
-    }
-
-    [Theory]
-    [InlineData(new[] { 0, 0 }, new[] { 0 }, false, false, false)]
-    [InlineData(new[] { 0, 9 }, new[] { 0 }, true, false, false)]
-    [InlineData(new int[0], new[] { 0 }, true, false, false)]
-    [InlineData(new[] { 1 }, new[] { 0 }, true, false, false)]
-    [InlineData(new[] { 2, 9 }, new[] { 0 }, true, true, false)]
-    [InlineData(new[] { 9 }, new[] { 1 }, true, false, false)]
-    [InlineData(new[] { 9 }, new int[0], true, false, false)]
-    [InlineData(new[] { 9 }, new[] { 9 }, true, false, true)]
-    public void A_datacenter_limps_only_in_comparison_with_another(
-        int[] lateOfB, int[] lateOfC, bool isSuspected, bool limps, bool ownLimps)
-    {
-        var next = SuspicionState.None.Next(new Dictionary<DatacenterId, int[]> { [B] = lateOfB, [C] = lateOfC });
-        Assert.Equal((isSuspected, limps, ownLimps), (next.IsSuspected(B), next.LimpOf(B) != 0, next.OwnLimp != 0));
-    }
-
-    [Fact]
-    public void Each_limp_has_a_number_of_its_own()
-    {
-        var suspicions = SuspicionState.None;
-        var numbers = new List<long>();
-        foreach (var late in (int[])[2, 5, 0, 2])
-        {
-            suspicions = suspicions.Next(new Dictionary<DatacenterId, int[]> { [B] = [late], [C] = [0] });
-            numbers.Add(suspicions.LimpOf(B));
-        }
-
-        Assert.Equal([1, 1, 0, 2], numbers);
     }
 
     private int Late => detector.CountLate(Ms(nowMs), ownStall);

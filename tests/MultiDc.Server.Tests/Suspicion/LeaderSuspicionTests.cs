@@ -19,7 +19,7 @@ public sealed class LeaderSuspicionTests
         var leader = group.ElectLeader();
         var followers = group.Followers;
         group.Network.CutOff.Add(leader.Address.Datacenter);
-        Suspect(isSuspected ? followers : [], leader, limp: 0);
+        Suspect(isSuspected ? followers : [], leader);
         group.Tick(Timeout - 3);
         Assert.Equal(isSuspected, followers.Contains(group.Leader));
     }
@@ -29,19 +29,35 @@ public sealed class LeaderSuspicionTests
     {
         using var group = NewGroup(Node);
         var leader = group.ElectLeader();
-        Suspect(group.Followers, leader, limp: 0);
+        Suspect(group.Followers, leader);
         group.Tick(10 * Timeout);
         Assert.Same(leader, group.Leader);
         Assert.DoesNotContain(group.Network.Sent, parcel => parcel.Message is PreVoteRequest { Term.Value: > 1 });
     }
 
-    [Fact]
-    public void A_leader_that_limps_for_both_followers_is_replaced_although_it_is_heard()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_degraded_leader_hands_over_to_the_fittest_follower(int doubtful)
     {
         using var group = NewGroup(Node);
         var leader = group.ElectLeader();
-        Suspect(group.Followers, leader, limp: 1);
-        group.Tick(Timeout - 3);
+        var followers = group.Followers;
+        followers[doubtful].Suspicions.Fitness = Fitness.Doubtful;
+        group.Tick(4);
+        leader.Suspicions.Fitness = Fitness.Degraded;
+        group.Tick(4);
+        Assert.Same(followers[1 - doubtful], group.Leader);
+    }
+
+    [Fact]
+    public void A_degraded_leader_whose_handover_fails_is_replaced_although_it_is_heard()
+    {
+        using var group = NewGroup(Node);
+        var leader = group.ElectLeader();
+        group.Network.Rule = static parcel => parcel.Message is TimeoutNowRequest ? Fate.Drop : Fate.Deliver;
+        leader.Suspicions.Fitness = Fitness.Degraded;
+        group.Tick(2 * Timeout);
         Assert.NotSame(leader, group.Leader);
     }
 
@@ -51,9 +67,10 @@ public sealed class LeaderSuspicionTests
         using var group = NewGroup(Node);
         var leader = group.ElectLeader();
         var (session, followers) = (group.OpenSession(leader), group.Followers);
-        group.Network.Rule = static parcel => parcel.Message is PreVoteResponse { Granted: true } ? Fate.Hold : Fate.Deliver;
-        Suspect(followers, leader, limp: 1);
-        group.Tick(10);
+        group.Network.Rule = static parcel =>
+            parcel.Message is PreVoteResponse { Granted: true } or TimeoutNowRequest ? Fate.Hold : Fate.Deliver;
+        leader.Suspicions.Fitness = Fitness.Degraded;
+        group.Tick(Timeout + 10);
         var write = PumpGroup.Propose(leader, Writes.Put(session, 1, "k", "v"));
         group.Tick(10);
         Assert.False(write.IsCompleted);
@@ -66,11 +83,54 @@ public sealed class LeaderSuspicionTests
         using var group = NewGroup(Node);
         var leader = group.ElectLeader();
         var (term, doubter) = (leader.Pump!.Status.Term, group.Followers[0]);
-        Suspect([doubter], leader, limp: 1);
-        group.Tick(5);
+        group.Network.Rule = static parcel => parcel.Message is TimeoutNowRequest ? Fate.Drop : Fate.Deliver;
+        leader.Suspicions.Fitness = group.Followers[1].Suspicions.Fitness = Fitness.Degraded;
+        group.Tick(Timeout + 10);
         Assert.Null(doubter.Pump!.Status.Leader);
         group.Tick(2 * Timeout);
         Assert.Equal((term, leader.Address.Place), (doubter.Pump.Status.Term, doubter.Pump.Status.Leader));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_replica_on_a_recovering_silo_campaigns_last(int recovering)
+    {
+        using var group = NewGroup(Node);
+        var leader = group.ElectLeader();
+        var followers = group.Followers;
+        followers[recovering].Suspicions.Fitness = Fitness.Doubtful;
+        PumpGroup.Crash(leader);
+        Assert.Same(followers[1 - recovering], group.ElectLeader());
+    }
+
+    [Fact]
+    public void A_degraded_replica_leads_if_nobody_else_can()
+    {
+        using var group = new PumpGroup(nodeOptions: Node, witnesses: 1, hasSuspicions: true);
+        var leader = group.ElectLeader();
+        var last = group.Followers[0];
+        last.Suspicions.Fitness = Fitness.Degraded;
+        PumpGroup.Crash(leader);
+        Assert.Same(last, group.ElectLeader());
+        group.Tick(10 * Timeout);
+        Assert.IsType<Applied>(group.Put(last, group.OpenSession(last), 1, "k", "v"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_witness_stands_in_for_a_follower_only_while_that_is_degraded(bool isDegraded)
+    {
+        using var group = new PumpGroup(nodeOptions: Node, witnesses: 1, hasSuspicions: true);
+        var leader = group.ElectLeader();
+        var session = group.OpenSession(leader);
+        group.Followers[0].Suspicions.Fitness = isDegraded ? Fitness.Degraded : Fitness.Doubtful;
+        group.Tick(4);
+        using var hold = group.Followers[0].Disk.HoldFlushes();
+        var write = PumpGroup.Propose(leader, Writes.Put(session, 1, "k", "v"));
+        group.Tick(2);
+        Assert.Equal(isDegraded, write.IsCompleted);
     }
 
     [Fact]
@@ -78,39 +138,38 @@ public sealed class LeaderSuspicionTests
     {
         using var group = NewGroup(Node with { Lease = new() { TickNanoseconds = 50_000_000 } });
         var leader = group.ElectLeader();
-        Suspect(group.Followers, leader, limp: 1);
+        Suspect(group.Followers, leader);
         group.Network.CutOff.Add(leader.Address.Datacenter);
         group.Tick(Timeout - 3);
         Assert.Same(leader, group.Leader);
     }
 
     [Fact]
-    public void A_limping_leader_hands_over_once_even_if_all_links_are_slow()
+    public void A_leader_stays_if_all_silos_are_degraded()
     {
         using var group = NewGroup(Node);
         var leader = group.ElectLeader();
         var term = leader.Pump!.Status.Term;
-        foreach (var replica in group.Replicas)
-        {
-            replica.Suspicions.OwnLimp = 1;
-        }
-
+        Array.ForEach(group.Followers, static follower => follower.Suspicions.Fitness = Fitness.Degraded);
+        group.Tick(4);
+        leader.Suspicions.Fitness = Fitness.Degraded;
         group.Tick(20 * Timeout);
-        Assert.NotSame(leader, group.Leader);
-        Assert.Equal(term.Next(), group.Leader.Pump!.Status.Term);
+        Assert.Equal(term, group.Leader.Pump!.Status.Term);
     }
 
     [Fact]
-    public void The_leadership_returns_to_a_preferred_datacenter_only_when_it_limps_no_more()
+    public void The_leadership_returns_to_a_preferred_datacenter_only_after_its_probation()
     {
         using var group = NewGroup(Node, options: new() { PreferredLeaders = [GroupMembers.TagOf(new("b"))] });
         group.ElectLeader();
         group.Tick(8 * Timeout);
         var (preferred, others) = (group.Leader, group.Followers);
-        Suspect(others, preferred, limp: 1);
+        preferred.Suspicions.Fitness = Fitness.Degraded;
+        group.Tick(Timeout);
+        preferred.Suspicions.Fitness = Fitness.Doubtful;
         group.Tick(20 * Timeout);
         Assert.Contains(group.Leader, others);
-        Array.ForEach(others, static replica => replica.Suspicions.Limps.Clear());
+        preferred.Suspicions.Fitness = Fitness.Healthy;
         group.Tick(Timeout);
         Assert.Equal("b", group.Leader.Address.Datacenter.Value);
     }
@@ -118,6 +177,6 @@ public sealed class LeaderSuspicionTests
     private static PumpGroup NewGroup(RaftNodeOptions node, ReplicaPumpOptions? options = null) =>
         new(nodeOptions: node, options: options, hasSuspicions: true);
 
-    private static void Suspect(Replica[] by, Replica suspected, long limp) =>
-        Array.ForEach(by, replica => replica.Suspicions.Limps[suspected.Address.Datacenter] = limp);
+    private static void Suspect(Replica[] by, Replica suspected) =>
+        Array.ForEach(by, replica => replica.Suspicions.Suspected.Add(suspected.Address.Datacenter));
 }

@@ -1,3 +1,4 @@
+using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
 
 namespace MultiDc.Server.Tests.Suspicion;
@@ -5,12 +6,11 @@ namespace MultiDc.Server.Tests.Suspicion;
 /// <summary>The suspicions of a silo, as a test sets them.</summary>
 internal sealed class SetSuspicions : ISuspicions
 {
-    /// <summary>The suspected datacenters. Zero if one does not limp.</summary>
-    public Dictionary<DatacenterId, long> Limps { get; } = [];
+    public HashSet<DatacenterId> Suspected { get; } = [];
 
-    public long OwnLimp { get; set; }
+    public Fitness Fitness { get; set; }
 
-    public bool IsSuspected(DatacenterId datacenter) => Limps.ContainsKey(datacenter);
+    public bool KeepsLeaders { get; set; }
 
-    public long LimpOf(DatacenterId datacenter) => Limps.GetValueOrDefault(datacenter);
+    public bool IsSuspected(DatacenterId datacenter) => Suspected.Contains(datacenter);
 }

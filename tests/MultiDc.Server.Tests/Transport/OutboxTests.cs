@@ -288,6 +288,8 @@ public sealed class OutboxTests : IDisposable
             return Task.CompletedTask;
         }
 
+        public Task<HealthReport> GetHealthAsync(SiloCredential credential) => throw new NotSupportedException();
+
         public Task<SiloReplicas?> ListReplicasAsync(long knownVersion, SiloCredential credential) => throw new NotSupportedException();
 
         private Arrival Arrive(RaftParcel parcel, SiloCredential credential, bool isConfirmed)

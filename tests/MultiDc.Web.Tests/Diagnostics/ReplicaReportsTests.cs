@@ -103,6 +103,8 @@ public sealed class ReplicaReportsTests
             }
         } = 7;
 
+        public void Wake() => throw new NotSupportedException();
+
         public ReplicaReport Report(Action whenChanged)
         {
             this.whenChanged = whenChanged;

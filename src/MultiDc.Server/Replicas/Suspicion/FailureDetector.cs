@@ -3,7 +3,7 @@ namespace MultiDc.Server.Replicas.Suspicion;
 /// <summary>
 /// Judges one other silo by the answers to a steady series of pings. Pure: the caller tells the time. An answer is late when it takes
 /// longer than the usual round trip plus a margin. The margin grows with the delays from which this pair has recovered by itself lately.
-/// A delay that lasts teaches nothing, or a limp would soon look normal. Nor do the ups and downs within it.
+/// A delay that lasts teaches nothing, or a slow link would soon look normal. Nor do the ups and downs within it.
 /// </summary>
 /// <param name="leastMargin">The margin if no delay was seen.</param>
 internal sealed class FailureDetector(TimeSpan leastMargin)

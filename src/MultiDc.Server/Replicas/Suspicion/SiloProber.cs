@@ -1,117 +1,137 @@
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Options;
-using MultiDc.Grains;
-using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
-using MultiDc.Server.Hosting;
 using MultiDc.Server.Pump;
+using MultiDc.Server.Replicas.Transport;
+using MultiDc.Storage;
 
 namespace MultiDc.Server.Replicas.Suspicion;
 
 /// <summary>
-/// Pings each gateway of the other datacenters as often as leaders send heartbeats, and publishes what this silo suspects. It does not wait
-/// for an answer before the next ping, so a slow link shows as soon as a silent one.
+/// Ticks the <see cref="HealthMonitor"/> and carries out its duties. It does not wait for an answer before the next ping, so a slow link
+/// shows as soon as a silent one.
 /// </summary>
 internal sealed partial class SiloProber(
-    IDatacenterLinks links, IOptions<MultiDcOptions> options, TimeProvider time, ReplicaMetrics metrics, ILogger<SiloProber> logger)
-    : BackgroundService, ISuspicions
+    HealthMonitor monitor, HealthSettings settings, PingTargets targets, SiloLoad load, IReplicaStore store, LocalReplicas replicas,
+    TimeProvider time, ReplicaMetrics metrics, ILogger<SiloProber> logger) : BackgroundService
 {
-    // This also bounds the pings that are under way.
-    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(2);
+    private const string ProbeRecord = "health-probe";
 
-    private readonly Lock access = new();
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(10);
+
     private readonly long startedAt = time.GetTimestamp();
-    private readonly RecentMax ownStall = new(FailureDetector.DelayMemory);
-    private readonly ConditionalWeakTable<GatewayClient, FailureDetector> detectors = [];
-    private volatile SuspicionState current = SuspicionState.None;
-
-    public long OwnLimp => current.OwnLimp;
+    private Task probe = Task.CompletedTask;
 
     private TimeSpan Now => time.GetElapsedTime(startedAt);
 
-    public bool IsSuspected(DatacenterId datacenter) => current.IsSuspected(datacenter);
-
-    public long LimpOf(DatacenterId datacenter) => current.LimpOf(datacenter);
-
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var (tick, ticksPerPing) = (options.Value.TickInterval, options.Value.HeartbeatTicks);
-        for (var ticks = 0L; !stoppingToken.IsCancellationRequested; ticks++)
+        while (!stoppingToken.IsCancellationRequested)
         {
+            Tick();
+
             // The timer runs on the thread pool, like the answers. So it is as late as they are, if the cause is in this process.
-            var dueAt = Now + tick;
-            await Task.Delay(tick, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var now = Now;
-            ownStall.Add(now - dueAt, now);
-            Probe(now, ownStall.At(now).GetValueOrDefault(), isPingDue: ticks % ticksPerPing == 0);
+            await Task.Delay(settings.Tick, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private void Probe(TimeSpan now, TimeSpan stall, bool isPingDue)
+    private void Tick()
     {
-        var late = new Dictionary<DatacenterId, int[]>();
-        foreach (var datacenter in links.Datacenters)
+        var all = targets.Find();
+        var verdictBefore = monitor.Report.Verdict;
+        var keptLeaders = monitor.KeepsLeaders;
+        var now = Now;
+        var duties = monitor.Tick(all.ConvertAll(static target => target.Link), load.Timer.Read(), now);
+        foreach (var target in all.Where(target => duties.Pings.Contains(target.Link.Peer)))
         {
-            // Within one Orleans cluster, this silo has no connection of its own to measure.
-            if (links.TryGetLink(datacenter, out var link) && link is RemoteClusterLink remote)
-            {
-                late[datacenter] = [.. remote.Clients.Where(static gateway => gateway.IsUp).Select(CountLate)];
-            }
+            _ = PingAsync(target, now);
         }
 
-        var before = current;
-        current = before.Next(late);
-        foreach (var datacenter in late.Keys.Where(one => IsSuspected(one) && !before.IsSuspected(one) && late[one].Length > 0))
+        if (duties.ProbesStore && probe.IsCompleted && store.Health == StoreHealth.Ok)
+        {
+            probe = ProbeStoreAsync();
+            load.Timer.Watch(probe);
+        }
+
+        if (duties.WakesReplicas)
+        {
+            replicas.Wake();
+        }
+
+        foreach (var datacenter in duties.NewlyLate)
         {
             metrics.Suspicions.Add(1, new KeyValuePair<string, object?>("datacenter", datacenter.Value));
-            LogSuspected(logger, datacenter, (int)stall.TotalMilliseconds);
+            LogSuspected(logger, datacenter);
         }
 
-        int CountLate(GatewayClient gateway)
-        {
-            var detector = detectors.GetValue(gateway, _ => new(options.Value.TickInterval * options.Value.ElectionTimeoutTicks / 3));
-            if (isPingDue && gateway.Grains is { } grains)
-            {
-                _ = PingAsync(gateway, grains, detector);
-            }
+        LogChanges(verdictBefore, keptLeaders);
+    }
 
-            lock (access)
-            {
-                return detector.CountLate(now, stall);
-            }
+    private void LogChanges(Degradation? before, bool keptLeaders)
+    {
+        var verdict = monitor.Report.Verdict;
+        if (before is null && verdict is not null)
+        {
+            var consequence = settings.Options.AvoidDegradedSilos
+                ? "Its leaders move to other silos until it has recovered"
+                : "It keeps its leaders, because MultiDc:AvoidDegradedSilos is false";
+            LogDegraded(logger, verdict.Describe(), consequence);
+        }
+        else if (before is not null && verdict is null)
+        {
+            LogRecovered(logger, settings.Silo);
+        }
+
+        if (monitor.KeepsLeaders && !keptLeaders)
+        {
+            LogOverloaded(logger, settings.Silo);
         }
     }
 
-    private async Task PingAsync(GatewayClient gateway, GrainReferences grains, FailureDetector detector)
+    private async Task PingAsync(PingTarget target, TimeSpan sentAt)
     {
-        var sentAt = Now;
-        lock (access)
-        {
-            detector.Sent(sentAt);
-        }
-
+        var peer = target.Link.Peer;
         try
         {
-            await grains.Get<IPingGrain>(gateway.Gateway).PingAsync().WaitAsync(PingTimeout, time, gateway.Lost).ConfigureAwait(false);
-            lock (access)
-            {
-                detector.Answered(sentAt, Now);
-            }
+            var ping = target.PingAsync();
+            ping.Ignore();
+            var report = await ping.WaitAsync(PingTimeout, time).ConfigureAwait(false);
+            monitor.Answered(peer, sentAt, report, Now);
         }
         catch (Exception exception)
         {
-            LogUnanswered(logger, gateway.Gateway, exception.Message);
-            lock (access)
-            {
-                detector.Failed(sentAt);
-            }
+            LogUnanswered(logger, peer.Name, exception.Message);
+            monitor.Failed(peer, sentAt);
         }
     }
 
-    [LoggerMessage(1024, LogLevel.Debug, "Datacenter {Datacenter} is late with its answers. Longest stall here: {StallMs} ms")]
-    private static partial void LogSuspected(ILogger logger, DatacenterId datacenter, int stallMs);
+    private async Task ProbeStoreAsync()
+    {
+        try
+        {
+            await store.PutRecordAsync(ProbeRecord, ReadOnlyMemory<byte>.Empty).ConfigureAwait(false);
+        }
+        catch (Exception exception)
+        {
+            LogProbeFailed(logger, exception.Message);
+        }
+    }
 
-    [LoggerMessage(1025, LogLevel.Trace, "Gateway {Gateway} did not answer a ping: {Reason}")]
-    private static partial void LogUnanswered(ILogger logger, string gateway, string reason);
+    [LoggerMessage(1024, LogLevel.Debug, "Datacenter {Datacenter} is late with its answers")]
+    private static partial void LogSuspected(ILogger logger, DatacenterId datacenter);
+
+    [LoggerMessage(1025, LogLevel.Trace, "Silo {Silo} did not answer a ping: {Reason}")]
+    private static partial void LogUnanswered(ILogger logger, string silo, string reason);
+
+    [LoggerMessage(1026, LogLevel.Warning, "{Verdict}. {Consequence}. Run 'multidc doctor' for advice")]
+    private static partial void LogDegraded(ILogger logger, string verdict, string consequence);
+
+    [LoggerMessage(1027, LogLevel.Information, "Silo {Silo} has recovered, and can get leaders again")]
+    private static partial void LogRecovered(ILogger logger, string silo);
+
+    [LoggerMessage(1028, LogLevel.Warning, "Silo {Silo} became slow when it took over the leaders of a degraded silo, so the load is"
+        + " probably the cause. The leaders stay here for up to ten minutes. Reduce the load, or add silos")]
+    private static partial void LogOverloaded(ILogger logger, string silo);
+
+    [LoggerMessage(1029, LogLevel.Debug, "The write that measures the store's delay failed: {Reason}")]
+    private static partial void LogProbeFailed(ILogger logger, string reason);
 }

@@ -27,4 +27,8 @@ internal interface IRaftReceiverGrain : IGrainWithStringKey
     /// </summary>
     [AlwaysInterleave, Alias("ListReplicas")]
     Task<SiloReplicas?> ListReplicasAsync(long knownVersion, SiloCredential credential);
+
+    /// <summary>Answers a ping with this silo's delays. Only for silos with <see cref="ReleaseGate.Health"/>.</summary>
+    [AlwaysInterleave, Alias("GetHealth")]
+    Task<HealthReport> GetHealthAsync(SiloCredential credential);
 }

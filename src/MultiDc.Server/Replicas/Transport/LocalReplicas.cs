@@ -12,6 +12,9 @@ internal interface ILocalReplica
     /// <summary>Reports that a datacenter seems to be down. Can be called from any thread.</summary>
     void Miss(DatacenterId datacenter);
 
+    /// <summary>Wakes the group if it is idle. Can be called from any thread.</summary>
+    void Wake();
+
     /// <summary>Looks whether the group goes on without this replica. Can be called from any thread.</summary>
     void CheckMembership();
 
@@ -82,6 +85,15 @@ internal sealed class LocalReplicas
         foreach (var replica in running.Values)
         {
             replica.Miss(datacenter);
+        }
+    }
+
+    /// <summary>Wakes the groups that are idle.</summary>
+    public void Wake()
+    {
+        foreach (var replica in running.Values)
+        {
+            replica.Wake();
         }
     }
 

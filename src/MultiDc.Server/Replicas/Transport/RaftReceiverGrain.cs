@@ -2,6 +2,7 @@ using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
 using MultiDc.Server.Replicas.Placement;
+using MultiDc.Server.Replicas.Suspicion;
 using Orleans.Concurrency;
 using Orleans.GrainDirectory;
 using Orleans.Placement;
@@ -15,7 +16,8 @@ namespace MultiDc.Server.Replicas.Transport;
 /// it has one is never disposed of completely.) Each lane has a grain of its own, so that the lanes' frames are decoded in parallel.
 /// </summary>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
-internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grains, ReplicaMetrics metrics) : Grain, IRaftReceiverGrain
+internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grains, ReplicaMetrics metrics, HealthMonitor health)
+    : Grain, IRaftReceiverGrain
 {
     private readonly GrainReferences references = new(grains);
     private DatacenterId datacenter;
@@ -30,6 +32,8 @@ internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grai
         (datacenter, lane) = (new(parts[0]), new("lane", parts.ElementAtOrDefault(1) ?? "0"));
         await UnlockedActivation.Begin();
     }
+
+    public Task<HealthReport> GetHealthAsync(SiloCredential credential) => Task.FromResult(health.Report);
 
     public Task<SiloReplicas?> ListReplicasAsync(long knownVersion, SiloCredential credential)
     {

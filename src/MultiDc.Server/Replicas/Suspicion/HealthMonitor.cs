@@ -1,0 +1,200 @@
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
+
+namespace MultiDc.Server.Replicas.Suspicion;
+
+/// <summary>A silo to ping, and whether there is a connection to it now.</summary>
+internal readonly record struct PeerLink(Peer Peer, bool IsConnected);
+
+/// <summary>What the silo must do after a tick of its <see cref="HealthMonitor"/>.</summary>
+/// <param name="Pings">The silos to ping.</param>
+/// <param name="ProbesStore">True if it must time a small write, because its store is idle.</param>
+/// <param name="WakesReplicas">True if its idle shards must wake, because their leaders may have to move.</param>
+/// <param name="NewlyLate">The datacenters that have just begun to answer late.</param>
+internal readonly record struct HealthDuties(
+    IReadOnlyList<Peer> Pings, bool ProbesStore, bool WakesReplicas, IReadOnlyList<DatacenterId> NewlyLate);
+
+/// <summary>
+/// Collects a silo's measurements and applies <see cref="HealthRules"/> to them. It has no clock and does no I/O, so a simulation can drive
+/// it as <see cref="SiloProber"/> does. Any thread may use it.
+/// </summary>
+internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
+{
+    private static readonly TimeSpan ProbeAfterIdle = TimeSpan.FromMilliseconds(250);
+
+    // Enough for the relieved silo's measurements to expire, and for the next silo to confirm its own.
+    private static readonly TimeSpan ReliefTime = 2 * DelayWindow.Length;
+
+    private readonly Lock gate = new();
+    private readonly HealthState state = new(settings);
+    private readonly DelayWindow pauses = new();
+    private readonly RecentMax longestPause = new(FailureDetector.DelayMemory);
+    private readonly List<PeerWatch> peers = [];
+    private TimeSpan? tickedAt;
+    private volatile DatacenterId[] suspected = [];
+    private volatile Degradation[] verdicts = [];
+    private volatile HealthReport report = new(settings.Process, default, []);
+    private volatile Fitness fitness;
+    private volatile bool keepsLeaders;
+
+    public Fitness Fitness => fitness;
+
+    public bool KeepsLeaders => keepsLeaders;
+
+    /// <summary>This silo's answer to a ping.</summary>
+    public HealthReport Report => report;
+
+    /// <summary>The verdicts on this silo and on those that it pings, which an operator may be unable to ask directly.</summary>
+    public Degradation[] Verdicts => verdicts;
+
+    public bool IsSuspected(DatacenterId datacenter) => suspected.Contains(datacenter);
+
+    /// <param name="links">All silos that this one pings.</param>
+    /// <param name="store">The delays of its store.</param>
+    /// <param name="now">The time. If more than a tick has passed, the process was paused.</param>
+    public HealthDuties Tick(IReadOnlyList<PeerLink> links, StoreDelay store, TimeSpan now)
+    {
+        lock (gate)
+        {
+            NotePause(now);
+            var pings = ChoosePings(links, now);
+            var newlyLate = SuspectLateDatacenters(now);
+            var before = state.Verdict;
+            var answering = peers.FindAll(peer => peer.HasAnsweredRecently(now));
+            Judge(answering, store, now);
+            var isComparing = answering.Exists(peer => report.IsSlow || peer.Report is { IsSlow: true });
+            var hasChanged = before?.IsRecovering != state.Verdict?.IsRecovering && state.Verdict is not { IsRecovering: true };
+            return new(pings, isComparing && store.Idle >= ProbeAfterIdle, hasChanged && settings.Options.AvoidDegradedSilos, newlyLate);
+        }
+    }
+
+    /// <param name="peer">Who has answered.</param>
+    /// <param name="sentAt">The time of the tick that asked for the ping.</param>
+    /// <param name="answer">Null from silos up to release 0.5.0, which then count as quick.</param>
+    /// <param name="now">The time.</param>
+    public void Answered(Peer peer, TimeSpan sentAt, HealthReport? answer, TimeSpan now)
+    {
+        lock (gate)
+        {
+            Find(peer)?.Answered(sentAt, answer, now);
+        }
+    }
+
+    public void Failed(Peer peer, TimeSpan sentAt)
+    {
+        lock (gate)
+        {
+            Find(peer)?.Failed(sentAt);
+        }
+    }
+
+    private static Surroundings DescribeSurroundings(List<PeerWatch> answering, TimeSpan now)
+    {
+        if (answering.Count == 0)
+        {
+            return Surroundings.Silent;
+        }
+
+        var isRelieved = answering.Exists(peer => peer.Report?.Verdict is { IsRecovering: true } && now - peer.DegradedAt <= ReliefTime);
+        return isRelieved ? Surroundings.JustRelieved : Surroundings.Normal;
+    }
+
+    private PeerWatch? Find(Peer peer) => peers.Find(watch => watch.Peer == peer);
+
+    private void NotePause(TimeSpan now)
+    {
+        var pause = HealthRules.Longest(now - (tickedAt ?? now) - settings.Tick, TimeSpan.Zero);
+        tickedAt = now;
+        pauses.Add(pause, covered: pause, now);
+        longestPause.Add(pause, now);
+    }
+
+    private List<Peer> ChoosePings(IReadOnlyList<PeerLink> links, TimeSpan now)
+    {
+        peers.RemoveAll(watch => !links.Any(link => link.Peer == watch.Peer));
+        var pings = new List<Peer>();
+        foreach (var link in links)
+        {
+            if (Find(link.Peer) is not { } watch)
+            {
+                watch = new(link.Peer, settings);
+                peers.Add(watch);
+            }
+
+            if (watch.TakePing(link.IsConnected, now))
+            {
+                pings.Add(link.Peer);
+            }
+        }
+
+        return pings;
+    }
+
+    // Only gateways count here. Within one Orleans cluster, a dead silo cannot be told from a late one until Orleans has removed it.
+    private List<DatacenterId> SuspectLateDatacenters(TimeSpan now)
+    {
+        var ownPause = longestPause.At(now).GetValueOrDefault();
+        var all = new List<DatacenterId>();
+        var newlyLate = new List<DatacenterId>();
+        foreach (var gateways in peers.Where(static watch => watch.Peer.IsGateway).GroupBy(static watch => watch.Peer.Datacenter))
+        {
+            var isLate = gateways.Any(gateway => gateway.IsConnected && gateway.IsLate(now, ownPause));
+            if (isLate || !gateways.Any(static gateway => gateway.IsConnected))
+            {
+                all.Add(gateways.Key);
+            }
+
+            if (isLate && !IsSuspected(gateways.Key))
+            {
+                newlyLate.Add(gateways.Key);
+            }
+        }
+
+        suspected = [.. all];
+        return newlyLate;
+    }
+
+    private void Judge(List<PeerWatch> answering, StoreDelay store, TimeSpan now)
+    {
+        var links = MeasureLinks(now, out var network);
+        var own = new SiloDelays(store.Flush, store.Unfinished, pauses.Read(now), network);
+        var others = answering.ConvertAll(peer => new PeerDelays(peer.Report?.Delays ?? default, now - peer.AskedAt));
+        var slowness = HealthRules.Judge(own, others, answering.Min(static peer => peer.Usual).GetValueOrDefault(), settings);
+        state.Observe(slowness, DescribeSurroundings(answering, now), now);
+
+        report = new(settings.Process, own, links) { IsSlow = slowness is not null, Verdict = state.Verdict };
+        verdicts = [.. answering.Select(static peer => peer.Report?.Verdict).Prepend(state.Verdict).OfType<Degradation>()];
+        if (settings.Options.AvoidDegradedSilos)
+        {
+            fitness = state.Fitness;
+            keepsLeaders = state.IsOverloaded;
+        }
+    }
+
+    // A delay is this silo's own only if all its links have it. Raft's requests and responses use different connections, so a link is as
+    // slow as its slower direction.
+    private LinkDelay[] MeasureLinks(TimeSpan now, out TimeSpan network)
+    {
+        var hasOtherDatacenters = peers.Exists(watch => watch.Peer.Datacenter != settings.Datacenter);
+        var links = new Dictionary<DatacenterId, TimeSpan>();
+        var bothWays = new List<TimeSpan>();
+        foreach (var watch in peers)
+        {
+            var datacenter = watch.Peer.Datacenter;
+            if (watch.ReadExcess(now) is not { } excess || (hasOtherDatacenters && datacenter == settings.Datacenter))
+            {
+                continue;
+            }
+
+            if (!links.TryGetValue(datacenter, out var best) || excess < best)
+            {
+                links[datacenter] = excess;
+            }
+
+            bothWays.Add(HealthRules.Longest(excess, watch.InboundExcess));
+        }
+
+        network = bothWays.DefaultIfEmpty().Min();
+        return [.. links.Select(static link => new LinkDelay(link.Key, link.Value))];
+    }
+}

@@ -1,0 +1,81 @@
+using MultiDc.Server.Basics;
+
+namespace MultiDc.Server.Replicas.Suspicion;
+
+/// <summary>The delays that another silo has reported, and how long ago it was asked.</summary>
+internal readonly record struct PeerDelays(SiloDelays Delays, TimeSpan Age);
+
+/// <summary>The finding that a silo is much slower than the others at this moment.</summary>
+/// <param name="Cause">The part that delays it most.</param>
+/// <param name="Delay">That part's delay.</param>
+/// <param name="Elsewhere">The same delay in the other silos.</param>
+/// <param name="IsHung">True if its store is stuck, so that waiting for confirmation would only prolong an outage.</param>
+internal readonly record struct Slowness(SlowPart Cause, TimeSpan Delay, TimeSpan Elsewhere, bool IsHung);
+
+/// <summary>
+/// Decides whether a silo is too slow to lead. A silo is judged only by the delay that it adds itself, so the result holds for any layout
+/// of replicas, and a silo is not blamed for a slow neighbor. It is compared with the majority of the others, so nothing happens when
+/// everybody is slow.
+/// </summary>
+internal static class HealthRules
+{
+    // On average, a write waits for half of the flush that is under way, and then for its own.
+    private const double FlushesPerWrite = 1.5;
+    private const int SlowFactor = 2;
+    private const int HungFactor = 6;
+
+    /// <summary>Returns null if the silo is about as quick as the others.</summary>
+    /// <param name="own">The silo's delays.</param>
+    /// <param name="others">The silos that have answered recently.</param>
+    /// <param name="nearest">The usual round trip to the nearest of them.</param>
+    /// <param name="settings">The silo's timing.</param>
+    public static Slowness? Judge(SiloDelays own, IReadOnlyList<PeerDelays> others, TimeSpan nearest, HealthSettings settings)
+    {
+        if (IsHung(own, others, settings))
+        {
+            return Find(SlowPart.Disk, isHung: true);
+        }
+
+        // A leader flushes while its entries travel, so its disk matters only if it is slower than that.
+        var excess = Longest(WriteTime(own) - nearest, own.Pause, own.Network);
+        if (excess <= settings.LeastExcess || Cost(own) <= SlowFactor * Typical(others, static other => Cost(other.Delays)))
+        {
+            return null;
+        }
+
+        // A paused process also sees its flushes and pings complete late.
+        if (own.Pause * SlowFactor >= Longest(own.Of(SlowPart.Disk), own.Network))
+        {
+            return Find(SlowPart.Process, isHung: false);
+        }
+
+        return Find(WriteTime(own) >= own.Network ? SlowPart.Disk : SlowPart.Network, isHung: false);
+
+        Slowness Find(SlowPart part, bool isHung) => new(part, own.Of(part), Typical(others, other => other.Delays.Of(part)), isHung);
+    }
+
+    public static TimeSpan Longest(params ReadOnlySpan<TimeSpan> times)
+    {
+        var longest = TimeSpan.MinValue;
+        foreach (var time in times)
+        {
+            longest = time > longest ? time : longest;
+        }
+
+        return longest;
+    }
+
+    // The reports must be from well after the write began. Earlier ones could not show that all stores have become slow together.
+    private static bool IsHung(SiloDelays own, IReadOnlyList<PeerDelays> others, HealthSettings settings) =>
+        own.Unfinished >= Longest(settings.ElectionTimeout, HungFactor * settings.LeastExcess)
+        && own.Unfinished > HungFactor * Typical(others, static other => other.Delays.Of(SlowPart.Disk))
+        && own.Unfinished > 2 * Typical(others, static other => other.Age);
+
+    private static TimeSpan WriteTime(SiloDelays delays) => Longest(delays.Flush * FlushesPerWrite, delays.Unfinished);
+
+    private static TimeSpan Cost(SiloDelays delays) => Longest(WriteTime(delays), delays.Pause, delays.Network);
+
+    // More than half of the others are at least this good.
+    private static TimeSpan Typical(IReadOnlyList<PeerDelays> others, Func<PeerDelays, TimeSpan> read) =>
+        others.Select(read).Order().ElementAtOrDefault(others.Count / 2);
+}

@@ -1,0 +1,198 @@
+using MultiDc.Server.Basics;
+
+namespace MultiDc.Server.Tests.Suspicion;
+
+public sealed class HealthMonitorTests
+{
+    [Theory]
+    [InlineData("a1 b1 c1")]
+    [InlineData("a1 a2 b1 b2 c1 c2")]
+    [InlineData("a1 b1 c1 d1 e1")]
+    [InlineData("a1 a2 a3")]
+    public void A_slow_disk_degrades_only_its_own_silo_and_every_silo_can_say_why(string names)
+    {
+        var silos = new MonitoredSilos(names);
+        silos["a1"].FlushMs = 600;
+        silos.Run(1.5);
+        Assert.Equal(Fitness.Doubtful, silos["a1"].Monitor.Fitness);
+        silos.Run(1);
+        Assert.Equal(Fitness.Degraded, silos["a1"].Monitor.Fitness);
+        Assert.All(silos.All, static silo => Assert.Equal(
+            "a/a1 is degraded: flushes take 600 ms, and 2 ms elsewhere", Assert.Single(silo.Monitor.Verdicts).Describe()));
+    }
+
+    [Theory]
+    [InlineData(700, 700, 700)]
+    [InlineData(700, 400, 2)]
+    [InlineData(80, 2, 2)]
+    public void Slowness_that_is_slight_or_that_a_majority_shares_degrades_nobody(int a, int b, int c)
+    {
+        var silos = new MonitoredSilos();
+        silos["a"].FlushMs = a;
+        silos["b"].FlushMs = b;
+        silos["c"].FlushMs = c;
+        silos.Run(20);
+        Assert.Empty(silos.Blamed);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_hung_disk_needs_no_confirmation(bool othersAreEarlierRelease)
+    {
+        var silos = new MonitoredSilos();
+        silos["b"].IsEarlierRelease = silos["c"].IsEarlierRelease = othersAreEarlierRelease;
+        silos["a"].IsHung = true;
+        silos.Run(0.65);
+        Assert.Equal(Fitness.Degraded, silos["a"].Monitor.Fitness);
+    }
+
+    [Fact]
+    public void Disks_that_hang_at_about_the_same_time_degrade_nobody()
+    {
+        var silos = new MonitoredSilos();
+        foreach (var silo in silos.All)
+        {
+            silo.IsHung = true;
+            silos.Run(0.15);
+        }
+
+        silos.Run(10);
+        Assert.Empty(silos.Blamed);
+    }
+
+    [Fact]
+    public void Slow_links_degrade_the_silo_that_has_no_good_one()
+    {
+        var silos = new MonitoredSilos { Delay = static (from, to) => from == "a" || to == "a" ? 400 : 0 };
+        silos.Run(4);
+        Assert.Equal("a/a is degraded: its network adds 400 ms, and 0 ms elsewhere", silos["a"].Verdict?.Describe());
+        silos.Run(600);
+        Assert.Equal(Fitness.Degraded, silos["a"].Monitor.Fitness);
+        Assert.Equal(["a"], silos.Blamed);
+    }
+
+    [Fact]
+    public void A_silo_that_nobody_reaches_learns_it_from_the_answers_to_its_own_pings()
+    {
+        var silos = new MonitoredSilos { Delay = static (_, to) => to == "a" ? null : 0 };
+        silos.Run(4);
+        Assert.Equal(SlowPart.Network, silos["a"].Verdict?.Cause);
+        Assert.Equal(["a"], silos.Blamed);
+        Assert.True(silos["b"].Monitor.IsSuspected(new("a")));
+        Assert.False(silos["b"].Monitor.IsSuspected(new("c")));
+    }
+
+    [Fact]
+    public void One_broken_link_degrades_nobody_and_gets_one_ping_a_second()
+    {
+        var silos = new MonitoredSilos { Delay = static (from, to) => from == "c" || to == "c" ? 0 : null };
+        silos.Run(5);
+        silos["a"].Pings = 0;
+        silos.Run(20);
+        Assert.Empty(silos.Blamed);
+        Assert.Equal(200 + 20, silos["a"].Pings);
+    }
+
+    [Theory]
+    [InlineData(0.4, 0.1, true)]
+    [InlineData(0.3, 1.2, true)]
+    [InlineData(0.2, 60, false)]
+    public void Pauses_count_if_they_fill_a_tenth_of_the_time(double paused, double running, bool isDegraded)
+    {
+        var silos = new MonitoredSilos();
+        for (var i = 0; i < 10; i++)
+        {
+            silos["a"].IsPaused = true;
+            silos.Run(paused);
+            silos["a"].IsPaused = false;
+            silos.Run(running);
+        }
+
+        Assert.Equal(isDegraded ? ["a"] : [], silos.Blamed);
+        Assert.Equal(isDegraded ? SlowPart.Process : null, silos["a"].Verdict?.Cause);
+    }
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("a", "b")]
+    public void Restarts_degrade_nobody(params string[] stopped)
+    {
+        var silos = new MonitoredSilos();
+        Array.ForEach(stopped, name => silos[name].IsPaused = true);
+        silos.Run(20);
+        Array.ForEach(stopped, name => silos[name].Restart());
+        silos.Run(20);
+        Assert.Empty(silos.Blamed);
+    }
+
+    [Fact]
+    public void Each_relapse_doubles_the_probation_up_to_two_minutes()
+    {
+        var silos = new MonitoredSilos();
+        foreach (var seconds in (int[])[30, 60, 120, 120])
+        {
+            silos["a"].FlushMs = 600;
+            silos.Run(3);
+            silos["a"].FlushMs = 2;
+            silos.Run(seconds - 1);
+            Assert.Equal(Fitness.Doubtful, silos["a"].Monitor.Fitness);
+            Assert.Equal("a/a is recovering: its disk was slow", silos["a"].Verdict?.Describe());
+            silos.Run(2);
+            Assert.Equal(Fitness.Healthy, silos["a"].Monitor.Fitness);
+        }
+
+        Assert.Equal(8, silos["a"].Wakes);
+    }
+
+    [Fact]
+    public void Leaders_stay_for_ten_minutes_where_the_slowness_has_followed_them()
+    {
+        var silos = FollowedBySlowness();
+        silos.Run(590);
+        Assert.Equal(["a"], silos.Blamed);
+        Assert.True(silos["b"].Monitor.KeepsLeaders);
+        silos.Run(20);
+        Assert.Equal(Fitness.Degraded, silos["b"].Monitor.Fitness);
+    }
+
+    [Fact]
+    public void The_load_is_no_excuse_for_a_hung_disk()
+    {
+        var silos = FollowedBySlowness();
+        silos["b"].IsHung = true;
+        silos.Run(2);
+        Assert.Equal(Fitness.Degraded, silos["b"].Monitor.Fitness);
+    }
+
+    [Fact]
+    public void Idle_stores_are_probed_only_while_some_silo_is_slow()
+    {
+        var silos = new MonitoredSilos();
+        Assert.All(silos.All, static silo => Assert.Equal(0, silo.Probes));
+        silos["a"].FlushMs = 600;
+        silos.Run(1);
+        Assert.All(silos.All, static silo => Assert.NotEqual(0, silo.Probes));
+    }
+
+    [Fact]
+    public void With_the_actions_turned_off_the_verdict_is_only_reported()
+    {
+        var silos = new MonitoredSilos(avoids: false);
+        silos["a"].FlushMs = 600;
+        silos.Run(5);
+        Assert.Equal(["a"], silos.Blamed);
+        Assert.Equal((Fitness.Healthy, 0), (silos["a"].Monitor.Fitness, silos["a"].Wakes));
+    }
+
+    private static MonitoredSilos FollowedBySlowness()
+    {
+        var silos = new MonitoredSilos();
+        silos["a"].FlushMs = 300;
+        silos.Run(3);
+        silos["a"].FlushMs = 2;
+        silos["b"].FlushMs = 300;
+        silos.Run(3);
+        return silos;
+    }
+}
