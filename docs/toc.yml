@@ -27,6 +27,8 @@
     href: concepts/topologies.md
   - name: Latency between datacenters
     href: concepts/latency.md
+  - name: Gray failures
+    href: concepts/gray-failures.md
   - name: Registers
     href: concepts/registers.md
 - name: Develop

@@ -21,6 +21,33 @@ public sealed class MissedLeaderTests
     }
 
     [Fact]
+    public void Election_timers_double_with_each_term_without_a_leader_until_one_is_heard()
+    {
+        var subject = new Subject(options: static options => options with { BackOffElections = true });
+        var waits = new List<int>();
+        for (var term = 1UL; term <= 6; term++)
+        {
+            subject.Answer(new VoteRequest(Id(2), Id(1), new Term(term), At(0, 0), LeadershipTransfer: false));
+            waits.Add(TicksUntilCampaign());
+        }
+
+        subject.Answer(new HeartbeatRequest(Id(2), Id(1), new Term(6), LogIndex.Zero, 1));
+        waits.Add(TicksUntilCampaign());
+        Assert.Equal([T, 2 * T, 4 * T, 8 * T, 16 * T, 16 * T, T], waits);
+
+        int TicksUntilCampaign()
+        {
+            var ticks = 0;
+            for (; subject.Node.Role == RaftRole.Follower; ticks++)
+            {
+                subject.Tick();
+            }
+
+            return ticks;
+        }
+    }
+
+    [Fact]
     public void Votes_for_a_term_that_another_leads_count_no_more()
     {
         var subject = new Subject();
