@@ -396,6 +396,10 @@ public sealed record ReplicaStatus(
     [Id(13)]
     internal long? Bytes { get; init; }
 
+    /// <summary>True if it receives the heartbeats of <see cref="Leader"/>. An idle shard has none.</summary>
+    [Id(14)]
+    internal bool HearsLeader { get; init; }
+
     /// <summary>The place of the leader, as far as the replica knows.</summary>
     public ReplicaPlace? LeaderPlace => Leader is { } leader ? new(leader, Math.Max(1, LeaderOrdinal)) : null;
 }

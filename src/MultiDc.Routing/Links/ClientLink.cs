@@ -10,18 +10,9 @@ namespace MultiDc.Routing.Links;
 /// <param name="datacenter">The datacenter.</param>
 /// <param name="own">The client's own connection. Null if it knows no gateway there.</param>
 /// <param name="findRelay">Finds a datacenter that forwards calls to this one. Null if there is none now.</param>
-/// <param name="time">The clock.</param>
-internal sealed class ClientLink(
-    DatacenterId datacenter, IDatacenterLink? own, Func<DatacenterId, IDatacenterLink?> findRelay, TimeProvider time) : IDatacenterLink
+internal sealed class ClientLink(DatacenterId datacenter, IDatacenterLink? own, Func<DatacenterId, IDatacenterLink?> findRelay)
+    : IDatacenterLink
 {
-    /// <summary>
-    /// If a connection has just gone down, the datacenter itself is probably down. The others notice that at about the same time. So for
-    /// this time the client does not try to reach it through them, but looks elsewhere.
-    /// </summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(3);
-
-    private long lastUp = long.MinValue;
-
     public event Action Severed
     {
         add => own?.Severed += value;
@@ -48,22 +39,10 @@ internal sealed class ClientLink(
 
     public string? Refusal => own?.Refusal;
 
-    private bool IsOwnUp
-    {
-        get
-        {
-            if (own is not { IsUp: true })
-            {
-                return false;
-            }
+    private bool IsOwnUp => own is { IsUp: true };
 
-            Volatile.Write(ref lastUp, time.GetTimestamp());
-            return true;
-        }
-    }
-
-    private IDatacenterLink? Relay =>
-        Volatile.Read(ref lastUp) is var then && then != long.MinValue && time.GetElapsedTime(then) < Grace ? null : findRelay(datacenter);
+    // If the datacenter itself has just failed, the relay either refuses at once, or the router finds the next leader while it waits.
+    private IDatacenterLink? Relay => findRelay(datacenter);
 
     private IDatacenterLink? Way => own is { IsUp: true } ? own : Relay ?? own;
 

@@ -15,7 +15,6 @@ public sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposable
     private readonly DatacenterId[] configured;
     private readonly GatewaySurroundings surroundings;
     private readonly OwnCluster? ownCluster;
-    private readonly TimeProvider time;
     private readonly Lock changing = new();
 
     // Never changed, only replaced: they are read for every call.
@@ -56,7 +55,6 @@ public sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposable
         known = configured = [.. options.Datacenters.Select(static d => new DatacenterId(d.Name))];
         Witnesses = [.. options.Datacenters.Where(static d => d.Witness).Select(static d => new DatacenterId(d.Name)).Order()];
         this.surroundings = surroundings with { IsClient = isClient };
-        time = surroundings.Time;
         ReportSharedGateways(options, surroundings.Loggers.CreateLogger<DatacenterLinks>());
         var references = grains is null ? null : new GrainReferences(grains);
         ownCluster = isClient && references is not null ? new(references, surroundings) : null;
@@ -136,7 +134,7 @@ public sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposable
         // The connection to a datacenter that silos have reported stays. It shows whether the datacenter can be reached now.
         link = clientLinks.TryGetValue(datacenter, out var known) ? known
             : isListed || Datacenters.Contains(datacenter)
-                ? clientLinks.GetOrAdd(datacenter, new ClientLink(datacenter, link, FindRelay, time))
+                ? clientLinks.GetOrAdd(datacenter, new ClientLink(datacenter, link, FindRelay))
             : null;
         return link is not null;
     }

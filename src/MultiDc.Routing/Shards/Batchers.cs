@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace MultiDc.Routing.Shards;
 
 /// <summary>All batchers of a router: those of each replica, and those that the replicas of a keyspace in a datacenter share.</summary>
-internal sealed class Batchers(TimeProvider time, ILogger logger, ShardRouterMetrics? metrics)
+internal sealed class Batchers(TimeSpan attemptTimeout, TimeProvider time, ILogger logger, ShardRouterMetrics? metrics)
 {
     private readonly WriteKind writes = new(metrics);
     private readonly ReadKind reads = new(metrics);
@@ -18,7 +18,8 @@ internal sealed class Batchers(TimeProvider time, ILogger logger, ShardRouterMet
 
     private ReplicaBatchers Create(ReplicaAddress replica)
     {
-        var way = ways.GetOrAdd((replica.Shard.Keyspace, replica.Datacenter), _ => new(writes, reads, time, logger, metrics));
+        var way = ways.GetOrAdd(
+            (replica.Shard.Keyspace, replica.Datacenter), _ => new(writes, reads, attemptTimeout, time, logger, metrics));
         if (replica.Shard.Number > 0 && !Names.IsSystemKeyspace(replica.Shard.Keyspace))
         {
             way.NoteSeveralShards();

@@ -47,7 +47,7 @@ internal sealed class BundleBatcher<TRequest, TReply>
         var parts = Split(all);
         var bundle = new Bundle([.. parts.Select(part => kind.PartOf(part.Replica.Key, [.. part.Requests]))]);
         var sentAt = time.GetTimestamp();
-        var reply = await way.SendAsync(bundles, bundle, all.Max(static asked => asked.Call.Timeout)).ConfigureAwait(false);
+        var reply = await way.SendAsync(bundles, bundle, newest.Link!.RoundTripTime.GetValueOrDefault()).ConfigureAwait(false);
         foreach (var answer in reply.Answers)
         {
             parts[answer.Part].Answer.SetResult(answer);

@@ -10,18 +10,18 @@ internal sealed partial class BundleWay
     // One silo takes all bundles. If it fails, the others can still serve their shards.
     private static readonly TimeSpan TimeClosed = TimeSpan.FromSeconds(10);
 
-    // A caller with less time shows no failure of the silo.
-    private static readonly TimeSpan LeastPatience = TimeSpan.FromMilliseconds(500);
-
+    private readonly TimeSpan attemptTimeout;
     private readonly TimeProvider time;
     private readonly ILogger logger;
     private readonly ShardRouterMetrics? metrics;
     private readonly Abstention closed;
     private volatile bool hasSeveralShards;
 
-    public BundleWay(WriteKind writes, ReadKind reads, TimeProvider time, ILogger logger, ShardRouterMetrics? metrics)
+    public BundleWay(
+        WriteKind writes, ReadKind reads, TimeSpan attemptTimeout, TimeProvider time, ILogger logger, ShardRouterMetrics? metrics)
     {
         (this.time, this.logger, this.metrics) = (time, logger, metrics);
+        this.attemptTimeout = attemptTimeout;
         closed = new(time);
         Writes = new(writes, this, time);
         Reads = new(reads, this, time);
@@ -51,13 +51,13 @@ internal sealed partial class BundleWay
         }
     }
 
-    /// <summary>Sends a bundle. If that fails, or has no reply within the time limit, requests go to their replicas for a while.</summary>
-    public async Task<BundleReply> SendAsync(IBundleGrain grain, Bundle bundle, TimeSpan timeout)
+    /// <summary>Sends a bundle. If that fails, or its reply is late, further requests go to their replicas for a while.</summary>
+    public async Task<BundleReply> SendAsync(IBundleGrain grain, Bundle bundle, TimeSpan roundTrip)
     {
         metrics?.Calls.Add(1);
         using var late = time.CreateTimer(
             static self => ((BundleWay)self!).Close("a bundle has had no reply in time"), this,
-            timeout > LeastPatience ? timeout : LeastPatience, Timeout.InfiniteTimeSpan);
+            new RetryRules(attemptTimeout, roundTrip).Usual, Timeout.InfiniteTimeSpan);
         try
         {
             return await grain.SendAsync(bundle).ConfigureAwait(false);

@@ -3,6 +3,11 @@ using MultiDc.Grains;
 
 namespace MultiDc.Routing.Shards;
 
+/// <summary>What a replica says about its leader.</summary>
+/// <param name="Leader">Null if it knows none, or did not answer.</param>
+/// <param name="IsHeard">True if it receives that leader's heartbeats. Silos up to release 0.5.0 do not report this.</param>
+internal readonly record struct LeaderNews(ReplicaPlace? Leader, bool IsHeard);
+
 /// <summary>
 /// Asks replicas who leads, for requests whose leader is late. A leader that is cut off cannot say that it has a successor, and its callers
 /// would wait for their whole attempt. All requests share one inquiry of a replica, and few run at once, because an overloaded leader is
@@ -17,12 +22,12 @@ internal sealed partial class LeaderInquiries(TimeProvider time, ILogger logger)
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(40);
 
     private readonly Lock access = new();
-    private readonly Dictionary<(ReplicaAddress Asked, ReplicaPlace Late), Task<ReplicaPlace?>> running = [];
+    private readonly Dictionary<(ReplicaAddress Asked, ReplicaPlace Late), Task<LeaderNews>> running = [];
 
-    /// <summary>The leader that a replica names, if it is not the late one. Otherwise null, after a pause. Never throws.</summary>
-    public Task<ReplicaPlace?> FindSuccessorAsync(ReplicaPlace late, ReplicaAddress asked, IReplicaGrain grain, TimeSpan timeout)
+    /// <summary>Returns at once if the replica names a successor of the late one, and otherwise after a pause. Never throws.</summary>
+    public Task<LeaderNews> AskWhoLeadsAsync(ReplicaPlace late, ReplicaAddress asked, IReplicaGrain grain, TimeSpan timeout)
     {
-        TaskCompletionSource<ReplicaPlace?> found;
+        TaskCompletionSource<LeaderNews> found;
         lock (access)
         {
             if (running.TryGetValue((asked, late), out var shared))
@@ -44,34 +49,39 @@ internal sealed partial class LeaderInquiries(TimeProvider time, ILogger logger)
 
         async Task RunAsync()
         {
-            var leader = await AskAsync(asked, grain, timeout).ConfigureAwait(false);
-            var successor = leader is not null && leader != late ? leader : await PauseAsync().ConfigureAwait(false);
+            var news = await AskAsync(asked, grain, timeout).ConfigureAwait(false);
+            if (news.Leader is null || news.Leader == late)
+            {
+                await PauseAsync().ConfigureAwait(false);
+            }
+
             lock (access)
             {
                 running.Remove((asked, late));
             }
 
-            found.SetResult(successor);
+            found.SetResult(news);
         }
     }
 
-    private async Task<ReplicaPlace?> AskAsync(ReplicaAddress asked, IReplicaGrain grain, TimeSpan timeout)
+    private async Task<LeaderNews> AskAsync(ReplicaAddress asked, IReplicaGrain grain, TimeSpan timeout)
     {
         try
         {
-            return (await grain.GetStatusAsync().WaitAsync(timeout, time).ConfigureAwait(false)).LeaderPlace;
+            var status = await grain.GetStatusAsync().WaitAsync(timeout, time).ConfigureAwait(false);
+            return new(status.LeaderPlace, status.HearsLeader);
         }
         catch (Exception exception)
         {
             LogNotTold(logger, asked, exception.Message);
-            return null;
+            return default;
         }
     }
 
-    private async Task<ReplicaPlace?> PauseAsync()
+    private async Task<LeaderNews> PauseAsync()
     {
         await Task.Delay(Pause, time).ConfigureAwait(false);
-        return null;
+        return default;
     }
 
     [LoggerMessage(3013, LogLevel.Debug, "Replica {Replica} did not say who leads: {Reason}")]

@@ -15,6 +15,9 @@ namespace MultiDc.Routing.Shards;
 internal readonly record struct ReplicaCall(
     IReplicaGrain Grain, ReplicaBatchers Batchers, TimeSpan Timeout, IDatacenterLink? Link, CancellationToken Lost)
 {
+    /// <summary>A write of this size gets a call of its own, so that small writes do not wait for it.</summary>
+    public const int LargeWriteBytes = 16 * 1024;
+
     private BundleWay? Way => Link is null ? null : Batchers.FindWay(Link);
 
     /// <summary>True if the request may wait at the replica, so that it must not share a call.</summary>
@@ -24,7 +27,7 @@ internal readonly record struct ReplicaCall(
     public bool AllowsFollower { get; init; }
 
     /// <summary>Writes, together with others.</summary>
-    public Task<WriteResult> WriteAsync(WriteRequest request) => IsAlone
+    public Task<WriteResult> WriteAsync(WriteRequest request) => IsAlone || OperationLimits.BytesOf(request.Operation) >= LargeWriteBytes
         ? Batchers.WriteAloneAsync(Grain, request).WaitAsync(Lost)
         : Way?.Writes.AskAsync(this, request) ?? Batchers.Writes.AskAsync(Grain, request, Timeout, Lost);
 

@@ -21,6 +21,7 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
     private readonly Lock access = new();
     private readonly LinkedList<Waiter> waitingReads = new();
     private readonly LinkedList<Waiter> waitingWrites = new();
+    private readonly WriteWindow window = new();
     private double limit = Math.Clamp(FirstLimit, options.MinConcurrentRequestsPerShard, options.MaxConcurrentRequestsPerShard);
     private double smoothedSeconds;
     private int underWay;
@@ -40,6 +41,11 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
             }
         }
     }
+
+    /// <inheritdoc cref="WriteWindow.Typical"/>
+    public TimeSpan TypicalWrite => window.Typical;
+
+    public int WritesInProgress => Volatile.Read(ref writesUnderWay);
 
     /// <summary>
     /// Waits until the request may start, but for at most half of the caller's time limit, so that there is time left for the request
@@ -154,10 +160,16 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
     /// <summary>Reports how long a replica took to answer an attempt.</summary>
     /// <param name="took">How long.</param>
     /// <param name="prompt">The longest time that counts as prompt.</param>
-    public void Answered(TimeSpan took, TimeSpan prompt)
+    /// <param name="write">If the answer completes a write: its size, and <see cref="WritesInProgress"/> when it was sent.</param>
+    public void Answered(TimeSpan took, TimeSpan prompt, (long Bytes, int InProgress)? write = null)
     {
         lock (access)
         {
+            if (write is { } done)
+            {
+                window.Note(took, done.InProgress, done.Bytes);
+            }
+
             smoothedSeconds += Smoothing * (took.TotalSeconds - smoothedSeconds);
             if (took > prompt)
             {
@@ -184,7 +196,7 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
     private int Waiting => waitingReads.Count + waitingWrites.Count;
 
     private bool HasPlace(bool isWrite) =>
-        underWay < (int)limit && (!isWrite || writesUnderWay < options.MaxConcurrentWritesPerShard);
+        underWay < (int)limit && (!isWrite || (writesUnderWay < options.MaxConcurrentWritesPerShard && window.HasRoom(writesUnderWay)));
 
     private void Start(bool isWrite)
     {

@@ -27,7 +27,8 @@ public sealed partial class ShardRouter
         }
 
         // The shared timer cannot keep a shorter time limit.
-        var patience = options.AttemptTimeout + (2 * link.RoundTripTime.GetValueOrDefault());
+        var rules = new RetryRules(options.AttemptTimeout, link.RoundTripTime.GetValueOrDefault());
+        var patience = rules.Usual;
         if (WaitTime.Require(timeout) < patience)
         {
             return false;
@@ -42,13 +43,13 @@ public sealed partial class ShardRouter
             return false;
         }
 
-        var call = new ReplicaCall(grain, batcher, patience, link, link.Lost) { AllowsFollower = follower is not null };
+        var call = new ReplicaCall(grain, batcher, rules.CallTimeout(timeout), link, link.Lost) { AllowsFollower = follower is not null };
         first = new(replica, call, AdmissionOf(shard, hasPriority: false), time.GetTimestamp());
         return first.Admission.TryEnter(isWrite);
     }
 
     // False if the answer was late. Then a ShardRequest judges whether that means overload.
-    private bool TryReportPrompt(in FirstAttempt first)
+    private bool TryReportPrompt(in FirstAttempt first, bool isWrite)
     {
         var took = time.GetElapsedTime(first.SentAt);
         if (took > lateCalls.Limit)
@@ -56,7 +57,8 @@ public sealed partial class ShardRouter
             return false;
         }
 
-        first.Admission.Answered(took, lateCalls.Limit);
+        // The size of a write only matters if it was slow.
+        first.Admission.Answered(took, lateCalls.Limit, isWrite ? (0, first.Admission.WritesInProgress) : null);
         return true;
     }
 

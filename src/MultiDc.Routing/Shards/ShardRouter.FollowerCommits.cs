@@ -10,7 +10,7 @@ namespace MultiDc.Routing.Shards;
 public sealed partial class ShardRouter
 {
     // These requests wait at the replica, so they share no calls with writes.
-    private readonly Batchers outcomeBatchers = new(time, logger, metrics);
+    private readonly Batchers outcomeBatchers = new(RetryRules.LongestCall, time, logger, metrics);
 
     [LoggerMessage(3031, LogLevel.Debug, "Replica {Replica} did not report the outcome of a write: {Reason}")]
     private static partial void LogNoOutcome(ILogger logger, ReplicaAddress replica, string reason);

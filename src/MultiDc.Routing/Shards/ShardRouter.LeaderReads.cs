@@ -22,12 +22,17 @@ public sealed partial class ShardRouter
     /// <remarks>The request's own timeout is ignored. The replica gets the remaining part of <paramref name="timeout"/>.</remarks>
     public Task<ScanReply> ScanAsync(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ScanRequest page, TimeSpan timeout,
-        CancellationToken cancellationToken = default) =>
-        ReadFromLeaderAsync<ScanReply>(
-            page.MayBeStale ? NewNearRequest(shard, replicas, timeout, cancellationToken)
-                : NewRequest(shard, replicas, timeout, cancellationToken, hasPriority: page.HasPriority),
+        CancellationToken cancellationToken = default)
+    {
+        var request = page.MayBeStale
+            ? NewNearRequest(shard, replicas, timeout, cancellationToken)
+            : NewRequest(shard, replicas, timeout, cancellationToken, hasPriority: page.HasPriority);
+        request.HasLargeReply = true;
+        return ReadFromLeaderAsync<ScanReply>(
+            request,
             call => call.Grain.ScanAsync(page with { Timeout = call.Timeout, Origin = origin }).WaitAsync(call.Lost),
             static rejection => new([], false, rejection));
+    }
 
     /// <summary>Reads a lease of a shard, linearizably.</summary>
     public Task<LeaseReply> ReadLeaseAsync(
@@ -75,7 +80,7 @@ public sealed partial class ShardRouter
 
         var reply = first.Call.ReadAsync(GetOf(first.Call, key, hasPriority, mayBeStale));
         await lateCalls.WaitAsync(reply, cancellationToken).ConfigureAwait(false);
-        if (reply is { IsCompletedSuccessfully: true, Result: ReadServed served } && TryReportPrompt(first))
+        if (reply is { IsCompletedSuccessfully: true, Result: ReadServed served } && TryReportPrompt(first, isWrite: false))
         {
             first.Admission.Leave(isWrite: false);
             return span.Tell(served);
@@ -120,43 +125,15 @@ public sealed partial class ShardRouter
 
         try
         {
-            while (true)
+            var end = await request.RunAsync(send, static reply => Verdict.OfLeaderRead(RejectionOf(reply))).ConfigureAwait(false);
+            var last = end.Reply ?? refuse(end.ReadResultWithoutReply);
+            if (RejectionOf(last) is { } rejection && Verdict.OfLeaderRead(rejection).Action == AttemptAction.TryNext)
             {
-                var attempt = await request.SendAsync(send).ConfigureAwait(false);
-                var reply = attempt.Reply ?? refuse(attempt.ReadResultWithoutReply);
-                var rejection = RejectionOf(reply);
-                switch (rejection?.Reason)
-                {
-                    case null:
-                        request.Served();
-                        return span.Tell(reply);
-
-                    case RejectionReason.NotLeader or RejectionReason.NotReady or RejectionReason.Unavailable:
-                        if (!await request.PrepareNextAsync(AttemptAction.TryNext, rejection.LeaderPlace, rejection.RetryAfter)
-                            .ConfigureAwait(false))
-                        {
-                            return span.Tell(refuse(new(
-                                request.UnservedReason,
-                                request.Missing ?? $"no leader answered within the timeout: {request.Explain(rejection.Detail)}")));
-                        }
-
-                        break;
-
-                    case RejectionReason.Overloaded when rejection.MustWait && request.TryGoAlone():
-                        break;
-
-                    case RejectionReason.Overloaded:
-                        if (!await request.PrepareNextAsync(AttemptAction.BackOff, null, rejection.RetryAfter).ConfigureAwait(false))
-                        {
-                            return span.Tell(reply);
-                        }
-
-                        break;
-
-                    default:
-                        return span.Tell(reply);
-                }
+                var detail = request.Missing ?? $"no leader answered within the timeout: {request.Explain(rejection.Detail)}";
+                return span.Tell(refuse(new(request.UnservedReason, detail)));
             }
+
+            return span.Tell(last);
         }
         finally
         {

@@ -22,22 +22,10 @@ public sealed partial class ShardRouter
         using var span = RequestSpans.Begin("read", shard);
         var oldest = maxStaleness is { } most ? WaitTime.RequireFinite(most, nameof(maxStaleness)) : (TimeSpan?)null;
         var request = NewNearRequest(shard, replicas, timeout, cancellationToken);
-        while (true)
-        {
-            var attempt = await request.SendAsync(call => call.Grain.ReadStaleAsync(new(key, oldest, call.Timeout)).WaitAsync(call.Lost))
-                .ConfigureAwait(false);
-            var result = attempt.Reply ?? attempt.ReadResultWithoutReply;
-            if (result is not ReadRejected rejected || IsFinal(rejected))
-            {
-                request.Served();
-                return span.Tell(result);
-            }
-
-            if (!await request.PrepareNextAsync(ActionAfter(rejected), null).ConfigureAwait(false))
-            {
-                return span.Tell(rejected);
-            }
-        }
+        var end = await request.RunAsync(
+            call => call.Grain.ReadStaleAsync(new(key, oldest, call.Timeout)).WaitAsync(call.Lost),
+            static result => Verdict.OfLocalRead(result as ReadRejected) with { Leader = null }).ConfigureAwait(false);
+        return span.Tell(end.Reply ?? end.ReadResultWithoutReply);
     }
 
     /// <summary>
@@ -58,23 +46,27 @@ public sealed partial class ShardRouter
         var request = NewNearRequest(shard, replicas, timeout, cancellationToken);
         var atLeast = options.UnsafeReadsWithoutSession ? default(Revision) : minimum;
         ReadRejected? last = null;
-        for (var asked = 0; atLeast is { } wanted && asked < replicas.Count && request.Remaining > TimeSpan.Zero; asked++)
+        if (atLeast is { } wanted && request.Remaining > TimeSpan.Zero)
         {
-            var attempt = await request.SendAsync(call =>
-            {
-                var wait = call.Timeout < options.SessionReadWait ? call.Timeout : options.SessionReadWait;
-                return call.Grain.ReadAtLeastAsync(new(key, wanted, wait)).WaitAsync(call.Lost);
-            }).ConfigureAwait(false);
-            var result = attempt.Reply ?? attempt.ReadResultWithoutReply;
+            request.TriesLeft = replicas.Count;
+            var end = await request.RunAsync(
+                call =>
+                {
+                    var wait = call.Timeout < options.SessionReadWait ? call.Timeout : options.SessionReadWait;
+                    return call.Grain.ReadAtLeastAsync(new(key, wanted, wait)).WaitAsync(call.Lost);
+                },
+                reply => reply is ReadServed old && old.Revision.Value < wanted.Value
+                    ? new(AttemptAction.TryNext)
+                    : Verdict.OfLocalRead(reply as ReadRejected)).ConfigureAwait(false);
+            var result = end.Reply ?? end.ReadResultWithoutReply;
             if (result is ReadServed served && served.Revision.Value >= wanted.Value)
             {
-                request.Served();
                 return span.Tell(served with { Level = ReadLevelKind.Session });
             }
 
             last = result as ReadRejected ?? new ReadRejected(
                 RejectionReason.TooStale, $"a replica of shard {shard} answered with a state older than revision {wanted}");
-            if (IsFinal(last) || !await request.PrepareNextAsync(ActionAfter(last), last.LeaderPlace).ConfigureAwait(false))
+            if (request.TriesLeft > 0 || request.Missing is not null || request.Remaining <= TimeSpan.Zero)
             {
                 return span.Tell(last);
             }
@@ -105,46 +97,36 @@ public sealed partial class ShardRouter
         CancellationToken cancellationToken = default)
     {
         using var span = RequestSpans.Begin("read", shard, mayContainOthers: true);
-        var left = timeout;
-        ReplicaPlace[] own = [.. replicas.Where(replica => replica.Datacenter == links.Local)];
-        if (own.Length > 0 && IsUp(links.Local))
+        if (FindOwn(shard, replicas) is not { } own || !IsUp(links.Local))
         {
-            var request = NewNearRequest(shard, own, timeout, cancellationToken);
-            var attempt = await request
-                .SendAsync(call => call.Grain.ReadByFollowerAsync(new(key, call.Timeout) { Origin = origin }).WaitAsync(call.Lost))
-                .ConfigureAwait(false);
-            if (attempt.Reply is { } result && (result is not ReadRejected rejected || IsFinal(rejected)))
-            {
-                request.Served();
-                return span.Tell(result);
-            }
-
-            // The next read tries another replica of this datacenter, if there is one.
-            request.Failed();
-            followers.Avoid(shard);
-            left = request.Remaining;
+            return span.Tell(await ReadAsync(shard, replicas, key, timeout, cancellationToken).ConfigureAwait(false));
         }
 
-        return span.Tell(await ReadAsync(shard, replicas, key, left, cancellationToken).ConfigureAwait(false));
+        return span.Tell(await ReadFromLeaderAsync<ReadResult>(
+            NewRequest(shard, replicas, timeout, cancellationToken, follower: own, isLimited: false),
+            call => call.AllowsFollower
+                ? call.Grain.ReadByFollowerAsync(new(key, call.Timeout) { Origin = origin }).WaitAsync(call.Lost)
+                : call.ReadAsync(GetOf(call, key, hasPriority: false, mayBeStale: false)),
+            static rejection => rejection,
+            hasSpan: true).ConfigureAwait(false));
     }
 
-    // No other replica would serve the read either.
-    private static bool IsFinal(ReadRejected rejected) =>
-        rejected.Reason is RejectionReason.InvalidArgument or RejectionReason.UnknownKeyspace
-            or RejectionReason.AccessDenied or RejectionReason.LoginRequired;
+    // The local replica that served last. If none has, the shard's number decides, so that the silos share the work.
+    private ReplicaPlace? FindOwn(ShardId shard, IReadOnlyList<ReplicaPlace> replicas)
+    {
+        ReplicaPlace[] own = [.. replicas.Where(replica => replica.Datacenter == links.Local)];
+        if (own.Length == 0)
+        {
+            return null;
+        }
 
-    private static AttemptAction ActionAfter(ReadRejected rejected) =>
-        rejected.Reason == RejectionReason.Overloaded ? AttemptAction.BackOff : AttemptAction.TryNext;
+        return readers.Get(shard) is { } last && own.Contains(last) ? last : own[shard.Number % own.Length];
+    }
 
-    // Replicas of the local datacenter come first, beginning with the one that served last. If none has, the shard's number decides, so
-    // that the silos there share the work.
     private ShardRequest NewNearRequest(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        ReplicaPlace[] own = [.. replicas.Where(replica => replica.Datacenter == links.Local)];
-        var first = readers.Get(shard) is { } last && own.Contains(last) ? last
-            : own.Length > 0 ? own[shard.Number % own.Length]
-            : (ReplicaPlace?)null;
+        var first = FindOwn(shard, replicas);
         ReplicaPlace[] nearestFirst = [.. replicas.OrderBy(replica => replica == first ? -1 : 0).ThenBy(DistanceOf)];
         return new(
             shard, new LeaderSearch(nearestFirst, links.Local, first, isUp ??= IsUp), links, readers, batchers, options, time, jitter,

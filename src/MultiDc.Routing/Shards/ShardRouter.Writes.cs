@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using MultiDc.Grains;
 
 namespace MultiDc.Routing.Shards;
@@ -6,9 +5,6 @@ namespace MultiDc.Routing.Shards;
 /// <summary>Writes. The router may send a write several times, but the shard applies it at most once.</summary>
 public sealed partial class ShardRouter
 {
-    // The sessions that no write uses now.
-    private readonly ConcurrentDictionary<ShardId, ConcurrentBag<ShardSession>> idleSessions = new();
-
     /// <summary>Makes a write, which is applied at most once.</summary>
     /// <param name="shard">The shard that holds the key.</param>
     /// <param name="replicas">The places of the replicas that can lead, so without witnesses.</param>
@@ -35,10 +31,11 @@ public sealed partial class ShardRouter
             // If this returns a time, the request is refused, and may be tried again after that time.
             return span.Tell(await request.EnterOrRefuseAsync().ConfigureAwait(false) is { } retryAfter
                 ? new Rejected(RejectionReason.Overloaded, DescribeRefusal(shard)) { RetryAfter = retryAfter }
-                : await WriteWithRetriesAsync(request, write, TakeSession(shard), null).ConfigureAwait(false));
+                : await WriteWithRetriesAsync(request, write, sessions.Take(shard, replicas, time.GetTimestamp()), null)
+                    .ConfigureAwait(false));
         }
 
-        var session = TakeSession(shard);
+        var session = sessions.Take(shard, replicas, first.SentAt);
         SessionSequence? firstSequence = null;
         Task<WriteResult>? reply = null;
         if (session.Id is not null)
@@ -46,9 +43,9 @@ public sealed partial class ShardRouter
             firstSequence = session.NextSequence();
             reply = SendAsync(first.Call, first.Replica, write, session, firstSequence.Value);
             await lateCalls.WaitAsync(reply, cancellationToken).ConfigureAwait(false);
-            if (reply is { IsCompletedSuccessfully: true, Result: Applied applied } && TryReportPrompt(first))
+            if (reply is { IsCompletedSuccessfully: true, Result: Applied applied } && TryReportPrompt(first, isWrite: true))
             {
-                idleSessions[shard].Add(session);
+                sessions.Return(shard, session);
                 first.Admission.Leave(isWrite: true);
                 return span.Tell(applied);
             }
@@ -58,66 +55,49 @@ public sealed partial class ShardRouter
         return span.Tell(await WriteWithRetriesAsync(retrying, write, session, firstSequence).ConfigureAwait(false));
     }
 
-    private ShardSession TakeSession(ShardId shard) => idleSessions.GetOrAdd(shard, static _ => []).TryTake(out var used) ? used : new();
-
     // The request has its place. "sequence" is null unless a first attempt has been sent.
     private async Task<WriteResult> WriteWithRetriesAsync(
         ShardRequest request, ShardWrite write, ShardSession session, SessionSequence? sequence)
     {
-        var isCoordinated = request.IsAlone = write.IsCoordinated;
+        request.IsAlone = write.IsCoordinated;
         try
         {
-            var mayHaveHappened = false;
             while (true)
             {
-                if (session.Id is null)
+                if (session.Id is null && await OpenAsync(session, request, write.HasPriority).ConfigureAwait(false) is { } rejected)
                 {
-                    if (await OpenAsync(session, request, write.HasPriority).ConfigureAwait(false) is { } rejected)
-                    {
-                        return rejected;
-                    }
-
-                    sequence = null;
-                    continue;
+                    return rejected;
                 }
 
-                // All attempts carry the same number, so the shard applies the write once.
-                sequence ??= session.NextSequence();
-                var attempt = await request
-                    .SendAsync(call => SendAsync(call, request.Replica, write, session, sequence.Value), isCoordinated)
-                    .ConfigureAwait(false);
-                var outcome = attempt.Reply ?? attempt.WriteResultWithoutReply;
-                mayHaveHappened |= outcome is Unknown;
-                var rejection = outcome as Rejected;
-                if (rejection is { Reason: RejectionReason.SessionExpired })
+                request.Operation = write.Operation;
+                var end = await request.RunAsync(SendCopyAsync, Verdict.OfWrite).ConfigureAwait(false);
+                var outcome = end.Reply ?? end.WriteResultWithoutReply;
+                if (outcome is Rejected { Reason: RejectionReason.SessionExpired })
                 {
                     session.Forget();
+                    sequence = null;
                 }
 
-                if (rejection is { MustWait: true } && request.TryGoAlone())
+                var action = AttemptDecision.Decide(outcome, end.MayHaveHappened);
+                if (action != AttemptAction.ReopenSession || !await request.PrepareToReopenAsync().ConfigureAwait(false))
                 {
-                    continue;
-                }
-
-                // A batch that is repeated in the last moment would end as Unknown.
-                var action = AttemptDecision.Decide(outcome, mayHaveHappened);
-                if (action == AttemptAction.Return || (isCoordinated && rejection is { MustWait: true } && request.IsShortOfTime))
-                {
-                    request.Served();
-                    return AttemptDecision.Conclude(outcome, mayHaveHappened);
-                }
-
-                if (!await request.PrepareNextAsync(action, rejection?.LeaderPlace, rejection?.RetryAfter).ConfigureAwait(false))
-                {
-                    return AttemptDecision.Conclude(request.Explain(outcome), mayHaveHappened);
+                    var last = action == AttemptAction.Return ? outcome : request.Explain(outcome);
+                    return AttemptDecision.Conclude(last, end.MayHaveHappened);
                 }
             }
         }
         finally
         {
             // Leave lets the next write start, which should find this session idle.
-            idleSessions[write.Shard].Add(session);
+            sessions.Return(write.Shard, session);
             request.Leave();
+        }
+
+        Task<WriteResult> SendCopyAsync(ReplicaCall call)
+        {
+            // All attempts carry the same number, so the shard applies the write once.
+            sequence ??= session.NextSequence();
+            return SendAsync(call, request.Replica, write, session, sequence.Value);
         }
     }
 
@@ -137,36 +117,6 @@ public sealed partial class ShardRouter
         }
 
         return WriteHere?.Invoke(call.Batchers.Key, request) ?? call.WriteAsync(request);
-    }
-
-    // Returns null if the session is open. Otherwise the caller's write was never sent. So it is rejected, and not unknown, even if the
-    // shard may have opened the session.
-    private static async Task<WriteResult?> OpenAsync(ShardSession session, ShardRequest request, bool hasPriority)
-    {
-        while (true)
-        {
-            var attempt = await request
-                .SendAsync(call => call.Grain.OpenSessionAsync(new(call.Timeout) { HasPriority = hasPriority }).WaitAsync(call.Lost))
-                .ConfigureAwait(false);
-            if (attempt.Reply is { Session: { } id } reply)
-            {
-                session.Open(id, reply.Proof);
-                return null;
-            }
-
-            var outcome = attempt.Reply?.Outcome ?? attempt.WriteResultWithoutReply;
-            var rejection = outcome as Rejected;
-            var action = AttemptDecision.Decide(outcome, mayHaveHappened: false);
-            if (action == AttemptAction.Return
-                || !await request.PrepareNextAsync(action, rejection?.LeaderPlace, rejection?.RetryAfter).ConfigureAwait(false))
-            {
-                return request.Explain(outcome) is Rejected rejected
-                    ? AttemptDecision.Conclude(rejected, mayHaveHappened: false)
-                    : new Rejected(
-                        RejectionReason.Unavailable,
-                        request.Explain($"cannot open a session with shard {request.Shard} within the timeout"));
-            }
-        }
     }
 
     private readonly record struct ShardWrite(

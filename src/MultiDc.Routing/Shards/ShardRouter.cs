@@ -23,8 +23,8 @@ public sealed partial class ShardRouter(
     private readonly FirstReplicas leaders = new();
     private readonly LocalFollowers followers = new(links, time);
     private readonly ConcurrentDictionary<(ShardId Shard, bool HasPriority), ShardAdmission> admissions = new();
-    private readonly Batchers batchers = new(time, logger, metrics);
-    private readonly Batchers priorityBatchers = new(time, logger, metrics);
+    private readonly Batchers batchers = new(options.AttemptTimeout, time, logger, metrics);
+    private readonly Batchers priorityBatchers = new(options.AttemptTimeout, time, logger, metrics);
     private readonly LeaderInquiries inquiries = new(time, logger);
     private readonly CancellationTokenSource ended = new();
     private readonly uint origin = RequestOrigin.Of(links.Local);
@@ -58,11 +58,12 @@ public sealed partial class ShardRouter(
     // A request to the leader. Those with priority share neither places nor calls with the others.
     private ShardRequest NewRequest(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, CancellationToken cancellationToken, bool isWrite = false,
-        bool hasPriority = false, ReplicaPlace? follower = null) =>
+        bool hasPriority = false, ReplicaPlace? follower = null, bool isLimited = true) =>
         new(shard, new LeaderSearch(replicas, links.Local, follower ?? leaders.Get(shard), isUp ??= IsUp), links, leaders,
             hasPriority ? priorityBatchers : batchers, options, time, jitter, logger, WaitTime.Require(timeout), cancellationToken)
         {
-            Admission = AdmissionOf(shard, hasPriority),
+            Admission = isLimited ? AdmissionOf(shard, hasPriority) : null,
+            OnSlowLeader = isWrite ? openSpares ??= OpenSpares : null,
             Inquiries = inquiries,
             Followers = follower is null ? null : followers,
             IsWrite = isWrite,

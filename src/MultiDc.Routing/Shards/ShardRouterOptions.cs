@@ -6,9 +6,9 @@ namespace MultiDc.Routing.Shards;
 public sealed class ShardRouterOptions
 {
     /// <summary>
-    /// How long one replica may take to answer before the next one is tried. After a quarter of this time, the client asks another replica
-    /// who leads, and goes to a new leader at once. Twice the measured round trip is added to both times, for the request itself and for a
-    /// commit over an equally slow connection. Default: 800 ms.
+    /// How long the client waits for a replica before it sends a request again. The interval then doubles, and earlier attempts stay open
+    /// until the caller's timeout. After a quarter of this time, the client asks another replica who leads, and goes to a new leader at
+    /// once. Twice the measured round trip is added to both times. Default: 800 ms.
     /// </summary>
     public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromMilliseconds(800);
 

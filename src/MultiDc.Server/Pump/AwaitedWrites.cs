@@ -93,7 +93,5 @@ internal sealed class AwaitedWrites(int max, TimeProvider time, ReplicaMetrics m
         }
     }
 
-    private readonly record struct WriteId(SessionId Session, SessionSequence Sequence);
-
     private readonly record struct Waiter(WriteDecisions Decisions, int Position, ITimer Expiry);
 }

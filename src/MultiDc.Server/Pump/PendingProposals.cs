@@ -1,3 +1,4 @@
+using MultiDc.Routing.Shards;
 using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Pump;
@@ -6,11 +7,36 @@ namespace MultiDc.Server.Pump;
 /// The proposals that are not decided yet. A proposal is decided when the entry at its index is applied. If that is another entry, the
 /// proposal never happens. The loss of the leadership decides nothing.
 /// </summary>
-internal sealed class PendingProposals
+internal sealed class PendingProposals(TimeProvider time)
 {
     private readonly Dictionary<ulong, ProposeRequest> byIndex = [];
 
+    // Only the writes of one term. The log may have lost those of earlier terms, so a retry must not wait for them.
+    private readonly Dictionary<WriteId, (ProposeRequest Request, long ProposedAt, int InProgress)> writes = [];
+    private Term writesTerm;
+    private WriteWindow window = new();
+
     public int Count => byIndex.Count;
+
+    /// <summary>How long recent writes took from their proposal to their result. Any thread may read it.</summary>
+    public TimeSpan TypicalCommit => window.Typical;
+
+    /// <summary>False if a further write would wait too long behind the open ones.</summary>
+    public bool HasRoomIn(Term term) => term != writesTerm || window.HasRoom(writes.Count);
+
+    /// <summary>Attaches a retry to the open proposal of the same write. False if this term has none.</summary>
+    public bool TryJoin(WriteId write, ProposeRequest retry, Term term)
+    {
+        if (term != writesTerm || !writes.TryGetValue(write, out var open))
+        {
+            return false;
+        }
+
+        // Each retry holds a copy of the value, so only the latest is kept.
+        open.Request.Retry?.Complete(new(new Unknown("the write is not committed yet, and a later attempt waits for it")));
+        open.Request.Retry = retry;
+        return true;
+    }
 
     public void Add(ProposeRequest request)
     {
@@ -24,12 +50,28 @@ internal sealed class PendingProposals
         }
 
         byIndex.Add(id.Index.Value, request);
+        if (id.Term != writesTerm)
+        {
+            writesTerm = id.Term;
+            writes.Clear();
+            window = new();
+        }
+
+        if (request.Write is { } write)
+        {
+            writes[write] = (request, time.GetTimestamp(), writes.Count + 1);
+        }
     }
 
     public void Settle(LogEntry applied, ApplyResult result)
     {
         if (byIndex.Remove(applied.Index.Value, out var request))
         {
+            if (request.Write is { } write && request.ProposedAs!.Value.Term == writesTerm && writes.Remove(write, out var open))
+            {
+                window.Note(time.GetElapsedTime(open.ProposedAt), open.InProgress, request.WaitingBytes);
+            }
+
             request.Complete(request.ProposedAs == applied.Id
                 ? result
                 : new(new Rejected(RejectionReason.NotLeader, "another leader has overwritten the write in the log")));
@@ -45,11 +87,13 @@ internal sealed class PendingProposals
         }
 
         byIndex.Clear();
+        writes.Clear();
     }
 
     /// <summary>A snapshot has replaced the entries up to this index, so the outcome of their proposals is unknown.</summary>
     public void ForgetUpTo(LogIndex index)
     {
+        writes.Clear();
         foreach (var (at, request) in InOrder().Where(one => one.Key <= index.Value))
         {
             byIndex.Remove(at);
@@ -65,6 +109,7 @@ internal sealed class PendingProposals
         }
 
         byIndex.Clear();
+        writes.Clear();
     }
 
     private KeyValuePair<ulong, ProposeRequest>[] InOrder() => [.. byIndex.OrderBy(static one => one.Key)];

@@ -122,7 +122,7 @@ internal sealed partial class PumpLoop
                 late.Refuse(new(RejectionReason.Overloaded, WaitedTooLong) { RetryAfter = options.RetryAfter });
                 break;
             case ProposeRequest propose:
-                Propose(propose);
+                await ProposeUnlessRetryAsync(propose);
                 break;
             case LinearizableRead read when options.UnsafeReadsWithoutReadIndex:
                 await read.ServeAsync(storage.State);

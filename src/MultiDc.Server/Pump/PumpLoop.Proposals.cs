@@ -8,19 +8,72 @@ internal sealed partial class PumpLoop
     // Short, because a handover takes about a round trip. If it still lasts, the next attempt waits in LeaderChange.
     private static readonly TimeSpan RetryAfterHandover = TimeSpan.FromMilliseconds(1);
 
-    private void Propose(ProposeRequest request)
+    /// <inheritdoc cref="PendingProposals.TypicalCommit"/>
+    public TimeSpan TypicalCommit => proposals.TypicalCommit;
+
+    // A retry appends nothing. A second entry would be as late as the first, and add to the load that delays it.
+    private ValueTask ProposeUnlessRetryAsync(ProposeRequest request)
     {
-        // A replica that has lost the leadership must answer "not leader", even if it has many open proposals. Some of these may stay open
-        // forever.
-        var most = options.MaxOpenProposals + (request.HasPriority ? ReplicaInbox.ReservedRequests : 0);
-        var isFull = Node.Role == RaftRole.Leader && proposals.Count >= most;
-        var refusal = IsGivenUp(request) ? Overloaded(WaitedTooLong)
-            : isFull ? Overloaded($"the fate of {proposals.Count} writes is open")
-            : TryPropose(request);
-        if (refusal is not null)
+        if (Node.Role == RaftRole.Leader && request.Write is { } write)
+        {
+            if (stateMachine.HasDecided(write.Session, write.Sequence))
+            {
+                return AnswerFromSessionAsync(request, write);
+            }
+
+            if (proposals.TryJoin(write, request, Node.Term))
+            {
+                return ValueTask.CompletedTask;
+            }
+        }
+
+        if ((RefuseIfOverloaded(request) ?? TryPropose(request)) is { } refusal)
         {
             request.Complete(new(refusal));
         }
+
+        return ValueTask.CompletedTask;
+    }
+
+    private async ValueTask AnswerFromSessionAsync(ProposeRequest request, WriteId write)
+    {
+        WriteResult? result = null;
+        try
+        {
+            result = await stateMachine.RecallAsync(write.Session, write.Sequence);
+        }
+        finally
+        {
+            // A failure of the store ends the pump, which no longer knows of this request.
+            request.Complete(new(result ?? new Unknown("the replica stopped while it read the result of the write")));
+        }
+    }
+
+    private Rejected? RefuseIfOverloaded(ProposeRequest request)
+    {
+        if (IsGivenUp(request))
+        {
+            return Overloaded(WaitedTooLong);
+        }
+
+        // A replica that has lost the leadership must answer "not leader", even if it has many open proposals. Some of these may stay open
+        // forever.
+        if (Node.Role != RaftRole.Leader)
+        {
+            return null;
+        }
+
+        if (proposals.Count >= options.MaxOpenProposals + (request.HasPriority ? ReplicaInbox.ReservedRequests : 0))
+        {
+            return Overloaded($"the fate of {proposals.Count} writes is open");
+        }
+
+        if (request is { Write: not null, HasPriority: false, EndsTransaction: false } && !proposals.HasRoomIn(Node.Term))
+        {
+            return Overloaded($"writes arrive faster than the disks and links carry them, and take {TypicalCommit.TotalMilliseconds:0} ms");
+        }
+
+        return null;
     }
 
     private Rejected? TryPropose(ProposeRequest request)

@@ -18,7 +18,7 @@ internal sealed partial class PumpLoop
     private readonly KeyValueStateMachine stateMachine;
     private readonly ReadAhead readAhead;
     private readonly BackgroundWork background = new();
-    private readonly PendingProposals proposals = new();
+    private readonly PendingProposals proposals;
     private readonly WriteTraces traces;
     private readonly PendingReads reads;
     private readonly AppliedWaits appliedWaits;
@@ -47,6 +47,7 @@ internal sealed partial class PumpLoop
         storage.ForgetRecoveredEntries();
         Memory = setup.LogBudget.Join(inbox.WakeAgain);
         stateMachine = new(storage.State, setup.Range);
+        proposals = new(setup.Time);
         readAhead = new(storage.State, setup.Time);
         reads = new(options.MaxHeldReads, options.RetryAfter, setup.Metrics);
         appliedWaits = new(storage.State, options.MaxHeldReads, setup.Time);

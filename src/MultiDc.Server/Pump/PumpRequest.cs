@@ -29,6 +29,15 @@ internal abstract class ProposeRequest : PumpRequest
     /// <summary>What it counts in the silo's <see cref="LogBudget"/> while it waits in the inbox.</summary>
     public int WaitingBytes { get; init; }
 
+    /// <summary>Null if the proposal needs an entry of its own even when it repeats an earlier one.</summary>
+    public WriteId? Write { get; init; }
+
+    /// <summary>True if it ends a transaction, so that refusing it would only keep keys held.</summary>
+    public bool EndsTransaction { get; init; }
+
+    /// <summary>The latest retry, which gets the same result.</summary>
+    public ProposeRequest? Retry { get; set; }
+
     public abstract ProposalResult ProposeTo(RaftNode node);
 
     /// <summary>Reports the result. Only the first call counts.</summary>
@@ -36,6 +45,7 @@ internal abstract class ProposeRequest : PumpRequest
     {
         Trace?.Answer(result.Result);
         Report(result);
+        Retry?.Complete(result);
     }
 
     protected abstract void Report(ApplyResult result);

@@ -9,6 +9,9 @@ internal sealed partial class ReplicaPump
     /// <inheritdoc cref="Pump.AwaitedWrites"/>
     public AwaitedWrites AwaitedWrites => loop.AwaitedWrites;
 
+    /// <inheritdoc cref="PendingProposals.TypicalCommit"/>
+    public TimeSpan TypicalCommit => loop.TypicalCommit;
+
     /// <summary>
     /// Proposes a command. The result comes when the entry at its index is applied: the command itself, or what another leader has put
     /// there.
@@ -17,9 +20,11 @@ internal sealed partial class ReplicaPump
     /// <param name="patience">The time after which the caller waits no more, so that the command is not proposed. Null: no limit.</param>
     /// <param name="trace">Null if nobody records one.</param>
     /// <param name="hasPriority">True if it may use the reserve.</param>
+    /// <param name="command">The write that the payload encodes. If it is given, a retry appends no second entry.</param>
     public Task<ApplyResult> ProposeAsync(
-        ReadOnlyMemory<byte> payload, TimeSpan? patience = null, WriteTrace? trace = null, bool hasPriority = false) =>
-        ProposeAsync(_ => loop.Clock.Propose(payload), patience, trace, payload.Length, hasPriority);
+        ReadOnlyMemory<byte> payload, TimeSpan? patience = null, WriteTrace? trace = null, bool hasPriority = false,
+        WriteCommand? command = null) =>
+        ProposeAsync(_ => loop.Clock.Propose(payload), patience, trace, payload.Length, hasPriority, command);
 
     /// <summary>Proposes a command whose result is returned together with others.</summary>
     /// <param name="payload">The command.</param>
@@ -28,15 +33,18 @@ internal sealed partial class ReplicaPump
     /// <param name="write">The index of the write among them.</param>
     /// <param name="trace">Null if nobody records one.</param>
     /// <param name="hasPriority">True if it may use the reserve.</param>
+    /// <param name="command">The write that the payload encodes. If it is given, a retry appends no second entry.</param>
     public void Propose(
         ReadOnlyMemory<byte> payload, TimeSpan? patience, WriteDecisions decisions, int write, WriteTrace? trace,
-        bool hasPriority = false) =>
+        bool hasPriority = false, WriteCommand? command = null) =>
         HandIn(new ProposeTogether(loop.Clock, payload, decisions, write)
         {
             GivenUpAt = GivenUpAt(patience),
             Trace = trace,
             WaitingBytes = payload.Length,
             HasPriority = hasPriority,
+            Write = command is null ? null : new(command.Session, command.Sequence),
+            EndsTransaction = command?.Operation is FinishOperation or AskOperation,
         });
 
     /// <summary>Lets the followers in a datacenter commit the writes that were handed in before this call.</summary>
@@ -71,7 +79,7 @@ internal sealed partial class ReplicaPump
 
     private Task<ApplyResult> ProposeAsync(
         Func<RaftNode, ProposalResult> propose, TimeSpan? patience = null, WriteTrace? trace = null, int bytes = 0,
-        bool hasPriority = false)
+        bool hasPriority = false, WriteCommand? command = null)
     {
         var request = new ProposeAlone(propose)
         {
@@ -79,6 +87,8 @@ internal sealed partial class ReplicaPump
             Trace = trace,
             WaitingBytes = bytes,
             HasPriority = hasPriority,
+            Write = command is null ? null : new(command.Session, command.Sequence),
+            EndsTransaction = command?.Operation is FinishOperation or AskOperation,
         };
         HandIn(request);
         return request.Result;

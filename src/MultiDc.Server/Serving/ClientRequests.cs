@@ -23,6 +23,7 @@ internal sealed class ClientRequests(
     // parts are small.
     private const int ReadsOfPart = 32;
 
+    private static readonly TimeSpan ShortestHold = TimeSpan.FromMilliseconds(800);
     private static readonly TimeSpan SizeRetryAfter = TimeSpan.FromMilliseconds(20);
     private static readonly ReadRejected Late = new(RejectionReason.Overloaded, "it waited longer here than its caller did");
 
@@ -32,6 +33,10 @@ internal sealed class ClientRequests(
     public bool MayAskLeader => ReleaseGate.FollowerAnswers.Ask(policies.Ring).IsYes;
 
     private ReplicaPump? Pump => activation.Running?.Pump;
+
+    // A request that a transaction holds up for this long is told so, and comes back. Otherwise its client would take the silence for
+    // overload, and let it keep a place that requests for other keys need. A healthy transaction ends within a few commits.
+    private TimeSpan Hold => 4 * Pump?.TypicalCommit is { } commits && commits > ShortestHold ? commits : ShortestHold;
 
     // These rejections are immediate. Measured, they would make the latencies look better than they are.
     private static bool IsAnswer(WriteResult result) => result is not Rejected
@@ -101,7 +106,7 @@ internal sealed class ClientRequests(
         }
 
         var writing = activation.Running?.Transactions.WriteAsync(
-            CommandOf(request, request.Ticket), isAlone: true, left, TraceOf(request), HasPriority(request));
+            CommandOf(request, request.Ticket), isAlone: true, left, TraceOf(request), HasPriority(request), Hold);
         followerCommits.Offer(Pump, [request]);
         var result = writing is null ? NotServed : await writing;
         if (CountsRequests && IsAnswer(result) && request.Operation is not TransactionStep)
@@ -152,7 +157,9 @@ internal sealed class ClientRequests(
             }
             else
             {
-                target.Propose(payloads[next++], writes[i].Timeout - waited, decisions, i, TraceOf(writes[i]), HasPriority(writes[i]));
+                target.Propose(
+                    payloads[next], writes[i].Timeout - waited, decisions, i, TraceOf(writes[i]), HasPriority(writes[i]), commands[next]);
+                next++;
             }
         }
 
@@ -359,7 +366,13 @@ internal sealed class ClientRequests(
                 ? target.ReadOwnStateAsync(
                     state => time.GetElapsedTime(startedAt) < timeout ? read(held, state) : new(refuse(Late)), Refuse, mayBeRewound: true)
                 : target.ReadAsync(state => read(held, state), Refuse, left, hasPriority, allowsFollower)).WaitAsync(left, time);
-            return wait is null ? reply : await wait(held, reply, timeout - time.GetElapsedTime(startedAt));
+            if (wait is null)
+            {
+                return reply;
+            }
+
+            left = timeout - time.GetElapsedTime(startedAt);
+            return await wait(held, reply, left < Hold ? left : Hold);
         }
         catch (TimeoutException)
         {

@@ -26,6 +26,7 @@ internal sealed class StatusRequests(ReplicaLifecycle lifecycle, ILocalSiloDetai
             now?.Epoch.Value ?? 0)
         {
             LeaderOrdinal = leader is { IsFirst: false } further ? further.Ordinal : 0,
+            HearsLeader = now is { HeardLeader: not null, IsQuiesced: false },
             Bytes = lifecycle.Running?.Pump.Size.Bytes,
             CatchUps = lifecycle.Running?.Pump.CatchUps,
         };

@@ -84,7 +84,7 @@ internal sealed class ShardTransactions
 
     /// <summary>Takes a well-formed write along its route. It waits or coordinates only if it is alone in its call.</summary>
     public async Task<WriteResult> WriteAsync(
-        WriteCommand command, bool isAlone, TimeSpan timeout, WriteTrace? trace = null, bool hasPriority = false)
+        WriteCommand command, bool isAlone, TimeSpan timeout, WriteTrace? trace = null, bool hasPriority = false, TimeSpan? hold = null)
     {
         var begunAt = setup.Time.GetTimestamp();
         var route = Route(command.Operation);
@@ -100,7 +100,7 @@ internal sealed class ShardTransactions
             case WriteRoute.Coordinate:
                 return await CoordinateAsync(command, (BatchOperation)command.Operation, new(setup.Time, timeout), trace);
             case WriteRoute.Wait:
-                return await WaitAndWriteAsync(command, new(setup.Time, timeout), trace);
+                return await WaitAndWriteAsync(command, new(setup.Time, timeout, hold), trace);
         }
 
         WriteResult result;
@@ -115,13 +115,15 @@ internal sealed class ShardTransactions
 
         // An intent may have come before it in the log. The trace has ended with that answer.
         return isAlone && result is Rejected { MustWait: true }
-            ? await WaitAndWriteAsync(command, new(setup.Time, timeout - setup.Time.GetElapsedTime(begunAt)), trace: null)
+            ? await WaitAndWriteAsync(command, new(setup.Time, timeout - setup.Time.GetElapsedTime(begunAt), hold), trace: null)
             : result;
     }
 
     // Not async, which would cost each write an allocation. So the callers catch the timeout.
     private Task<ApplyResult> ProposeAsync(KeyValueCommand command, TimeSpan timeout, WriteTrace? trace, bool hasPriority) =>
-        setup.AwaitProposal(pump.ProposeAsync(KeyValueCommandCodec.Encode(command), timeout, trace, hasPriority), timeout, setup.Time);
+        setup.AwaitProposal(
+            pump.ProposeAsync(KeyValueCommandCodec.Encode(command), timeout, trace, hasPriority, command as WriteCommand),
+            timeout, setup.Time);
 
     private Rejected? RefuseUnlessLeader()
     {
@@ -235,7 +237,7 @@ internal sealed class ShardTransactions
             var holders = pump.Open.FindHolders(KeyUse.Of(command.Operation));
             if (holders.Length == 0)
             {
-                var proposing = pump.ProposeAsync(KeyValueCommandCodec.Encode(command), limit.Left, trace);
+                var proposing = pump.ProposeAsync(KeyValueCommandCodec.Encode(command), limit.Left, trace, command: command);
                 if (!await limit.WaitAsync(proposing, limit.Left))
                 {
                     return new Unknown("not committed in time, after a wait for a transaction");

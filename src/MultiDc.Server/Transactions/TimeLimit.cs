@@ -1,16 +1,20 @@
 namespace MultiDc.Server.Transactions;
 
 /// <summary>A time limit that runs from its creation.</summary>
-internal sealed class TimeLimit(TimeProvider time, TimeSpan length)
+/// <param name="time">The clock.</param>
+/// <param name="length">The limit.</param>
+/// <param name="hold">If this is shorter, it replaces the limit in <see cref="LeftToWait"/>.</param>
+internal sealed class TimeLimit(TimeProvider time, TimeSpan length, TimeSpan? hold = null)
 {
     private readonly long begunAt = time.GetTimestamp();
+    private readonly TimeSpan held = hold < length ? hold.Value : length;
 
     public TimeSpan Left => length - time.GetElapsedTime(begunAt) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
 
     /// <summary>
     /// What is left for waiting. The last quarter is kept for a log entry, so that a refusal need not be an unknown outcome.
     /// </summary>
-    public TimeSpan LeftToWait => Left - (length.Duration() / 4) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
+    public TimeSpan LeftToWait => held - time.GetElapsedTime(begunAt) - (held.Duration() / 4) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
 
     /// <summary>Waits for a task that does not fail. False if it takes longer.</summary>
     /// <remarks>Not <see cref="Task.WaitAsync(TimeSpan)"/>, which needs the thread pool. The simulator has none.</remarks>

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Microsoft.Extensions.Time.Testing;
 using MultiDc.Grains;
 using MultiDc.Routing.Links;
 
@@ -8,7 +7,6 @@ namespace MultiDc.Client.Tests.Links;
 /// <summary>Which way a client's calls go: its own, or through a datacenter that passes them on.</summary>
 public sealed class ClientLinkTests
 {
-    private readonly FakeTimeProvider time = new();
     private readonly Way own = new("own");
     private readonly Way relay = new("relay");
     private bool hasRelay = true;
@@ -27,13 +25,11 @@ public sealed class ClientLinkTests
     }
 
     [Fact]
-    public void The_own_way_comes_first_and_one_that_was_just_lost_is_not_gone_around_at_once()
+    public void The_own_way_comes_first_and_the_relay_replaces_it_as_soon_as_it_is_down()
     {
         var link = Link(own);
         Assert.True(link.TryGetGrain<IReplicaGrain>("r", out _));
         own.IsUp = false;
-        Assert.False(link.IsUp);
-        time.Advance(TimeSpan.FromSeconds(4));
         Assert.True(link.IsUp);
         Assert.True(link.TryGetGrain<IReplicaGrain>("r", out _));
         Assert.False(link.TryGetGrain<IBundleGrain>("dc2", out _));
@@ -43,7 +39,7 @@ public sealed class ClientLinkTests
         Assert.Equal(["relay IReplicaRelayGrain r"], relay.Asked);
     }
 
-    private IDatacenterLink Link(IDatacenterLink? way) => new ClientLink(new("dc2"), way, _ => hasRelay ? relay : null, time);
+    private IDatacenterLink Link(IDatacenterLink? way) => new ClientLink(new("dc2"), way, _ => hasRelay ? relay : null);
 
     private sealed class Way(string name) : IDatacenterLink, IReplicaRelayGrain
     {

@@ -83,14 +83,14 @@ public sealed class LeaderInquiryTests : IDisposable
             asked++;
             return Naming(A);
         };
-        Task<ReplicaPlace?>[] waiting = [.. Enumerable.Range(0, 1000).Select(i => Ask(new(new("orders", i / 10), B)))];
+        Task<LeaderNews>[] waiting = [.. Enumerable.Range(0, 1000).Select(i => Ask(new(new("orders", i / 10), B)))];
         Assert.Equal(LeaderInquiries.MaxRunning, asked);
         time.Advance(LeaderInquiries.Pause);
-        Assert.All(await Task.WhenAll(waiting), static named => Assert.Null(named));
+        Assert.Equal(10 * LeaderInquiries.MaxRunning, (await Task.WhenAll(waiting)).Count(static news => news.Leader is not null));
 
-        Task<ReplicaPlace?> Ask(ReplicaAddress replica) =>
+        Task<LeaderNews> Ask(ReplicaAddress replica) =>
             world.TryGetLink(B, out var link) && link.TryGetGrain<IReplicaGrain>(replica.ToString(), out var grain)
-                ? inquiries.FindSuccessorAsync(new(A), replica, grain, options.AttemptTimeout)
+                ? inquiries.AskWhoLeadsAsync(new(A), replica, grain, options.AttemptTimeout)
                 : throw new InvalidOperationException("no link");
     }
 

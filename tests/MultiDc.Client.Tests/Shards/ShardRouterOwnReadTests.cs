@@ -97,7 +97,7 @@ public sealed class ShardRouterOwnReadTests : IDisposable
         world.Reads.Clear();
         world.ReadByFollower = static (_, _) => Task.FromResult<ReadResult>(new ReadRejected(RejectionReason.NotLeader, ""));
         Assert.Equal(B, Assert.IsType<ReadServed>(await ByFollowerAsync()).Datacenter);
-        Assert.Equal([A, A, B], world.Reads);
+        Assert.Equal([A, B], world.Reads);
         world.Reads.Clear();
         world.Down.Add(A);
         Assert.Equal(B, Assert.IsType<ReadServed>(await ByFollowerAsync()).Datacenter);
@@ -105,13 +105,13 @@ public sealed class ShardRouterOwnReadTests : IDisposable
     }
 
     [Fact]
-    public async Task A_follower_that_does_not_answer_costs_one_attempt()
+    public async Task A_follower_that_does_not_answer_costs_a_quarter_of_the_attempt_timeout()
     {
         world.ReadByFollower = static (_, _) => Never<ReadResult>();
         var (result, took) = await time.DriveAsync(
             () => router.ReadByFollowerAsync(new("orders", 3), world.Places, "k"u8.ToArray(), TimeSpan.FromSeconds(10)));
         Assert.IsType<ReadServed>(result);
-        Assert.InRange(took, options.AttemptTimeout, options.AttemptTimeout + TimeSpan.FromMilliseconds(300));
+        Assert.InRange(took, options.AttemptTimeout / 4, options.AttemptTimeout / 3);
     }
 
     private async Task<ReadResult> AtLeastAsync(Revision? minimum) =>

@@ -104,7 +104,7 @@ public sealed class ShardRouterWriteTests : IDisposable
         var (result, took) = await WriteAsync(seconds: 5);
         Assert.IsType<Unknown>(result);
         Assert.InRange(took, TimeSpan.FromSeconds(4.5), TimeSpan.FromSeconds(5.5));
-        Assert.All(world.Writes, static w => Assert.InRange(w.Request.Timeout, TimeSpan.Zero, TimeSpan.FromSeconds(1)));
+        Assert.All(world.Writes, static w => Assert.InRange(w.Request.Timeout, TimeSpan.Zero, TimeSpan.FromSeconds(5)));
     }
 
     [Fact]

@@ -1,0 +1,63 @@
+using Microsoft.Extensions.Logging;
+
+namespace MultiDc.Routing.Shards;
+
+/// <summary>Opens sessions, either for a write that has none or as spares.</summary>
+public sealed partial class ShardRouter
+{
+    private readonly SessionPools sessions = new(time);
+    private Action? openSpares;
+
+    // Returns null if the session is open. Otherwise the caller's write was never sent. So it is rejected, and not unknown, even if the
+    // shard may have opened the session.
+    private static async Task<WriteResult?> OpenAsync(ShardSession session, ShardRequest request, bool hasPriority)
+    {
+        request.Operation = null;
+        var end = await request.RunAsync(
+            call => call.Grain.OpenSessionAsync(new(call.Timeout) { HasPriority = hasPriority }).WaitAsync(call.Lost),
+            static reply => Verdict.OfWrite(reply.Outcome)).ConfigureAwait(false);
+        if (end.Reply is { Session: { } id } opened)
+        {
+            session.Open(id, opened.Proof);
+            return null;
+        }
+
+        return request.Explain(end.Reply?.Outcome ?? end.WriteResultWithoutReply) is Rejected rejected
+            ? AttemptDecision.Conclude(rejected, mayHaveHappened: false)
+            : new Rejected(
+                request.UnservedReason,
+                request.Missing ?? request.Explain($"cannot open a session with shard {request.Shard} within the timeout"));
+    }
+
+    [LoggerMessage(3091, LogLevel.Debug, "No spare session was opened with shard {Shard}: {Reason}")]
+    private static partial void LogNoSpare(ILogger logger, ShardId shard, object reason);
+
+    private void OpenSpares()
+    {
+        foreach (var (shard, replicas) in sessions.BeginSpares())
+        {
+            _ = Background.Begin(() => OpenSpareAsync(shard, replicas));
+        }
+    }
+
+    private async Task OpenSpareAsync(ShardId shard, IReadOnlyList<ReplicaPlace> replicas)
+    {
+        var session = new ShardSession();
+        try
+        {
+            var request = NewRequest(shard, replicas, RetryRules.LongestCall, CancellationToken.None, isLimited: false);
+            if (await OpenAsync(session, request, hasPriority: false).ConfigureAwait(false) is { } refusal)
+            {
+                LogNoSpare(logger, shard, refusal);
+            }
+        }
+        catch (ObjectDisposedException exception)
+        {
+            LogNoSpare(logger, shard, exception.Message);
+        }
+        finally
+        {
+            sessions.EndSpare(shard, session);
+        }
+    }
+}

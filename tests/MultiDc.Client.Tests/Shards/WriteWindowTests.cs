@@ -1,0 +1,34 @@
+using MultiDc.Routing.Shards;
+
+namespace MultiDc.Client.Tests.Shards;
+
+public sealed class WriteWindowTests
+{
+    [Theory]
+    [InlineData(2, 256 * 1024)]
+    [InlineData(15, 1024)]
+    [InlineData(500, 100)]
+    public void At_three_times_the_capacity_the_link_stays_busy_with_writes_that_finish_in_time(int perSecond, int bytes)
+    {
+        var window = new WriteWindow();
+        var queue = new Queue<(double SentAt, int InProgress)>();
+        var inTime = 0;
+        for (var step = 0; step < 30 * perSecond; step++)
+        {
+            var now = (double)step / perSecond;
+            if (queue.TryDequeue(out var write))
+            {
+                window.Note(TimeSpan.FromSeconds(now - write.SentAt), write.InProgress, bytes);
+                inTime += now - write.SentAt <= 10 ? 1 : 0;
+            }
+
+            for (var offered = 0; offered < 3 && window.HasRoom(queue.Count); offered++)
+            {
+                queue.Enqueue((now, queue.Count + 1));
+            }
+        }
+
+        Assert.InRange(inTime, 27 * perSecond, 30 * perSecond);
+        Assert.InRange(queue.Count, 1, 5 * perSecond);
+    }
+}
