@@ -29,6 +29,8 @@ public sealed class GlobalGrainTests(ITestOutputHelper output)
         string[] events =
         [
             .. Enum.GetNames<GrainFault>(),
+            .. Enum.GetNames<Partition>(),
+            "Detour", "GrainHangs", "Relapse", "RestartWhileUnreachable",
             "ActivationFailed", "CallFromDeactivation", "Drained", "GlobalGrainOutcomeUnknownException", "GlobalGrainUnavailableException",
             "LastWrite", "LateWriteLanded", "LateWriteRefused", "LeaseExpired", "Migrated",
             "MigrationRefused", "MigrationStayed", "NestedCall", "NotOwnerException", "OffConflictException", "OneWaySent", "Opened",

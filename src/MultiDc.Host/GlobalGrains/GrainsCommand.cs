@@ -2,6 +2,7 @@ using System.CommandLine;
 using MultiDc.Client;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using static MultiDc.Host.GlobalGrains.ApplicationCommand;
 
@@ -79,7 +80,7 @@ internal sealed class GrainsCommand(Surroundings surroundings)
             throw new CommandException(ExitCode.KeyNotFound, NoSilo);
         }
 
-        var warnings = DeployedClasses.FindAllWarnings(view);
+        string[] warnings = [.. Reachability.FindWarnings(view), .. DeployedClasses.FindAllWarnings(view)];
         if (isJson)
         {
             JsonLine.Write(

@@ -12,6 +12,8 @@ internal sealed class GlobalGrainMetrics
         Activations = meter.CreateUpDownCounter<long>("multidc.orleans.global.activations", "{grain}", "Global grains in this silo.");
         LostLeases = meter.CreateCounter<long>("multidc.orleans.global.leases.lost", "{lease}",
             "Times the silo lost its lease and dropped all its global grains.");
+        Unreachable = meter.CreateUpDownCounter<long>("multidc.orleans.global.unreachable", "{silo}",
+            "1 while the silo gives up its global grains because no other cluster could reach it.");
         OpenCalls = meter.CreateUpDownCounter<long>("multidc.orleans.global.calls.open", "{call}",
             "Relayed calls that have not completed.");
         RelayedCalls = meter.CreateCounter<long>("multidc.orleans.global.calls.relayed", "{call}", "Calls sent over the relay's links.");
@@ -26,6 +28,8 @@ internal sealed class GlobalGrainMetrics
     public UpDownCounter<long> Activations { get; }
 
     public Counter<long> LostLeases { get; }
+
+    public UpDownCounter<long> Unreachable { get; }
 
     public UpDownCounter<long> OpenCalls { get; }
 

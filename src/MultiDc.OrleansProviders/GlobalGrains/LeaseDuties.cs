@@ -1,9 +1,7 @@
 using Microsoft.Extensions.Logging;
-using MultiDc.Client;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
-using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.GlobalGrains;
 
@@ -17,7 +15,6 @@ internal sealed partial class LeaseDuties(
         + "Pause the callers of such grains before the next switch.";
 
     private static readonly TimeSpan LookPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ReportPeriod = TimeSpan.FromSeconds(10);
 
     // New calls wait from the start of a switch. Running transactions get this long to commit, and other silos to object.
     private static readonly TimeSpan SwitchGrace = TimeSpan.FromSeconds(1);
@@ -27,11 +24,9 @@ internal sealed partial class LeaseDuties(
 
     private readonly SiloClasses classes = rules.DescribeClasses();
     private readonly long beganAt = silo.Time.GetTimestamp();
+    private readonly SiloReporter reporter = new(lease, silo, records);
     private string[] loggedWarnings = [];
     private string mode = "on";
-    private SiloReport? reported;
-    private long reportedAt;
-    private ulong reportRevision;
 
     private TimeSpan Now => silo.Time.GetElapsedTime(beganAt);
 
@@ -51,10 +46,13 @@ internal sealed partial class LeaseDuties(
         }
     }
 
+    /// <summary>Does not wait for the current duty, which can take as long as the slowest grain.</summary>
+    public Task ReportLinksAsync(CancellationToken ended) => TryAsync(() => reporter.ReportAsync(silo.State, report: null, ended), ended);
+
     /// <summary>A status outlives its silo's lease, and says that there may be claims to sweep. The first silo does it.</summary>
     public async Task SweepAsync(ApplicationView view, CancellationToken ended)
     {
-        string[] gone = [.. view.Statuses.Keys.Except(view.Silos.Keys)];
+        string[] gone = [.. view.Statuses.Keys.Except(view.Silos.Keys).Where(id => !view.AwaitsSuccessor(id))];
         if (gone.Length > 0 && view.Silos.Keys.Min(StringComparer.Ordinal) == lease.Record.Id)
         {
             await claims.SweepAsync(ended);
@@ -67,7 +65,7 @@ internal sealed partial class LeaseDuties(
         var state = silo.State;
         var view = state.View;
         LogChanges(view);
-        switch (state.NextDuty(Now, hasGrains: reported is not { Grains: 0 }))
+        switch (state.NextDuty(Now, hasGrains: reporter.Stored is not { Grains: 0 }))
         {
             case Duty.MoveGrains:
                 await activations.DeactivateAsync(MustLeave, "The grain moves to another cluster.", Requested, ended);
@@ -121,45 +119,14 @@ internal sealed partial class LeaseDuties(
         return switched.Length;
     }
 
-    private async Task ReportAsync(SiloState state, CancellationToken ended)
+    private Task ReportAsync(SiloState state, CancellationToken ended)
     {
         var grains = state.IsDrained ? activations.All.Count(static one => one.Claim is not null) : activations.Count;
         var report = new SiloReport(state.Seen, grains, state.Objection)
         {
             Classes = classes, Warnings = warnings.Reported, Switch = state.Switch,
         };
-
-        // A report that is still missing from the view was probably deleted.
-        if (!state.View.Statuses.ContainsKey(lease.Record.Id) && silo.Time.GetElapsedTime(reportedAt) > LookPause)
-        {
-            reported = null;
-        }
-
-        var isOnlyCount = reported is not null && reported with { Grains = grains } == report;
-        if (report == reported || (isOnlyCount && !state.IsDrained && silo.Time.GetElapsedTime(reportedAt) < ReportPeriod))
-        {
-            return;
-        }
-
-        // After a write with an unknown outcome, the stored report is unknown too.
-        reported = null;
-
-        // The conditions keep a late write from undoing a newer report.
-        var key = records.Keys.SiloStatus(lease.Record.Id);
-        var result = await records.Keyspace.BatchAsync(
-            [Conditions.Is(records.Keys.GlobalSettings, state.View.Revision), Conditions.Is(key, reportRevision)],
-            [Do.PutBytes(key, StoredValue.OfJson(report))], ended);
-        if (result.Succeeded)
-        {
-            reported = report;
-            reportedAt = silo.Time.GetTimestamp();
-            reportRevision = result.Revision.Value;
-        }
-        else
-        {
-            // With thousands of classes, a report is too large for the result of a batch.
-            reportRevision = (await records.Keyspace.GetEntryAsync(key, ended))?.ModifyRevision.Value ?? 0;
-        }
+        return reporter.ReportAsync(state, report, ended);
     }
 
     private void LogChanges(ApplicationView view)

@@ -36,6 +36,15 @@ public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
     /// </summary>
     public bool AllowUnfencedState { get; set; }
 
+    /// <summary>
+    /// Monitors the links between clusters, forwards calls around a broken link, and moves global grains out of a silo that no other
+    /// cluster can reach. Grains move only while all silos of the application have this option. Default: true.
+    /// </summary>
+    public bool AvoidUnreachableSilos { get; set; } = true;
+
+    /// <summary>How long an unreachable silo must be reachable again before it owns grains.</summary>
+    internal TimeSpan Probation { get; set; } = TimeSpan.FromSeconds(30);
+
     /// <summary>The names of this silo's MultiDc stream providers.</summary>
     internal SortedSet<string> StreamProviders { get; } = new(StringComparer.Ordinal);
 

@@ -18,6 +18,9 @@ internal interface IClusterDelivery
 internal interface IRelayLinks
 {
     Task<Attempt> SendAsync(SiloRecord peer, FrameKind kind, RelayedCall call);
+
+    /// <summary>True if the link to a silo works now. If there is no link, it begins to open one.</summary>
+    bool Probe(SiloRecord peer);
 }
 
 /// <summary>See <see cref="RelayListener"/>.</summary>

@@ -12,7 +12,8 @@ namespace MultiDc.OrleansProviders.GlobalGrains;
 /// <summary>Holds one lease after the other while the silo runs. The silo's start does not wait for MultiDc.</summary>
 internal sealed partial class SiloUpkeep(
     IServiceProvider services, LocalSilo silo, ApplicationWatch watch, GlobalActivations activations, IRelayListener listener,
-    IGlobalGrainRules rules, SiloWarnings warnings, GlobalGrainMetrics metrics, ILogger<SiloUpkeep> logger) : IDisposable
+    IGlobalGrainRules rules, SiloWarnings warnings, LinkMonitor monitor, GlobalGrainMetrics metrics, ILogger<SiloUpkeep> logger)
+    : IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan AcquirePatience = TimeSpan.FromSeconds(10);
@@ -119,13 +120,31 @@ internal sealed partial class SiloUpkeep(
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stop);
         try
         {
-            await ActivatorUtilities.CreateInstance<LeaseDuties>(services, lease).RunAsync(ended.Token);
+            await ServeAsync(lease, ended.Token);
         }
         finally
         {
             await ended.CancelAsync();
             Drop(isLoss: !stop.IsCancellationRequested);
         }
+    }
+
+    private async Task ServeAsync(SiloLease lease, CancellationToken ended)
+    {
+        var duties = ActivatorUtilities.CreateInstance<LeaseDuties>(services, lease);
+        if (!services.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value.AvoidUnreachableSilos)
+        {
+            await duties.RunAsync(ended);
+            return;
+        }
+
+        // Both loops end before the next lease begins, because they change the silo's state.
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ended);
+        monitor.Start(lease.Record);
+        Task[] loops = [duties.RunAsync(either.Token), monitor.RunAsync(lease, () => duties.ReportLinksAsync(either.Token), either.Token)];
+        await Task.WhenAny(loops);
+        await either.CancelAsync();
+        await Task.WhenAll(loops);
     }
 
     private void Drop(bool isLoss)

@@ -63,7 +63,7 @@ public static class MultiDcGlobalGrainExtensions
             .AddSingleton<GlobalGrainRules>().AddSingleton<SiloWarnings>().AddSingleton<DirectoryHandover>().AddSingleton<SiloPeers>()
             .AddSingleton<LocalSilo>().AddSingleton<GlobalActivations>().AddSingleton<OwnerHints>().AddSingleton<Claims>()
             .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>().AddSingleton<StaleAddresses>()
-            .AddSingleton<RelayIdentity>().AddSingleton<RelayLinks>().AddSingleton<RelayListener>()
+            .AddSingleton<RelayIdentity>().AddSingleton<RelayLinks>().AddSingleton<RelayListener>().AddSingleton<LinkMonitor>()
             .AddSingleton<IClusterDelivery>(static provider => provider.GetRequiredService<ClusterDelivery>())
             .AddSingleton<IRelayLinks>(static provider => provider.GetRequiredService<RelayLinks>())
             .AddSingleton<IRelayListener>(static provider => provider.GetRequiredService<RelayListener>())

@@ -34,15 +34,17 @@ internal sealed class StreamWaker(StreamKeyspace keyspace, StreamCaller caller, 
     /// <summary>Changes when streams may have lost their owners. Null unless it is the turn of the silo with this lease to scan.</summary>
     public static string? SituationOf(ApplicationView view, string? lease, string provider)
     {
+        // A withdrawn silo comes last, because it may be unable to reach the streams' new owners.
         string[] silos =
         [
             .. view.Silos.Values.Where(silo => view.ClassesOf(silo)?.Streams?.Contains(provider) == true)
-                .Select(static silo => silo.Id).Order(StringComparer.Ordinal),
+                .OrderBy(view.IsWithdrawn).ThenBy(static silo => silo.Id, StringComparer.Ordinal).Select(static silo => silo.Id),
         ];
+        var withdrawn = view.Silos.Values.Count(view.IsWithdrawn);
 
         // A status outlives its lease, so their number also reveals a silo that has come and gone between two looks.
         return silos is [var first, ..] && first == lease
-            ? $"{view.Revision} {view.Silos.Count} {view.Statuses.Count} {string.Join(' ', silos)}"
+            ? $"{view.Revision} {view.Silos.Count} {view.Statuses.Count} {withdrawn} {string.Join(' ', silos)}"
             : null;
     }
 

@@ -94,13 +94,13 @@ public sealed class RuleTests : ProviderTests
     }
 
     [Fact]
-    public void A_header_is_read_as_written_or_refused() => Gen.Frequency((3, Gen.Byte[0, 0]), (1, Gen.Byte[0, 7]), (1, Gen.Byte))
+    public void A_header_is_read_as_written_or_refused() => Gen.Frequency((3, Gen.Byte[0, 0]), (1, Gen.Byte[0, 9]), (1, Gen.Byte))
         .Array[Frame.HeaderBytes].Where(static header => header[16] is 0 or > 7 && header[15] < 8).Sample(
             static header =>
             {
                 var again = new byte[Frame.HeaderBytes];
                 var failure = Xunit.Record.Exception(() => Frame.ReadHeader(header).WriteHeader(again));
-                return header[0] > 6 || header[12] > 127 || header[16] > 0 ? failure is InvalidDataException : again.SequenceEqual(header);
+                return header[0] > 8 || header[12] > 127 || header[16] > 0 ? failure is InvalidDataException : again.SequenceEqual(header);
             },
             iter: 500);
 
@@ -123,7 +123,7 @@ public sealed class RuleTests : ProviderTests
             Line(keys.SiloStatus("7"), new SiloReport(12, 3, "no")),
             Line(keys.GlobalSettings, new GlobalSettings(["cart"], [], ["us"], null)),
             Line(keys.Owner(Given.Ada), new Claim("7", Guid.Empty)),
-            $"relay {Frame.Version} {string.Join(' ', Enum.GetValues<FrameKind>())} {Convert.ToHexString(header)}",
+            $"relay {Frame.Version} {string.Join(' ', Enum.GetValues<FrameKind>()[..7])} {Convert.ToHexString(header)}",
             Convert.ToHexString(serializer.SerializeToArray(new ClientRequest { Call = call, Timeout = TimeSpan.FromSeconds(30) })),
             Line(keys.Owner(Given.Ada), Claim.ReservedFor("us")),
             Line<string[]>(keys.AdoptedTypes, ["cart"]),
@@ -137,6 +137,9 @@ public sealed class RuleTests : ProviderTests
             {
                 Classes = new([], [], [], new Dictionary<string, ushort>()) { Streams = ["events"] },
             }),
+            Line(keys.SiloStatus("7"), new SiloReport(12, 0, null) { Links = new(["8"], ["9"], "eu") }),
+            string.Join(' ', Enum.GetValues<FrameKind>()[7..].Select(static kind => $"{kind}={kind:D}")),
+            Convert.ToHexString(new ForwardedCall(FrameKind.CallByClaim, "7", [1, 2]).ToBytes()),
         ];
         var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/global-grains-1-extended.txt");
         if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")

@@ -20,6 +20,22 @@ public sealed class WakerTests
         Assert.NotEqual(before, SituationOf(leases: ["a"], statuses: ["a", "b"]));
     }
 
+    [Fact]
+    public void A_withdrawal_causes_a_scan_by_a_silo_that_is_reachable()
+    {
+        Assert.NotEqual(SituationIn("a", withdrawn: null), SituationIn("a", withdrawn: "b"));
+        Assert.Null(SituationIn("a", withdrawn: "a"));
+        Assert.NotNull(SituationIn("b", withdrawn: "a"));
+
+        static string? SituationIn(string lease, string? withdrawn)
+        {
+            SiloRecord[] silos = [new("a", "eu", "a", "a", "a"), new("b", "us", "b", "b", "b")];
+            var reports = silos.ToDictionary(
+                static silo => silo.Id, silo => Report with { Links = new([], [], silo.Id == withdrawn ? silo.Cluster : null) });
+            return StreamWaker.SituationOf(new(GlobalSettings.Default, 1, silos, reports), lease, "events");
+        }
+    }
+
     private static string? SituationOf(string[] leases, string[] statuses)
     {
         var silos = Array.ConvertAll(leases, static id => new SiloRecord(id, "eu", id, id, id));

@@ -19,6 +19,9 @@ internal enum GrainFault
     SlowStore,
     LossyStore,
     LaggingWatches,
+
+    /// <summary>Connections to a silo or its cluster fail, from one or all other clusters, often long enough for a withdrawal.</summary>
+    Unreachable,
 }
 
 /// <summary>Injects the faults of a plan. They overlap, and each ends by itself.</summary>
@@ -55,6 +58,9 @@ internal sealed class GrainFaults(GrainWorld world)
             case GrainFault.KillCluster:
                 await Task.WhenAll(cluster.ConvertAll(one => ReplaceAsync(one, GrainFault.Kill)));
                 return;
+            case GrainFault.Unreachable:
+                await BreakLinksAsync(silo, 3 * length);
+                return;
             case GrainFault.Pause:
                 silo.Clock.PausedUntil = until;
                 break;
@@ -84,6 +90,18 @@ internal sealed class GrainFaults(GrainWorld world)
         {
             await InjectAsync(GrainFault.CutStore, silo);
         }
+    }
+
+    private async Task BreakLinksAsync(ModelSilo silo, TimeSpan length)
+    {
+        var caller = world.Random.Pick(world.Clusters);
+        var broken = world.Random.PickOf<Func<ModelSilo, ModelSilo, bool>>(
+            (_, to) => to == silo,
+            (_, to) => to.Cluster == silo.Cluster,
+            (from, to) => from.Cluster == caller && to.Cluster == silo.Cluster);
+        world.BrokenLinks.Add(broken);
+        await Task.Delay(length, world.Clock);
+        world.BrokenLinks.Remove(broken);
     }
 
     private async Task ReplaceAsync(ModelSilo silo, GrainFault how)

@@ -16,6 +16,9 @@ internal sealed class GrainLedger(GrainWorld world)
     /// <summary>The cluster whose drain the operator was told is complete.</summary>
     public ModelCluster? Drained { get; set; }
 
+    /// <summary>True for the silos that must have given up their grains.</summary>
+    public Func<ModelSilo, bool> IsAbandoned { get; set; } = static _ => false;
+
     /// <summary>A one-way call that must still arrive.</summary>
     public ModelRequest? MissingOneWayCall => oneWayCalls.Find(static one => !one.HasRun);
 
@@ -163,6 +166,10 @@ internal sealed class GrainLedger(GrainWorld world)
         else if (!ownership.IsOff && activation.Silo.Cluster == Drained)
         {
             world.Report("DrainIsComplete", $"{activation} serves a call in a drained cluster");
+        }
+        else if (IsAbandoned(activation.Silo))
+        {
+            world.Report("GrainsStayAway", $"{activation} serves a call in a silo that is unreachable, or was so recently");
         }
     }
 }

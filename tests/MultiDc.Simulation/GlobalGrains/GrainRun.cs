@@ -26,7 +26,9 @@ internal static class GrainRun
         }
 
         var workload = new GrainWorkload(world);
-        var work = Task.WhenAll(workload.RunAsync(), new GrainFaults(world).RunAsync(), new GrainOperator(world).RunAsync());
+        var work = world.Plan.Partition is { } partition
+            ? Task.WhenAll(workload.RunAsync(), new PartitionRun(world, partition).RunAsync())
+            : Task.WhenAll(workload.RunAsync(), new GrainFaults(world).RunAsync(), new GrainOperator(world).RunAsync());
         await RequireAsync(world, work, "a call, an order or the stop of a silo has not ended");
         await RequireAsync(world, Task.WhenAll(GrainWorld.Grains.Select(workload.WriteFromAllSilosAsync)), "a silo cannot reach a grain");
 

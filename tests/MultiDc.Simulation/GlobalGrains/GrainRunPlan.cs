@@ -3,6 +3,9 @@ namespace MultiDc.Simulation.GlobalGrains;
 /// <summary>What a seed is made of.</summary>
 internal sealed record GrainRunPlan
 {
+    /// <summary>Earlier seeds run without link monitoring, so that the recorded ones keep their meaning.</summary>
+    private const ulong FirstSeedWithLinkMonitoring = 100_000;
+
     /// <summary>The number of silos in each cluster.</summary>
     public required int[] Silos { get; init; }
 
@@ -22,16 +25,50 @@ internal sealed record GrainRunPlan
     /// <summary>The longest delay of a message between datacenters, without faults.</summary>
     public required TimeSpan Latency { get; init; }
 
-    /// <summary>Without faults, the checks also demand that calls succeed and that no state is lost from memory.</summary>
-    public bool IsCalm => Faults is [];
+    /// <summary>The clusters from this number on do not monitor their links, like those of release 0.5.0.</summary>
+    public int MonitoringClusters { get; init; }
 
-    public TimeSpan Length => TimeSpan.FromSeconds(IsCalm ? 12 : 20);
+    /// <summary>If set, the run has this one long fault instead of random ones. See <see cref="PartitionRun"/>.</summary>
+    public Partition? Partition { get; init; }
+
+    /// <summary>Without faults, the checks also demand that calls succeed and that no state is lost from memory.</summary>
+    public bool IsCalm => Faults is [] && Partition is null;
+
+    public TimeSpan Length => TimeSpan.FromSeconds(Faults is [] ? 12 : 20);
 
     public TimeSpan CallTimeout => TimeSpan.FromSeconds(IsCalm ? 30 : 6);
 
-    public static GrainRunPlan Draw(RunRandom random)
+    public static GrainRunPlan Draw(ulong seed, RunRandom random)
     {
-        GrainFault[] faults = random.OneIn(3) ? [] : [.. Enum.GetValues<GrainFault>().Where(_ => random.Chance(0.4))];
+        var plan = DrawWithoutMonitoring(random);
+        if (seed < FirstSeedWithLinkMonitoring)
+        {
+            return plan;
+        }
+
+        if (random.OneIn(3))
+        {
+            return plan.WithPartition(random.Pick(Enum.GetValues<Partition>()), random);
+        }
+
+        return plan with
+        {
+            MonitoringClusters = random.OneIn(8) ? plan.Silos.Length - 1 : plan.Silos.Length,
+            Faults = plan.IsCalm ? [] : [.. plan.Faults, GrainFault.Unreachable],
+        };
+    }
+
+    public bool MonitorsLinks(int cluster) => cluster < MonitoringClusters;
+
+    public override string ToString() =>
+        $"silos {string.Join('+', Silos)}, faults [{string.Join(' ', Faults)}], homes {Homes}, versions {HasVersions}, "
+        + $"drains {HasDrains}, switches {HasSwitches}, migrations {HasMigrations}, latency {Latency.TotalMilliseconds} ms, "
+        + $"monitoring clusters {MonitoringClusters}, partition {Partition}";
+
+    private static GrainRunPlan DrawWithoutMonitoring(RunRandom random)
+    {
+        var possible = Enum.GetValues<GrainFault>().Except([GrainFault.Unreachable]);
+        GrainFault[] faults = random.OneIn(3) ? [] : [.. possible.Where(_ => random.Chance(0.4))];
         var hasVersions = random.OneIn(4);
         return new()
         {
@@ -48,9 +85,21 @@ internal sealed record GrainRunPlan
         };
     }
 
-    public override string ToString() =>
-        $"silos {string.Join('+', Silos)}, faults [{string.Join(' ', Faults)}], homes {Homes}, versions {HasVersions}, "
-        + $"drains {HasDrains}, switches {HasSwitches}, migrations {HasMigrations}, latency {Latency.TotalMilliseconds} ms";
+    private GrainRunPlan WithPartition(Partition partition, RunRandom random)
+    {
+        var silos = PartitionRun.DrawSilos(partition, random);
+        return this with
+        {
+            Partition = partition,
+            Silos = silos,
+            MonitoringClusters = partition == GlobalGrains.Partition.InboundBesideOldSilos ? silos.Length - 1 : silos.Length,
+            Faults = [],
+            Homes = Homes == Homes.None ? Homes.None : Homes.Agreed,
+            HasVersions = false,
+            HasDrains = false,
+            HasSwitches = false,
+        };
+    }
 }
 
 internal enum Homes

@@ -18,7 +18,7 @@ internal sealed class GrainWorld : ModelWorld
     public GrainWorld(ulong seed, TextWriter? log)
         : base(seed, log)
     {
-        Plan = GrainRunPlan.Draw(Random.Branch(1));
+        Plan = GrainRunPlan.Draw(seed, Random.Branch(1));
         Ledger = new(this);
         Store.LeaseExpired += Ledger.CheckLeases;
         Clusters = [.. Plan.Silos.Select((_, number) => new ModelCluster(this, number))];
@@ -32,6 +32,9 @@ internal sealed class GrainWorld : ModelWorld
 
     /// <summary>All silos that were ever started.</summary>
     public List<ModelSilo> Silos { get; } = [];
+
+    /// <summary>Each says whether the first silo cannot connect to the second, which is in another cluster.</summary>
+    public List<Func<ModelSilo, ModelSilo, bool>> BrokenLinks { get; } = [];
 
     public override TimeSpan NextLatency() => Random.Between(Plan.Latency / 10, Plan.Latency);
 

@@ -55,7 +55,13 @@ internal sealed class ModelGrain : IGrainMigrationParticipant
         world.Ledger.Began(activation, request);
         if (world.Random.OneIn(3))
         {
-            await Silo.Clock.SleepAsync(1, !world.Plan.IsCalm && world.Random.OneIn(8) ? 3_000 : 100);
+            await Silo.Clock.SleepAsync(1, world.Plan.Faults is not [] && world.Random.OneIn(8) ? 3_000 : 100);
+        }
+
+        if (world.Now < Silo.GrainsHangUntil)
+        {
+            world.Note("GrainHangs", activation);
+            await Silo.Clock.SleepAsync(25_000, 40_000);
         }
 
         switch (request.Method)

@@ -1,5 +1,7 @@
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GlobalGrains;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using Orleans.Serialization.Invocation;
@@ -10,6 +12,7 @@ namespace MultiDc.Simulation.GlobalGrains;
 internal sealed class ModelLinks(GrainWorld world, ModelSilo silo) : IRelayLinks, IRelayListener
 {
     private readonly string certificate = $"{silo}";
+    private readonly Dictionary<string, ProbedLink> probed = [];
 
     public void Start()
     {
@@ -20,10 +23,35 @@ internal sealed class ModelLinks(GrainWorld world, ModelSilo silo) : IRelayLinks
 
     public Task StopAsync() => silo.Clock.SleepAsync(1, 200);
 
+    /// <summary>A link notices a refusal at once and silence after up to 3 s. An attempt to reconnect can hang for 10 s.</summary>
+    public bool Probe(SiloRecord peer)
+    {
+        var target = SiloOf(peer);
+        var isUp = !IsDown(silo, target) && world.Now >= target.Clock.PausedUntil;
+        if (!probed.TryGetValue(peer.Id, out var link))
+        {
+            link = new(isUp, Answers: false, world.Now + (6 * world.NextLatency()));
+        }
+        else if (link.IsUp != isUp)
+        {
+            link = new(isUp, link.Answers, world.Now + world.Random.BetweenMilliseconds(0, isUp ? 10_000 : 2_500));
+        }
+
+        probed[peer.Id] = world.Now >= link.NoticedAt ? link with { Answers = isUp } : link;
+        return probed[peer.Id].Answers;
+    }
+
     public async Task<Attempt> SendAsync(SiloRecord peer, FrameKind kind, RelayedCall call)
     {
-        var target = world.Silos[int.Parse(peer.Relay)];
-        if (!silo.Get<ApplicationWatch>().View.Silos.ContainsKey(peer.Id) || (IsDown(target) && !world.Random.OneIn(10)))
+        var target = SiloOf(peer);
+        var local = silo.Get<LocalSilo>();
+        var detour = IsDown(silo, target) ? Reachability.FindDetour(local.State, peer, local.Random) : null;
+        if (detour is not null)
+        {
+            world.Note("Detour", call.Request, SiloOf(detour));
+        }
+
+        if (!silo.Get<ApplicationWatch>().View.Silos.ContainsKey(peer.Id) || (IsRouteDown() && !world.Random.OneIn(10)))
         {
             await silo.Clock.SleepAsync(0, 250);
             return new(null, $"{target} cannot be reached", IsUnreachable: true);
@@ -35,6 +63,8 @@ internal sealed class ModelLinks(GrainWorld world, ModelSilo silo) : IRelayLinks
         return await answer.Task.WaitAsync(remaining, silo.Clock)
             ?? throw new GlobalGrainOutcomeUnknownException(call.Target, "the link has ended");
 
+        bool IsRouteDown() => detour is null ? IsDown(silo, target) : IsDown(silo, SiloOf(detour)) || IsDown(SiloOf(detour), target);
+
         async Task AnswerAsync()
         {
             var attempt = await ReceiveAsync(target, kind, Copy(call).Begin(remaining, target.Clock, CancellationToken.None));
@@ -44,7 +74,7 @@ internal sealed class ModelLinks(GrainWorld world, ModelSilo silo) : IRelayLinks
 
         void Transmit(ModelSilo to, Action arrive)
         {
-            if (IsDown(target))
+            if (IsRouteDown())
             {
                 silo.Clock.Post(world.Random.BetweenMilliseconds(1, 3_000), () => answer.SetResult(null));
             }
@@ -66,8 +96,12 @@ internal sealed class ModelLinks(GrainWorld world, ModelSilo silo) : IRelayLinks
         Successor = call.Successor,
     };
 
-    private bool IsDown(ModelSilo target) => target.Clock.IsKilled
-        || (target.Cluster != silo.Cluster && (world.Now < target.Cluster.CutUntil || world.Now < silo.Cluster.CutUntil));
+    private ModelSilo SiloOf(SiloRecord record) => world.Silos[int.Parse(record.Relay)];
+
+    private bool IsDown(ModelSilo from, ModelSilo to) => to.Clock.IsKilled || (to.Cluster != from.Cluster && IsCut(from, to));
+
+    private bool IsCut(ModelSilo from, ModelSilo to) =>
+        world.Now < to.Cluster.CutUntil || world.Now < from.Cluster.CutUntil || world.BrokenLinks.Exists(isBroken => isBroken(from, to));
 
     private async Task<Attempt> ReceiveAsync(ModelSilo target, FrameKind kind, RelayedCall call)
     {
@@ -80,4 +114,6 @@ internal sealed class ModelLinks(GrainWorld world, ModelSilo silo) : IRelayLinks
         var received = target.Get<CallReceiver>().ReceiveAsync(kind, call);
         return await received.FailureAsync() is { } failure ? new(Response.FromException(failure)) : await received;
     }
+
+    private sealed record ProbedLink(bool IsUp, bool Answers, TimeSpan NoticedAt);
 }

@@ -43,6 +43,9 @@ internal sealed class ModelSilo
     /// <summary>True once a fault has begun to end it.</summary>
     public bool IsEnding { get; set; }
 
+    /// <summary>Grain methods that begin before then take half a minute.</summary>
+    public TimeSpan GrainsHangUntil { get; set; }
+
     public SiloClock Clock { get; }
 
     public StoreConnection Store { get; }

@@ -29,6 +29,7 @@ internal static class SiloServices
         var options = new MultiDcGlobalGrainOptions
         {
             Time = silo.Clock,
+            AvoidUnreachableSilos = world.Plan.MonitorsLinks(silo.Cluster.Number),
             TidyPeriod = TimeSpan.FromSeconds(8),
             Random = new(world.Random.Next(int.MaxValue)),
             NewId = () => new(world.Random.Next(int.MaxValue), 0, 0, BitConverter.GetBytes((long)world.NextNumber())),
@@ -51,7 +52,7 @@ internal static class SiloServices
             .AddSingleton(provider => new ProviderConnection(provider, place))
             .AddSingleton(_ => new ApplicationRecords(silo.Get<ProviderConnection>().Keyspace, GrainWorld.Keys) { Time = silo.Clock })
             .AddSingleton<ProviderQueues>().AddSingleton<GlobalTypes>().AddSingleton<StateFence>()
-            .AddSingleton<ApplicationWatch>().AddSingleton<SiloUpkeep>().AddSingleton<SiloWarnings>()
+            .AddSingleton<ApplicationWatch>().AddSingleton<SiloUpkeep>().AddSingleton<SiloWarnings>().AddSingleton<LinkMonitor>()
             .AddSingleton<LocalSilo>().AddSingleton<GlobalActivations>().AddSingleton<OwnerHints>().AddSingleton<Claims>()
             .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>()
             .BuildServiceProvider();

@@ -11,6 +11,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Core;
 internal static class CallRules
 {
     public const string Switching = "global grains are being switched";
+    public const string Withdrawn = "its silo takes no grains, because other clusters could not reach it";
 
     private const int PauseStepMilliseconds = 20;
     private const int MaxPauseSteps = 12;
@@ -62,7 +63,7 @@ internal static class CallRules
         }
 
         if (unreachable is not null && view.Silos.ContainsKey(unreachable.Id) && view.IsOpen(unreachable.Cluster)
-            && HasVersion(unreachable.Cluster))
+            && !view.IsWithdrawn(unreachable) && HasVersion(unreachable.Cluster))
         {
             return new Route.Relay(unreachable, FrameKind.CallByHint);
         }
@@ -155,6 +156,11 @@ internal static class CallRules
             return new Route.Hold($"cluster '{state.Cluster}' is drained, or its silo stops");
         }
 
+        if (state.MustGiveUp(grain.Type))
+        {
+            return new Route.Hold(Withdrawn);
+        }
+
         // During a rollout, two clusters could each take the other for the grain's home.
         return new Route.Activate(IsInvited: !ClusterPlacement.BelongsHere(state, grain));
     }
@@ -204,7 +210,7 @@ internal static class CallRules
             return WithoutCluster(state, call);
         }
 
-        if (cluster != state.Cluster || state.IsStopping)
+        if (cluster != state.Cluster || state.IsStopping || state.MustGiveUp(call.Target.Type))
         {
             var others = ClusterPlacement.FindSilos(state.View, cluster, call.Target, call.Need).Except([self]).ToArray();
             if (others.Length > 0)

@@ -52,6 +52,11 @@ internal static class ClaimRules
             return new Admission.Refused(state.IsStopping ? "the silo stops" : $"cluster '{state.Cluster}' is drained");
         }
 
+        if (state.MustGiveUp(grain.Type))
+        {
+            return new Admission.Refused(CallRules.Withdrawn);
+        }
+
         var home = ClusterPlacement.Choose(state, grain);
         return home == state.Cluster || isInvited ? new Admission.WithClaim() : new Admission.Refused($"its home is cluster '{home}'");
     }
@@ -75,13 +80,18 @@ internal static class ClaimRules
     public static bool IsOrphan(SiloState state, Claim claim, Guid? activation) =>
         claim.Silo == state.Self?.Id && claim.Activation != activation;
 
-    /// <summary>True if an admitted activation no longer belongs in this cluster.</summary>
+    /// <summary>True if an admitted activation no longer belongs in this silo.</summary>
     public static bool MustLeave(SiloState state, GrainId grain, bool wasOff)
     {
         // Deleted or restored settings turn a type on without a switch.
         if (wasOff)
         {
             return !state.View.Settings.IsOff(grain.Type);
+        }
+
+        if (state.MustGiveUp(grain.Type))
+        {
+            return true;
         }
 
         // A silo that has not reported yet may turn out to lack the class.

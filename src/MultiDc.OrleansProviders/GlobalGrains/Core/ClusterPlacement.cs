@@ -29,17 +29,22 @@ internal static class ClusterPlacement
     {
         var view = state.View;
         var isLastSiloStopping = cluster == state.Cluster && state.IsStopping && view.Clusters[cluster].Count() <= 1;
-        return view.IsOpen(cluster) && !isLastSiloStopping && view.HostsOf(grain.Type).Contains(cluster)
-            && HasVersion(view, cluster, grain, need);
+        return view.IsOpen(cluster) && !isLastSiloStopping && FindSilos(view, cluster, grain, need).Any();
     }
 
     /// <summary>False if it is known that no silo of the cluster can serve the call.</summary>
     public static bool HasVersion(ApplicationView view, string cluster, GrainId grain, VersionNeed? need) =>
-        need is null || FindSilos(view, cluster, grain, need).Any();
+        need is null || WithVersion(view, view.HostsOf(grain.Type)[cluster], need).Any();
 
-    public static IEnumerable<SiloRecord> FindSilos(ApplicationView view, string cluster, GrainId grain, VersionNeed? need) =>
-        view.HostsOf(grain.Type)[cluster].Where(silo =>
-            need is null || view.ClassesOf(silo) is not { } classes || need.IsMetBy(classes.Versions.GetValueOrDefault(need.Interface)));
+    /// <summary>The silos of a cluster in which the grain can be activated.</summary>
+    public static IEnumerable<SiloRecord> FindSilos(ApplicationView view, string cluster, GrainId grain, VersionNeed? need)
+    {
+        var candidates = view.CandidatesFor(grain.Type)[cluster];
+        return need is null ? candidates : WithVersion(view, candidates, need);
+    }
+
+    private static IEnumerable<SiloRecord> WithVersion(ApplicationView view, IEnumerable<SiloRecord> silos, VersionNeed need) =>
+        silos.Where(silo => view.ClassesOf(silo) is not { } classes || need.IsMetBy(classes.Versions.GetValueOrDefault(need.Interface)));
 
     // All callers of a drained cluster choose alike, so they do not race for the claim.
     private static string? Spread(SiloState state, GrainId grain, VersionNeed? need)

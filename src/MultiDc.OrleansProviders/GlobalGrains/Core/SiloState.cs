@@ -51,6 +51,9 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
     /// <summary>Null unless this silo has begun the switch that its view orders.</summary>
     public SwitchProgress? Switch => LastSwitch?.Revision == View.Revision ? LastSwitch : null;
 
+    /// <summary>Null unless this silo monitors its links.</summary>
+    public LinkReport? Links { get; init; }
+
     public bool IsDrained => !View.IsOpen(Cluster);
 
     private SwitchProgress? LastSwitch { get; init; }
@@ -67,6 +70,10 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
     /// <summary>True if the type must not be activated here until the switch has ended.</summary>
     public bool IsClosed(GrainType type) => ClosedRevision == View.Revision && View.Settings.IsSwitching(type);
 
+    /// <summary>True if this silo has withdrawn because it is unreachable, and another silo can take its grains of this type.</summary>
+    public bool MustGiveUp(GrainType type) =>
+        Self is { } self && View.IsWithdrawn(self) && !View.CandidatesFor(type)[Cluster].Contains(self);
+
     /// <summary>True if the type is off and stays so. Orleans alone routes its calls then.</summary>
     public bool StaysOff(GrainType type) => View.Settings.IsOff(type) && View.Settings.WillBeOff(type);
 
@@ -77,6 +84,7 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
     {
         View = View,
         IsStopping = IsStopping,
+        Links = Links,
         Self = self,
         HasHadLease = true,
         ClosedRevision = firstView.Revision,
@@ -137,10 +145,11 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
 
     public SiloState ConfirmSwitch(ulong revision) => this with { Seen = revision, Objection = null };
 
-    // Grains need another place only if the settings, the silos or their classes change.
+    // Grains need another place only if the settings, the silos, their classes or their withdrawals change.
     private static string SituationOf(ApplicationView view)
     {
-        var silos = view.Silos.Values.Select(silo => $"{silo.Id}:{view.Statuses.ContainsKey(silo.Id)}").Order(StringComparer.Ordinal);
+        var silos = view.Silos.Values.Select(silo => $"{silo.Id}:{view.Statuses.ContainsKey(silo.Id)}:{view.IsWithdrawn(silo)}")
+            .Order(StringComparer.Ordinal);
         return $"{view.Revision} {string.Join(' ', silos)}";
     }
 

@@ -143,7 +143,14 @@ internal sealed partial class ActivationGuard(
                 await claims.DropFormerAsync(ownership, cancellationToken);
                 return null;
             default:
-                return await claims.TakeAsync(ownership, cancellationToken);
+                lease.CountClaim(grain.Type, 1);
+                var obstacle = await claims.TakeAsync(ownership, cancellationToken);
+                if (obstacle is not null)
+                {
+                    lease.CountClaim(grain.Type, -1);
+                }
+
+                return obstacle;
         }
     }
 
@@ -165,6 +172,7 @@ internal sealed partial class ActivationGuard(
             if (ownership is { Revision: > 0, Lease.IsHeld: true })
             {
                 await claims.ReleaseAsync(ownership, cancellationToken);
+                ownership.Lease.CountClaim(ownership.Grain.Type, -1);
             }
         }
         catch (Exception exception) when (exception is MultiDcException or OperationCanceledException)

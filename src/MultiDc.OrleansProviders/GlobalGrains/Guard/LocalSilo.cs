@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Options;
 using MultiDc.Client.Locks;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
@@ -9,6 +10,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 /// <summary>One lease of this silo.</summary>
 internal sealed class SiloLease(SiloRecord record, IHeldLock held)
 {
+    private readonly ConcurrentDictionary<GrainType, long> claims = new();
     private volatile bool isLost;
 
     public SiloRecord Record => record;
@@ -26,6 +28,13 @@ internal sealed class SiloLease(SiloRecord record, IHeldLock held)
             return !isLost;
         }
     }
+
+    /// <summary>The types that may have a stored claim under this lease, with or without an activation.</summary>
+    public IEnumerable<GrainType> ClaimedTypes => claims.Where(static count => count.Value != 0).Select(static count => count.Key);
+
+    /// <summary>A claim counts from before it is written until it is known to be refused or released.</summary>
+    public void CountClaim(GrainType type, int change) =>
+        claims.AddOrUpdate(type, static (_, change) => change, static (_, count, change) => count + change, change);
 }
 
 /// <summary>Holds this silo's <see cref="SiloState"/>, and keeps it in step with the lease and the view.</summary>
@@ -78,12 +87,15 @@ internal sealed class LocalSilo(
 
     public void EndLease() => lease = null;
 
-    /// <summary>Orleans also places grains on members without a lease. While there is one, the current call asks for this silo.</summary>
-    public void AvoidMembersWithoutLease()
+    /// <summary>
+    /// Orleans also places grains on members that have withdrawn or have no lease. While there is one, the current call asks for this silo.
+    /// </summary>
+    public void AvoidIneligibleMembers()
     {
         var view = View;
-        if (RequestContext.Get(IPlacementDirector.PlacementHintKey) is null && membership.CurrentSnapshot.Members.Values
-            .Any(member => member.Status == SiloStatus.Active && !view.Addresses.Contains(member.SiloAddress.ToParsableString())))
+        var hasIneligibleMember = view.Clusters[details.ClusterId].Any(view.IsWithdrawn) || membership.CurrentSnapshot.Members.Values
+            .Any(member => member.Status == SiloStatus.Active && !view.Addresses.Contains(member.SiloAddress.ToParsableString()));
+        if (hasIneligibleMember && RequestContext.Get(IPlacementDirector.PlacementHintKey) is null)
         {
             RequestContext.Set(IPlacementDirector.PlacementHintKey, details.SiloAddress);
         }

@@ -12,6 +12,7 @@ internal sealed class ApplicationView(
     GlobalSettings settings, ulong revision, IReadOnlyCollection<SiloRecord> silos, IReadOnlyDictionary<string, SiloReport> statuses)
 {
     private readonly ConcurrentDictionary<GrainType, ILookup<string, SiloRecord>> hosts = new();
+    private readonly ConcurrentDictionary<GrainType, ILookup<string, SiloRecord>> candidates = new();
 
     public static ApplicationView Empty { get; } = new(GlobalSettings.Default, 0, [], new Dictionary<string, SiloReport>());
 
@@ -31,6 +32,9 @@ internal sealed class ApplicationView(
     public IReadOnlyDictionary<string, SiloReport> Statuses => statuses;
 
     public bool HasAllReports => Silos.Keys.All(statuses.ContainsKey);
+
+    /// <summary>False while a silo does not monitor its links. One of release 0.5.0 would still send grains to a withdrawn home.</summary>
+    public bool AllowsWithdrawals { get; } = silos.All(silo => statuses.GetValueOrDefault(silo.Id) is not { Links: null });
 
     public static ApplicationView Of(ApplicationKeys keys, IReadOnlyList<KeyValueEntry> records, IEnumerable<KeyValueEntry> locks)
     {
@@ -52,6 +56,21 @@ internal sealed class ApplicationView(
 
     /// <summary>The silos that have a type as global, or may have it, by cluster.</summary>
     public ILookup<string, SiloRecord> HostsOf(GrainType type) => hosts.GetOrAdd(type, static (type, view) => view.FindHosts(type), this);
+
+    /// <summary>The hosts that may own grains of a type. Withdrawn silos are among them only if no other silo can take over.</summary>
+    public ILookup<string, SiloRecord> CandidatesFor(GrainType type) =>
+        candidates.GetOrAdd(type, static (type, view) => view.FindCandidates(type), this);
+
+    public LinkReport? LinksOf(SiloRecord silo) => statuses.GetValueOrDefault(silo.Id)?.Links;
+
+    /// <summary>Until its first report, a silo counts as withdrawn if a current or former silo of its cluster does.</summary>
+    public bool IsWithdrawn(SiloRecord silo) => AllowsWithdrawals && (LinksOf(silo) is { } links
+        ? links.WithdrawnIn is not null
+        : statuses.Values.Any(other => other.Links?.WithdrawnIn == silo.Cluster));
+
+    /// <summary>True if the report of a withdrawn silo must be kept, because its cluster has no running silo that has reported.</summary>
+    public bool AwaitsSuccessor(string lease) =>
+        statuses[lease].Links?.WithdrawnIn is { } cluster && !Clusters[cluster].Any(silo => statuses.ContainsKey(silo.Id));
 
     public bool IsReportedAsGlobal(GrainType type) => HostsOf(type).Any(cluster => cluster.Any(silo => ClassesOf(silo) is not null));
 
@@ -82,7 +101,7 @@ internal sealed class ApplicationView(
     [
         .. Clusters.Select(static cluster => cluster.Key).Union(settings.Drained).Order(StringComparer.Ordinal).Select(name =>
             new ClusterSummary(
-                name, IsOpen(name) ? "open" : IsDrained(name) ? "drained" : "draining", Clusters[name].Count(),
+                name, DescribeState(name), Clusters[name].Count(),
                 Clusters[name].Sum(silo => (long)(statuses.GetValueOrDefault(silo.Id)?.Grains ?? 0)))),
     ];
 
@@ -94,6 +113,24 @@ internal sealed class ApplicationView(
     // A lock's value is a random word, a space, and its holder.
     private static SiloRecord SiloOf(KeyValueEntry entry) =>
         StoredValue.JsonOf<SiloRecord>(entry with { Value = entry.Value[(entry.Value.Span.IndexOf((byte)' ') + 1)..] });
+
+    private string DescribeState(string cluster)
+    {
+        if (IsOpen(cluster))
+        {
+            return Clusters[cluster].All(IsWithdrawn) ? "unreachable" : "open";
+        }
+
+        return IsDrained(cluster) ? "drained" : "draining";
+    }
+
+    private ILookup<string, SiloRecord> FindCandidates(GrainType type)
+    {
+        SiloRecord[] remaining = [.. HostsOf(type).SelectMany(static cluster => cluster).Where(silo => !IsWithdrawn(silo))];
+        return remaining.Any(silo => IsOpen(silo.Cluster) && statuses.ContainsKey(silo.Id))
+            ? remaining.ToLookup(static silo => silo.Cluster)
+            : HostsOf(type);
+    }
 
     private ILookup<string, SiloRecord> FindHosts(GrainType type)
     {

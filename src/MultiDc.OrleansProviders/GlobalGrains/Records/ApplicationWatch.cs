@@ -101,10 +101,11 @@ internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogg
         };
         return loop.RunAsync(stop);
 
-        // A silo's first report names its classes. Later ones matter only during a switch.
+        // A silo's first report names its classes. Later ones matter only during a switch, or if its links have changed.
         bool Matters(WatchEvent change) => view.Settings.Next is not null || change.Entry is null
             || !StoredValue.KeyOf(change.Entry).StartsWith(statuses, StringComparison.Ordinal)
-            || !view.Statuses.ContainsKey(StoredValue.KeyOf(change.Entry)[statuses.Length..]);
+            || !view.Statuses.TryGetValue(StoredValue.KeyOf(change.Entry)[statuses.Length..], out var known)
+            || known.Links != StoredValue.JsonOf<SiloReport>(change.Entry).Links;
     }
 
     private async Task KeepFreshAsync(CancellationToken stop)

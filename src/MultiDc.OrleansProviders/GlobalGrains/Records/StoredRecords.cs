@@ -25,6 +25,10 @@ internal sealed record SiloReport(ulong Seen, int Grains, string? Objection)
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SwitchProgress? Switch { get; init; }
+
+    /// <summary>Null for a silo that does not monitor its links, such as one of release 0.5.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LinkReport? Links { get; init; }
 }
 
 /// <summary>The application's grain types that are deployed to a silo.</summary>

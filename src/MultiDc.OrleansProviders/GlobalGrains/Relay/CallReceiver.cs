@@ -50,7 +50,7 @@ internal sealed class CallReceiver(
                     RequestContext.Set(ActivationGuard.InvitationKey, call.Target);
                 }
 
-                silo.AvoidMembersWithoutLease();
+                silo.AvoidIneligibleMembers();
                 return await delivery.DeliverAsync(call);
             case Route.HandOver handOver:
                 if (activations.Find(call.Target) is { } outdated)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
@@ -22,6 +23,12 @@ internal enum FrameKind : byte
 
     /// <summary>The call has not begun. The body says why.</summary>
     Refusal = 6,
+
+    /// <summary>A <see cref="ForwardedCall"/>. It is sent only to silos that report their links, because older ones reject it.</summary>
+    Forward = 7,
+
+    /// <summary>A forwarded call was sent on, but has no answer, so it may have run. The body says why.</summary>
+    Lost = 8,
 }
 
 /// <summary>A message of the relay: kind, number of the call, its time left, and length of the body, all little-endian.</summary>
@@ -38,12 +45,15 @@ internal readonly record struct Frame(FrameKind Kind, long Number, int TimeoutMi
     /// <summary>The body of a refusal that asks the caller to send less.</summary>
     public const string Overloaded = "the link is overloaded";
 
+    /// <summary>An answer whose body is a reason. It has no number yet.</summary>
+    public static Frame OfReason(FrameKind kind, string reason) => new(kind, 0, 0, Encoding.UTF8.GetBytes(reason));
+
     /// <summary>Returns a frame whose body has yet to be read.</summary>
     /// <exception cref="InvalidDataException">It is no header.</exception>
     public static Frame ReadHeader(ReadOnlySpan<byte> header)
     {
         var (timeout, length) = (BinaryPrimitives.ReadInt32LittleEndian(header[9..]), BinaryPrimitives.ReadInt32LittleEndian(header[13..]));
-        return header[0] <= (byte)FrameKind.Refusal && timeout >= 0 && length is >= 0 and <= MaxBodyBytes
+        return header[0] <= (byte)FrameKind.Lost && timeout >= 0 && length is >= 0 and <= MaxBodyBytes
             ? new((FrameKind)header[0], BinaryPrimitives.ReadInt64LittleEndian(header[1..]), timeout, new byte[length])
             : throw new InvalidDataException("the other silo has sent a malformed frame");
     }

@@ -10,6 +10,7 @@ internal sealed class FrameConnection(Stream stream)
 
     // It counts beats and not time, so a pause of this process does not end the connection.
     private const int MaxSilentBeats = 10;
+    private const int SuspectBeats = 3;
     private static readonly TimeSpan BeatPeriod = TimeSpan.FromSeconds(1);
 
     private readonly Channel<Frame> outgoing = Channel.CreateUnbounded<Frame>(new() { SingleReader = true });
@@ -18,6 +19,9 @@ internal sealed class FrameConnection(Stream stream)
 
     /// <summary>True if it must take no new call, in either direction. That bounds the queue.</summary>
     public bool IsFull => Volatile.Read(ref queuedBytes) > MaxQueuedBytes;
+
+    /// <summary>True if nothing has arrived for 2 to 3 s, although the other end sends a heartbeat every second.</summary>
+    public bool IsSilent => Volatile.Read(ref silentBeats) >= SuspectBeats;
 
     /// <summary>False if the connection has ended, so that the frame is certainly not sent.</summary>
     public bool TrySend(Frame frame)

@@ -24,6 +24,8 @@ internal sealed class RelayLink(SiloRecord peer, RelayIdentity identity, Func<st
 
     public bool HasConnected => connection is not null;
 
+    public bool IsAnswering => connection is { IsSilent: false } && Failure is null;
+
     public bool IsFull => connection is { IsFull: true } || Environment.TickCount64 < Volatile.Read(ref resumesAtMilliseconds);
 
     public bool IsIdle => waiting.IsEmpty;

@@ -3,15 +3,17 @@ using System.Diagnostics;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using Orleans.Serialization;
 using Orleans.Serialization.Invocation;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
-/// <summary>Sends calls to other silos. A link opens with its first call, and ends with the other silo's lease.</summary>
+/// <summary>Sends calls to other silos. A link opens with its first call or probe, and ends with the other silo's lease.</summary>
 internal sealed partial class RelayLinks(
-    RelayIdentity identity, ApplicationWatch watch, Serializer serializer, IOptions<MultiDcGlobalGrainOptions> options,
+    RelayIdentity identity, ApplicationWatch watch, LocalSilo silo, Serializer serializer, IOptions<MultiDcGlobalGrainOptions> options,
     GlobalGrainMetrics metrics, ILogger<RelayLinks> logger) : IRelayLinks, IDisposable
 {
     private static readonly TimeSpan ReconnectPause = TimeSpan.FromMilliseconds(250);
@@ -25,26 +27,27 @@ internal sealed partial class RelayLinks(
 
     public async Task<Attempt> SendAsync(SiloRecord peer, FrameKind kind, RelayedCall call)
     {
-        var link = Open(peer);
+        var detour = Probe(peer) ? null : Reachability.FindDetour(silo.State, peer, silo.Random);
+        var link = Open(detour ?? peer);
         if (!link.Opened.IsCompleted)
         {
             await Task.WhenAny(link.Opened, Task.Delay(ReconnectPause, call.Cancellation)).ConfigureAwait(false);
         }
 
-        if (link is not { HasConnected: true, Failure: null, IsFull: false } || !watch.View.Silos.ContainsKey(peer.Id)
-            || link.TrySend(kind, call, Frame.Checked(serializer.SerializeToArray(call))) is not { } sent)
+        if (link is not { IsAnswering: true, IsFull: false } || !watch.View.Silos.ContainsKey(peer.Id) || TrySend() is not { } sent)
         {
-            var why = link.Failure ?? (link.HasConnected ? "its link takes no more calls" : "it has not answered yet");
-            return new(null, $"the relay of cluster '{peer.Cluster}' at {peer.Relay} cannot be reached: {why}", IsUnreachable: true);
+            return new(null, DescribeRefusal(detour ?? peer, link), IsUnreachable: true);
         }
 
         using var span = GlobalGrainMetrics.Spans.StartActivity("relay", ActivityKind.Client)?.SetTag("multidc.cluster", peer.Cluster);
         metrics.RelayedCalls.Add(1);
-        if (await sent.ConfigureAwait(false) is not { } answer)
+        var answer = await sent.ConfigureAwait(false) ?? LostOn(detour ?? peer, link);
+        if (answer.Kind == FrameKind.Lost)
         {
+            var why = Encoding.UTF8.GetString(answer.Body);
             metrics.UnknownCalls.Add(1);
-            span?.SetStatus(ActivityStatusCode.Error, link.Failure);
-            throw new GlobalGrainOutcomeUnknownException(call.Target, $"the link to cluster '{peer.Cluster}' has ended: {link.Failure}");
+            span?.SetStatus(ActivityStatusCode.Error, why);
+            throw new GlobalGrainOutcomeUnknownException(call.Target, why);
         }
 
         if (answer.Kind != FrameKind.Refusal)
@@ -59,9 +62,58 @@ internal sealed partial class RelayLinks(
         }
 
         return new(null, refusal, IsUnreachable: refusal == Frame.Overloaded);
+
+        Task<Frame?>? TrySend()
+        {
+            var body = serializer.SerializeToArray(call);
+            return detour is null
+                ? link.TrySend(kind, call, Frame.Checked(body))
+                : link.TrySend(FrameKind.Forward, call, Frame.Checked(new ForwardedCall(kind, peer.Id, body).ToBytes()));
+        }
+    }
+
+    public bool Probe(SiloRecord peer) => Open(peer).IsAnswering;
+
+    /// <summary>Sends another silo's call on, and returns the answer. It uses only the direct link, so a call cannot circle.</summary>
+    public async Task<Frame> ForwardAsync(Frame frame, CancellationToken cancellation)
+    {
+        try
+        {
+            var forwarded = ForwardedCall.Read(frame.Body);
+            if (!watch.View.Silos.TryGetValue(forwarded.Receiver, out var peer))
+            {
+                return Frame.OfReason(FrameKind.Refusal, "its silo has no lease");
+            }
+
+            var link = Open(peer);
+            var limits = new RelayedCall().Begin(TimeSpan.FromMilliseconds(frame.TimeoutMilliseconds), cancellation);
+            if (!link.IsAnswering || link.TrySend(forwarded.Kind, limits, forwarded.Body) is not { } sent)
+            {
+                return Frame.OfReason(FrameKind.Refusal, DescribeRefusal(peer, link));
+            }
+
+            return await sent.ConfigureAwait(false) ?? LostOn(peer, link);
+        }
+        catch (InvalidDataException malformed)
+        {
+            return Frame.OfReason(FrameKind.Refusal, malformed.Message);
+        }
+        catch (Exception exception) when (exception is TimeoutException or OperationCanceledException)
+        {
+            return Frame.OfReason(FrameKind.Lost, "the silo that forwarded the call got no response in time");
+        }
     }
 
     public void Dispose() => ended.Cancel();
+
+    private static Frame LostOn(SiloRecord peer, RelayLink link) =>
+        Frame.OfReason(FrameKind.Lost, $"the link to cluster '{peer.Cluster}' has ended: {link.Failure}");
+
+    private static string DescribeRefusal(SiloRecord peer, RelayLink link)
+    {
+        var why = link.Failure ?? (link.IsAnswering ? "its link takes no more calls" : "it has not answered yet");
+        return $"the relay of cluster '{peer.Cluster}' at {peer.Relay} cannot be reached: {why}";
+    }
 
     private RelayLink Open(SiloRecord peer)
     {

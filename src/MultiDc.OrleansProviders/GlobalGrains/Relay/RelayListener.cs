@@ -4,7 +4,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
@@ -16,7 +15,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
 /// <summary>Serves the links of other silos. It reads no frame before it has found the certificate in a silo's record.</summary>
 internal sealed partial class RelayListener(
-    RelayIdentity identity, ApplicationWatch watch, CallReceiver receiver, Serializer serializer, ILocalSiloDetails silo,
+    RelayIdentity identity, ApplicationWatch watch, CallReceiver receiver, RelayLinks links, Serializer serializer, ILocalSiloDetails silo,
     IOptions<EndpointOptions> endpoints, IOptions<MultiDcGlobalGrainOptions> options, ILogger<RelayListener> logger)
     : IRelayListener, IDisposable
 {
@@ -119,14 +118,34 @@ internal sealed partial class RelayListener(
         {
             var bytes = frame.Body.Length + OverheadBytesOfCall;
             var isFull = Interlocked.Add(ref receivedBytes, bytes) - bytes >= options.Value.MaxReceivedBytes;
-            var attempt = !watch.View.Certificates.Contains(peer) ? Attempt.Refused("the caller's silo has no lease")
-                : isFull || connection.IsFull ? Attempt.Refused(Frame.Overloaded)
-                : await RunAsync(frame, (running[frame.Number] = new()).Token);
+            var answer = await DecideAsync(frame, isFull);
             Interlocked.Add(ref receivedBytes, -bytes);
             running.TryRemove(frame.Number, out _);
-            connection.TrySend(attempt.Response is { } response
-                ? new(FrameKind.Response, frame.Number, 0, Serialize(response))
-                : new(FrameKind.Refusal, frame.Number, 0, Encoding.UTF8.GetBytes(attempt.Refusal)));
+            connection.TrySend(answer with { Number = frame.Number });
+        }
+
+        async ValueTask<Frame> DecideAsync(Frame frame, bool isFull)
+        {
+            if (!watch.View.Certificates.Contains(peer))
+            {
+                return Frame.OfReason(FrameKind.Refusal, "the caller's silo has no lease");
+            }
+
+            if (isFull || connection.IsFull)
+            {
+                return Frame.OfReason(FrameKind.Refusal, Frame.Overloaded);
+            }
+
+            var cancellation = (running[frame.Number] = new()).Token;
+            if (frame.Kind == FrameKind.Forward)
+            {
+                return await links.ForwardAsync(frame, cancellation);
+            }
+
+            var attempt = await RunAsync(frame, cancellation);
+            return attempt.Response is { } response
+                ? new(FrameKind.Response, 0, 0, Serialize(response))
+                : Frame.OfReason(FrameKind.Refusal, attempt.Refusal);
         }
     }
 
