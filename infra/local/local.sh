@@ -22,6 +22,7 @@ source "$here/network.sh"
 source "$here/services.sh"
 source "$here/silos.sh"
 source "$here/shops.sh"
+source "$here/gray.sh"
 source "$here/status.sh"
 source "$here/up.sh"
 
@@ -40,6 +41,8 @@ usage: local.sh [-q] VERB [ARGUMENT...]            -q: no output but errors and 
      --tls                      all connections of MultiDc use TLS, with certificates of its own
      --secure                   the same, and users need rights; "admin" has all of them, by the certificate certs/admin.pem
      --clocks                   run the silos under libfaketime, so that "clock" can step their wall clocks
+     --gray                     prepare for "multidc drill gray": disks that can be slowed, and the verb "block"
+     --etcd                     the same, with a member of etcd in each datacenter for the drill to compare with
      --shop                     the sample web app too, in dc1 and dc2
      --set SECTION:KEY=VALUE    a setting of every silo, as "multidc run --set" takes it
      --program DC=FILE          the silos of DC run this multidc, such as that of an earlier release
@@ -57,7 +60,10 @@ usage: local.sh [-q] VERB [ARGUMENT...]            -q: no output but errors and 
   cut-oneway FROM [TO]     nothing gets from FROM to the others (or TO); the other direction stays open
   slow DC MS               every round trip to and from DC takes MS ms longer
   link FROM TO OPTION...   other rules of one direction: --loss 0.01 --duplicate 0.01 --reorder 0.05 --delay-ms 80 --jitter-ms 5
+                           --rate-kbit 128
   heal [DC]                the links (of DC) are again as after up
+  block DC incoming|clients|none   connections from other datacenters to DC hang: all of them, those from programs started
+                           with "exec" to its gateways, or none
 
   clock DC SECONDS         offset the wall clock of DC's silos from this machine's: 3600 is an hour ahead, -3600 behind, 0 correct
 
@@ -94,6 +100,7 @@ main() {
         down) down "$@" ;;
         check) check "$@" ;;
         status) is_up "$verb" && status "$@" ;;
+        block) is_up "$verb" && change_blocks "$@" ;;
         clock) is_up "$verb" && change_clock "$@" ;;
         tls) is_up "$verb" && change_tls "$@" ;;
         access) is_up "$verb" && change_access "$@" ;;
@@ -175,6 +182,7 @@ run_inside() {
     [ $# -gt 0 ] || die $wrong_usage "exec needs a program, such as: local.sh exec $dc ip address"
     use_certificates
     inside "$dc"
+    use_client_group
     exec "${prefix[@]}" "$@"
 }
 

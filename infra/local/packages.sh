@@ -48,6 +48,9 @@ require_packages() {
         command -v redis-server >/dev/null && command -v redis-cli >/dev/null || wanted+=(redis-server redis-tools)
         [ "$store" != postgres ] || { find_postgres && command -v psql >/dev/null; } || wanted+=(postgresql)
         [ "$clocks" -eq 0 ] || find_faketime >/dev/null || wanted+=(libfaketime)
+        [ "$gray" -eq 0 ] || { command -v gcc >/dev/null && [ -f /usr/include/linux/seccomp.h ]; } || wanted+=(gcc libc6-dev)
+        [ "$gray" -eq 0 ] || command -v nft >/dev/null || wanted+=(nftables)
+        [ "$etcd" -eq 0 ] || command -v etcd >/dev/null || wanted+=(etcd-server)
     fi
 
     [ ${#wanted[@]} -eq 0 ] || install_packages "${wanted[@]}"

@@ -54,6 +54,7 @@ start_postgres() {
     fi
 
     inside "$dc"
+    use_disk "$dc"
     launch "$dc-postgres" "$log" "${prefix[@]}" "${postgres_user[@]}" "$postgres_programs/postgres" -D "$folder/data"
     wait_for 120 "$dc-postgres" "$log" "answered" postgres_answers "$dc"
     if [ ! -e "$folder/prepared" ]; then
@@ -79,7 +80,7 @@ remove_shared_memory() {
 
 kill_datacenter() {
     local dc=$1 each
-    for each in $(silos_of "$dc") "$dc-redis" "$dc-postgres"; do kill_process "$each"; done
+    for each in $(silos_of "$dc") "$dc-redis" "$dc-postgres" "$dc-etcd"; do kill_process "$each"; done
     say "all of $dc killed"
 }
 
@@ -87,6 +88,7 @@ start_datacenter() {
     local dc=$1 silo
     [ -n "$(pid_of "$dc-redis")" ] || start_service redis "$dc"
     [ "$store" != postgres ] || [ -n "$(pid_of "$dc-postgres")" ] || start_service postgres "$dc"
+    [ "$etcd" -eq 0 ] || [ -n "$(pid_of "$dc-etcd")" ] || launch_etcd "$dc"
     for silo in $(silos_of "$dc"); do [ -n "$(pid_of "$silo")" ] || launch_silo "$silo"; done
     for silo in $(silos_of "$dc"); do wait_for_silo "$silo"; done
     say "all of $dc runs"

@@ -139,6 +139,7 @@ launch_silo() {
     [ ! -f "$chosen" ] || program=$(<"$chosen")
     for setting in "${settings[@]}"; do arguments+=(--set "$setting"); done
     inside "$(datacenter_of "$silo")"
+    use_disk "$(datacenter_of "$silo")"
     [ "$clocks" -eq 0 ] || use_clock "$(datacenter_of "$silo")"
     launch "$silo" "$folder/silo.log" "${prefix[@]}" "$program" run --config "$folder/appsettings.json" "${arguments[@]}"
 }

@@ -17,7 +17,7 @@ write_settings() {
     phase=$1
     printf '%s\n' "phase=$phase" "mode=$mode" "store=$store" "silos_per_datacenter=$silos_per_datacenter" "added_later=$added_later" \
         "shards=$shards" "wan_only=$wan_only" "shop=$shop" "witness=$witness" "tls=$tls" "access=$access" "clocks=$clocks" \
-        >"$run/settings.new"
+        "gray=$gray" "etcd=$etcd" >"$run/settings.new"
     mv "$run/settings.new" "$run/settings"
 }
 
@@ -43,6 +43,7 @@ print_status() {
             fi
 
             services="redis $(state_of "$dc-redis")"
+            [ "$etcd" -eq 0 ] || services+=", etcd $(state_of "$dc-etcd")"
             [ "$store" != postgres ] || services+=", postgres $(state_of "$dc-postgres")"
             for silo in $(silos_of "$dc"); do
                 echo "$name|$(address_of "$dc")|$services|$silo|$(state_of "$silo")|$(pid_of "$silo")|$(gateway_port "$silo")"
@@ -68,6 +69,7 @@ print_status() {
 # PROCESS: {"name":"...","state":"running|paused|stopped","pid":n|null,"port":n,"log":"..."}; of a silo, port is its gateway's, and there is "siloPort"; of a shop
 # there is "url".
 # After "up --clocks", each datacenter also has "clockOffsetSeconds":n.
+# After "up --gray", it has "diskControl":"FILE", and after "up --etcd" also "etcdUrl":"...".
 print_json() {
     local dc silo separator='' namespace role wan=null
     printf '{"version":1,"mode":"%s","store":"%s","folder":"%s","datacenters":[' "$mode" "$store" "$run"
@@ -76,6 +78,8 @@ print_json() {
         if is_witness "$dc"; then role=true; else role=false; fi
         printf '%s{"name":"%s","address":"%s","namespace":%s,"witness":%s' "$separator" "$dc" "$(address_of "$dc")" "$namespace" "$role"
         separator=,
+        [ "$gray" -eq 0 ] || printf ',"diskControl":"%s"' "$run/$dc.disk"
+        [ "$etcd" -eq 0 ] || printf ',"etcdUrl":"%s"' "$(etcd_url "$dc")"
         [ "$clocks" -eq 0 ] || printf ',"clockOffsetSeconds":%s' "$(clock_offset_of "$dc")"
         if [ "$wan_only" -eq 1 ]; then
             printf ',"redis":null,"postgres":null,"shop":null,"silos":[]}'

@@ -1,7 +1,7 @@
 # Bringing everything up, and taking everything down whatever state it is in.
 
 mode=namespaces store=rocksdb silos_per_datacenter=2 added_later=0 shards=8 wan_only=0 shop=0 witness=0 tls=off access=off jitter_ms=0
-clocks=0
+clocks=0 gray=0 etcd=0
 declare -A round_trip_ms=([dc1:dc2]=10 [dc1:dc3]=25 [dc2:dc3]=40)
 declare -A programs=()
 settings=()
@@ -18,6 +18,8 @@ up() {
             --shop) shop=1 ;;
             --witness) witness=1 ;;
             --clocks) clocks=1 ;;
+            --gray) gray=1 ;;
+            --etcd) gray=1 etcd=1 ;;
             --tls) tls=require ;;
             --secure) tls=require access=enforce ;;
             --add-later) added_later=1 ;;
@@ -35,6 +37,8 @@ up() {
     [ "$mode" != loopback ] || [ $wan_only -eq 0 ] || die $wrong_usage "up: --loopback and --wan-only exclude each other"
     [ $shop -eq 0 ] || [ $wan_only -eq 0 ] || die $wrong_usage "up: --shop and --wan-only exclude each other"
     [ $clocks -eq 0 ] || [ $wan_only -eq 0 ] || die $wrong_usage "up: --clocks and --wan-only exclude each other"
+    [ $gray -eq 0 ] || [[ $mode = namespaces && $wan_only -eq 0 ]] ||
+        die $wrong_usage "up: --gray and --etcd exclude --loopback and --wan-only"
     [ $added_later -lt "$silos_per_datacenter" ] || die $wrong_usage "up: --add-later needs --silos 2 or 3: a datacenter begins with at least one silo"
     [ $added_later -eq 0 ] || [ $witness -eq 0 ] || die $wrong_usage "up: --add-later and --witness exclude each other"
     local pair
@@ -126,7 +130,7 @@ choose_mode() {
     [ "$mode" = namespaces ] || return 0
     find_ip
     ! namespaces_permitted || return 0
-    [ $wan_only -eq 0 ] || die $not_permitted "up: $what_namespaces_take"
+    [[ $wan_only -eq 0 && $gray -eq 0 ]] || die $not_permitted "up: $what_namespaces_take"
     mode=loopback
     say "$what_namespaces_take: plain processes on 127.0.0.1 instead, without a WAN"
 }
@@ -148,9 +152,12 @@ bring_up() {
     fi
 
     [ $wan_only -eq 0 ] || return 0
+    [ $gray -eq 0 ] || build_faulty_disk
     say "starting Redis$([ "$store" != postgres ] || echo " and PostgreSQL") and $(case $((silos_per_datacenter - added_later)) in 1) echo "one silo" ;; 2) echo "two silos" ;; *) echo "three silos" ;; esac) in each datacenter"
     for dc in "${datacenters[@]}"; do
         [ $clocks -eq 0 ] || write_clock "$dc" 0
+        [ $etcd -eq 0 ] || add_etcd_address "$dc"
+        [ $etcd -eq 0 ] || launch_etcd "$dc"
         start_redis "$dc"
         [ "$store" != postgres ] || start_postgres "$dc"
     done
@@ -206,6 +213,7 @@ take_down() {
     for each in "${possible_silos[@]}" wan "${shop_datacenters[@]/%/-shop}"; do kill_process "$each"; done
     for dc in "${datacenters[@]}"; do
         kill_process "$dc-redis"
+        kill_process "$dc-etcd"
         kill_process "$dc-postgres"
         find_postgres_user
         remove_shared_memory "$dc"

@@ -21,7 +21,7 @@ internal static class LinkTable
                 $"{link.Rules.Loss:0.###}",
                 $"{link.Rules.Duplicate:0.###}",
                 $"{link.Rules.Reorder:0.###}",
-                link.Rules.Cut ? "cut" : "open",
+                link.Rules.Cut ? "cut" : DescribeOpen(link.Rules.RateKbit),
                 $"{link.Counters.DeliveredPackets}",
                 $"{link.Counters.DeliveredBytes}",
                 $"{link.Counters.LostPackets}",
@@ -38,4 +38,6 @@ internal static class LinkTable
 
         return text.ToString();
     }
+
+    private static string DescribeOpen(double? rateKbit) => rateKbit is null ? "open" : $"{rateKbit:0} kbit/s";
 }

@@ -55,8 +55,9 @@ internal static class WanCommand
         var loss = new Option<double?>("--loss") { Description = "The share of packets that are lost, 0 to 1." };
         var duplicate = new Option<double?>("--duplicate") { Description = "The share of packets that arrive twice, 0 to 1." };
         var reorder = new Option<double?>("--reorder") { Description = "The share of packets that later ones overtake, 0 to 1." };
+        var rate = new Option<double?>("--rate-kbit") { Description = "The rate to each address, in kbit/s. Packets queue for up to 1 s." };
         var cut = new Option<bool?>("--cut") { Description = "true: no packets arrive." };
-        var command = new Command("set", "Change the rules of links.") { delayMs, slowMs, jitterMs, loss, duplicate, reorder, cut };
+        var command = new Command("set", "Change the rules of links.") { delayMs, slowMs, jitterMs, loss, duplicate, reorder, rate, cut };
         return Asking(command, output, links: true, parsed => new()
         {
             Version = ControlRequest.CurrentVersion,
@@ -69,6 +70,7 @@ internal static class WanCommand
                 Loss = parsed.GetValue(loss),
                 Duplicate = parsed.GetValue(duplicate),
                 Reorder = parsed.GetValue(reorder),
+                RateKbit = parsed.GetValue(rate),
                 Cut = parsed.GetValue(cut),
             },
         });

@@ -27,12 +27,20 @@ internal sealed record LinkRules
     /// </summary>
     public double Reorder { get; init; }
 
+    /// <summary>The rate at which packets pass to each destination address, in kbit/s. Null if there is no limit.</summary>
+    public double? RateKbit { get; init; }
+
     /// <summary>True if no packet arrives, including those that are on the way.</summary>
     public bool Cut { get; init; }
 
     /// <summary>Describes rules that are not valid.</summary>
     public IEnumerable<string> Problems()
     {
+        if (RateKbit is { } rate && !(rate >= 1 && double.IsFinite(rate)))
+        {
+            yield return $"rateKbit {rate} is not a number of at least 1";
+        }
+
         foreach (var (name, value) in new[] { ("delayMs", DelayMs), ("slowMs", SlowMs), ("jitterMs", JitterMs) })
         {
             if (!(value is >= 0 and <= MaxDelayMs))
@@ -72,6 +80,9 @@ internal sealed record LinkRulesChange
     /// <summary>See <see cref="LinkRules.Reorder"/>.</summary>
     public double? Reorder { get; init; }
 
+    /// <summary>See <see cref="LinkRules.RateKbit"/>.</summary>
+    public double? RateKbit { get; init; }
+
     /// <summary>See <see cref="LinkRules.Cut"/>.</summary>
     public bool? Cut { get; init; }
 
@@ -84,6 +95,7 @@ internal sealed record LinkRulesChange
         Loss = Loss ?? rules.Loss,
         Duplicate = Duplicate ?? rules.Duplicate,
         Reorder = Reorder ?? rules.Reorder,
+        RateKbit = RateKbit ?? rules.RateKbit,
         Cut = Cut ?? rules.Cut,
     };
 }

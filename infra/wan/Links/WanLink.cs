@@ -8,10 +8,13 @@ internal sealed class WanLink(string from, string to, LinkRules usualRules, int 
 {
     private const double NanosecondsPerMs = 1e6;
 
+    // Like a router with a large buffer, a link with a limited rate drops the packets that would wait longer than this.
+    private const long MaxWaitNanoseconds = 1_000_000_000;
+
     private readonly LinkRules usual = usualRules;
+    private readonly Dictionary<uint, Path> paths = [];
     private LinkCounters counters;
     private int queued;
-    private long lastArrival = long.MinValue;
 
     public string From => from;
 
@@ -33,7 +36,8 @@ internal sealed class WanLink(string from, string to, LinkRules usualRules, int 
     /// <summary>Sends a packet.</summary>
     /// <param name="bytes">Its size.</param>
     /// <param name="now">The time in nanoseconds.</param>
-    public PacketFate Send(int bytes, long now)
+    /// <param name="address">Its destination.</param>
+    public PacketFate Send(int bytes, long now, uint address = 0)
     {
         counters = counters with { SentPackets = counters.SentPackets + 1, SentBytes = counters.SentBytes + bytes };
         if (Rules.Cut)
@@ -55,10 +59,15 @@ internal sealed class WanLink(string from, string to, LinkRules usualRules, int 
             counters = counters with { DuplicatedPackets = counters.DuplicatedPackets + 1 };
         }
 
-        var accepted = Math.Min(copies, maxQueuedPackets - queued);
+        if (!paths.TryGetValue(address, out var path))
+        {
+            paths[address] = path = new();
+        }
+
+        var accepted = path.BusyUntil > now + MaxWaitNanoseconds ? 0 : Math.Min(copies, maxQueuedPackets - queued);
         counters = counters with { RefusedPackets = counters.RefusedPackets + copies - accepted };
         queued += accepted;
-        return accepted == 0 ? default : new(accepted, Arrival(now));
+        return accepted == 0 ? default : new(accepted, Arrival(path, Departure(path, bytes, now)));
     }
 
     /// <summary>Returns whether a packet that is due arrives.</summary>
@@ -75,7 +84,18 @@ internal sealed class WanLink(string from, string to, LinkRules usualRules, int 
         return true;
     }
 
-    private long Arrival(long now)
+    private long Departure(Path path, int bytes, long now)
+    {
+        if (Rules.RateKbit is not { } rate)
+        {
+            return now;
+        }
+
+        path.BusyUntil = Math.Max(path.BusyUntil, now) + (long)(bytes * 8 * NanosecondsPerMs / rate);
+        return path.BusyUntil;
+    }
+
+    private long Arrival(Path path, long now)
     {
         var delayMs = Rules.DelayMs + Rules.SlowMs;
         if (Happens(Rules.Reorder))
@@ -91,12 +111,20 @@ internal sealed class WanLink(string from, string to, LinkRules usualRules, int 
         }
 
         // Packets stay in order despite the jitter, and also when the delay has just become shorter.
-        lastArrival = Math.Max(lastArrival, now + (long)(delayMs * NanosecondsPerMs));
-        return lastArrival;
+        path.LastArrival = Math.Max(path.LastArrival, now + (long)(delayMs * NanosecondsPerMs));
+        return path.LastArrival;
     }
 
     // Draw no random number for a rule that is off, so that it does not change the random numbers of the others.
     private bool Happens(double chance) => chance > 0 && random.NextDouble() < chance;
+
+    /// <summary>The queue of packets for one destination address.</summary>
+    private sealed class Path
+    {
+        public long BusyUntil { get; set; } = long.MinValue;
+
+        public long LastArrival { get; set; } = long.MinValue;
+    }
 }
 
 /// <summary>What happens to a packet.</summary>

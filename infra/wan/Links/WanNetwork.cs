@@ -71,7 +71,7 @@ internal sealed class WanNetwork
         }
 
         var link = links[from, to];
-        var fate = link.Send(packet.Length, now);
+        var fate = link.Send(packet.Length, now, AddressOf(packet));
         for (var copy = 0; copy < fate.Copies; copy++)
         {
             var buffer = ArrayPool<byte>.Shared.Rent(packet.Length);
@@ -95,6 +95,8 @@ internal sealed class WanNetwork
         }
     }
 
+    private static uint AddressOf(ReadOnlySpan<byte> packet) => BinaryPrimitives.ReadUInt32BigEndian(packet[16..]);
+
     private int DestinationOf(ReadOnlySpan<byte> packet)
     {
         if (packet.Length < Ipv4HeaderBytes || packet[0] >> 4 != 4)
@@ -102,7 +104,7 @@ internal sealed class WanNetwork
             return -1;
         }
 
-        var address = BinaryPrimitives.ReadUInt32BigEndian(packet[16..]);
+        var address = AddressOf(packet);
         for (var i = 0; i < Datacenters.Count; i++)
         {
             if (Datacenters[i].Contains(address))

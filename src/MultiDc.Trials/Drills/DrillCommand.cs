@@ -2,6 +2,7 @@ using System.CommandLine;
 using MultiDc.CommandLine;
 using MultiDc.Trials.Drills.Bank;
 using MultiDc.Trials.Drills.GlobalGrains;
+using MultiDc.Trials.Drills.Gray;
 using MultiDc.Trials.Drills.Journey;
 using MultiDc.Trials.Drills.Overload;
 using MultiDc.Trials.Drills.Retrying;
@@ -34,6 +35,7 @@ internal static class DrillCommand
         command.Add(new SplitDrill().Create(surroundings, script));
         command.Add(new GrainsDrill().Create(surroundings, script));
         command.Add(new StreamsDrill().Create(surroundings, script));
+        command.Add(new GrayDrill().Create(surroundings, script));
         command.Add(new SoakDrill().Create(surroundings, script));
         command.Add(JourneyDrill.Create(surroundings));
         return command;

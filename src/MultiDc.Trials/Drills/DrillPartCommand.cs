@@ -12,6 +12,7 @@ using MultiDc.CommandLine.Commands;
 using MultiDc.CommandLine.Output;
 using MultiDc.Routing.Links;
 using MultiDc.Trials.Drills.Bank;
+using MultiDc.Trials.Drills.Gray;
 using MultiDc.Trials.Drills.Journey;
 using MultiDc.Trials.Drills.Overload;
 using MultiDc.Trials.Drills.Retrying;
@@ -72,6 +73,7 @@ internal static class DrillPartCommand
         [StormPart.Name] = static surroundings => new StormPart(surroundings),
         [BankPart.Name] = static surroundings => new BankPart(surroundings, surroundings.Read<BankSettings>()),
         [SplitPart.Name] = static surroundings => new SplitPart(surroundings),
+        [GrayPart.Name] = static surroundings => new GrayPart(surroundings),
         [SoakPart.Name] = static surroundings => new SoakPart(surroundings),
     };
 

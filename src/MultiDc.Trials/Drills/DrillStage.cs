@@ -161,14 +161,22 @@ internal sealed class DrillStage(LocalSystem system, Action<string> say, TimePro
     /// <summary>Waits until each count has grown by so much.</summary>
     public async Task UntilGrownAsync(int successes, Func<Task<long[]>> countAsync)
     {
-        var (startedAt, before) = (time.GetTimestamp(), await countAsync());
-        while ((await countAsync()).Zip(before).Any(count => count.First < count.Second + successes))
+        var before = await countAsync();
+        await UntilAsync(
+            $"some clients had fewer than {successes} successes",
+            async () => (await countAsync()).Zip(before).All(count => count.First >= count.Second + successes));
+    }
+
+    /// <summary>Polls until a condition holds. If it never does, the drill ends with the given description.</summary>
+    public async Task UntilAsync(string failure, Func<Task<bool>> holdsAsync)
+    {
+        var startedAt = time.GetTimestamp();
+        while (!await holdsAsync())
         {
             if (time.GetElapsedTime(startedAt) > WholePatience)
             {
                 throw new DrillFailedException(
-                    $"some clients had fewer than {successes} successes within {WholePatience.TotalMinutes:0} minutes; "
-                    + $"the logs are below {system.Folder}");
+                    $"{failure} within {WholePatience.TotalMinutes:0} minutes; the logs are below {system.Folder}");
             }
 
             await WaitAsync(LookPause);

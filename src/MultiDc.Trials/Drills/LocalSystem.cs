@@ -30,6 +30,12 @@ internal sealed class LocalSystem(string script)
     /// <summary>True after <c>up --clocks</c>.</summary>
     public bool CanStepClocks { get; private set; }
 
+    /// <summary>The file that controls each datacenter's disks. Empty without <c>up --gray</c>.</summary>
+    public IReadOnlyDictionary<string, string> DiskControls { get; private set; } = new Dictionary<string, string>();
+
+    /// <summary>The address of each datacenter's member of etcd. Empty without <c>up --etcd</c>.</summary>
+    public IReadOnlyDictionary<string, string> EtcdUrls { get; private set; } = new Dictionary<string, string>();
+
     /// <summary>The datacenters that only vote.</summary>
     public IEnumerable<string> Witnesses => Datacenters.Except(FullDatacenters);
 
@@ -47,6 +53,10 @@ internal sealed class LocalSystem(string script)
             [.. status.Datacenters.Where(static datacenter => !datacenter.Witness).Select(static datacenter => datacenter.Name).Order(StringComparer.Ordinal)];
         Shops = status.Datacenters.Where(static datacenter => datacenter.Shop is not null)
             .ToDictionary(static datacenter => datacenter.Name, static datacenter => datacenter.Shop!.Url!);
+        DiskControls = status.Datacenters.Where(static datacenter => datacenter.DiskControl is not null)
+            .ToDictionary(static datacenter => datacenter.Name, static datacenter => datacenter.DiskControl!);
+        EtcdUrls = status.Datacenters.Where(static datacenter => datacenter.EtcdUrl is not null)
+            .ToDictionary(static datacenter => datacenter.Name, static datacenter => datacenter.EtcdUrl!);
         CanStepClocks = status.Datacenters.All(static datacenter => datacenter.ClockOffsetSeconds is not null);
         NearestRoundTripMs = NearestOf(status.Wan?.Links ?? []);
     }
@@ -133,7 +143,12 @@ internal sealed class LocalSystem(string script)
     }
 
     /// <summary>Starts a program in the network of a datacenter, with its standard input and output.</summary>
-    public Process StartIn(string datacenter, params string[] program) => Start(["exec", datacenter, .. program]);
+    public Process StartIn(string datacenter, params string[] program)
+    {
+        // Linux may divide the processors among sessions, and each server has one. Where latency is measured, each client needs one too.
+        string[] session = DiskControls.Count > 0 ? ["setsid"] : [];
+        return Start(["exec", datacenter, .. session, .. program]);
+    }
 
     private Process Start(IReadOnlyList<string> arguments)
     {
@@ -159,7 +174,7 @@ internal sealed class LocalSystem(string script)
     private sealed record Status(string Folder, string Store, StatusOfDatacenter[] Datacenters, Wan? Wan);
 
     private sealed record StatusOfDatacenter(
-        string Name, bool Witness, StatusOfProcess[] Silos, StatusOfProcess? Shop, int? ClockOffsetSeconds);
+        string Name, bool Witness, StatusOfProcess[] Silos, StatusOfProcess? Shop, int? ClockOffsetSeconds, string? DiskControl, string? EtcdUrl);
 
     private sealed record StatusOfProcess(string Name, string State, string? Url);
 

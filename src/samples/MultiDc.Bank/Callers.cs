@@ -24,6 +24,7 @@ internal sealed partial class Callers(IGrainFactory grains, ITransactionClient t
     /// <summary>
     /// "work BANK HOME..." starts callers for the grains of these homes, and "rest" ends them. "successes" counts what each caller has
     /// done, and "reads" only what the counters' callers have. "check" reads all once more.
+    /// "settle SET HOME" activates a new set of counters, "pace SET HOME..." calls them at a fixed rate, and "idle" does nothing.
     /// </summary>
     public async Task<string> ObeyAsync(string[] order)
     {
@@ -35,6 +36,15 @@ internal sealed partial class Callers(IGrainFactory grains, ITransactionClient t
                 Func<Task>[] steps = [.. homes.Select(home => (Func<Task>)(() => CountAsync(home))), BankAsync, () => AppendAsync(bank)];
                 successes = new int[steps.Length];
                 working = Task.WhenAll(steps.Select(RepeatAsync));
+                return "";
+            case ["idle", ..]:
+                return "";
+            case ["settle", var set, var home]:
+                return $"{await SettleAsync(set, home)}";
+            case ["pace", var set, .. var named]:
+                isResting = false;
+                successes = new int[named.Length];
+                working = Task.WhenAll(named.Select((home, caller) => PaceAsync(set, home, caller)));
                 return "";
             case ["rest"]:
                 isResting = true;

@@ -1,4 +1,6 @@
+using Microsoft.Extensions.Options;
 using Orleans.Concurrency;
+using Orleans.Configuration;
 using Orleans.EventSourcing;
 using Orleans.Transactions.Abstractions;
 
@@ -10,6 +12,8 @@ internal interface ICounterGrain : IGrainWithStringKey
 
     /// <summary>Adds one if the counter has this value. Returns the value that it had.</summary>
     Task<int> IncrementAsync(int expected);
+
+    Task<string> GetClusterAsync();
 }
 
 internal interface IAccountGrain : IGrainWithStringKey
@@ -29,8 +33,11 @@ internal interface IJournalGrain : IGrainWithStringKey
 }
 
 /// <summary>It answers from memory. That is right only if it has no second activation.</summary>
-internal sealed class CounterGrain([PersistentState("count")] IPersistentState<int> stored) : Grain, ICounterGrain
+internal sealed class CounterGrain([PersistentState("count")] IPersistentState<int> stored, IOptions<ClusterOptions> cluster)
+    : Grain, ICounterGrain
 {
+    public Task<string> GetClusterAsync() => Task.FromResult(cluster.Value.ClusterId);
+
     public Task<int> GetAsync() => Task.FromResult(stored.State);
 
     public async Task<int> IncrementAsync(int expected)

@@ -46,7 +46,11 @@ internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillSta
 
     public async Task StartAllAsync()
     {
-        stage.StartObserver(Names[0]);
+        if (stage.Observers.Count == 0)
+        {
+            stage.StartObserver(Names[0]);
+        }
+
         await stage.UntilWholeAsync();
         if (workload.HasOwnKeyspace)
         {
