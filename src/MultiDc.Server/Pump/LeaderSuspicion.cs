@@ -7,16 +7,22 @@ namespace MultiDc.Server.Pump;
 /// </summary>
 internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, MemberFitness members)
 {
-    // Writes wait during a handover, so a failed one is not retried at once.
-    private const int TimeoutsBetweenHandovers = 3;
+    // Writes wait during an attempt to replace a degraded leader. It may keep failing, or a silo of release 0.5.0 may keep handing the
+    // leadership back. So the number of election timeouts between attempts doubles.
+    private const int FirstPauseTimeouts = 3;
+    private const int LongestPauseTimeouts = 96;
 
-    private int ticksUntilHandover;
+    private int pauseTimeouts;
+    private long ticksSinceAttempt;
     private int ticksUnderDegradedLeader;
-    private Term? deposedIn;
 
     /// <summary>The number of ticks that bring nothing to do here.</summary>
     public int UneventfulTicks =>
         setup.Suspicions is not null && node.TicksUntilLeaderIsLate is { } ticks ? Math.Max(0, ticks - 1) : int.MaxValue;
+
+    private long TimeoutsSinceAttempt => ticksSinceAttempt / setup.Node.ElectionTimeoutTicks;
+
+    private bool MayAttempt => TimeoutsSinceAttempt >= pauseTimeouts;
 
     public void CountTicks(int ticks)
     {
@@ -27,7 +33,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
 
         var own = suspicions.Fitness;
         node.CampaignsLast = own != Fitness.Healthy;
-        ticksUntilHandover = Math.Max(0, ticksUntilHandover - ticks);
+        ticksSinceAttempt += ticks;
         if (node.Role != RaftRole.Leader)
         {
             WatchLeader(suspicions, ticks);
@@ -42,9 +48,16 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         }
     }
 
+    private void NoteAttempt()
+    {
+        var isRetry = TimeoutsSinceAttempt < 2 * LongestPauseTimeouts;
+        pauseTimeouts = isRetry ? Math.Clamp(2 * pauseTimeouts, FirstPauseTimeouts, LongestPauseTimeouts) : FirstPauseTimeouts;
+        ticksSinceAttempt = 0;
+    }
+
     private void HandOver()
     {
-        if (ticksUntilHandover > 0 || node.IsHandingOver)
+        if (!MayAttempt || node.IsHandingOver)
         {
             return;
         }
@@ -52,7 +65,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         if (node.HandOverLeadership(id => members.Of(id) == Fitness.Healthy)
             || node.HandOverLeadership(id => members.Of(id) == Fitness.Doubtful))
         {
-            ticksUntilHandover = TimeoutsBetweenHandovers * setup.Node.ElectionTimeoutTicks;
+            NoteAttempt();
             PumpLog.LeavingDegradedSilo(setup.Logger, setup.Sender.Address);
         }
     }
@@ -73,6 +86,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     {
         if (setup.Members.DatacenterOf(node.Leader) is not { } datacenter)
         {
+            ticksUnderDegradedLeader = 0;
             return;
         }
 
@@ -83,10 +97,10 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
             PumpLog.Suspected(setup.Logger, setup.Sender.Address, datacenter);
             node.ForgetLeader();
         }
-        else if (ticksUnderDegradedLeader > setup.Node.ElectionTimeoutTicks && deposedIn != node.Term)
+        else if (ticksUnderDegradedLeader > setup.Node.ElectionTimeoutTicks && MayAttempt)
         {
-            // The handover has failed. Try once per term, because nobody else may be able to lead.
-            deposedIn = node.Term;
+            // The handover has failed.
+            NoteAttempt();
             PumpLog.Suspected(setup.Logger, setup.Sender.Address, datacenter);
             node.ForgetSlowLeader();
         }

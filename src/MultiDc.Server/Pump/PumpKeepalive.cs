@@ -2,8 +2,8 @@ namespace MultiDc.Server.Pump;
 
 /// <summary>
 /// Tells the group that a replica lives while its pump is held up: by a long apply, by the store, or by other pumps on its thread. It runs
-/// on the thread of the ticks, and stops if the pump is stuck on a degraded silo, where it cannot hand over. As a last resort, it also stops
-/// after eight election timeouts without progress.
+/// on the thread of the ticks, and stops if the pump is stuck on a degraded silo, where it cannot hand over. As a last resort, it also
+/// stops after eight election timeouts without progress.
 /// <para>
 /// A keepalive only restarts a timer. A leader's is a heartbeat of round 0 without a commit index. A follower's is a
 /// <see cref="WakeRequest"/>. Neither confirms a read, a lease or an entry. Both name a term that is already durable.

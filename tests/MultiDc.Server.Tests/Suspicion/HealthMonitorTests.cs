@@ -48,6 +48,53 @@ public sealed class HealthMonitorTests
     }
 
     [Fact]
+    public void A_degraded_neighbor_does_not_delay_the_verdict_on_a_hung_disk()
+    {
+        var silos = new MonitoredSilos();
+        silos["b"].FlushMs = 800;
+        silos.Run(5);
+        silos["a"].IsHung = true;
+        silos.Run(0.65);
+        Assert.Equal(Fitness.Degraded, silos["a"].Monitor.Fitness);
+    }
+
+    [Fact]
+    public void A_majority_of_the_datacenters_is_not_degraded_even_if_most_silos_are_quick()
+    {
+        var silos = new MonitoredSilos("a b c1 c2 c3");
+        silos["a"].FlushMs = silos["b"].FlushMs = 600;
+        silos.Run(10);
+        Assert.Empty(silos.Blamed);
+    }
+
+    [Fact]
+    public void A_slow_disk_is_not_compared_with_silos_that_report_nothing()
+    {
+        var silos = new MonitoredSilos();
+        silos["b"].IsEarlierRelease = silos["c"].IsEarlierRelease = true;
+        silos["a"].FlushMs = 600;
+        silos.Run(10);
+        Assert.Empty(silos.Blamed);
+    }
+
+    [Fact]
+    public void The_survivor_is_not_blamed_for_the_pause_of_its_only_peer()
+    {
+        var silos = new MonitoredSilos();
+        silos["c"].IsPaused = true;
+        silos.Run(10);
+        for (var seconds = 3.0; seconds < 4; seconds += 0.1)
+        {
+            silos["b"].IsPaused = true;
+            silos.Run(seconds);
+            silos["b"].IsPaused = false;
+            silos.Run(10);
+        }
+
+        Assert.DoesNotContain("a", silos.Blamed);
+    }
+
+    [Fact]
     public void Disks_that_hang_at_about_the_same_time_degrade_nobody()
     {
         var silos = new MonitoredSilos();

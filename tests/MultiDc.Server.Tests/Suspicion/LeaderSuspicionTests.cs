@@ -145,6 +145,22 @@ public sealed class LeaderSuspicionTests
     }
 
     [Fact]
+    public void Handovers_become_rare_if_the_leadership_keeps_coming_back()
+    {
+        using var group = NewGroup(Node);
+        var sick = group.ElectLeader();
+        var first = sick.Pump!.Status.Term;
+        sick.Suspicions.Fitness = Fitness.Degraded;
+        for (var i = 0; i < 100; i++)
+        {
+            group.Tick(5 * Timeout);
+            group.Settled(group.ElectLeader().Pump!.TransferLeadershipAsync(sick.Id));
+        }
+
+        Assert.InRange(sick.Pump.Status.Term.Value - first.Value, 2UL, 50UL);
+    }
+
+    [Fact]
     public void A_leader_stays_if_all_silos_are_degraded()
     {
         using var group = NewGroup(Node);

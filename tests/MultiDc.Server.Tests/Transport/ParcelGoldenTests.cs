@@ -32,6 +32,19 @@ public sealed class ParcelGoldenTests : IDisposable
         + "01010101010101010101010101010101E020E820E8C0570105E021E8C015E04121010000000200030000000000000000000109411901070000000108"
         + "010309041141210400000005000600000000000000000001010101010101010101010101010101E0E0E0E0";
 
+    // Since release 0.6.0, it says whether its silo is degraded.
+    private const string WithFitnessHex =
+        "20E82020000921E820E8400D6F72646572730101E021E84007646331E041210100000002000300000000000000000001074119010700000001080103"
+        + "090411412104000000050006000000000000000000010101010103010B010501070109010D090309E020E820E8C00F011DE021E8C015E04121010000"
+        + "0002000300000000000000000001074119010700000001080103090411412104000000050006000000000000000000019B0109010101010101010101"
+        + "010101090301E020E820E8400B63617274730105E021E8C015E041210100000002000300000000000000000001094101412104000000050006000000"
+        + "00000000000001010101010101010101010101010101090301E020E820E8C05B0105E021E8C015E04121010000000200030000000000000000000109"
+        + "411901070000000108010309041141210400000005000600000000000000000001010101010101010101010101010101090301E0E0E0E0";
+
+    private const string HealthHex =
+        "20E8001D21E8800100000000000000810200000000000000810300000000000000810400000000000000E021000321E820E84007646332E081050000"
+        + "0000000000E0E0010321E820E84007646331E0410D73696C6F2D310903098106000000000000008108000000000000000103E0E0";
+
     private const string StampsHex =
         "2020000521E84021040000000500060000000000000000000113E020E840210700000008000900000000000000000001B204E0E0E0";
 
@@ -46,9 +59,28 @@ public sealed class ParcelGoldenTests : IDisposable
         var first = frames[0] with
         {
             AnswersProbes = true, NeededFrom = 5, UrgentOffset = 2, Unserved = 3, WatchedLengths = 4, WatchedHashes = 6,
+            Fitness = Fitness.Degraded,
         };
         var parcel = new RaftParcel(frames.SetItem(0, first));
-        Assert.Equal(WithBacklogHex, Convert.ToHexString(Serializer.SerializeToArray(parcel)));
+        Assert.Equal(WithFitnessHex, Convert.ToHexString(Serializer.SerializeToArray(parcel)));
+    }
+
+    [Fact]
+    public void A_frame_of_release_0_5_0_is_read_as_that_of_a_healthy_silo()
+    {
+        var frame = Serializer.Deserialize(Convert.FromHexString(WithBacklogHex))!.Frames[0];
+        Assert.Equal((6UL, Fitness.Healthy), (frame.WatchedHashes, frame.Fitness));
+    }
+
+    [Fact]
+    public void A_health_report_is_written_as_ever()
+    {
+        var report = new HealthReport(7, new(new(1), new(2), new(3), new(4)), [new(new("dc2"), new(5))])
+        {
+            IsSlow = true,
+            Verdict = new(new("dc1"), "silo-1", SlowPart.Network, new(6), new(8)) { IsRecovering = true },
+        };
+        Assert.Equal(HealthHex, Convert.ToHexString(services.GetRequiredService<Serializer<HealthReport>>().SerializeToArray(report)));
     }
 
     [Fact]

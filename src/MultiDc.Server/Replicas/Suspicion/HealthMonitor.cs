@@ -60,17 +60,19 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
             var pings = ChoosePings(links, now);
             var newlyLate = SuspectLateDatacenters(now);
             var before = state.Verdict;
+            var wasOverloaded = state.IsOverloaded;
             var answering = peers.FindAll(peer => peer.HasAnsweredRecently(now));
             Judge(answering, store, now);
             var isComparing = answering.Exists(peer => report.IsSlow || peer.Report is { IsSlow: true });
             var hasChanged = before?.IsRecovering != state.Verdict?.IsRecovering && state.Verdict is not { IsRecovering: true };
+            hasChanged |= wasOverloaded && !state.IsOverloaded;
             return new(pings, isComparing && store.Idle >= ProbeAfterIdle, hasChanged && settings.Options.AvoidDegradedSilos, newlyLate);
         }
     }
 
     /// <param name="peer">Who has answered.</param>
     /// <param name="sentAt">The time of the tick that asked for the ping.</param>
-    /// <param name="answer">Null from silos up to release 0.5.0, which then count as quick.</param>
+    /// <param name="answer">Null from silos up to release 0.5.0.</param>
     /// <param name="now">The time.</param>
     public void Answered(Peer peer, TimeSpan sentAt, HealthReport? answer, TimeSpan now)
     {
@@ -88,14 +90,15 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
         }
     }
 
-    private static Surroundings DescribeSurroundings(List<PeerWatch> answering, TimeSpan now)
+    private static Surroundings DescribeSurroundings(List<PeerWatch> answering, SlowPart? cause, TimeSpan now)
     {
         if (answering.Count == 0)
         {
             return Surroundings.Silent;
         }
 
-        var isRelieved = answering.Exists(peer => peer.Report?.Verdict is { IsRecovering: true } && now - peer.DegradedAt <= ReliefTime);
+        var isRelieved = answering.Exists(peer =>
+            peer.Report?.Verdict is { IsRecovering: true } verdict && verdict.Cause == cause && now - peer.DegradedAt <= ReliefTime);
         return isRelieved ? Surroundings.JustRelieved : Surroundings.Normal;
     }
 
@@ -158,9 +161,13 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     {
         var links = MeasureLinks(now, out var network);
         var own = new SiloDelays(store.Flush, store.Unfinished, pauses.Read(now), network);
-        var others = answering.ConvertAll(peer => new PeerDelays(peer.Report?.Delays ?? default, now - peer.AskedAt));
+
+        // Silos up to release 0.5.0 report nothing. They may be as slow as this one, but they are probably neither hung nor cut off.
+        var assumed = own with { Unfinished = TimeSpan.Zero, Network = TimeSpan.Zero };
+        var others = answering.ConvertAll(peer => new PeerDelays(
+            peer.Peer.Datacenter, peer.Report?.Delays ?? assumed, now - peer.AskedAt, peer.Report?.Verdict is { IsRecovering: false }));
         var slowness = HealthRules.Judge(own, others, answering.Min(static peer => peer.Usual).GetValueOrDefault(), settings);
-        state.Observe(slowness, DescribeSurroundings(answering, now), now);
+        state.Observe(slowness, DescribeSurroundings(answering, slowness?.Cause, now), now);
 
         report = new(settings.Process, own, links) { IsSlow = slowness is not null, Verdict = state.Verdict };
         verdicts = [.. answering.Select(static peer => peer.Report?.Verdict).Prepend(state.Verdict).OfType<Degradation>()];

@@ -3,7 +3,7 @@ using MultiDc.Server.Basics;
 namespace MultiDc.Server.Replicas.Suspicion;
 
 /// <summary>The delays that another silo has reported, and how long ago it was asked.</summary>
-internal readonly record struct PeerDelays(SiloDelays Delays, TimeSpan Age);
+internal readonly record struct PeerDelays(DatacenterId Datacenter, SiloDelays Delays, TimeSpan Age, bool IsDegraded);
 
 /// <summary>The finding that a silo is much slower than the others at this moment.</summary>
 /// <param name="Cause">The part that delays it most.</param>
@@ -31,7 +31,9 @@ internal static class HealthRules
     /// <param name="settings">The silo's timing.</param>
     public static Slowness? Judge(SiloDelays own, IReadOnlyList<PeerDelays> others, TimeSpan nearest, HealthSettings settings)
     {
-        if (IsHung(own, others, settings))
+        // Even a degraded silo is better than a hung one, so it does not delay this finding.
+        if (own.Unfinished >= Longest(settings.ElectionTimeout, HungFactor * settings.LeastExcess)
+            && AreQuickMeanwhile([.. others.Where(static other => !other.IsDegraded)], own.Unfinished))
         {
             return Find(SlowPart.Disk, isHung: true);
         }
@@ -66,16 +68,17 @@ internal static class HealthRules
     }
 
     // The reports must be from well after the write began. Earlier ones could not show that all stores have become slow together.
-    private static bool IsHung(SiloDelays own, IReadOnlyList<PeerDelays> others, HealthSettings settings) =>
-        own.Unfinished >= Longest(settings.ElectionTimeout, HungFactor * settings.LeastExcess)
-        && own.Unfinished > HungFactor * Typical(others, static other => other.Delays.Of(SlowPart.Disk))
-        && own.Unfinished > 2 * Typical(others, static other => other.Age);
+    private static bool AreQuickMeanwhile(IReadOnlyList<PeerDelays> others, TimeSpan unfinished) =>
+        unfinished > HungFactor * Typical(others, static other => other.Delays.Of(SlowPart.Disk))
+        && unfinished > 2 * Typical(others, static other => other.Age);
 
     private static TimeSpan WriteTime(SiloDelays delays) => Longest(delays.Flush * FlushesPerWrite, delays.Unfinished);
 
     private static TimeSpan Cost(SiloDelays delays) => Longest(WriteTime(delays), delays.Pause, delays.Network);
 
-    // More than half of the others are at least this good.
+    // More than half of the other datacenters are at least this good, however many silos each has.
     private static TimeSpan Typical(IReadOnlyList<PeerDelays> others, Func<PeerDelays, TimeSpan> read) =>
-        others.Select(read).Order().ElementAtOrDefault(others.Count / 2);
+        UpperMedian([.. others.GroupBy(static other => other.Datacenter, read).Select(static silos => UpperMedian([.. silos]))]);
+
+    private static TimeSpan UpperMedian(TimeSpan[] times) => times.Order().ElementAtOrDefault(times.Length / 2);
 }

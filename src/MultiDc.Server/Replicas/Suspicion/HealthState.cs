@@ -11,7 +11,7 @@ internal enum Surroundings
     /// <summary>None answers, so there is nothing to compare with.</summary>
     Silent,
 
-    /// <summary>One of them became quick again as soon as it had handed over its leaders.</summary>
+    /// <summary>One of them was slow in the same way, and became quick as soon as it had handed over its leaders.</summary>
     JustRelieved,
 }
 
@@ -33,6 +33,7 @@ internal sealed class HealthState(HealthSettings settings)
 
     private TimeSpan? firstComparedAt;
     private TimeSpan? slowSince;
+    private bool wasSilent;
     private TimeSpan lastSlowAt;
     private TimeSpan? recoveredAt;
     private TimeSpan? overloadedAt;
@@ -54,8 +55,12 @@ internal sealed class HealthState(HealthSettings settings)
         if (surroundings != Surroundings.Silent)
         {
             firstComparedAt ??= now;
+
+            // The first report after a silence may be from before the other silo's own pause.
+            slowSince = wasSilent ? null : slowSince;
         }
 
+        wasSilent = surroundings == Surroundings.Silent;
         if (now - overloadedAt >= Memory || now - lastSlowAt >= FirstProbation)
         {
             overloadedAt = null;

@@ -14,8 +14,6 @@ internal sealed partial class SiloProber(
     HealthMonitor monitor, HealthSettings settings, PingTargets targets, SiloLoad load, IReplicaStore store, LocalReplicas replicas,
     TimeProvider time, ReplicaMetrics metrics, ILogger<SiloProber> logger) : BackgroundService
 {
-    private const string ProbeRecord = "health-probe";
-
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(10);
 
     private readonly long startedAt = time.GetTimestamp();
@@ -108,7 +106,8 @@ internal sealed partial class SiloProber(
     {
         try
         {
-            await store.PutRecordAsync(ProbeRecord, ReadOnlyMemory<byte>.Empty).ConfigureAwait(false);
+            // Silos that share a database must not wait for the lock on one row.
+            await store.PutRecordAsync($"health-probe/{settings.Silo}", ReadOnlyMemory<byte>.Empty).ConfigureAwait(false);
         }
         catch (Exception exception)
         {
