@@ -34,6 +34,32 @@ internal sealed class ReplicaPumpFactory(
         };
     }
 
+    /// <summary>The options of a silo's Raft nodes. The simulator uses them too.</summary>
+    public static RaftNodeOptions NodeOptionsOf(GroupMember self, MultiDcOptions options) => new()
+    {
+        Id = self.Id,
+        ElectionTimeoutTicks = options.ElectionTimeoutTicks,
+        HeartbeatTicks = options.HeartbeatTicks,
+        QuiesceAfterTicks = options.QuiesceAfterTicks,
+        BackOffElections = true,
+
+        // After a restart, the ring's shard guards itself by its own state, even before it has a leader.
+        CommitHintEntries = self.Replica.Shard == ShardId.Ring ? 1 : 1024,
+        Lease = options.LeaderLeases ? LeaseOptions(options) : null,
+    };
+
+    /// <summary>The options of a silo's pumps. The simulator uses them too.</summary>
+    public static ReplicaPumpOptions PumpOptionsOf(Storage.IReplicaStorage storage, MultiDcOptions options) => new()
+    {
+        CompactSilentAfterBytes = 256 * 1024,
+        SkipsNeedlessFlushes = true,
+        SnapshotHistoryBytes = 256 * 1024,
+        MaxRowsPerApply = 1024,
+        ReadsRowsTogether = storage is { CanGoOnWhileWriting: true, CanBeReadAnywhere: false },
+        UnsafeReadsWithoutReadIndex = options.UnsafeReadsWithoutReadIndex,
+        PacesWriters = true,
+    };
+
     private ReplicaPump StartPump(GroupMember self, Opened opened, GroupMembers members, ReplicaPeers peers)
     {
         var address = self.Replica;
@@ -49,28 +75,8 @@ internal sealed class ReplicaPumpFactory(
             Members = members,
             Range = opened.Descriptor.Range,
             IsChild = opened.Descriptor.IsChild,
-            Node = new RaftNodeOptions
-            {
-                Id = self.Id,
-                ElectionTimeoutTicks = options.Value.ElectionTimeoutTicks,
-                HeartbeatTicks = options.Value.HeartbeatTicks,
-                QuiesceAfterTicks = options.Value.QuiesceAfterTicks,
-                BackOffElections = true,
-
-                // After a restart, the ring's shard guards itself by its own state, even before it has a leader.
-                CommitHintEntries = address.Shard == ShardId.Ring ? 1 : 1024,
-                Lease = options.Value.LeaderLeases ? LeaseOptions(options.Value) : null,
-            },
-            Options = new()
-            {
-                CompactSilentAfterBytes = 256 * 1024,
-                SkipsNeedlessFlushes = true,
-                SnapshotHistoryBytes = 256 * 1024,
-                MaxRowsPerApply = 1024,
-                ReadsRowsTogether = opened.Storage is { CanGoOnWhileWriting: true, CanBeReadAnywhere: false },
-                UnsafeReadsWithoutReadIndex = options.Value.UnsafeReadsWithoutReadIndex,
-                PacesWriters = true,
-            },
+            Node = NodeOptionsOf(self, options.Value),
+            Options = PumpOptionsOf(opened.Storage, options.Value),
             Storage = opened.Storage,
             Transport = shared.Transport,
 

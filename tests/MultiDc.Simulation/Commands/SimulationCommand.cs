@@ -21,6 +21,7 @@ internal static class SimulationCommand
           backups sweep --seeds 5000            the same for continuous backups to a bucket
           grains sweep --seeds 5000             the same for global grains in several Orleans clusters
           streams sweep --seeds 5000            the same for durable streams
+          availability sweep --seeds 2000       the same for latency and failed calls under gray failures
 
         Exit codes: 0 no violation, 1 a violation was found.
         """;
@@ -33,6 +34,7 @@ internal static class SimulationCommand
         new TransactionsCommand(Backups.BackupRun.Go).Create("backups", "The product's backup writer, retention and choice of points."),
         new TransactionsCommand(GlobalGrains.GrainRun.Go).Create("grains", "The product's global grains, over a model of Orleans."),
         new TransactionsCommand(Streams.StreamRun.Go).Create("streams", "The product's streams, over a model of Orleans."),
+        new TransactionsCommand(Availability.AvailabilityRun.Go).Create("availability", "The product's routers under gray failures."),
     };
 
     public static Option<ulong> SeedOption() => new("--seed") { Description = "Which run.", Required = true };

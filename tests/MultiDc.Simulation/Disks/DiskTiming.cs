@@ -12,13 +12,16 @@ internal sealed class DiskTiming(EventQueue events, RunRandom random, DiskShape 
 
     public bool IsCold => shape.IsCold;
 
+    /// <summary>Returns how much longer the next flush takes. Null if nothing is added.</summary>
+    public Func<TimeSpan>? AddedDelay { get; init; }
+
     public TimeSpan NextFlush()
     {
         var usual = random.Chance(shape.SpikeChance)
             ? random.Between(shape.MaxFlush, shape.MaxSpike)
             : random.Between(shape.MinFlush, shape.MaxFlush);
         var slowed = slowFactors.DefaultIfEmpty(1).Max() * usual;
-        return slowed < LongestFlush ? slowed : LongestFlush;
+        return (slowed < LongestFlush ? slowed : LongestFlush) + (AddedDelay?.Invoke() ?? TimeSpan.Zero);
     }
 
     /// <summary>Some reads take long enough for a compaction or an election to pass them.</summary>

@@ -14,8 +14,12 @@ internal sealed record TransactionRunResult(
     /// <summary>The command of its world.</summary>
     public required string World { get; init; }
 
+    /// <summary>What the seed has chosen, if that fits on a line.</summary>
+    public string? Plan { get; init; }
+
     public string DescribeViolation() =>
         $"VIOLATION in seed {Seed} after {Time.TotalSeconds:0.000} s: {Violation?.Message}\n"
+        + (Plan is null ? "" : $"plan: {Plan}\n")
         + $"replay: dotnet run -c Release --project tests/MultiDc.Simulation -- {World} run --seed {Seed} --verbose";
 }
 

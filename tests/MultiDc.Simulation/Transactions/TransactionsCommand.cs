@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace MultiDc.Simulation.Transactions;
 
-/// <summary>The commands of the worlds <c>transactions</c>, <c>splits</c>, <c>backups</c>, <c>grains</c> and <c>streams</c>.</summary>
+/// <summary>The <c>run</c> and <c>sweep</c> commands of a world, such as <c>transactions</c> or <c>availability</c>.</summary>
 internal sealed class TransactionsCommand(Func<ulong, TextWriter?, TransactionRunResult> run)
 {
     public Command Create(string name, string description) => new(name, description) { Run(), Sweep() };
