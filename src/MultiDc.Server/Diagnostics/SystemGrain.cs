@@ -4,6 +4,7 @@ using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas.Placement;
+using MultiDc.Server.Replicas.Suspicion;
 using MultiDc.Server.Serving;
 using Orleans.Concurrency;
 using Orleans.GrainDirectory;
@@ -16,14 +17,14 @@ namespace MultiDc.Server.Diagnostics;
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
 internal sealed class SystemGrain(
     IOptions<MultiDcOptions> options, IDatacenterLinks links, ISiloTopology topology, OpenPorts ports, IBackupIdentityStore backupIdentity,
-    SiloKeyCheck keys) : Grain, ISystemGrain, IBackupIdentityGrain
+    SiloKeyCheck keys, HealthMonitor health) : Grain, ISystemGrain, IBackupIdentityGrain
 {
     public Task<string?> ReadBackupIdentityAsync() => backupIdentity.ReadAsync();
 
     public Task<SystemDescription> DescribeAsync() => Task.FromResult(new SystemDescription(
         options.Value.ClusterId,
         [.. links.Datacenters],
-        [.. links.Datacenters.Where(d => links.TryGetLink(d, out var link) && link.IsUp)])
+        [.. links.Datacenters.Where(d => links.TryGetLink(d, out var link) && link.IsUp && !health.IsSilent(d))])
     {
         Protocol = SiloTopology.Protocol,
         TakesBundles = !options.Value.ShowCallsToFilters

@@ -24,6 +24,7 @@ internal sealed class StoreTimer(TimeProvider time)
     private readonly Dictionary<object, TimeSpan> blockedSince = [];
     private TimeSpan lastEnd;
     private long sampleAtTicks;
+    private volatile Task lastSkipped = Task.CompletedTask;
 
     private TimeSpan Now => time.GetElapsedTime(startedAt);
 
@@ -33,16 +34,12 @@ internal sealed class StoreTimer(TimeProvider time)
         var now = Now;
         if (now.Ticks < Volatile.Read(ref sampleAtTicks))
         {
+            lastSkipped = write;
             return;
         }
 
         Volatile.Write(ref sampleAtTicks, (now + SampleEvery).Ticks);
-        lock (gate)
-        {
-            open.Add((write, now));
-        }
-
-        write.GetAwaiter().UnsafeOnCompleted(CollectFinished);
+        Sample(write, now);
     }
 
     /// <summary>A replica makes no progress because it waits for the store, for example for a row.</summary>
@@ -68,6 +65,13 @@ internal sealed class StoreTimer(TimeProvider time)
         {
             CollectFinished();
             var now = Now;
+
+            // If a write outside the sample hangs, its replica begins no other that could be timed.
+            if (open.Count == 0 && lastSkipped is { IsCompleted: false } skipped)
+            {
+                Sample(skipped, now);
+            }
+
             var waitingSince = open.Count == 0 ? now : Later(open[0].BegunAt, lastEnd);
             var idle = open.Count == 0 ? now - lastEnd : TimeSpan.Zero;
             return new(flushes.Read(now), now - blockedSince.Values.Append(waitingSince).Min(), idle);
@@ -75,6 +79,16 @@ internal sealed class StoreTimer(TimeProvider time)
     }
 
     private static TimeSpan Later(TimeSpan left, TimeSpan right) => left > right ? left : right;
+
+    private void Sample(Task write, TimeSpan now)
+    {
+        lock (gate)
+        {
+            open.Add((write, now));
+        }
+
+        write.GetAwaiter().UnsafeOnCompleted(CollectFinished);
+    }
 
     private void CollectFinished()
     {

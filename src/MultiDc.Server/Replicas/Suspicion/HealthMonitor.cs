@@ -49,6 +49,16 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
 
     public bool IsSuspected(DatacenterId datacenter) => suspected.Contains(datacenter);
 
+    /// <summary>True if another datacenter of a stretched cluster has stopped answering. Its link does not show that.</summary>
+    public bool IsSilent(DatacenterId datacenter)
+    {
+        lock (gate)
+        {
+            var silos = peers.FindAll(watch => watch.Peer.Datacenter == datacenter && !watch.Peer.IsGateway);
+            return datacenter != settings.Datacenter && silos.Count > 0 && silos.TrueForAll(silo => silo.HasFallenSilent(tickedAt!.Value));
+        }
+    }
+
     /// <param name="links">All silos that this one pings.</param>
     /// <param name="store">The delays of its store.</param>
     /// <param name="now">The time. If more than a tick has passed, the process was paused.</param>

@@ -50,6 +50,8 @@ internal sealed class PeerWatch(Peer peer, HealthSettings settings)
 
     public bool HasAnsweredRecently(TimeSpan now) => now - answeredAt <= ReportLifetime;
 
+    public bool HasFallenSilent(TimeSpan now) => now - answeredAt > Second;
+
     public bool IsLate(TimeSpan now, TimeSpan ownPause) => detector.CountLate(now, ownPause) > 0;
 
     /// <summary>Call this at every tick. Returns true if a ping must be sent now.</summary>
