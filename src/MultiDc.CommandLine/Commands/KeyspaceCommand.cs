@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.CommandLine;
 using System.Text;
 using MultiDc.CommandLine.Output;
+using MultiDc.CommandLine.Status;
 using MultiDc.Grains;
 using MultiDc.Ring;
 
@@ -190,13 +191,31 @@ internal static class KeyspaceCommand
             return async (work, cancellationToken) =>
             {
                 var keyspace = parsed.GetRequiredValue(name);
+                var wanted = WithLeaderPolicy(change, work);
                 var result = await policy.FindRefusalAsync(parsed, keyspace, work, cancellationToken).ConfigureAwait(false) ?? Advise(
-                    await work.Client.AlterKeyspaceAsync(keyspace, WithLeaderPolicy(change, work), cancellationToken).ConfigureAwait(false),
+                    await work.Client.AlterKeyspaceAsync(keyspace, wanted, cancellationToken).ConfigureAwait(false),
                     Outcomes.RepeatAdvice);
                 work.Results.KeyspaceChanged(keyspace, result);
-                return Outcomes.ExitCodeOf(result);
+                var exitCode = Outcomes.ExitCodeOf(result);
+                if (exitCode == ExitCode.Done && !wanted.PreferredLeaders.IsDefaultOrEmpty)
+                {
+                    await WarnOfSlowSilosAsync(work, wanted.PreferredLeaders[0], surroundings.Error, cancellationToken)
+                        .ConfigureAwait(false);
+                }
+
+                return exitCode;
             };
         });
+    }
+
+    private static async Task WarnOfSlowSilosAsync(
+        ClientWork work, DatacenterId preferred, TextWriter error, CancellationToken cancellationToken)
+    {
+        var replicas = await work.Client.GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        foreach (var line in SlowSilos.DescribeRefusing(replicas, preferred))
+        {
+            await error.WriteLineAsync($"multidc: {line}").ConfigureAwait(false);
+        }
     }
 
     private static async Task<ExitCode> AlterReplicasAsync(

@@ -163,6 +163,11 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
             output.WriteLine(line);
         }
 
+        foreach (var slow in verdict?.Slow ?? [])
+        {
+            output.WriteLine(slow.Describe());
+        }
+
         if (verdict is not null)
         {
             output.WriteLine($"verdict: {verdict}");

@@ -50,6 +50,7 @@ internal static class RingJson
             }
 
             json.WriteEndArray();
+            WriteSlowSilos(json, verdict.Slow);
         }
 
         if (security.Open.Count > 0)
@@ -234,5 +235,29 @@ internal static class RingJson
                 json.WriteNumber(name, known);
             }
         }
+    }
+
+    private static void WriteSlowSilos(Utf8JsonWriter json, IReadOnlyList<Degradation> verdicts)
+    {
+        if (verdicts.Count == 0)
+        {
+            return;
+        }
+
+        json.WriteStartArray("slowSilos");
+        foreach (var verdict in verdicts)
+        {
+            json.WriteStartObject();
+            json.WriteString("datacenter", verdict.Datacenter.Value);
+            json.WriteString("silo", verdict.Silo);
+            json.WriteString("state", verdict.State);
+            json.WriteString("cause", Degradation.NameOf(verdict.Cause));
+            json.WriteNumber("delayMs", Math.Round(verdict.Delay.TotalMilliseconds));
+            json.WriteNumber("elsewhereMs", Math.Round(verdict.Elsewhere.TotalMilliseconds));
+            json.WriteString("text", verdict.Describe());
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
     }
 }

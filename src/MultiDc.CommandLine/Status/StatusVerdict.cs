@@ -19,6 +19,9 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
     /// <summary>True if nothing is wrong but that replicas are behind. Under load they always are, by a moment.</summary>
     public bool IsOnlyBehind { get; private init; }
 
+    /// <summary>The silos that are degraded or recovering. The system can be safe nevertheless.</summary>
+    public IReadOnlyList<Degradation> Slow { get; private init; } = [];
+
     /// <param name="ring">The ring. Null if it is not known.</param>
     /// <param name="replicas">The answers of the replicas.</param>
     /// <param name="earlier">
@@ -27,14 +30,26 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
     public static StatusVerdict Of(RingSnapshot? ring, IReadOnlyList<ReplicaStatus> replicas, IReadOnlyList<ReplicaStatus> earlier)
     {
         // An acceptor has no followers, and is no shard that could lack a leader.
-        var shards = ByShard(replicas.Where(one => AcceptorStatus.Of(ring, one) is null));
+        var shards = ByShard(ByShard(replicas.Where(one => AcceptorStatus.Of(ring, one) is null)).SelectMany(DemoteReplacedLeaders));
         var commits = ByShard(earlier).Where(static shard => shard.Any(Leads))
             .ToDictionary(static shard => shard.Key, static shard => shard.Where(Leads).Max(static leader => leader.CommitIndex));
         var behind = shards.SelectMany(shard => shard.Where(Leads).Take(1).SelectMany(leader => shard.Where(one =>
             Runs(one) && one.Role != "Witness" && one.AppliedIndex < commits.GetValueOrDefault(shard.Key, leader.CommitIndex))));
-        string[] wrong = [.. DescribeMissing(ring, replicas), .. DescribeAcceptors(ring, replicas), .. DescribeLeaders(shards)];
-        string[] late = [.. Describe(behind, "has not caught up", "have not caught up")];
-        return new([.. wrong, .. late], [.. FindWeak(ring, shards)]) { IsOnlyBehind = wrong.Length == 0 && late.Length > 0 };
+        string[] wrong =
+        [
+            .. SlowSilos.DescribeHung(replicas), .. DescribeMissing(ring, replicas), .. DescribeAcceptors(ring, replicas),
+            .. DescribeLeaders(shards),
+        ];
+        string[] late = [.. Describe(behind.Union(FindLeftOut(shards)), "has not caught up", "have not caught up")];
+        string[] reasons = [.. wrong, .. late];
+        var slow = SlowSilos.Find(replicas);
+        if (reasons.Length > 0)
+        {
+            // A degraded silo is not a reason by itself, but it probably explains the others.
+            reasons = [.. slow.Where(static one => !one.IsRecovering).Select(static one => one.Describe()), .. reasons];
+        }
+
+        return new(reasons, [.. FindWeak(ring, shards)]) { IsOnlyBehind = wrong.Length == 0 && late.Length > 0, Slow = slow };
     }
 
     public override string ToString() =>
@@ -42,6 +57,20 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
         : Weak.Count == 0 ? "safe: all replicas run and have caught up, so every shard survives the loss of any one datacenter"
         : $"safe: all replicas run and have caught up. But one datacenter has half or more of the replicas of {Name(Weak)}, "
             + "which would stop without it";
+
+    // A leader whose disk hangs cannot record that it was replaced, so it keeps reporting its old role.
+    private static IEnumerable<ReplicaStatus> DemoteReplacedLeaders(IEnumerable<ReplicaStatus> shard)
+    {
+        return shard.Select(one => IsReplaced(one) ? one with { Role = "Follower" } : one);
+
+        bool IsReplaced(ReplicaStatus one) =>
+            Leads(one) && SlowSilos.IsDegraded(one) && shard.Any(other => Leads(other) && other.Term > one.Term);
+    }
+
+    // A witness confirms writes in the place of a degraded follower, so the latest writes may be stored only by the leader.
+    private static IEnumerable<ReplicaStatus> FindLeftOut(ILookup<ShardId, ReplicaStatus> shards) => shards
+        .Where(static shard => shard.Any(static one => one.Role == "Witness")).SelectMany(static shard => shard)
+        .Where(static one => Runs(one) && one is { Role: "Follower", Health.RefusesLeaders: true } && SlowSilos.IsDegraded(one));
 
     private static IEnumerable<string> DescribeMissing(RingSnapshot? ring, IReadOnlyList<ReplicaStatus> replicas)
     {

@@ -8,6 +8,7 @@ using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
 using MultiDc.CommandLine.Connecting;
 using MultiDc.CommandLine.Output;
+using MultiDc.CommandLine.Status;
 using MultiDc.Grains;
 using MultiDc.Host.Running;
 using MultiDc.Host.Silo;
@@ -31,6 +32,9 @@ namespace MultiDc.Host.Doctor;
 internal sealed class FactFinder(
     Surroundings surroundings, MultiDcTopologyOptions topology, TimeSpan limit, bool verbose, INameResolver names)
 {
+    /// <summary>A datacenter with a degraded silo gets this part of the time limit, so that it cannot delay its own diagnosis.</summary>
+    private const double PatienceWithDegraded = 0.2;
+
     /// <summary>A replica that has not applied by then what was committed before is behind.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -156,14 +160,19 @@ internal sealed class FactFinder(
         await using var closing = connection.ConfigureAwait(false);
         var work = new ClientWork(connection.Client, new JsonResultWriter(TextWriter.Null), limit, limit, connection.Links);
         using var watch = new GatewayWatch();
+        var connectedAt = Time.GetTimestamp();
         var earlier = await AskReplicasAsync(work, cancellationToken).ConfigureAwait(false);
         var pause = Task.Delay(Pause, Time, cancellationToken);
+        var degraded = SlowSilos.Find(earlier ?? []).Where(static one => !one.IsRecovering)
+            .Select(static one => one.Datacenter).ToHashSet();
 
         // The connections to far datacenters take longer than the first one. Who is asked before he is reached would be called silent.
-        var silentGateways = await FindSilentGatewaysAsync(watch, cancellationToken).ConfigureAwait(false);
+        var waitingSince = degraded.Count > 0 ? connectedAt : Time.GetTimestamp();
+        var silentGateways = await FindSilentGatewaysAsync(watch, waitingSince, cancellationToken).ConfigureAwait(false);
         var links = work.Links;
         IReadOnlyList<DatacenterId> datacenters = links?.Datacenters ?? [];
-        var asked = await Task.WhenAll(datacenters.Order().Select(name => AskAsync(work, name, cancellationToken))).ConfigureAwait(false);
+        var asked = await Task.WhenAll(datacenters.Order().Select(name =>
+            AskAsync(work, name, degraded.Contains(name) ? limit * PatienceWithDegraded : limit, cancellationToken))).ConfigureAwait(false);
         await pause.ConfigureAwait(false);
         var replicas = await AskReplicasAsync(work, cancellationToken).ConfigureAwait(false) ?? earlier ?? [];
 
@@ -195,7 +204,7 @@ internal sealed class FactFinder(
         cancellationToken);
 
     private async Task<(DatacenterFacts Datacenter, IReadOnlyList<SiloFacts> Silos)> AskAsync(
-        ClientWork work, DatacenterId name, CancellationToken cancellationToken)
+        ClientWork work, DatacenterId name, TimeSpan patience, CancellationToken cancellationToken)
     {
         if (!work.Links!.TryGetLink(name, out var link) || !link.IsUp)
         {
@@ -203,14 +212,14 @@ internal sealed class FactFinder(
         }
 
         var balance = TryAsync(
-            $"{Check.Balance} of {name}", async () =>
+            $"{Check.Balance} of {name}", patience, async () =>
             {
                 var report = await OperatorRequest.GetBalance(name).SendAsync(work, cancellationToken).ConfigureAwait(false);
                 return report.Failure is { } failure ? throw new InvalidOperationException(DetailOf(failure)) : report;
             },
             cancellationToken);
         var silos = TryAsync<IReadOnlyList<SiloFacts>>(
-            $"{Check.Machines}, {Check.Clocks}, {Check.Releases} and {Check.Certificates} of {name}", async () =>
+            $"{Check.Machines}, {Check.Clocks}, {Check.Releases} and {Check.Certificates} of {name}", patience, async () =>
             {
                 if (!link.TryGetGrain<IUsageGrain>(name.Value, out var grain))
                 {
@@ -228,9 +237,9 @@ internal sealed class FactFinder(
             await silos.ConfigureAwait(false) ?? []);
     }
 
-    private async Task<IReadOnlyList<SilentGateway>> FindSilentGatewaysAsync(GatewayWatch watch, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<SilentGateway>> FindSilentGatewaysAsync(
+        GatewayWatch watch, long startedAt, CancellationToken cancellationToken)
     {
-        var startedAt = Time.GetTimestamp();
         while (true)
         {
             var silent = watch.FindSilent(topology);
@@ -263,20 +272,23 @@ internal sealed class FactFinder(
             return new SilentGateway(one.Datacenter, one.Gateway, problem);
         })).ConfigureAwait(false);
 
+    private Task<T?> TryAsync<T>(string check, Func<Task<T>> ask, CancellationToken cancellationToken)
+        where T : class => TryAsync(check, limit, ask, cancellationToken);
+
     /// <summary>Returns null if there is no answer, and remembers why.</summary>
-    private async Task<T?> TryAsync<T>(string check, Func<Task<T>> ask, CancellationToken cancellationToken)
+    private async Task<T?> TryAsync<T>(string check, TimeSpan patience, Func<Task<T>> ask, CancellationToken cancellationToken)
         where T : class
     {
         try
         {
-            return await ask().WaitAsync(limit, Time, cancellationToken).ConfigureAwait(false);
+            return await ask().WaitAsync(patience, Time, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception exception)
         {
             cancellationToken.ThrowIfCancellationRequested();
             var reason = exception switch
             {
-                TimeoutException => $"no answer within {limit.TotalSeconds:0.###} s",
+                TimeoutException => $"no answer within {patience.TotalSeconds:0.###} s",
 
                 // Orleans knows no such grain there.
                 ArgumentException => "the silos run an earlier release, which does not report it",

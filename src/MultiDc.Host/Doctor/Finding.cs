@@ -60,5 +60,6 @@ internal static class Check
     public const string Redis = "redis";
     public const string Backups = "backups";
     public const string Cpu = "cpu";
+    public const string Health = "health";
     public const string Incomplete = "incomplete";
 }

@@ -1,4 +1,5 @@
 using MultiDc.CommandLine.Output;
+using MultiDc.Grains;
 using MultiDc.Ring;
 
 namespace MultiDc.Host.Doctor;
@@ -33,8 +34,8 @@ internal static class LeaderChecks
                 continue;
             }
 
-            // What does not run there is told elsewhere, and cannot lead.
-            var able = facts.Replicas.Where(static one => one.State == "running" && one.Leader is not null)
+            // Other checks report the replicas that cannot lead, because they do not run or their silo is slow.
+            var able = facts.Replicas.Where(static one => one.State == "running" && one.Leader is not null && !RefusesLeaders(one))
                 .Select(SurvivalChecks.AddressOf).Where(one => one.Datacenter == best).Select(static one => one.Shard).ToHashSet();
             DatacenterId[] elsewhere =
             [
@@ -51,6 +52,12 @@ internal static class LeaderChecks
                     $"Wait a minute, because leaders move automatically. If they do not, '{facts.Command("status")}' shows which replicas "
                     + $"in {best} are behind");
             }
+        }
+
+        // The leaders cannot be where they belong while they avoid a slow silo.
+        if (facts.Replicas.Any(RefusesLeaders))
+        {
+            yield break;
         }
 
         // Those that may lead anywhere.
@@ -92,6 +99,8 @@ internal static class LeaderChecks
                 + "    # in order of preference. Do this for some of the keyspaces");
         }
     }
+
+    private static bool RefusesLeaders(ReplicaStatus replica) => replica.Health is { RefusesLeaders: true };
 
     /// <summary>The datacenter that should lead now. Null: any.</summary>
     private static DatacenterId? BestOf(SystemFacts facts, KeyspaceDescriptor keyspace)

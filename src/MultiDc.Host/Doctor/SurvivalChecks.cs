@@ -37,6 +37,12 @@ internal static class SurvivalChecks
     private static string RemedyFor(SystemFacts facts)
     {
         string[] down = [.. facts.Datacenters.Where(static one => !one.IsUp).Select(static one => one.Name.Value)];
+        var degraded = SlowSilos.Find(facts.Replicas).Where(static one => !one.IsRecovering).Select(static one => one.Datacenter.Value);
+        if (degraded.ToArray() is [_, ..] slow && !down.Except(slow).Any())
+        {
+            return $"Fix the degraded silo first: {HealthChecks.Guide}";
+        }
+
         return down.Length > 0
             ? $"Start the silos of {string.Join(" and ", down)}, or repair the network. Then wait until "
                 + $"'{facts.Command("status")}' shows all replicas"
@@ -220,7 +226,12 @@ internal static class SurvivalChecks
             silo.Key,
             new(default, true, [.. silo.Select(one => ReportOf(one.Address, one.Status, voters[one.Address.Shard.Keyspace]))]),
             [],
-            []);
+            [])
+        {
+            Problem = silo.First().Status.Health is { IsStoreHung: true } ? SiloHealth.HungStore : null,
+            Verdicts = silo.First().Status.Health?.Verdicts,
+            RefusesLeaders = silo.First().Status.Health is { RefusesLeaders: true },
+        };
 
         ImmutableArray<LinkState> LinksOf(DatacenterFacts datacenter) => datacenter.System is not { } system ? [] :
         [

@@ -18,11 +18,11 @@ internal sealed class PlaygroundCluster(PlaygroundPorts ports, Sweeper sweeper, 
     private PlaygroundSilo? serving;
     private int starts;
 
-    public IReadOnlyList<(string Name, SiloState State, int? ProcessId)> Describe()
+    public IReadOnlyList<(string Name, SiloState State, int? ProcessId, bool HasSlowDisk)> Describe()
     {
         lock (gate)
         {
-            return [.. silos.Values.Select(static silo => (silo.Name, silo.State, silo.ProcessId))];
+            return [.. silos.Values.Select(static silo => (silo.Name, silo.State, silo.ProcessId, silo.SlowDisk.IsOn))];
         }
     }
 
@@ -56,6 +56,26 @@ internal sealed class PlaygroundCluster(PlaygroundPorts ports, Sweeper sweeper, 
         {
             silos.GetValueOrDefault(datacenter)?.Dispose();
             TellSweeper();
+        }
+    }
+
+    /// <summary>Delays a datacenter's flushes until its disk is restored or it is killed. Does nothing if it does not run.</summary>
+    public void SlowDownDisk(int datacenter)
+    {
+        lock (gate)
+        {
+            if (silos[datacenter].State != SiloState.Killed)
+            {
+                silos[datacenter].SlowDisk.TurnOn();
+            }
+        }
+    }
+
+    public void RestoreDisk(int datacenter)
+    {
+        lock (gate)
+        {
+            silos[datacenter].SlowDisk.TurnOff();
         }
     }
 

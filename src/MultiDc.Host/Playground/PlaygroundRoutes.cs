@@ -29,6 +29,8 @@ internal sealed class PlaygroundRoutes(PlaygroundCluster cluster, PlaygroundLoad
         application.MapGet(Path, DescribeAsync);
         application.MapPost($"{Path}/datacenters/{{name}}/kill", context => ChangeAsync(context, cluster.Kill));
         application.MapPost($"{Path}/datacenters/{{name}}/restart", context => ChangeAsync(context, cluster.Start));
+        application.MapPost($"{Path}/datacenters/{{name}}/disk/slow", context => ChangeAsync(context, cluster.SlowDownDisk));
+        application.MapPost($"{Path}/datacenters/{{name}}/disk/restore", context => ChangeAsync(context, cluster.RestoreDisk));
         application.MapPost($"{Path}/load/start", context => TurnAsync(context, isOn: true));
         application.MapPost($"{Path}/load/stop", context => TurnAsync(context, isOn: false));
         application.MapFallback("/{**path}", otherwise);
@@ -63,6 +65,7 @@ internal sealed class PlaygroundRoutes(PlaygroundCluster cluster, PlaygroundLoad
                 ["name"] = one.Name,
                 ["state"] = one.State.ToString().ToLowerInvariant(),
                 ["processId"] = one.ProcessId,
+                ["hasSlowDisk"] = one.HasSlowDisk,
             })]),
             ["load"] = new JsonObject
             {

@@ -24,6 +24,8 @@ internal sealed class PlaygroundSilo(SiloProcess process, int datacenter, int nu
 
     public int Number => number;
 
+    public SlowDisk SlowDisk { get; } = new(process.Folder);
+
     public SiloState State { get; private set; }
 
     public int? ProcessId => State == SiloState.Killed ? null : process.Id;
@@ -58,6 +60,7 @@ internal sealed class PlaygroundSilo(SiloProcess process, int datacenter, int nu
             State = SiloState.Killed;
             Note(answers: false, isReady: false);
             process.Dispose();
+            SlowDisk.TurnOff();
         }
     }
 }

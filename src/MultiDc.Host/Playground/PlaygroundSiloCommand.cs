@@ -19,7 +19,8 @@ internal static class PlaygroundSiloCommand
         {
             new Thread(() => DieAtEndOf(surroundings.In)) { IsBackground = true }.Start();
             ForgetSettingsOfEnvironment();
-            var run = RunCommand.Create(surroundings with { WorkingFolder = parsed.GetRequiredValue(file).DirectoryName! });
+            var folder = parsed.GetRequiredValue(file).DirectoryName!;
+            var run = RunCommand.Create(surroundings with { WorkingFolder = folder }, new SlowDisk(folder).DelayFlush);
             return run.Parse("").InvokeAsync(new() { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }, stop);
         });
         return command;

@@ -31,7 +31,7 @@ internal static class RunCommand
         At startup, the silo waits until its network address, PostgreSQL and Redis are available and its certificate is valid.
         """;
 
-    public static Command Create(Surroundings surroundings)
+    public static Command Create(Surroundings surroundings, Action? duringFlush = null)
     {
         var config = new Option<FileInfo?>("--config", "-c") { Description = "A JSON file with the sections MultiDc, Silo and Logging.", HelpName = "file" };
         var set = SetOption(
@@ -79,7 +79,7 @@ internal static class RunCommand
                     await surroundings.Error.WriteLineAsync($"multidc: the silo runs without batch scheduling, because the system does not allow it: {refusal}").ConfigureAwait(false);
                 }
 
-                await RunAsync(configuration, multiDc, silo, surroundings, cancellationToken).ConfigureAwait(false);
+                await RunAsync(configuration, multiDc, silo, surroundings, duringFlush, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception exception) when (StartProblem.Explain(exception) is { } problem)
             {
@@ -116,7 +116,9 @@ internal static class RunCommand
         Arity = ArgumentArity.OneOrMore,
     };
 
-    private static async Task RunAsync(RunConfiguration configuration, MultiDcOptions multiDc, SiloOptions silo, Surroundings surroundings, CancellationToken cancellationToken)
+    private static async Task RunAsync(
+        RunConfiguration configuration, MultiDcOptions multiDc, SiloOptions silo, Surroundings surroundings, Action? duringFlush,
+        CancellationToken cancellationToken)
     {
         var output = surroundings.Out;
         var web = WebFace.ReadOptions(configuration.Values, multiDc, configuration.IsForDevelopment);
@@ -129,7 +131,7 @@ internal static class RunCommand
 
         var wait = new StartWait(output, surroundings.Time);
         await wait.UntilClockAsync(multiDc, surroundings.Time, cancellationToken).ConfigureAwait(false);
-        var host = await SiloHost.BuildAsync(configuration.Values, wait, cancellationToken).ConfigureAwait(false);
+        var host = await SiloHost.BuildAsync(configuration.Values, wait, duringFlush, cancellationToken).ConfigureAwait(false);
         await using var disposing = ((IAsyncDisposable)host).ConfigureAwait(false);
         if (host.Services.GetRequiredService<IOptions<MultiDcOptions>>().Value.Memory is { IsDivided: true } memory)
         {

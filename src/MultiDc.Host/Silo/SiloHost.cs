@@ -23,17 +23,19 @@ internal static class SiloHost
 {
     /// <summary>Creates the host. If it must wait for the database, it does not say so.</summary>
     public static Task<IHost> BuildAsync(IConfiguration configuration, CancellationToken cancellationToken) =>
-        BuildAsync(configuration, new(TextWriter.Null, TimeProvider.System), cancellationToken);
+        BuildAsync(configuration, new(TextWriter.Null, TimeProvider.System), duringFlush: null, cancellationToken);
 
     /// <summary>Opens the store and creates the host, which then owns the store.</summary>
     /// <param name="configuration">The silo's configuration.</param>
     /// <param name="wait">Waits for the database.</param>
+    /// <param name="duringFlush">See <see cref="RocksDbReplicaStoreOptions.DuringFlush"/>.</param>
     /// <param name="cancellationToken">Cancelled when the silo is told to end, also after this has returned.</param>
     /// <exception cref="StoreOpenException">The data folder cannot be used. The message is for operators.</exception>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">
     /// The configuration is not valid. The messages are for operators.
     /// </exception>
-    public static async Task<IHost> BuildAsync(IConfiguration configuration, StartWait wait, CancellationToken cancellationToken)
+    public static async Task<IHost> BuildAsync(
+        IConfiguration configuration, StartWait wait, Action? duringFlush, CancellationToken cancellationToken)
     {
         var (multiDc, silo) = SiloConfiguration.Read(configuration);
         SiloMemory.Limit(multiDc, silo.Store);
@@ -89,7 +91,7 @@ internal static class SiloHost
         IReplicaStore store = silo.Store == SiloStore.Postgres
             ? await OpenPostgresAsync().ConfigureAwait(false)
             : await RocksDbReplicaStore.OpenAsync(
-                multiDc.Memory.SizeStore(new() { Folder = multiDc.DataFolder, ClusterId = multiDc.ClusterId })
+                multiDc.Memory.SizeStore(new() { Folder = multiDc.DataFolder, ClusterId = multiDc.ClusterId, DuringFlush = duringFlush })
                     .WithReserve(multiDc.StoreReserveBytes),
                 logger: embeddedLogger, cancellationToken: cancellationToken).ConfigureAwait(false);
         builder.Services.AddSingleton(_ => store);

@@ -27,6 +27,9 @@ internal readonly record struct SiloDelays(
     [property: Id(0)] TimeSpan Flush, [property: Id(1)] TimeSpan Unfinished, [property: Id(2)] TimeSpan Pause,
     [property: Id(3)] TimeSpan Network)
 {
+    /// <summary>Unlike a verdict, this needs no comparison with other silos. A pause of the process does not count.</summary>
+    public bool IsStoreHung => Unfinished - Pause >= Grains.SiloHealth.HangTime;
+
     public TimeSpan Of(SlowPart part) => part switch
     {
         SlowPart.Disk => Flush > Unfinished ? Flush : Unfinished,

@@ -92,6 +92,11 @@ internal sealed record SiloReport(
     /// <summary>True if it accepts no leaders, because it is degraded or recovering.</summary>
     [Id(9)]
     public bool RefusesLeaders { get; init; }
+
+    /// <summary>True if it is degraded, and the leaders of its shards know that.</summary>
+    /// <param name="datacenter">Its datacenter.</param>
+    public bool IsAvoided(DatacenterId datacenter) =>
+        RefusesLeaders && (Verdicts ?? []).Any(verdict => verdict.IsAbout(datacenter, Name) && !verdict.IsRecovering);
 }
 
 /// <summary>The shortest recent round trip from a silo to a datacenter, which is named by its <see cref="Grains.RequestOrigin"/>.</summary>

@@ -29,7 +29,7 @@ internal sealed class SiloDescriber(
 
     public Degradation[] Verdicts => health.Verdicts;
 
-    public bool RefusesLeaders => health.Report.Verdict is not null && health.Fitness != Fitness.Healthy;
+    public bool RefusesLeaders => health.RefusesLeaders;
 
     public long? DiskSpareBytes => store.SpareBytes;
 

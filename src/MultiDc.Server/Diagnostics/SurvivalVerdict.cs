@@ -42,6 +42,11 @@ internal sealed record SurvivalVerdict(bool Survives, ImmutableArray<string> Rea
             yield return $"datacenter {datacenter.Name} does not answer{(datacenter.Trouble is { } trouble ? $": {trouble}" : "")}";
         }
 
+        foreach (var verdict in picture.Verdicts.Where(static verdict => !verdict.IsRecovering))
+        {
+            yield return $"silo {verdict.Describe()}";
+        }
+
         foreach (var (datacenter, silo) in picture.Silos.Where(static at => at.Silo.Problem is not null))
         {
             yield return $"silo {silo.Name} of {datacenter}: {silo.Problem}";

@@ -132,6 +132,9 @@ internal sealed record DatacenterOverview(
     /// <summary>What to do about those.</summary>
     public ImmutableArray<string> Advice { get; init; } = [];
 
+    /// <summary>Its silos that are degraded or recovering, whether or not they answer.</summary>
+    public ImmutableArray<SlowSiloOverview> SlowSilos { get; init; } = [];
+
     public static DatacenterOverview Of(
         DatacenterPicture datacenter, SurvivalVerdict verdict, SystemPicture? before, SystemPicture now, TimeSpan time)
     {
@@ -149,6 +152,7 @@ internal sealed record DatacenterOverview(
         {
             LostSilos = [.. lost.Select(static silo => new LostSiloOverview(silo.Name, silo.Replicas))],
             Advice = [.. OutageAdvice.For(datacenter, lost, now.State)],
+            SlowSilos = [.. now.Verdicts.Where(slow => slow.Datacenter == datacenter.Name).Select(SlowSiloOverview.Of)],
         };
 
         bool IsHere((DatacenterId Datacenter, SiloReport Silo) silo) => silo.Datacenter == datacenter.Name;

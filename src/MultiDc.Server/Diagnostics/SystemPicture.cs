@@ -16,6 +16,10 @@ internal sealed record SystemPicture(DateTimeOffset At, RingSnapshot Ring, Immut
     public IEnumerable<(DatacenterId Datacenter, SiloReport Silo)> Silos => Datacenters.SelectMany(
         static datacenter => datacenter.Report?.Silos ?? [], static (datacenter, silo) => (datacenter.Name, silo));
 
+    /// <summary>The silos that are degraded or recovering, including those that only other silos can reach.</summary>
+    public IReadOnlyList<Degradation> Verdicts =>
+        field ??= Degradation.Merge(Silos.Select(static at => (at.Datacenter, at.Silo.Name, at.Silo.Verdicts)));
+
     /// <summary>The shards.</summary>
     public ShardTable Table { get => field ??= new(this, null); private init; }
 
@@ -72,8 +76,8 @@ internal sealed record SystemPicture(DateTimeOffset At, RingSnapshot Ring, Immut
         before.Ring == Ring && before.Datacenters.Length == Datacenters.Length && before.Cuts.SetEquals(Cuts)
         && before.Silos.Select(Describe).SequenceEqual(Silos.Select(Describe));
 
-    private static (DatacenterId, ImmutableArray<ReplicaReport>, string?) Describe((DatacenterId Datacenter, SiloReport Silo) at) =>
-        (at.Datacenter, at.Silo.Replicas, at.Silo.Problem);
+    private static (DatacenterId, ImmutableArray<ReplicaReport>, string?, bool) Describe((DatacenterId Datacenter, SiloReport Silo) at) =>
+        (at.Datacenter, at.Silo.Replicas, at.Silo.Problem, at.Silo.IsAvoided(at.Datacenter));
 }
 
 /// <summary>A silo that does not answer.</summary>
@@ -201,7 +205,15 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
     public IReadOnlySet<(DatacenterId, DatacenterId)> Cuts { get; init; } = new HashSet<(DatacenterId, DatacenterId)>();
 
     /// <summary>True if a replica is too far behind to take over.</summary>
-    public bool IsBehind(ReplicaPicture replica) => !replica.Is(GroupPart.Witness) && replica.Report.Applied < Required;
+    public bool IsBehind(ReplicaPicture replica) =>
+        !replica.Is(GroupPart.Witness) && (replica.Report.Applied < Required || IsLeftOut(replica));
+
+    /// <summary>
+    /// True if a witness confirms writes in the place of this replica, because its silo is degraded. The latest writes may then be stored
+    /// only by the leader.
+    /// </summary>
+    public bool IsLeftOut(ReplicaPicture replica) =>
+        replica.IsAvoided && !ReferenceEquals(replica, Leader) && Replicas.Any(static one => one.Is(GroupPart.Witness));
 
     /// <summary>
     /// True if the shard goes on without a datacenter, with the replicas that answer now: one of them must be able to lead, and reach a
@@ -266,7 +278,10 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
 
         // What is on a silo with a broken store does not count.
         var replicas = picture.Silos.Where(static at => at.Silo.Problem is null)
-            .SelectMany(static at => at.Silo.Replicas, static (at, replica) => new ReplicaPicture(at.Datacenter, at.Silo.Name, replica))
+            .SelectMany(static at => at.Silo.Replicas, static (at, replica) => new ReplicaPicture(at.Datacenter, at.Silo.Name, replica)
+            {
+                IsAvoided = at.Silo.IsAvoided(at.Datacenter),
+            })
             .ToLookup(static replica => new ShardId(replica.Report.Group, replica.Report.Shard));
         ShardPicture[] all =
         [
@@ -301,6 +316,9 @@ internal sealed record ShardPicture(ShardId Id, KeyspaceDescriptor? Keyspace, IR
 /// <param name="Report">What it does.</param>
 internal sealed record ReplicaPicture(DatacenterId Datacenter, string Silo, ReplicaReport Report)
 {
+    /// <summary>See <see cref="SiloReport.IsAvoided"/>.</summary>
+    public bool IsAvoided { get; init; }
+
     public bool Is(GroupPart part) => (Report.Part & part) != 0;
 
     public PresentMember AsMember() => new(Datacenter, Is(GroupPart.Witness), Is(GroupPart.Voter), Is(GroupPart.FormerVoter));

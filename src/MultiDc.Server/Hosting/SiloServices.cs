@@ -248,6 +248,7 @@ internal static class SiloServices
         .AddSingleton<BalanceMemory>()
         .AddSingleton<OpenPorts>()
         .AddSingleton<StoreCondition>()
+        .AddHostedService<HealthMetrics>()
         .AddSingleton<ISiloCondition, MembershipCondition>()
         .AddSingleton<ReplicaStartup>()
         .AddSingleton<SiloKeyCheck>()

@@ -1,12 +1,14 @@
 using MultiDc.Grains;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas;
+using MultiDc.Server.Replicas.Suspicion;
 using MultiDc.Server.Ring.Membership;
 
 namespace MultiDc.Server.Serving;
 
 /// <summary>Tells callers how a replica is.</summary>
-internal sealed class StatusRequests(ReplicaLifecycle lifecycle, ILocalSiloDetails silo, MembershipTableRepair membership)
+internal sealed class StatusRequests(
+    ReplicaLifecycle lifecycle, ILocalSiloDetails silo, MembershipTableRepair membership, HealthMonitor health)
 {
     public ReplicaStatus GetStatus()
     {
@@ -29,6 +31,9 @@ internal sealed class StatusRequests(ReplicaLifecycle lifecycle, ILocalSiloDetai
             HearsLeader = now is { HeardLeader: not null, IsQuiesced: false },
             Bytes = lifecycle.Running?.Pump.Size.Bytes,
             CatchUps = lifecycle.Running?.Pump.CatchUps,
+            Health = health is { Verdicts: [], IsStoreHung: false }
+                ? null
+                : new(health.Verdicts, health.RefusesLeaders, health.IsStoreHung),
         };
     }
 }

@@ -240,6 +240,7 @@ internal sealed class Committer
         syncer.WaitUntilIdle();
         failure.ThrowIfFailed();
         var started = time.GetTimestamp();
+        options.DuringFlush?.Invoke();
         batch.WriteSynced();
         metrics.Committed(waiting.Count, time.GetElapsedTime(started));
         return true;

@@ -192,6 +192,7 @@ internal sealed class LogSyncer
             failure.ThrowIfFailed();
             options.BeforeSync?.Invoke();
             var started = time.GetTimestamp();
+            options.DuringFlush?.Invoke();
             database.SyncLog();
 
             // RocksDB also syncs closed write-ahead logs by itself. If that has failed, this sync may have had nothing left to do.

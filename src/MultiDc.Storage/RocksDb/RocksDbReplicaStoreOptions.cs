@@ -132,6 +132,9 @@ public sealed record RocksDbReplicaStoreOptions
     /// <summary>Called before each sync of written batches. Tests block it or let it fail.</summary>
     internal Action? BeforeSync { get; init; }
 
+    /// <summary>Called as a part of each flush that a write waits for. The playground blocks it to imitate a slow disk.</summary>
+    internal Action? DuringFlush { get; init; }
+
     /// <summary>Called before each flush of applied rows, when the flush knows which rows it contains. Tests block it.</summary>
     internal Action? BeforeStateFlush { get; init; }
 

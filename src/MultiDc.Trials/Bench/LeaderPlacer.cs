@@ -1,5 +1,6 @@
 using MultiDc.Client;
 using MultiDc.CommandLine;
+using MultiDc.CommandLine.Status;
 using MultiDc.Grains;
 using MultiDc.Routing.Links;
 
@@ -55,7 +56,7 @@ internal sealed class LeaderPlacer(IMultiDcClient client, IDatacenterLinks? link
             }
 
             await ReplicaOf(shard, leader).TransferLeadershipAsync(to).WaitAsync(CallTimeout, time, stop).ConfigureAwait(false);
-            return $"it is in {leader}";
+            return SlowSilos.DescribeRefusing([status], to).FirstOrDefault() ?? $"it is in {leader}";
         }
         catch (Exception exception)
         {

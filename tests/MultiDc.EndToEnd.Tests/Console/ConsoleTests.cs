@@ -19,6 +19,10 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
 
     [BrowserFact]
     [Trait("Group", "integrations")]
+    public Task A_slow_disk_is_named_by_the_page_by_doctor_and_by_the_metrics() => LookAsync("slow-disk.mjs");
+
+    [BrowserFact]
+    [Trait("Group", "integrations")]
     public async Task Every_screen_is_accessible_and_shows_markup_as_text()
     {
         const string Markup = """<img src=x onerror="document.body.dataset.ran=1" class=planted><b class=planted>""";

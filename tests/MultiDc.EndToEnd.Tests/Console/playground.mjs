@@ -53,6 +53,7 @@ export async function paused(datacenter, during) {
 export async function reset() {
   const { datacenters } = await ask('api/playground/load/stop', 'POST');
   for (const { name } of datacenters) await ask(`api/playground/datacenters/${name}/restart`, 'POST');
+  for (const { name } of datacenters) await ask(`api/playground/datacenters/${name}/disk/restore`, 'POST');
   return eventually(async () => {
     const overview = await readOverview();
     if (!overview.survives) throw new Error(`not safe: ${overview.reasons.join('; ')}`);

@@ -99,6 +99,8 @@ internal static class JsonExamples
         run.Client.Replicas[^1] = run.Client.Replicas[^1] with { CatchUps = [new("k/0@dc2", true, 3, 2, 1)] };
         run.Client.Replicas.Add(new("k/0@dc2", "", "unreachable", "why", "", 0, null, 0, 0, 0, 0));
         run.Client.Replicas.Add(new("multidc.acceptor.1~2/0@dc1", "dc1/silo-1", "running", "", "Leader", 1, new("dc1"), 4, 4, 4, 1));
+        Degradation slow = new(new("dc1"), "dc1/silo-1", SlowPart.Disk, TimeSpan.FromSeconds(1), TimeSpan.Zero);
+        run.Client.Replicas[^1] = run.Client.Replicas[^1] with { Health = new([slow], true, false) };
         await AddAsync("status");
         members.AddRange(JsonShape.Describe("multidc status --json", Printed(static output =>
             new JsonResultWriter(output).Status(

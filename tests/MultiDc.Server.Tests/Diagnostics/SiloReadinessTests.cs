@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Server.Diagnostics;
 using MultiDc.Server.Replicas;
+using MultiDc.Server.Replicas.Suspicion;
 using MultiDc.Server.Tests.Cluster;
 using MultiDc.Storage;
 
@@ -46,7 +47,7 @@ public sealed class SiloReadinessTests(SharedCluster shared)
         var services = shared.Cluster.Silos[0].Services;
         var broken = new BrokenReplicas();
         var replica = new ReplicaAddress(new("default", 0), new("east"));
-        var condition = new StoreCondition(services.GetRequiredService<IReplicaStore>(), broken);
+        var condition = ActivatorUtilities.CreateInstance<StoreCondition>(services, broken);
         using var readiness = ActivatorUtilities.CreateInstance<SiloReadiness>(services, broken, condition);
 
         broken.Add(replica, isOutOfMemory: false);
@@ -56,6 +57,25 @@ public sealed class SiloReadinessTests(SharedCluster shared)
         broken.Add(replica, isOutOfMemory: true);
         Assert.True(condition.Problem?.IsForGood);
         Assert.Contains("out of memory", await readiness.FindObstacleAsync(CancellationToken.None), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_silo_is_not_ready_while_a_write_has_hung_for_ten_seconds_but_wants_no_restart()
+    {
+        var services = shared.Cluster.Silos[0].Services;
+        var monitor = ActivatorUtilities.CreateInstance<HealthMonitor>(services);
+        var condition = ActivatorUtilities.CreateInstance<StoreCondition>(services, monitor);
+        using var readiness = ActivatorUtilities.CreateInstance<SiloReadiness>(services, condition);
+
+        monitor.Tick([], new(default, Unfinished: TimeSpan.FromSeconds(9.9), default), TimeSpan.Zero);
+        Assert.Null(condition.Problem);
+
+        monitor.Tick([], new(default, Unfinished: TimeSpan.FromSeconds(10), default), TimeSpan.Zero);
+        Assert.Equal("the silo's store has not responded for at least 10 s", await readiness.FindObstacleAsync(CancellationToken.None));
+        Assert.False(condition.Problem?.IsForGood);
+
+        monitor.Tick([], default, TimeSpan.Zero);
+        Assert.Null(condition.Problem);
     }
 
     /// <summary>Lists its replicas only when its disk answers.</summary>

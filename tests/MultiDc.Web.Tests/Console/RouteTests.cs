@@ -36,6 +36,7 @@ public sealed class RouteTests(ITestOutputHelper output)
         {
             Keyspaces = [new("orders", 1, [.. Three]) { PreferredLeaders = [Three[0]], MaxShardBytes = 1 << 20, HasTransactions = true }],
             Details = Details,
+            Slow = SlowSiloTests.SlowDisk,
         };
         var before = whole.Take();
         var now = (whole with { At = Pictures.Noon.AddSeconds(2), Lost = ["dc3"], Answered = 40, Commit = 110 }).Take().After(before);

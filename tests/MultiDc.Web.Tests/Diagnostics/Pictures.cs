@@ -39,6 +39,9 @@ internal sealed record Pictures
     /// <summary>What the leaders have committed. The followers have applied two entries less.</summary>
     public ulong Commit { get; init; } = 100;
 
+    /// <summary>A verdict that all silos know.</summary>
+    public Degradation? Slow { get; init; }
+
     public SiloDetails? Details { get; init; }
 
     public SystemPicture Take()
@@ -62,6 +65,8 @@ internal sealed record Pictures
         {
             Problem = Broken.Contains(datacenter.Value) ? "the silo's store has failed" : null,
             Details = Details,
+            Verdicts = Slow is null ? [] : [Slow],
+            RefusesLeaders = Slow?.Datacenter == datacenter,
         };
     }
 

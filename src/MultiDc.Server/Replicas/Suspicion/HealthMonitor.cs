@@ -47,6 +47,11 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     /// <summary>The verdicts on this silo and on those that it pings, which an operator may be unable to ask directly.</summary>
     public Degradation[] Verdicts => verdicts;
 
+    /// <summary>True if the silo accepts no leaders, because it is degraded or recovering.</summary>
+    public bool RefusesLeaders => report.Verdict is not null && fitness != Fitness.Healthy;
+
+    public bool IsStoreHung => report.Delays.IsStoreHung;
+
     public bool IsSuspected(DatacenterId datacenter) => suspected.Contains(datacenter);
 
     /// <summary>True if another datacenter of a stretched cluster has stopped answering. Its link does not show that.</summary>

@@ -31,6 +31,10 @@ internal sealed class HealthState(HealthSettings settings)
     // Even an overloaded store finishes a write within this many election timeouts.
     private const int OverloadedTimeouts = 3;
 
+    // The delays of a network partition stay in the measurements for about five seconds after it has ended.
+    private static readonly TimeSpan Lasting = TimeSpan.FromSeconds(8);
+
+    private TimeSpan degradedAt;
     private TimeSpan? firstComparedAt;
     private TimeSpan? slowSince;
     private bool wasSilent;
@@ -119,9 +123,13 @@ internal sealed class HealthState(HealthSettings settings)
         if (Verdict is null)
         {
             probation = NextProbation(now);
+            degradedAt = now;
         }
 
-        Verdict = new(settings.Datacenter, settings.Silo, slow.Cause, slow.Delay, slow.Elsewhere);
+        Verdict = new(settings.Datacenter, settings.Silo, slow.Cause, slow.Delay, slow.Elsewhere)
+        {
+            IsLasting = now - degradedAt >= Lasting,
+        };
     }
 
     private TimeSpan NextProbation(TimeSpan now)

@@ -179,7 +179,7 @@ export interface ApplicationPage {
 
 export interface GrainCluster {
   name: string;
-  state: 'open' | 'draining' | 'drained';
+  state: 'open' | 'draining' | 'drained' | 'unreachable';
   silos: number;
   /** Up to 10 s old. */
   grains: number;

@@ -63,6 +63,17 @@ export interface Datacenter {
   lostSilos: { name: string; replicas: number | null }[];
   /** What to do, in sentences; commands stand between backticks. Empty if nothing is lost. */
   advice: string[];
+  /** Its silos that are degraded or recovering, whether or not they answer. Release 0.5.0 does not send this. */
+  slowSilos?: SlowSilo[];
+}
+
+export interface SlowSilo {
+  silo: string;
+  /** A recovering silo is quick again, but gets no leaders yet. */
+  state: 'degraded' | 'recovering';
+  cause: 'disk' | 'process' | 'network';
+  /** The same words as in `multidc status`. */
+  text: string;
 }
 
 /** Durations are milliseconds, null without requests. */

@@ -6,6 +6,7 @@
 // GET  api/playground                              -> Playground. 404 outside a playground: show no controls. Cheap: poll it each second.
 // POST api/playground/datacenters/{name}/kill      -> Playground. Kills the process at once, as a loss of power would.
 // POST api/playground/datacenters/{name}/restart   -> Playground. Starts a killed datacenter on its old data; answers at once ("starting").
+// POST api/playground/datacenters/{name}/disk/slow -> Playground. Delays each flush, until disk/restore or a kill.
 // POST api/playground/load/start                   -> Playground
 // POST api/playground/load/stop                    -> Playground
 // The POSTs have no body, need no header, and may be repeated. Refusals are plain text: 403 for another web page, 404 for an unknown name.
@@ -27,6 +28,7 @@ export interface PlaygroundDatacenter {
   state: 'starting' | 'running' | 'killed';
   /** Null if killed. */
   processId: number | null;
+  hasSlowDisk: boolean;
 }
 
 /** The load writes new numbered values, and reads every acknowledged one back. The counts go on across stop and start. */

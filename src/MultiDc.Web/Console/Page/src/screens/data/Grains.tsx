@@ -9,7 +9,7 @@ import { usePages } from '../../parts/Pager';
 import { type Column, Table } from '../../parts/Table';
 import { useAnswer } from '../../state/useAnswer';
 
-const tones = { open: 'good', draining: 'warn', drained: 'plain' } as const;
+const tones = { open: 'good', draining: 'warn', drained: 'plain', unreachable: 'bad' } as const;
 
 const columns: Column<GrainCluster>[] = [
   { name: 'Cluster', cell: ({ name }) => <span class="mono">{name}</span> },

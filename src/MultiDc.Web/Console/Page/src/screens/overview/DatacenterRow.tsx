@@ -3,8 +3,10 @@ import { age, capital, count, plural, rate, sentence, time } from '../../format'
 import { DatacenterName, LiveBadge } from '../../parts/Badge';
 import { Facts } from '../../parts/Card';
 import { Prose } from '../../parts/Prose';
+import { SlowBadge } from '../../parts/SlowBadge';
 import { overview, siloTime } from '../../state/live';
 import { playground } from '../../state/playground';
+import { DiskButton } from './DiskButton';
 
 function Troubles({ datacenter: { name, answers, trouble, silos, lostSilos, advice } }: { datacenter: Datacenter }) {
   const isKilled = playground.value?.datacenters.some(one => one.name === name && one.state === 'killed');
@@ -33,6 +35,7 @@ export function DatacenterRow({ datacenter }: { datacenter: Datacenter }) {
     <article data-datacenter={name} data-answers={String(answers)}>
       <div class="spread">
         <h3><DatacenterName name={name} /></h3>
+        <DiskButton name={name} />
         {answers
           ? <LiveBadge tone={isDispensable ? 'good' : needed}>{isDispensable ? 'Safe to stop' : 'Must stay up'}</LiveBadge>
           : <LiveBadge tone="bad">Does not answer</LiveBadge>}
@@ -49,6 +52,9 @@ export function DatacenterRow({ datacenter }: { datacenter: Datacenter }) {
           ['Unreachable for', lastHeard === null ? 'not known' : age(siloTime.value - lastHeard)],
           ['Its silos', lostSilos.map(silo => silo.name).join(', ') || 'not known'],
         ]} />
+      {datacenter.slowSilos?.map(slow => (
+        <p key={slow.silo} class="slow-silo" data-health={slow.state}><SlowBadge slow={slow} /><span>{sentence(slow.text)}</span></p>
+      ))}
       <Troubles datacenter={datacenter} />
     </article>
   );

@@ -8,17 +8,20 @@ import { ConsoleLink } from '../../parts/ConsoleLink';
 import { Meter } from '../../parts/Meter';
 import { Moves } from '../../parts/Moves';
 import { SkipPager } from '../../parts/Pager';
+import { SlowBadge } from '../../parts/SlowBadge';
 import { type Column, Table } from '../../parts/Table';
-import { siloTime } from '../../state/live';
+import { overview, siloTime } from '../../state/live';
 import { useAnswer } from '../../state/useAnswer';
 import { Doctor } from './Doctor';
 import { RoundTrips } from './RoundTrips';
 
 const soonMs = 30 * 86_400_000;
 
-function State({ silo: { answers, problem, isLeaving } }: { silo: Silo }) {
+function State({ silo: { datacenter, name, answers, problem, isLeaving } }: { silo: Silo }) {
   if (!answers) return <><LiveBadge tone="bad">No answer</LiveBadge><small class="line">As last known</small></>;
   if (problem) return <><LiveBadge tone="bad">Problem</LiveBadge><small class="line">{problem}</small></>;
+  const slow = overview.value?.datacenters.find(one => one.name === datacenter)?.slowSilos?.find(one => one.silo === name);
+  if (slow && !isLeaving) return <><SlowBadge slow={slow} /><small class="line" title={slow.text}>Cause: {slow.cause}</small></>;
   return isLeaving ? <LiveBadge tone="warn">Draining</LiveBadge> : <LiveBadge tone="good">Live</LiveBadge>;
 }
 

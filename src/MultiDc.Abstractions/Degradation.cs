@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace MultiDc.Server.Basics;
+namespace MultiDc;
 
 /// <summary>What makes a silo slow. Silos exchange these numbers, so they must not change.</summary>
 internal enum SlowPart
@@ -25,13 +25,40 @@ internal sealed record Degradation(
     [Id(5)]
     public bool IsRecovering { get; init; }
 
+    /// <summary>True if the silo has been slow for longer than a past event, such as a network partition, could explain.</summary>
+    [Id(6)]
+    public bool IsLasting { get; init; }
+
+    /// <summary>The silo's state, as JSON names it.</summary>
+    public string State => IsRecovering ? "recovering" : "degraded";
+
+    /// <summary>A cause, as messages, JSON and metrics name it.</summary>
+    public static string NameOf(SlowPart cause) => cause.ToString().ToLowerInvariant();
+
+    /// <summary>Chooses one verdict for each slow silo. A silo that answers speaks for itself, because its own verdict is newest.</summary>
+    /// <param name="reports">The silos that answer, with the verdicts that each of them knows.</param>
+    public static Degradation[] Merge(IEnumerable<(DatacenterId Datacenter, string Silo, Degradation[]? Verdicts)> reports)
+    {
+        var bySilo = reports.ToLookup(static report => (report.Datacenter, report.Silo), static report => report.Verdicts ?? []);
+        var credible =
+            from reporter in bySilo
+            from verdict in reporter.SelectMany(static verdicts => verdicts)
+            let subject = (verdict.Datacenter, verdict.Silo)
+            where subject == reporter.Key || !bySilo.Contains(subject)
+            orderby verdict.IsRecovering, verdict.Datacenter, verdict.Silo
+            select verdict;
+        return [.. credible.DistinctBy(static verdict => (verdict.Datacenter, verdict.Silo))];
+    }
+
+    public bool IsAbout(DatacenterId datacenter, string silo) => Datacenter == datacenter && Silo == silo;
+
     /// <summary>The verdict in the words that all of MultiDc's tools use.</summary>
     public string Describe()
     {
         var name = Silo.StartsWith($"{Datacenter}/", StringComparison.Ordinal) ? Silo : $"{Datacenter}/{Silo}";
         if (IsRecovering)
         {
-            return $"{name} is recovering: its {Cause.ToString().ToLowerInvariant()} was slow";
+            return $"{name} is recovering: its {NameOf(Cause)} was slow";
         }
 
         var symptom = Cause switch

@@ -1,0 +1,16 @@
+namespace MultiDc.Grains;
+
+/// <summary>
+/// What a silo knows about slow silos. It is part of each replica's status, so it also reaches clients that use a single gateway.
+/// </summary>
+/// <param name="Verdicts">The verdicts on this silo and on those that it pings.</param>
+/// <param name="RefusesLeaders">True if this silo accepts no leaders, because it is degraded or recovering.</param>
+/// <param name="IsStoreHung">True if this silo's store has been busy for <see cref="HangTime"/> without finishing anything.</param>
+[GenerateSerializer, Immutable, Alias("MultiDc.SiloHealth")]
+internal sealed record SiloHealth(
+    [property: Id(0)] Degradation[] Verdicts, [property: Id(1)] bool RefusesLeaders, [property: Id(2)] bool IsStoreHung)
+{
+    public const string HungStore = "the silo's store has not responded for at least 10 s";
+
+    public static readonly TimeSpan HangTime = TimeSpan.FromSeconds(10);
+}
