@@ -21,6 +21,9 @@ inhibit_rules:
   - source_matchers: [alertname = "MultiDcDatacenterUnreachable"]
     target_matchers: [alertname =~ "MultiDcLossNotSurvivable|MultiDcManyElections"]
     equal: [system]
+  - source_matchers: [alertname = "MultiDcStoreHung"]
+    target_matchers: [alertname = "MultiDcSiloDegraded"]
+    equal: [system, instance]
 
 receivers:
   - name: operators

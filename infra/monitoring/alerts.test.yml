@@ -406,3 +406,44 @@ tests:
             exp_annotations:
               summary: a subscriber of stream provider events has missed deleted events
               runbook: docs/alerts.md#multidcstreameventsmissed
+
+  - name: a lasting or recurring slowness is reported with its cause, but a single short one is not
+    interval: 15s
+    input_series:
+      - { series: 'multidc_silo_degraded{instance="lasting", cause="disk"}', values: '0x3 1x20 0x30' }
+      - { series: 'multidc_silo_recovering{instance="lasting", cause="disk"}', values: '0x24 1 1 0x28' }
+      - { series: 'multidc_silo_degraded{instance="lasting", cause="network"}', values: '0x55' }
+      - { series: 'multidc_silo_recovering{instance="lasting", cause="network"}', values: '0x55' }
+      - { series: 'multidc_silo_degraded{instance="recurring", cause="network"}', values: '0x3 1 0x6 1 0x42' }
+      - { series: 'multidc_silo_recovering{instance="recurring", cause="network"}', values: '0x4 1x6 0 1x7 0x34' }
+      - { series: 'multidc_silo_degraded{instance="once", cause="process"}', values: '0x7 1 0x46' }
+      - { series: 'multidc_silo_recovering{instance="once", cause="process"}', values: '0x8 1x7 0x38' }
+    alert_rule_test:
+      - { alertname: MultiDcSiloDegraded, eval_time: 3m, exp_alerts: [] }
+      - alertname: MultiDcSiloDegraded
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: lasting, cause: disk }
+            exp_annotations:
+              summary: 'lasting is degraded: its disk is slow'
+              runbook: docs/alerts.md#multidcsilodegraded
+          - exp_labels: { severity: warning, instance: recurring, cause: network }
+            exp_annotations:
+              summary: 'recurring is degraded: its network is slow'
+              runbook: docs/alerts.md#multidcsilodegraded
+      - { alertname: MultiDcSiloDegraded, eval_time: 8m, exp_alerts: [] }
+
+  - name: a store hangs
+    interval: 15s
+    input_series:
+      - { series: 'multidc_store_hung{instance="east-1"}', values: '0x3 1x8 0x10' }
+    alert_rule_test:
+      - { alertname: MultiDcStoreHung, eval_time: 90s, exp_alerts: [] }
+      - alertname: MultiDcStoreHung
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: east-1 }
+            exp_annotations:
+              summary: the store of east-1 is not responding
+              runbook: docs/alerts.md#multidcstorehung
+      - { alertname: MultiDcStoreHung, eval_time: 4m, exp_alerts: [] }

@@ -69,6 +69,15 @@ groups:
           summary: '{{ printf "%.0f" $value }} elections in 30 minutes'
           runbook: docs/alerts.md#multidcmanyelections
 
+      # A silo recovers within two minutes, so this ignores a single short fault, but finds one that keeps returning.
+      - alert: MultiDcSiloDegraded
+        expr: max_over_time(multidc_silo_degraded[1m]) + multidc_silo_recovering > 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is degraded: its {{ $labels.cause }} is slow'
+          runbook: docs/alerts.md#multidcsilodegraded
+
       - alert: MultiDcSlowFlushes
         expr: >-
           histogram_quantile(0.99,
@@ -96,6 +105,14 @@ groups:
         annotations:
           summary: 'the store of {{ $labels.instance }} cannot accept writes (health {{ $value }})'
           runbook: docs/alerts.md#multidcstoreunusable
+
+      - alert: MultiDcStoreHung
+        expr: multidc_store_hung > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'the store of {{ $labels.instance }} is not responding'
+          runbook: docs/alerts.md#multidcstorehung
 
       - alert: MultiDcStoreRolledBack
         expr: increase(multidc_replica_rollbacks_total[1h]) > 0

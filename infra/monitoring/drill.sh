@@ -35,8 +35,8 @@ drill() {
     local alerts=()
     [ ${#chosen[@]} -gt 0 ] || {
         chosen=("${steps[@]}")
-        # No application with streams runs here.
-        mapfile -t alerts < <(sed -n '/MultiDcStream/d; s/.* alert: //p' "$here/alerts.yml")
+        # No application runs here, no disk hangs, and none is slow for long enough.
+        mapfile -t alerts < <(sed -En '/MultiDc(Stream|GlobalGrains|StoreHung|SiloDegraded)/d; s/.* alert: //p' "$here/alerts.yml")
     }
     for each in "${chosen[@]}"; do
         say "== ${each//_/ }"
