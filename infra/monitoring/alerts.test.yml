@@ -447,3 +447,18 @@ tests:
               summary: the store of east-1 is not responding
               runbook: docs/alerts.md#multidcstorehung
       - { alertname: MultiDcStoreHung, eval_time: 4m, exp_alerts: [] }
+
+  - name: other clusters cannot reach a silo with global grains
+    interval: 15s
+    input_series:
+      - { series: 'multidc_orleans_global_unreachable{instance="shop-1"}', values: '_x4 1x12 0x10' }
+    alert_rule_test:
+      - { alertname: MultiDcGlobalGrainsUnreachable, eval_time: 2m, exp_alerts: [] }
+      - alertname: MultiDcGlobalGrainsUnreachable
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: shop-1 }
+            exp_annotations:
+              summary: shop-1 has given up its global grains, because no other cluster can reach it
+              runbook: docs/alerts.md#multidcglobalgrainsunreachable
+      - { alertname: MultiDcGlobalGrainsUnreachable, eval_time: 5m, exp_alerts: [] }

@@ -192,7 +192,15 @@ groups:
           summary: 'the newest backup in {{ $labels.folder }} is {{ $value | humanizeDuration }} old'
           runbook: docs/alerts.md#multidcbackuptooold
 
-      # The application's silos report the metrics of streams.
+      # The application's silos report the metrics of global grains and streams.
+      - alert: MultiDcGlobalGrainsUnreachable
+        expr: multidc_orleans_global_unreachable > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has given up its global grains, because no other cluster can reach it'
+          runbook: docs/alerts.md#multidcglobalgrainsunreachable
+
       - alert: MultiDcStreamLagging
         expr: max by (system, job, provider) (multidc_orleans_streams_lag_seconds) > 300
         for: 5m

@@ -13,7 +13,7 @@ internal sealed class ProbedReads
     private readonly RaftNode node;
     private readonly PumpTurns turns;
     private readonly Predicate<ReplicaId> answersProbes;
-    private readonly ConcurrentDictionary<ReplicaId, Peer> peers = new(concurrencyLevel: 1, capacity: 3);
+    private readonly ConcurrentDictionary<ReplicaId, ProbedPeer> peers = new(concurrencyLevel: 1, capacity: 3);
 
     public ProbedReads(ReplicaPumpSetup setup, RaftNode node, PumpTurns turns)
     {
@@ -21,7 +21,7 @@ internal sealed class ProbedReads
         answersProbes = id => peers.TryGetValue(id, out var peer) && peer.Queue.TryOpen(peer.Address);
     }
 
-    private sealed record Peer(ReplicaAddress Address, Guid OpeningId, ProbeQueue Queue, ReplicaFrame Header);
+    private sealed record ProbedPeer(ReplicaAddress Address, Guid OpeningId, ProbeQueue Queue, ReplicaFrame Header);
 
     /// <summary>Learns a member's opening from its frame. The frame must not be a stranger's. Can be called from any thread.</summary>
     public void Learn(ReplicaId member, ReplicaFrame frame)
@@ -60,7 +60,7 @@ internal sealed class ProbedReads
         }
     }
 
-    private void Take(ProbedRound round, ReplicaId follower, Peer peer, bool isConfirmed)
+    private void Take(ProbedRound round, ReplicaId follower, ProbedPeer peer, bool isConfirmed)
     {
         // An opening whose frames no longer count confirms nothing.
         isConfirmed &= setup.ListensTo?.Invoke(peer.Header) ?? true;
