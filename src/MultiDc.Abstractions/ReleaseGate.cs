@@ -66,6 +66,9 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>Earlier silos do not report their delays.</summary>
     public static ReleaseGate Health => new(6);
 
+    /// <summary>Earlier silos accept neither a paced connection, nor a frame in pieces.</summary>
+    public static ReleaseGate BulkLanes => new(6);
+
     /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
     public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;
 

@@ -102,6 +102,7 @@ public sealed partial class RaftNode
     /// <item>Leases rest on rounds of heartbeats.</item>
     /// <item>Reads wait for a round, whose answers may be lost.</item>
     /// <item>A follower is sent no append now. Its answers may be missing, or it waits for a snapshot.</item>
+    /// <item>A follower's appends wait in a queue of the host.</item>
     /// </list>
     /// </summary>
     private bool AppendsServeAsHeartbeat(Leadership leading)
@@ -113,7 +114,7 @@ public sealed partial class RaftNode
 
         foreach (var (to, follower) in leading.Followers)
         {
-            var isSentAppend = follower is { State: ProgressState.Replicate, IsPaused: false }
+            var isSentAppend = follower is { State: ProgressState.Replicate, IsPaused: false, HasQueued: false }
                 && follower.Next > log.CompactedTo.Index
                 && follower.Next <= leading.Followers.LastEntryFor(to);
             if (!isSentAppend)

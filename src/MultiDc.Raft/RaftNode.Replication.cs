@@ -43,6 +43,13 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
+    /// Tells the leader whether appends to a follower wait in a queue that heartbeats bypass. While they do, they do not replace
+    /// heartbeats, and an answered heartbeat does not mean that they were lost.
+    /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public void ReportQueued(ReplicaId to, bool hasQueued) => leadership?.Followers.Find(to)?.HasQueued = hasQueued;
+
+    /// <summary>
     /// Tells each follower the present commit index as soon as it has the entries: with the next append, or with an additional heartbeat.
     /// Use it for entries that followers should apply at nearly the same time as the leader. With
     /// <see cref="RaftNodeOptions.TellCommitAtOnce"/> the leader always does that.

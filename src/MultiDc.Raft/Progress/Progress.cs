@@ -63,6 +63,9 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
     /// <summary>False while the follower is absent or catching up.</summary>
     public bool IsCurrent => State == ProgressState.Replicate && !IsLeftOut;
 
+    /// <summary>See <see cref="RaftNode.ReportQueued"/>.</summary>
+    public bool HasQueued { get; set; }
+
     public bool AwaitsOffer => Awaited > Offered && Awaited > CommitTold;
 
     /// <summary>The greatest round of heartbeats the follower has answered.</summary>
@@ -291,6 +294,12 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
     public void HeartbeatAnswered(ulong round)
     {
         ConfirmedRound = Math.Max(ConfirmedRound, round);
+        if (HasQueued)
+        {
+            // The heartbeat has overtaken the appends.
+            suspectRound = 0;
+        }
+
         if (suspectRound != 0 && round >= suspectRound && AwaitsAnswer)
         {
             Hit(RaftProbe.LostAppendResent);

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MultiDc.Grains;
+using MultiDc.Routing.Bulk;
 using MultiDc.Routing.OrleansInternals;
 
 namespace MultiDc.Routing.Links;
@@ -16,7 +17,7 @@ namespace MultiDc.Routing.Links;
 /// <para>
 /// A cut connection looks like silence. TCP notices it only after minutes. When the network is back, TCP still waits for its retransmission
 /// timeout, which has doubled again and again. So if nothing comes back on a connection, this class closes it and opens new ones until one
-/// answers.
+/// answers. A connection that still receives bytes is only slow, and is neither reported as down nor closed.
 /// </para>
 /// </summary>
 internal sealed partial class GatewayClient : IAsyncDisposable
@@ -47,6 +48,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private readonly StartWatch startWatch;
     private readonly Task running;
     private readonly Lock stateGate = new();
+    private readonly TaskCompletionSource firstAnswer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IHost host;
     private CancellationTokenSource lost = new();
     private long closings;
@@ -58,14 +60,18 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private readonly LeastRoundTrip leastRoundTrip = new();
     private long roundTripTicks;
     private long answeredAt;
+    private long receivedAt;
+    private volatile GatewayGreeting? greeting;
 
     /// <param name="datacenter">Whose gateway it is.</param>
     /// <param name="gateway">As it stands in the options.</param>
     /// <param name="surroundings">The process.</param>
     /// <param name="report">Called with the cause when a ping is not answered, and with null when pings are answered again.</param>
     /// <param name="disconnected">Called when a connection that had answered is closed.</param>
+    /// <param name="openBulk">Opens a connection for bulk calls. Null if all calls use this one.</param>
     public GatewayClient(
-        DatacenterOptions datacenter, string gateway, GatewaySurroundings surroundings, Action<LinkTrouble?> report, Action disconnected)
+        DatacenterOptions datacenter, string gateway, GatewaySurroundings surroundings, Action<LinkTrouble?> report, Action disconnected,
+        Func<GatewayClient>? openBulk = null)
     {
         if (!TopologyValidation.TryParseGateway(gateway, out var name, out var port))
         {
@@ -86,7 +92,9 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         address = new(name, port, GatewayHost.RetryDelay, surroundings.Names, time);
         var secure = surroundings.Security?.OpenTo(datacenter) ?? (static next => next);
         buildHost = () => GatewayHost.Build(
-            datacenter, surroundings.ServiceId, new(address, () => !connections.IsEmpty, time), clientLoggers, Track, secure, RetryAsync);
+            datacenter, surroundings.ServiceId, new(address, () => !connections.IsEmpty, time), clientLoggers, Track,
+            next => secure(Pace(next, surroundings.BulkOf)), RetryAsync, isForBulkCalls: surroundings.BulkOf is not null);
+        Bulk = openBulk is null ? null : new(this, openBulk, time, metrics);
         host = buildHost();
         if (!surroundings.IsLane)
         {
@@ -110,7 +118,19 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     /// <summary>The system to which it belongs, if it has reported it.</summary>
     public SystemDescription? System => probe.Told;
 
-    /// <summary>Whether the last ping was answered in time.</summary>
+    /// <summary>Diverts the bulk data among the calls to <see cref="Grains"/>. Null for a further connection to a gateway.</summary>
+    public BulkCalls? Bulk { get; }
+
+    /// <summary>Whether the gateway accepts a <see cref="PacedConnection"/>.</summary>
+    public bool AcceptsPacing => ReleaseGate.BulkLanes.Admits(System?.Protocol) == true;
+
+    /// <inheritdoc cref="GatewayGreeting.Silo"/>
+    public SiloAddress? Silo => greeting?.Silo;
+
+    /// <summary>Completes when the gateway is up for the first time.</summary>
+    public Task FirstAnswer => firstAnswer.Task;
+
+    /// <summary>Whether the last ping was answered before the connection fell silent.</summary>
     public bool IsUp => isUp;
 
     /// <summary>The time since the last answer to a ping. Null before the first.</summary>
@@ -126,6 +146,8 @@ internal sealed partial class GatewayClient : IAsyncDisposable
 
     /// <inheritdoc cref="IDatacenterLink.Distance"/>
     public TimeSpan? Distance => leastRoundTrip.Value;
+
+    private TimeSpan Silence => time.GetElapsedTime(Volatile.Read(ref receivedAt));
 
     public async ValueTask DisposeAsync()
     {
@@ -155,10 +177,14 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         }
     }
 
+    private ConnectionDelegate Pace(ConnectionDelegate next, GatewayClient? light) =>
+        connection => light is { AcceptsPacing: true } ? PacedConnection.OpenAsync(connection, next, time) : next(connection);
+
     private ConnectionDelegate Track(ConnectionDelegate next) => async connection =>
     {
         var open = new OpenConnection(time.GetTimestamp());
         connections[connection] = open;
+        connection.Transport = new WatchedInput(connection.Transport, () => Volatile.Write(ref receivedAt, time.GetTimestamp()));
         try
         {
             await next(connection).ConfigureAwait(false);
@@ -241,7 +267,8 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         var starting = host.StartAsync(stopping.Token);
         await WatchStartAsync(starting).ConfigureAwait(false);
         await starting.ConfigureAwait(false);
-        var reached = new GrainReferences(host.Services.GetRequiredService<IClusterClient>());
+        greeting = host.Services.GetRequiredService<GatewayGreeting>();
+        var reached = new GrainReferences(host.Services.GetRequiredService<IClusterClient>(), Bulk);
         return reached.Find<IPingGrain>(Gateway) is null ? null : reached;
     }
 
@@ -292,7 +319,11 @@ internal sealed partial class GatewayClient : IAsyncDisposable
                     _ = ListenAsync(reached, stopping.Token);
                 }
 
-                await ping.PingAsync().WaitAsync(options.PingTimeout, time, ended.Token).ConfigureAwait(false);
+                if (!await WaitForAnswerAsync(ping.PingAsync(), ended.Token).ConfigureAwait(false))
+                {
+                    continue;
+                }
+
                 if (!isUp && sentAfter != startedAfter && !reached.KnowsAll())
                 {
                     return;
@@ -326,7 +357,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
                 {
                     address.MoveOn();
                 }
-                else if (time.GetElapsedTime(lastHeard) >= options.RenewAfter)
+                else if (time.GetElapsedTime(lastHeard) >= options.RenewAfter && !IsOnlySlow(exception))
                 {
                     lastHeard = time.GetTimestamp();
                     Renew();
@@ -335,6 +366,31 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         }
         while (await timer.WaitForNextTickAsync(stopping.Token).ConfigureAwait(false));
     }
+
+    // The answer may wait behind other data, so the timeout counts from the last bytes received. False if Orleans has stopped waiting for
+    // the answer although bytes still arrive.
+    private async Task<bool> WaitForAnswerAsync(Task ping, CancellationToken cancellationToken)
+    {
+        var left = options.PingTimeout;
+        while (true)
+        {
+            try
+            {
+                await ping.WaitAsync(left, time, cancellationToken).ConfigureAwait(false);
+                return true;
+            }
+            catch (TimeoutException) when ((left = options.PingTimeout - Silence) > TimeSpan.Zero)
+            {
+                if (ping.IsFaulted)
+                {
+                    return false;
+                }
+            }
+        }
+    }
+
+    // A gateway that answers with errors sends bytes too, but another silo behind its address may do better.
+    private bool IsOnlySlow(Exception failure) => failure is TimeoutException && Silence < options.RenewAfter;
 
     private async Task IdentifyAsync(GrainReferences reached, CancellationToken cancellationToken)
     {
@@ -395,6 +451,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
             isUp = true;
         }
 
+        firstAnswer.TrySetResult();
         address.Works();
         clientLoggers.TakeTrouble();
         lastTrouble = null;

@@ -27,8 +27,9 @@ internal static class GatewayHost
     /// <param name="address">The gateway.</param>
     /// <param name="loggers">What the client logs.</param>
     /// <param name="track">Sees every connection.</param>
-    /// <param name="secure">Encrypts every connection, if TLS is on.</param>
+    /// <param name="secure">Encrypts every connection if TLS is on, and then paces it if it is for bulk calls.</param>
     /// <param name="retry">Called after a failed start. Returns whether to try again.</param>
+    /// <param name="isForBulkCalls">True if a single call may need a long time on a narrow network.</param>
     public static IHost Build(
         DatacenterOptions datacenter,
         string serviceId,
@@ -36,7 +37,8 @@ internal static class GatewayHost
         ILoggerFactory loggers,
         Func<ConnectionDelegate, ConnectionDelegate> track,
         Func<ConnectionDelegate, ConnectionDelegate> secure,
-        Func<Exception, CancellationToken, Task<bool>> retry)
+        Func<Exception, CancellationToken, Task<bool>> retry,
+        bool isForBulkCalls)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = $"link to {datacenter.Name}" });
         builder.Services.AddSingleton(loggers);
@@ -62,6 +64,11 @@ internal static class GatewayHost
 
             // Callers set much shorter time limits. This one only frees what they have left behind.
             orleans.Configure<ClientMessagingOptions>(static messaging => messaging.ResponseTimeout = TimeSpan.FromSeconds(10));
+            if (isForBulkCalls)
+            {
+                orleans.Configure<ClientMessagingOptions>(static messaging => messaging.ResponseTimeout += TimeSpan.FromMinutes(1));
+            }
+
             ClientConnections.AddToLink(orleans, track, secure);
             orleans.UseConnectionRetryFilter(retry);
         });

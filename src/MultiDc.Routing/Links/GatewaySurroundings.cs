@@ -26,6 +26,9 @@ internal sealed record GatewaySurroundings(
     /// <summary>True for a further connection to a gateway. The gauges show only the first one.</summary>
     public bool IsLane { get; init; }
 
+    /// <summary>For the connection of bulk calls: the ordinary connection to the same gateway. Otherwise null.</summary>
+    public GatewayClient? BulkOf { get; init; }
+
     /// <summary>Encrypts the connections. Null: nobody does.</summary>
     public ConnectionSecurity? Security { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using MultiDc.Grains;
+using MultiDc.Routing.Bulk;
 
 namespace MultiDc.Routing.Links;
 
@@ -12,7 +13,7 @@ namespace MultiDc.Routing.Links;
 /// because it ignores manifests with lower versions.
 /// </para>
 /// </summary>
-internal sealed class GrainReferences(IGrainFactory grains)
+internal sealed class GrainReferences(IGrainFactory grains, BulkCalls? bulk = null)
 {
     private readonly ConcurrentDictionary<(Type Interface, string Key), IGrainWithStringKey> made = new();
     private volatile Dictionary<Type, GrainType> remembered = [];
@@ -30,7 +31,9 @@ internal sealed class GrainReferences(IGrainFactory grains)
             return (TGrain)known;
         }
 
-        return Create<TGrain>(key) is { } grain ? (TGrain)made.GetOrAdd((typeof(TGrain), key), OwnContextGrain.Of(grain)) : null;
+        return Create<TGrain>(key) is { } grain
+            ? (TGrain)made.GetOrAdd((typeof(TGrain), key), OwnContextGrain.Of(grain, key, bulk))
+            : null;
     }
 
     /// <summary>Like <see cref="Find"/>, for callers that treat a cluster without silos like any failed call.</summary>

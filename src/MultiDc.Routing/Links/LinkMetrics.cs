@@ -17,6 +17,10 @@ public sealed class LinkMetrics : IDisposable
         meter = meters?.Create(options) ?? new Meter(options);
         Renewals = meter.CreateCounter<long>("multidc.link.renewals", "{connection}",
             "Connections to other datacenters that were replaced because they stopped responding.");
+        BulkCalls = meter.CreateCounter<long>("multidc.link.bulk.calls", "{call}",
+            "Calls that were treated as bulk data, by datacenter and gateway.");
+        BulkRefusals = meter.CreateCounter<long>("multidc.link.bulk.refusals", "{call}",
+            "Bulk calls that were not sent because they waited too long for the network, by datacenter and gateway.");
         meter.CreateObservableGauge(
             "multidc.link.up", () => gateways.Select(static pair => new Measurement<int>(pair.Key.IsUp ? 1 : 0, pair.Value)), "{gateway}", "1 if the gateway answered its last ping, 0 if not, by datacenter and gateway.");
         meter.CreateObservableGauge(
@@ -29,6 +33,10 @@ public sealed class LinkMetrics : IDisposable
     internal Meter Meter => meter;
 
     internal Counter<long> Renewals { get; }
+
+    internal Counter<long> BulkCalls { get; }
+
+    internal Counter<long> BulkRefusals { get; }
 
     /// <inheritdoc/>
     public void Dispose() => meter.Dispose();

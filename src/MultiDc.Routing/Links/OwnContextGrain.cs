@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using MultiDc.Routing.Bulk;
 
 namespace MultiDc.Routing.Links;
 
@@ -14,13 +15,16 @@ internal class OwnContextGrain : DispatchProxy
     /// <summary>The keys of all entries that travel begin with this.</summary>
     public const string KeyPrefix = "multidc.";
 
-    private object grain = null!;
+    private CallTarget target = null!;
+    private BulkCalls? bulk;
 
-    public static TGrain Of<TGrain>(TGrain grain)
-        where TGrain : class
+    public static TGrain Of<TGrain>(TGrain grain, string key, BulkCalls? bulk)
+        where TGrain : class, IGrainWithStringKey
     {
         var proxy = Create<TGrain, OwnContextGrain>();
-        ((OwnContextGrain)(object)proxy).grain = grain;
+        var own = (OwnContextGrain)(object)proxy;
+        own.target = new(grain, CallTarget.KeyspaceOf(key), other => other.Find<TGrain>(key));
+        own.bulk = bulk;
         return proxy;
     }
 
@@ -37,7 +41,8 @@ internal class OwnContextGrain : DispatchProxy
 
         try
         {
-            return targetMethod!.Invoke(grain, BindingFlags.DoNotWrapExceptions, null, args, null);
+            var call = new GrainCall(target, targetMethod!, args);
+            return bulk is null ? call.InvokeOn(target.Grain) : bulk.Send(call);
         }
         finally
         {

@@ -35,8 +35,8 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
         choice = new(datacenter.Gateways.Count, surroundings.Time);
         isUp = i => gateways[i].IsUp;
         wasReached = i => gateways[i].Grains is not null;
-        gateways = [.. datacenter.Gateways.Select((gateway, i) =>
-            new GatewayClient(datacenter, gateway, surroundings, trouble => report.Note(i, trouble), Disconnected))];
+        gateways = [.. datacenter.Gateways.Select((gateway, i) => new GatewayClient(
+            datacenter, gateway, surroundings, trouble => report.Note(i, trouble), Disconnected, () => OpenLane(i, isForBulkCalls: true)))];
     }
 
     public event Action? Severed;
@@ -52,6 +52,9 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
     public CancellationToken Lost => Choose().Lost;
 
     public SystemDescription? System => Choose().System;
+
+    /// <inheritdoc cref="Bulk.BulkCalls.IsSending"/>
+    public bool IsSendingBulk => Choose().Bulk is { IsSending: true };
 
     /// <summary>The number of gateways that answer.</summary>
     public int GatewaysUp => gateways.Count(static gateway => gateway.IsUp);
@@ -83,13 +86,13 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
     /// lets nobody choose among the connections of one client.
     /// </summary>
     /// <exception cref="ObjectDisposedException">The link has ended.</exception>
-    public GatewayClient OpenLane(int gateway)
+    public GatewayClient OpenLane(int gateway, bool isForBulkCalls = false)
     {
         lock (opening)
         {
             ObjectDisposedException.ThrowIf(isDisposed, this);
             var lane = new GatewayClient(
-                options, Gateways[gateway], surroundings with { IsLane = true },
+                options, Gateways[gateway], surroundings with { IsLane = true, BulkOf = isForBulkCalls ? gateways[gateway] : null },
                 trouble => LogLane(logger, Gateways[gateway], trouble?.Text ?? "it answers"), static () => { });
             lanes.Add(lane);
             return lane;

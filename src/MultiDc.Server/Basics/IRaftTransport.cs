@@ -6,8 +6,11 @@ internal interface IRaftTransport
     /// <summary>Sends messages that are all for other replicas of the sender's group. Never blocks and never throws.</summary>
     void Send(ReplicaSender sender, IReadOnlyList<RaftMessage> messages);
 
+    /// <summary>True while appends to a replica wait for the network, or have arrived too recently to be answered.</summary>
+    bool HasQueued(ReplicaSender sender, ReplicaId to) => false;
+
     /// <summary>
-    /// Sends one chunk of a snapshot and waits for the receiver's word, at most <paramref name="timeout"/>.
+    /// Sends one chunk of a snapshot and waits for the receiver's word, at most <paramref name="timeout"/> after it has left.
     /// </summary>
     Task<SnapshotChunkReply> SendChunkAsync(ReplicaSender sender, ReplicaId to, SnapshotChunk chunk, TimeSpan timeout);
 }

@@ -63,7 +63,9 @@ internal sealed record ReplicaFrame(
     public ReplicaAddress ReceiverIn(DatacenterId datacenter) => new(Shard, datacenter, Math.Max(1, ToOrdinal));
 }
 
-/// <summary>The messages of a frame: version (1), then each message with its length (4, little-endian) in front.</summary>
+/// <summary>
+/// The messages of a frame: version (1), then each message with its length (4, little-endian) in front. Version 2 is <c>FramePieces</c>.
+/// </summary>
 internal static class FrameMessages
 {
     private const byte Version = 1;
@@ -123,7 +125,7 @@ internal static class FrameMessages
 
     private static bool IsFor(ReplicaId? to, RaftMessage message) => to is not { } one || message.To == one;
 
-    private static int EntryBytesOf(RaftMessage message)
+    public static int EntryBytesOf(RaftMessage message)
     {
         var bytes = 0;
         if (message is AppendRequest append)

@@ -23,6 +23,8 @@ internal sealed class ReplicaMetrics : IDisposable
         FramesSent = meter.CreateCounter<long>("multidc.transport.frames", "{frame}",
             "Frames sent in parcels, by datacenter. A frame goes from one replica to another.");
         BytesSent = meter.CreateCounter<long>("multidc.transport.sent", "By", "Raft messages sent, with their entries, by datacenter.");
+        BulkBytesSent = meter.CreateCounter<long>("multidc.transport.bulk.sent", "By",
+            "Bytes of appends that were sent as bulk data, by datacenter.");
         FramesDropped = meter.CreateCounter<long>("multidc.transport.frames.dropped", "{frame}",
             "Frames dropped because the send queue was full, or the datacenter was never reached or has no silo, by datacenter.");
         FramesReceived = meter.CreateCounter<long>("multidc.transport.frames.received", "{frame}", "Frames received in parcels, by lane.");
@@ -125,6 +127,8 @@ internal sealed class ReplicaMetrics : IDisposable
     public Counter<long> BytesSent { get; }
 
     public Counter<long> FramesDropped { get; }
+
+    public Counter<long> BulkBytesSent { get; }
 
     public Counter<long> FramesReceived { get; }
 

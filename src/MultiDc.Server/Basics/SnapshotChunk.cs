@@ -1,3 +1,4 @@
+using MultiDc.Routing.Bulk;
 using MultiDc.Storage;
 
 namespace MultiDc.Server.Basics;
@@ -10,7 +11,7 @@ namespace MultiDc.Server.Basics;
 [GenerateSerializer, Immutable, Alias("MultiDc.SnapshotChunk")]
 internal sealed record SnapshotChunk(
     [property: Id(0)] ReplicaFrame Frame, [property: Id(1)] int Number, [property: Id(2)] bool IsLast,
-    [property: Id(3)] IReadOnlyList<SnapshotRow> Rows)
+    [property: Id(3)] IReadOnlyList<SnapshotRow> Rows) : ICopyRequest
 {
     /// <summary>True if the sender can wait while the receiver gets a snapshot from an earlier leader.</summary>
     [Id(4)]
@@ -19,6 +20,10 @@ internal sealed record SnapshotChunk(
     /// <summary>Only in the last chunk. Null if the sender remembers none, and up to release 0.3.0.</summary>
     [Id(5)]
     public RecentChanges? Changes { get; init; }
+
+    public CallLoad Weigh() => new(
+        CallKind.Copy, Rows.Sum(static row => (long)row.Key.Length + row.Value.Length) + (Changes?.CountBytes() ?? 0),
+        TimeSpan.FromMinutes(1));
 }
 
 /// <summary>A row of the state.</summary>

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Access;
+using MultiDc.Routing.Bulk;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Access.Gateway;
 using MultiDc.Server.OrleansInternals;
@@ -39,6 +40,7 @@ internal static class SiloConnections
         {
             connections.ConfigureSiloInboundConnection(RenewalConnections.Divert);
             connections.ConfigureGatewayInboundConnection(RenewalConnections.Divert);
+            connections.ConfigureGatewayInboundConnection(AcceptPacing);
         });
 
         // The guard is last, because it accepts only Orleans' messages.
@@ -53,6 +55,9 @@ internal static class SiloConnections
     /// <summary>Adds a test cluster's middleware. It runs before TLS if it is added before <c>UseMultiDc</c>.</summary>
     public static void AddOutbound(ISiloBuilder builder, Func<ConnectionDelegate, ConnectionDelegate> middleware) =>
         builder.Configure<SiloConnectionOptions>(connections => connections.ConfigureSiloOutboundConnection(pipe => pipe.Use(middleware)));
+
+    private static void AcceptPacing(IConnectionBuilder pipe) =>
+        pipe.Use(static next => connection => PacedConnection.AcceptAsync(connection, next, TimeProvider.System));
 
     private static void LimitListeners(IServiceCollection services)
     {

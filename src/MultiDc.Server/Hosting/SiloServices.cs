@@ -116,7 +116,8 @@ internal static class SiloServices
             .AddSingleton(static provider => provider.Create<SiloProbes>(
                 provider.Get<PumpScheduler>(), provider.Get<ILogger<SiloProbes>>()))
             .AddSingleton(provider => provider.Create<GrainRaftTransport>(
-                new OutboxOptions { MaxBytes = options.Memory.OutboxBytes }, provider.Get<PumpScheduler>()))
+                new OutboxOptions { MaxBytes = options.Memory.OutboxBytes }, provider.Get<PumpScheduler>(),
+                () => ReleaseGate.BulkLanes.Ask(provider.Get<RingView>().Ring).IsYes))
             .AddSingleton<ReplicaHomeClient>()
             .AddSingleton<IReplicaLocator>(static provider => provider.Get<ReplicaHomeClient>())
             .AddSingleton<ISiloStores>(static provider => provider.Get<ReplicaHomeClient>())

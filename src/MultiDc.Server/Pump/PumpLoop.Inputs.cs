@@ -49,6 +49,7 @@ internal sealed partial class PumpLoop
             Placement.Tick();
             setup.Sender.Watches.ForgetOld(setup.Time);
             WatchesOfOthers.ForgetOld(setup.Time);
+            ReportQueuedAppends();
         }
 
         writer.CountTicks(ticks);
@@ -75,6 +76,26 @@ internal sealed partial class PumpLoop
         if (inbox.RequestCount > 0)
         {
             inbox.WakeAgain();
+        }
+    }
+
+    private void ReportQueuedAppends()
+    {
+        if (Node.Role != RaftRole.Leader)
+        {
+            return;
+        }
+
+        Report(Node.Configuration.Voters.AsSpan());
+        Report(Node.Configuration.OutgoingVoters.AsSpan());
+        Report(Node.Configuration.Learners.AsSpan());
+
+        void Report(ReadOnlySpan<ReplicaId> members)
+        {
+            foreach (var member in members)
+            {
+                Node.ReportQueued(member, member != Node.Id && setup.Transport.HasQueued(setup.Sender, member));
+            }
         }
     }
 

@@ -28,6 +28,7 @@ internal sealed partial class RunningReplica(
     private static readonly TimeSpan HandoverPatience = TimeSpan.FromMilliseconds(800);
 
     private readonly TaskCompletionSource left = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private FramePieces? pieces;
     private StateFreshness? freshness;
     private int checksWithoutLeader;
     private TaskCompletionSource alone = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -260,7 +261,13 @@ internal sealed partial class RunningReplica(
         List<RaftMessage> messages;
         try
         {
-            messages = FrameMessages.Decode(frame.Messages);
+            var bytes = frame.Messages.Memory;
+            if (FramePieces.IsPiece(bytes.Span) && !LazyInitializer.EnsureInitialized(ref pieces).TryJoin(bytes.Span, out bytes))
+            {
+                return;
+            }
+
+            messages = FrameMessages.Decode(bytes);
         }
         catch (CodecException exception)
         {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using MultiDc.Grains;
+using MultiDc.Routing.Bulk;
 using MultiDc.Server.StateMachine;
 
 namespace MultiDc.Server.Splits;
@@ -12,7 +13,11 @@ namespace MultiDc.Server.Splits;
 [GenerateSerializer, Immutable, Alias("MultiDc.SplitRequest")]
 internal sealed record SplitRequest(
     [property: Id(0)] ReadOnlyMemory<byte> Command = default, [property: Id(1)] CopyPosition? From = null,
-    [property: Id(2)] int MaxRows = 0, [property: Id(3)] int MaxBytes = 0) : SplitMessage;
+    [property: Id(2)] int MaxRows = 0, [property: Id(3)] int MaxBytes = 0) : SplitMessage, ICopyRequest
+{
+    // Later passes copy only recent changes, and writers wait for the last one.
+    public CallLoad Weigh() => new(CallKind.Copy, Command.Length, default) { ReplyBytes = From?.Pass == 0 ? MaxBytes : 0 };
+}
 
 /// <summary>A shard at a moment after the request came. Keys and bytes are null while it counts them.</summary>
 [GenerateSerializer, Immutable, Alias("MultiDc.SplitReply")]

@@ -23,6 +23,8 @@ internal sealed class FaultyRaftTransport(IRaftTransport inner, RaftFaults fault
         }
     }
 
+    public bool HasQueued(ReplicaSender sender, ReplicaId to) => inner.HasQueued(sender, to);
+
     public Task<SnapshotChunkReply> SendChunkAsync(ReplicaSender sender, ReplicaId to, SnapshotChunk chunk, TimeSpan timeout) =>
         Loses(sender, to) ? Task.FromResult(new SnapshotChunkReply(false)) : inner.SendChunkAsync(sender, to, chunk, timeout);
 

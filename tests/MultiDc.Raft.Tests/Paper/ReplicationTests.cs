@@ -425,6 +425,27 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    public void Queued_appends_neither_replace_heartbeats_nor_are_sent_again_when_those_overtake_them()
+    {
+        var leader = new Subject(size: 2).LeadCommitted();
+        leader.Node.ReportQueued(Id(2), true);
+        for (var i = 0; i < 5; i++)
+        {
+            leader.Node.Propose("x"u8.ToArray());
+            Assert.Empty(AnswerNextHeartbeat());
+        }
+
+        leader.Node.ReportQueued(Id(2), false);
+        Assert.Contains("AppendRequest", Assert.Single(AnswerNextHeartbeat()), StringComparison.Ordinal);
+
+        IEnumerable<string> AnswerNextHeartbeat()
+        {
+            leader.Tick();
+            return leader.Answer(leader.Heard(2, Assert.Single(leader.Messages().OfType<HeartbeatRequest>()).Round));
+        }
+    }
+
+    [Fact]
     public void S10_2_1_an_append_that_is_still_being_written_is_not_taken_for_lost_because_a_read_was_confirmed_meanwhile()
     {
         var leader = new Subject(size: 2).LeadCommitted();

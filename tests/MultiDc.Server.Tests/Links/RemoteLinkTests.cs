@@ -53,6 +53,15 @@ public sealed class RemoteLinkTests(RemoteLinkTests.TwoSilos shared) : IClassFix
     }
 
     [Fact]
+    public async Task A_link_that_keeps_receiving_bytes_is_up_although_its_pings_exceed_the_timeout()
+    {
+        var link = Open(First.Address);
+        await UntilAsync(() => link.IsUp);
+        First.Trickles = true;
+        await UntilAsync(() => link.IsUp && link.RoundTripTime > new Reaching().PingTimeout);
+    }
+
+    [Fact]
     public async Task Whoever_waits_for_an_answer_is_told_when_the_connection_is_closed()
     {
         var link = Open(First.Address);

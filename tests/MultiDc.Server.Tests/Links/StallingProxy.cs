@@ -33,6 +33,9 @@ internal sealed class StallingProxy : IAsyncDisposable
     /// <summary>How many connections were made.</summary>
     public int Accepted => Volatile.Read(ref accepted);
 
+    /// <summary>True if answers arrive a few bytes at a time, until the link is healed.</summary>
+    public bool Trickles { get; set; }
+
     public void Cut()
     {
         isCut = true;
@@ -43,6 +46,7 @@ internal sealed class StallingProxy : IAsyncDisposable
     {
         cut = new();
         isCut = false;
+        Trickles = false;
     }
 
     /// <summary>Closes the connections that went silent when the link was cut.</summary>
@@ -74,6 +78,16 @@ internal sealed class StallingProxy : IAsyncDisposable
         }
     }
 
+    private async Task AnswerAsync(NetworkStream far, NetworkStream near, CancellationToken until)
+    {
+        var buffer = new byte[64 * 1024];
+        while (await far.ReadAsync(buffer.AsMemory(0, Trickles ? 4 : buffer.Length), until) is > 0 and var count)
+        {
+            await near.WriteAsync(buffer.AsMemory(0, count), until);
+            await Task.Delay(Trickles ? 50 : 0, until);
+        }
+    }
+
     private async Task CarryAsync(TcpClient client)
     {
         using var near = client;
@@ -85,7 +99,7 @@ internal sealed class StallingProxy : IAsyncDisposable
             if (!isCut)
             {
                 await far.ConnectAsync(target, until.Token);
-                var (there, back) = (near.GetStream().CopyToAsync(far.GetStream(), until.Token), far.GetStream().CopyToAsync(near.GetStream(), until.Token));
+                var (there, back) = (near.GetStream().CopyToAsync(far.GetStream(), until.Token), AnswerAsync(far.GetStream(), near.GetStream(), until.Token));
                 await await Task.WhenAny(there, back);
                 return;
             }

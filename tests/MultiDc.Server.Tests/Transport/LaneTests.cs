@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
 using MultiDc.Grains;
+using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas.Transport;
@@ -102,6 +103,33 @@ public sealed class LaneTests : IAsyncLifetime
         {
             await WriteAsync();
             return West[0].Refused > 0;
+        });
+    }
+
+    [Fact]
+    public async Task Large_values_are_written_replicated_and_read_over_further_connections()
+    {
+        await StartAsync(listedInWest: 1);
+        await WriteAsync();
+        var client = East.Get<IMultiDcClient>();
+        using var calls = new MeterReadings(East.Get<LinkMetrics>().BulkCalls);
+        using var appends = new MeterReadings(East.Get<ReplicaMetrics>().BulkBytesSent);
+        var value = new byte[512 * 1024];
+        await UntilAsync("both bulk calls and bulk appends have connections of their own", async () =>
+        {
+            await Task.WhenAll(Enumerable.Range(0, 16).Select(shard => shard % 2 == 0
+                ? East.Get<IGrainFactory>().GetGrain<IReplicaGrain>($"default/{shard}@east").TransferLeadershipAsync(new("west"))
+                : West[0].Get<IGrainFactory>().GetGrain<IReplicaGrain>($"default/{shard}@west").TransferLeadershipAsync(new("east"))));
+            var wasOpen = West[0].Connections > Lanes + 1 && calls.Sum > 0 && appends.Sum > 0;
+            Random.Shared.NextBytes(value);
+            await Task.WhenAll(Enumerable.Range(0, 24).Select(async number =>
+            {
+                var key = Encoding.UTF8.GetBytes($"large/{number}");
+                Assert.IsType<Applied>(await client.PutAsync("default", key, value, timeout: MultiDcTestCluster.Patience));
+                var read = Assert.IsType<ReadServed>(await client.GetAsync("default", key, timeout: MultiDcTestCluster.Patience));
+                Assert.True(read.Entry!.Value.Span.SequenceEqual(value));
+            }));
+            return wasOpen;
         });
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using MultiDc.Routing;
+using MultiDc.Routing.Bulk;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 
@@ -12,10 +13,10 @@ namespace MultiDc.Server.Replicas.Transport;
 /// </summary>
 internal sealed partial class DatacenterLanes : IDisposable
 {
-    private readonly DatacenterOutbox common;
+    private readonly LaneSender common;
 
     // By gateway, then by lane. Empty if the common outbox is all that there can be.
-    private readonly DatacenterOutbox[][] silos = [];
+    private readonly LaneSender[][] silos = [];
     private readonly SiloReplicas?[] told = [];
     private readonly OutboxSurroundings surroundings;
     private readonly Lock routing = new();
@@ -28,16 +29,17 @@ internal sealed partial class DatacenterLanes : IDisposable
         var remote = link as RemoteClusterLink;
         var count = remote is null ? 1 : remote.Clients.Count * remote.LanesPerGateway;
         var budget = new OutboxBudget(surroundings.Options.MaxBytes, count == 1 ? 1 : count + 1);
-        common = new(link, link.Datacenter.Value, budget, surroundings);
+        common = new(link, link.Datacenter.Value, budget, surroundings, remote is not null && count == 1 ? () => OpenBulk(remote, 0) : null);
+        Chunks = new(surroundings.Time);
         if (remote is null || count == 1)
         {
             return;
         }
 
         told = new SiloReplicas?[remote.Clients.Count];
-        silos = [.. remote.Clients.Select(gateway => Enumerable.Range(0, remote.LanesPerGateway).Select(lane => new DatacenterOutbox(
+        silos = [.. remote.Clients.Select((gateway, silo) => Enumerable.Range(0, remote.LanesPerGateway).Select(lane => new LaneSender(
             new Lane(link.Datacenter, surroundings.Time) { Client = lane == 0 ? gateway : null },
-            RaftReceiverGrain.KeyOf(link.Datacenter, lane), budget, surroundings)).ToArray())];
+            RaftReceiverGrain.KeyOf(link.Datacenter, lane), budget, surroundings, () => OpenBulk(remote, silo))).ToArray())];
         foreach (var silo in Enumerable.Range(0, silos.Length))
         {
             _ = Background.Begin(() => FollowAsync(remote, silo));
@@ -47,12 +49,21 @@ internal sealed partial class DatacenterLanes : IDisposable
     /// <summary>The connection to the datacenter.</summary>
     public IDatacenterLink Link => common.Link;
 
-    /// <summary>Sends the frame with the next parcel of its outbox, or drops it.</summary>
-    public void Add(ReplicaFrame frame)
+    /// <summary>Limits the snapshot chunks of a stretched cluster, which has no connection for bulk calls.</summary>
+    public CallWindow Chunks { get; }
+
+    /// <inheritdoc cref="LaneSender.Send"/>
+    public void Send(ReplicaSender sender, ReplicaId to, IReadOnlyList<RaftMessage> messages)
     {
-        var lanes = LanesOf(frame.ReceiverIn(Link.Datacenter));
-        var lane = lanes?[(uint)(frame.Shard.Keyspace.GetHashCode(StringComparison.Ordinal) + frame.Shard.Number) % lanes.Length];
-        (lane is { Link.IsUp: true } ? lane : common).Add(frame);
+        var lane = LaneOf(AddressOf(sender, to));
+        (lane is { Link.IsUp: true } ? lane : common).Send(sender, to, messages);
+    }
+
+    /// <inheritdoc cref="IRaftTransport.HasQueued"/>
+    public bool HasQueued(ReplicaSender sender, ReplicaId to)
+    {
+        var replica = AddressOf(sender, to);
+        return common.HasQueued(replica) || (LaneOf(replica) is { Link.IsUp: true } lane && lane.HasQueued(replica));
     }
 
     public void Dispose()
@@ -64,7 +75,17 @@ internal sealed partial class DatacenterLanes : IDisposable
         }
     }
 
-    private DatacenterOutbox[]? LanesOf(ReplicaAddress replica) =>
+    private Lane OpenBulk(RemoteClusterLink remote, int silo) =>
+        new(remote.Datacenter, surroundings.Time) { Client = remote.OpenLane(silo) };
+
+    private ReplicaAddress AddressOf(ReplicaSender sender, ReplicaId to) =>
+        new(sender.Address.Shard, Link.Datacenter, Math.Max(1, GroupMembers.OrdinalOf(to)));
+
+    private LaneSender? LaneOf(ReplicaAddress replica) => LanesOf(replica) is { } lanes
+        ? lanes[(uint)(replica.Shard.Keyspace.GetHashCode(StringComparison.Ordinal) + replica.Shard.Number) % lanes.Length]
+        : null;
+
+    private LaneSender[]? LanesOf(ReplicaAddress replica) =>
         silos.Length == 0 ? null : silos.Length == 1 ? silos[0] : routes.TryGetValue(replica, out var silo) ? silos[silo] : null;
 
     private async Task FollowAsync(RemoteClusterLink remote, int silo)

@@ -13,7 +13,14 @@ namespace MultiDc.Server.Replicas.Transport;
 /// <param name="Metrics">Counts what is sent and dropped.</param>
 /// <param name="Logger">Logs parcels that were not confirmed.</param>
 internal sealed record OutboxSurroundings(
-    SiloCredential Credential, OutboxOptions Options, TaskScheduler Scheduler, TimeProvider Time, ReplicaMetrics Metrics, ILogger Logger);
+    SiloCredential Credential, OutboxOptions Options, TaskScheduler Scheduler, TimeProvider Time, ReplicaMetrics Metrics, ILogger Logger)
+{
+    /// <summary>Whether all silos can join <see cref="FramePieces"/>.</summary>
+    public Func<bool> MayCutFrames { get; init; } = static () => false;
+
+    /// <summary>Opens further connections, which takes too long for a pump's thread.</summary>
+    public TaskScheduler OpeningScheduler { get; init; } = TaskScheduler.Default;
+}
 
 /// <summary>
 /// Sends the messages of this silo's replicas over one connection to a datacenter. Frames that arrive while others are being sent, or while
@@ -31,11 +38,12 @@ internal sealed partial class DatacenterOutbox : IDisposable
     private readonly ReplicaMetrics metrics;
     private readonly ILogger logger;
     private readonly KeyValuePair<string, object?> tag;
-    private readonly Channel<ReplicaFrame> waiting;
+    private readonly Channel<Waiting> waiting;
     private readonly int confirmEvery;
     private readonly SemaphoreSlim window;
     private readonly CancellationTokenSource stopping = new();
     private long takenBytes;
+    private long takenTicket;
 
     /// <param name="link">The connection.</param>
     /// <param name="receiverKey">The key of the <see cref="IRaftReceiverGrain"/>.</param>
@@ -50,7 +58,7 @@ internal sealed partial class DatacenterOutbox : IDisposable
         tag = new("datacenter", link.Datacenter.Value);
         confirmEvery = Math.Min(options.ConfirmEvery, options.MaxParcelsInFlight);
         window = new(options.MaxParcelsInFlight / confirmEvery);
-        waiting = Channel.CreateBounded<ReplicaFrame>(new BoundedChannelOptions(options.MaxWaitingFrames) { SingleReader = true });
+        waiting = Channel.CreateBounded<Waiting>(new BoundedChannelOptions(options.MaxWaitingFrames) { SingleReader = true });
         Completion = Task.Factory.StartNew(RunAsync, CancellationToken.None, TaskCreationOptions.DenyChildAttach, scheduler).Unwrap();
     }
 
@@ -60,23 +68,32 @@ internal sealed partial class DatacenterOutbox : IDisposable
     /// <summary>Ends after <see cref="Dispose"/>.</summary>
     public Task Completion { get; }
 
-    /// <summary>Sends the frame with the next parcel, or drops it.</summary>
-    public void Add(ReplicaFrame frame)
+    /// <summary>Called with a ticket when its frame and all earlier ones are confirmed, or count as lost.</summary>
+    public Action<long>? Settled { get; init; }
+
+    /// <summary>Sends the frame with the next parcel. False if it is dropped.</summary>
+    /// <param name="frame">The frame.</param>
+    /// <param name="ticket">A growing number for <see cref="Settled"/>, or zero.</param>
+    public bool Add(ReplicaFrame frame, long ticket = 0)
     {
-        var bytes = BytesOf(frame);
+        var bytes = OutboxBudget.BytesOf(frame);
         if (budget.TryTake(bytes, Volatile.Read(ref takenBytes)))
         {
             Interlocked.Add(ref takenBytes, bytes);
-            if (waiting.Writer.TryWrite(frame))
+            if (waiting.Writer.TryWrite(new(frame, ticket)))
             {
-                return;
+                return true;
             }
 
             Return(bytes);
         }
 
         metrics.FramesDropped.Add(1, tag);
+        return false;
     }
+
+    /// <summary>Has the frames added so far confirmed without waiting for more. If the queue is full, that happens soon anyway.</summary>
+    public void RequestConfirmation() => waiting.Writer.TryWrite(default);
 
     /// <summary>Sends no more.</summary>
     public void Dispose()
@@ -84,8 +101,6 @@ internal sealed partial class DatacenterOutbox : IDisposable
         waiting.Writer.TryComplete();
         stopping.Cancel();
     }
-
-    private static int BytesOf(ReplicaFrame frame) => OutboxOptions.FrameOverheadBytes + frame.Messages.Length;
 
     private void Return(long bytes)
     {
@@ -106,9 +121,9 @@ internal sealed partial class DatacenterOutbox : IDisposable
                     await window.WaitAsync(stopping.Token);
                 }
 
-                var parcel = TakeParcel(ref bytes);
-                var isLast = ++parcels == confirmEvery || bytes >= budget.ConfirmAfterBytes;
-                _ = SendAsync(parcel, isLast, bytes);
+                var parcel = TakeParcel(ref bytes, out var mustConfirm);
+                var isLast = ++parcels == confirmEvery || bytes >= budget.ConfirmAfterBytes || mustConfirm;
+                _ = SendAsync(parcel, isLast, bytes, takenTicket);
                 (parcels, bytes) = isLast ? (0, 0) : (parcels, bytes);
             }
         }
@@ -118,20 +133,28 @@ internal sealed partial class DatacenterOutbox : IDisposable
         }
     }
 
-    private RaftParcel TakeParcel(ref long groupBytes)
+    private RaftParcel TakeParcel(ref long groupBytes, out bool mustConfirm)
     {
+        mustConfirm = false;
         var frames = ImmutableArray.CreateBuilder<ReplicaFrame>();
-        for (var bytes = 0; bytes < options.MaxParcelBytes && waiting.Reader.TryRead(out var frame);)
+        for (var bytes = 0; bytes < options.MaxParcelBytes && waiting.Reader.TryRead(out var next);)
         {
+            if (next.Frame is not { } frame)
+            {
+                mustConfirm = true;
+                continue;
+            }
+
+            takenTicket = Math.Max(takenTicket, next.Ticket);
             bytes += frame.Messages.Length;
-            groupBytes += BytesOf(frame);
+            groupBytes += OutboxBudget.BytesOf(frame);
             frames.Add(frame);
         }
 
         return new(frames.DrainToImmutable());
     }
 
-    private async Task SendAsync(RaftParcel parcel, bool isConfirmed, long groupBytes)
+    private async Task SendAsync(RaftParcel parcel, bool isConfirmed, long groupBytes, long ticket)
     {
         try
         {
@@ -174,9 +197,13 @@ internal sealed partial class DatacenterOutbox : IDisposable
             {
                 Return(groupBytes);
                 window.Release();
+                Settled?.Invoke(ticket);
             }
         }
     }
+
+    // Without a frame, this is a request for a confirmation.
+    private readonly record struct Waiting(ReplicaFrame? Frame, long Ticket);
 
     [LoggerMessage(1020, LogLevel.Debug, "Raft messages for datacenter {Datacenter} may be lost: {Reason}")]
     private static partial void LogNotSent(ILogger logger, DatacenterId datacenter, string reason);

@@ -26,12 +26,13 @@ internal sealed class GrainRaftTransport : IRaftTransport, IDisposable
 
     public GrainRaftTransport(
         IDatacenterLinks links, SiloAuthenticator gate, OutboxOptions options, TaskScheduler scheduler, TimeProvider time,
-        ReplicaMetrics metrics, ILogger<GrainRaftTransport> logger)
+        ReplicaMetrics metrics, ILogger<GrainRaftTransport> logger, Func<bool>? mayCutFrames = null)
     {
         this.links = links;
         this.gate = gate;
         this.time = time;
-        open = link => new(link, new(gate.Own, options, scheduler, time, metrics, logger));
+        mayCutFrames ??= static () => false;
+        open = link => new(link, new(gate.Own, options, scheduler, time, metrics, logger) { MayCutFrames = mayCutFrames });
         links.DatacentersChanged += Follow;
         Follow();
     }
@@ -48,21 +49,26 @@ internal sealed class GrainRaftTransport : IRaftTransport, IDisposable
                 first = messages[j].To != to;
             }
 
-            if (first && TryFind(sender, to, out var datacenter) && ways.Outboxes.TryGetValue(datacenter, out var outbox))
+            if (first && LanesTo(sender, to) is { } outbox)
             {
-                outbox.Add(sender.Frame(to, messages));
+                outbox.Send(sender, to, messages);
             }
         }
     }
+
+    public bool HasQueued(ReplicaSender sender, ReplicaId to) => LanesTo(sender, to)?.HasQueued(sender, to) ?? false;
 
     public async Task<SnapshotChunkReply> SendChunkAsync(ReplicaSender sender, ReplicaId to, SnapshotChunk chunk, TimeSpan timeout)
     {
         try
         {
+            if (TryGetPeer(sender, to, out var peer))
+            {
+                return await DeliverAsync(LanesTo(sender, to), peer, chunk, timeout);
+            }
+
             // A refusal ends the whole snapshot. One that has begun outlasts a new connection.
-            return TryGetPeer(sender, to, out var peer) ? await peer.DeliverChunkAsync(chunk, gate.Own).WaitAsync(timeout, time)
-                : chunk.Number == 0 ? new SnapshotChunkReply(false)
-                : throw new IOException("its datacenter is not connected");
+            return chunk.Number == 0 ? new SnapshotChunkReply(false) : throw new IOException("its datacenter is not connected");
         }
         catch (Exception exception) when (exception is not TimeoutException)
         {
@@ -84,6 +90,32 @@ internal sealed class GrainRaftTransport : IRaftTransport, IDisposable
             }
         }
     }
+
+    // The time that a chunk waits for a narrow network does not count, because sending it again would only add to the queue.
+    private async Task<SnapshotChunkReply> DeliverAsync(
+        DatacenterLanes? lanes, IReplicaPeerGrain peer, SnapshotChunk chunk, TimeSpan timeout)
+    {
+        if (lanes?.Link is SameClusterLink stretched && stretched.Datacenter != links.Local)
+        {
+            var load = chunk.Weigh();
+            var begun = await lanes.Chunks.TryBeginAsync(
+                load.RequestBytes, load.Timeout / 2, isPaced: false, () => peer.DeliverChunkAsync(chunk, gate.Own).WaitAsync(timeout, time),
+                () => peer.ProbeAsync([], gate.Own)) ?? throw new TimeoutException("the chunk has waited too long for the network");
+            return await begun;
+        }
+
+        var delivery = peer.DeliverChunkAsync(chunk, gate.Own);
+        do
+        {
+            await ((Task)delivery).WaitAsync(timeout, time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+        while (!delivery.IsCompleted && lanes?.Link is RemoteClusterLink { IsSendingBulk: true });
+        return await delivery.WaitAsync(TimeSpan.Zero);
+    }
+
+    private DatacenterLanes? LanesTo(ReplicaSender sender, ReplicaId to) =>
+        TryFind(sender, to, out var datacenter) && ways.Outboxes.TryGetValue(datacenter, out var lanes) ? lanes : null;
 
     private void Follow()
     {

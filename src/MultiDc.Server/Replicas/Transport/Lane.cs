@@ -24,6 +24,8 @@ internal sealed class Lane(DatacenterId datacenter, TimeProvider time) : IDatace
     /// <summary>False also for a silo of release 0.2.0 or earlier, which knows no lanes.</summary>
     public bool IsUp => client is { IsUp: true, System.Protocol: > 0 } && time.GetTimestamp() >= Volatile.Read(ref restsUntil);
 
+    public TimeSpan? Distance => client?.Distance;
+
     public CancellationToken Lost => client?.Lost ?? CancellationToken.None;
 
     public void NoteUnanswered() =>

@@ -1,3 +1,5 @@
+using MultiDc.Server.Basics;
+
 namespace MultiDc.Server.Replicas.Transport;
 
 /// <summary>
@@ -13,12 +15,21 @@ internal sealed class OutboxBudget(long maxBytes, int outboxes)
     /// <summary>An outbox asks for a confirmation at the latest after so many bytes. Otherwise idle ones could keep all memory.</summary>
     public long ConfirmAfterBytes => maxBytes / (4 * outboxes);
 
+    public static int BytesOf(ReplicaFrame frame) => OutboxOptions.FrameOverheadBytes + frame.Messages.Length;
+
     /// <summary>Takes memory for a frame. False if the frame must be dropped.</summary>
     /// <param name="bytes">The size of the frame.</param>
     /// <param name="ownBytes">What the outbox has taken before, and not returned.</param>
-    public bool TryTake(long bytes, long ownBytes)
+    public bool TryTake(long bytes, long ownBytes) => TryTake(bytes, ownBytes, maxBytes);
+
+    /// <summary>Takes memory for a bulk append, but leaves some for heartbeats and small appends.</summary>
+    public bool TryTakeForBulk(long bytes, long ownBytes) => TryTake(bytes, ownBytes, maxBytes - (maxBytes / 8));
+
+    public void Return(long bytes) => Interlocked.Add(ref takenBytes, -bytes);
+
+    private bool TryTake(long bytes, long ownBytes, long limit)
     {
-        if (Interlocked.Add(ref takenBytes, bytes) + (outboxes > 1 ? ownBytes : 0) <= maxBytes)
+        if (Interlocked.Add(ref takenBytes, bytes) + (outboxes > 1 ? ownBytes : 0) <= limit)
         {
             return true;
         }
@@ -26,6 +37,4 @@ internal sealed class OutboxBudget(long maxBytes, int outboxes)
         Return(bytes);
         return false;
     }
-
-    public void Return(long bytes) => Interlocked.Add(ref takenBytes, -bytes);
 }
