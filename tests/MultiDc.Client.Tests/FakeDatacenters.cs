@@ -126,6 +126,12 @@ internal sealed class FakeDatacenters : IDatacenterLinks
         public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
             where TGrain : class, IGrainWithStringKey
         {
+            if (typeof(TGrain) == typeof(IRegisterGrain))
+            {
+                grain = (TGrain)(object)new FakeRegisters(world, datacenter);
+                return true;
+            }
+
             grain = world.NotConnected.Contains(datacenter) ? null
                 : typeof(TGrain) == typeof(IReplicaGrain) ? (TGrain)(object)new FakeReplica(world, key)
                 : (TGrain)(object)new FakeRing(world, datacenter);
@@ -207,6 +213,24 @@ internal sealed class FakeDatacenters : IDatacenterLinks
         public Task<ReplicaStatus> GetStatusAsync() => world.Status(address);
 
         public Task<bool> TransferLeadershipAsync(DatacenterId to) => throw new NotSupportedException();
+    }
+
+    private sealed class FakeRegisters(FakeDatacenters world, DatacenterId datacenter) : IRegisterGrain
+    {
+        public Task<ReadResult> ReadAsync(string group, ReadOnlyMemory<byte> key, TimeSpan timeout)
+        {
+            world.Reads.Add(datacenter);
+            return world.Read(datacenter, new(key, timeout));
+        }
+
+        public Task<WriteResult> WriteAsync(string group, WriteOperation operation, TimeSpan timeout)
+        {
+            var request = new WriteRequest(default, default, operation, timeout);
+            world.Writes.Add((datacenter, request));
+            return world.Write(datacenter, request);
+        }
+
+        public Task<ScanReply> ListKeysAsync(string group, ReadOnlyMemory<byte>? after) => throw new NotSupportedException();
     }
 
     private sealed class FakeRing(FakeDatacenters world, DatacenterId datacenter) : IRingGrain

@@ -14,7 +14,7 @@ internal sealed record WonPlace(Place Place, LeaseId Lease, Revision Token, long
 internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, Func<double> jitter, Contest contest, TimeSpan ttl, string owner)
 {
     private LeaseId lease;
-    private long grantSentAt;
+    private long leaseBegunAt;
     private bool mayHold;
 
     // The place that an attempt with this lease may still get, because its outcome is unknown.
@@ -61,7 +61,9 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
             }
 
             mayHold = true;
+            var renewal = RenewIfOldAsync(cancellationToken);
             var result = await client.WriteAsync(contest.Keyspace, Acquiring(contest.Places[chosen]), null, cancellationToken).ConfigureAwait(false);
+            await renewal.ConfigureAwait(false);
             switch (result)
             {
                 case AppliedBatch { Succeeded: true } batch:
@@ -142,7 +144,7 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
     {
         // An attempt with an unknown outcome may still succeed. If its lease were renewed for another place, the first place would be taken
         // as long as the other one is held.
-        if (lease.IsNone || (lostAt is { } lost && lost != place) || (!mayHold && time.GetElapsedTime(grantSentAt) > ttl / 3))
+        if (lease.IsNone || (lostAt is { } lost && lost != place) || (!mayHold && time.GetElapsedTime(leaseBegunAt) > ttl / 3))
         {
             await AbandonAsync().ConfigureAwait(false);
             var sentAt = time.GetTimestamp();
@@ -152,10 +154,28 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
                 return ProblemOf(granted);
             }
 
-            (lease, grantSentAt) = (applied.LeaseOf(), sentAt);
+            (lease, leaseBegunAt) = (applied.LeaseOf(), sentAt);
         }
 
         return null;
+    }
+
+    // With slow commits, the lease would end before the grant, the acquisition and the first renewal have followed each other.
+    private async Task RenewIfOldAsync(CancellationToken cancellationToken)
+    {
+        var sentAt = time.GetTimestamp();
+        if (time.GetElapsedTime(leaseBegunAt, sentAt) <= ttl / 4)
+        {
+            return;
+        }
+
+        var renewed = lease;
+        var result = await client.KeepAliveAsync(contest.Keyspace, contest.Places[0].Key, [renewed], ttl, cancellationToken)
+            .ConfigureAwait(false);
+        if (result is AppliedKeepAlive answer && !answer.Lost.Contains(renewed) && lease == renewed)
+        {
+            leaseBegunAt = sentAt;
+        }
     }
 
     private async Task<Rejected?> TakeOwnAsync(int place, KeyValueEntry present, CancellationToken cancellationToken)
@@ -174,7 +194,7 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
     }
 
     private void Win(int place, Revision token) =>
-        Won = new(contest.Places[place], lease, token, grantSentAt + (long)(ttl.TotalSeconds * time.TimestampFrequency));
+        Won = new(contest.Places[place], lease, token, leaseBegunAt + (long)(ttl.TotalSeconds * time.TimestampFrequency));
 
     // Chooses a place that this caller already has, otherwise a free one. Prefers the place of an attempt with an unknown outcome, so that
     // the caller does not get two.

@@ -15,7 +15,11 @@ internal sealed partial class LeaseKeeper
     {
         lock (changing)
         {
-            Array.ForEach(leases, lease => lease.LateAt = Math.Max(lease.LateAt, lease.ValidUntil - Stamps(lease.Ttl / 2)));
+            foreach (var lease in leases)
+            {
+                lease.DueAt = time.GetTimestamp() + Stamps(lease.Ttl / 5);
+                lease.LateAt = Math.Max(lease.LateAt, lease.ValidUntil - Stamps(lease.Ttl / 2));
+            }
         }
     }
 
@@ -46,7 +50,7 @@ internal sealed partial class LeaseKeeper
 
         var locks = Array.ConvertAll(leases, static lease => new RenewedLock(
             ((IBindableClient)lease.Client).BoundKeyspace!.Group, lease.Key, lease.Id, lease.Holding.Token));
-        var timeoutMs = Math.Min(leases.Min(static lease => lease.Ttl.TotalMilliseconds) / 2, RenewalWire.MaxTimeoutMs);
+        var timeoutMs = Math.Min(leases.Min(static lease => lease.Ttl.TotalMilliseconds), RenewalWire.MaxTimeoutMs);
         direct!.Renew(locks, TimeSpan.FromMilliseconds(timeoutMs), answer =>
         {
             foreach (var position in answer.Positions)

@@ -44,7 +44,8 @@ internal sealed class KeptLease(IMultiDcClient client, string keyspace, string g
 }
 
 /// <summary>
-/// Renews leases. One call renews all leases of a shard. The next one follows after a third of their shortest time to live.
+/// Renews leases. One call renews all leases of a shard. The next one follows after a third of their shortest time to live, or
+/// after a fifth if there is no answer by then. Renewals then overlap, and each answer counts for as long as it can extend a lease.
 /// After each renewal it reads the locks' keys, because a lease outlives a key that somebody deletes or overwrites.
 /// </summary>
 internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? direct) : IDisposable
@@ -115,7 +116,7 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
 
     private async Task RunAsync(string group)
     {
-        var checking = Task.CompletedTask;
+        var check = new KeyCheck();
         while (!stopping.IsCancellationRequested)
         {
             KeptLease[] leases;
@@ -142,13 +143,36 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
                 continue;
             }
 
-            foreach (var some in leases.Chunk(LeaseLimits.MaxLeasesOfCall))
-            {
-                await RenewAsync(some).ConfigureAwait(false);
-            }
+            ExpectAnswer(leases);
+            _ = RenewAndCheckAsync(group, leases, check);
+        }
+    }
 
-            // Slow reads must not delay the next renewal.
-            checking = checking.IsCompleted ? CheckKeysAsync(leases) : checking;
+    private async Task RenewAndCheckAsync(string group, KeptLease[] leases, KeyCheck check)
+    {
+        foreach (var renewal in leases.Chunk(LeaseLimits.MaxLeasesOfCall).Select(some => RenewAsync(group, some)).ToArray())
+        {
+            await renewal.ConfigureAwait(false);
+        }
+
+        TaskCompletionSource? heard;
+        lock (changing)
+        {
+            heard = news.GetValueOrDefault(group);
+        }
+
+        // The answers have changed when the next renewal is due.
+        heard?.TrySetResult();
+        if (check.TryBegin())
+        {
+            try
+            {
+                await CheckKeysAsync(leases).ConfigureAwait(false);
+            }
+            finally
+            {
+                check.End();
+            }
         }
     }
 
@@ -178,16 +202,15 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
         }
     }
 
-    private async Task RenewAsync(KeptLease[] leases)
+    private async Task RenewAsync(string group, KeptLease[] leases)
     {
         var sentAt = time.GetTimestamp();
         var shortest = leases.Min(static lease => lease.Ttl);
-        ExpectAnswer(leases);
         WriteResult? result = null;
         try
         {
             var (first, ids) = (leases[0], leases.Select(static lease => lease.Id));
-            result = await first.Client.KeepAliveAsync(first.Keyspace, first.Key, ids, shortest / 3, stopping.Token).ConfigureAwait(false);
+            result = await first.Client.KeepAliveAsync(first.Keyspace, first.Key, ids, shortest, stopping.Token).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
@@ -207,7 +230,7 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
         var answer = result as AppliedKeepAlive;
         foreach (var lease in leases)
         {
-            if (answer?.Lost.Contains(lease.Id) == true && await TryRegroupAsync(lease, leases[0].Client).ConfigureAwait(false))
+            if (answer?.Lost.Contains(lease.Id) == true && await TryRegroupAsync(lease, group, leases[0].Client).ConfigureAwait(false))
             {
                 continue;
             }
@@ -219,7 +242,10 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
             }
             else if (answer is null)
             {
-                lease.DueAt = time.GetTimestamp() + Stamps(shortest / 10);
+                lock (changing)
+                {
+                    lease.DueAt = Math.Min(lease.DueAt, time.GetTimestamp() + Stamps(shortest / 10));
+                }
             }
             else
             {
@@ -229,7 +255,7 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
     }
 
     // After a split, the call has reached only the child of its first key. The other leases are renewed in their own children.
-    private async Task<bool> TryRegroupAsync(KeptLease lease, IMultiDcClient caller)
+    private async Task<bool> TryRegroupAsync(KeptLease lease, string renewedIn, IMultiDcClient caller)
     {
         string group;
         try
@@ -244,7 +270,13 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
 
         lock (changing)
         {
-            if (group == lease.Group || !kept[lease.Group].Remove(lease))
+            // The answer to an overlapping renewal has moved it already.
+            if (lease.Group != renewedIn)
+            {
+                return true;
+            }
+
+            if (group == lease.Group || !kept.TryGetValue(lease.Group, out var leases) || !leases.Remove(lease))
             {
                 return false;
             }
@@ -264,11 +296,21 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
             if (sentAt + Stamps(lease.Ttl) >= lease.ValidUntil)
             {
                 lease.ValidUntil = sentAt + Stamps(lease.Ttl);
-                lease.DueAt = sentAt + Stamps(lease.Ttl / 3);
+                lease.DueAt = Math.Max(lease.DueAt, sentAt + Stamps(lease.Ttl / 3));
                 ExpectRenewal(lease);
             }
         }
     }
 
     private long Stamps(TimeSpan span) => (long)(span.TotalSeconds * time.TimestampFrequency);
+
+    /// <summary>Allows one check of a group's keys at a time.</summary>
+    private sealed class KeyCheck
+    {
+        private int isRunning;
+
+        public bool TryBegin() => Interlocked.Exchange(ref isRunning, 1) == 0;
+
+        public void End() => Volatile.Write(ref isRunning, 0);
+    }
 }

@@ -18,6 +18,10 @@ internal sealed partial class ReplicaPump
     /// </summary>
     public bool MayReadUnconfirmed => Status is { Role: RaftRole.Leader, IsQuiesced: false } && loop.Lease.Find() is null;
 
+    /// <summary>True if clients should go to the leader instead of waiting for this replica.</summary>
+    public bool IsDegradedFollower =>
+        setup.Suspicions is { IsDegraded: true } && Status is { Role: not RaftRole.Leader, Leader: not null };
+
     /// <summary>Reads linearizably. Under a published lease, the caller's thread reads the state without waiting for the pump.</summary>
     /// <param name="read">Reads.</param>
     /// <param name="refuse">Makes a refusal.</param>

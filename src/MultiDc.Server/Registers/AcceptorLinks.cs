@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using MultiDc.Raft.Paxos;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
+using MultiDc.Routing.Shards;
 using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Registers;
@@ -60,7 +61,9 @@ internal sealed partial class AcceptorLinks(
     {
         try
         {
-            var answer = await CallAsync(keyspace.Acceptors[acceptor], (grain, credential) => grain.AskAsync(key, request, credential));
+            // A proposal waits only for a majority, so a long timeout costs nothing when one acceptor is lost.
+            var answer = await CallAsync(
+                keyspace.Acceptors[acceptor], (grain, credential) => grain.AskAsync(key, request, credential), RetryRules.LongestCall);
             Note(keyspace, acceptor, answer.WriteCount);
             return (answer.Reply is { } reply ? PaxosCodec.Decode<AcceptorReply>(reply) : null, answer.Problem);
         }
@@ -71,7 +74,8 @@ internal sealed partial class AcceptorLinks(
     }
 
     /// <exception cref="AcceptorUnavailableException">The acceptor did not answer.</exception>
-    public async Task<T> CallAsync<T>(KeyspaceDescriptor acceptor, Func<IAcceptorGrain, SiloCredential, Task<T>> call)
+    public async Task<T> CallAsync<T>(
+        KeyspaceDescriptor acceptor, Func<IAcceptorGrain, SiloCredential, Task<T>> call, TimeSpan? timeout = null)
     {
         var seat = SeatOf(acceptor);
         var running = calls.AddOrUpdate(seat.Datacenter, 1, static (_, before) => before + 1);
@@ -79,7 +83,7 @@ internal sealed partial class AcceptorLinks(
         {
             return running <= MaxCallsToDatacenter && links.TryGetLink(seat.Datacenter, out var link) && link.IsUp
                 && link.TryGetGrain<IAcceptorGrain>(seat.ToString(), out var grain)
-                ? await call(grain, gate.Own).WaitAsync(CallTimeout, time, link.Lost)
+                ? await call(grain, gate.Own).WaitAsync(timeout ?? CallTimeout, time, link.Lost)
                 : throw new AcceptorUnavailableException("its datacenter does not answer");
         }
         catch (Exception exception) when (exception is not AcceptorUnavailableException)

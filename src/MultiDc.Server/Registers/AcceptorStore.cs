@@ -26,6 +26,9 @@ internal sealed class AcceptorStore(ShardRouter router, ReplicaAddress seat)
     private const int RowsOfPage = 256;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    // A proposer cannot use a write whose answer it has missed, and the write for its next ballot would be just as late.
+    private static readonly TimeSpan WritePatience = RetryRules.LongestCall;
     private static readonly byte[] RowPrefix = "r"u8.ToArray();
     private static readonly byte[] CountKey = "count"u8.ToArray();
     private static readonly byte[] SealedKey = "sealed"u8.ToArray();
@@ -104,7 +107,7 @@ internal sealed class AcceptorStore(ShardRouter router, ReplicaAddress seat)
 
     private async Task<AppliedBatch> CommitAsync(
         IEnumerable<Compare> conditions, IEnumerable<WriteOperation> steps, TimeSpan? patience = null) =>
-        await router.WriteAsync(seat.Shard, places, BatchOperation.Of(conditions, steps), patience ?? Patience, Ended) switch
+        await router.WriteAsync(seat.Shard, places, BatchOperation.Of(conditions, steps), patience ?? WritePatience, Ended) switch
         {
             AppliedBatch applied => applied,
             Rejected rejected => throw new AcceptorUnavailableException(rejected.Detail),

@@ -21,6 +21,9 @@ internal sealed partial class RingShard(
     private const int MaxChangeAttempts = 16;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
+    // On slow disks, opening a session and writing take several flushes. With the read, this stays below Orleans' timeout of 10 s.
+    private static readonly TimeSpan WritePatience = TimeSpan.FromSeconds(7);
+
     private readonly SystemDatacenters system = new(links);
     private readonly RingMender mender = new(shards, links, gate, Patience, time, logger);
     private bool hasToldOtherwise;
@@ -96,7 +99,7 @@ internal sealed partial class RingShard(
 
             var written = await shards.Router.WriteAsync(
                 ShardId.Ring, shards.RingPlaces,
-                new CompareAndSetOperation(Key, entry?.Value, RingSnapshotJson.Serialize(after)), Patience);
+                new CompareAndSetOperation(Key, entry?.Value, RingSnapshotJson.Serialize(after)), WritePatience);
             switch (written)
             {
                 case Applied:

@@ -1,5 +1,6 @@
 using MultiDc.Grains;
 using MultiDc.Server.Access;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
 using MultiDc.Server.Replicas;
 using MultiDc.Server.Ring;
@@ -347,6 +348,13 @@ internal sealed class ClientRequests(
             return Fail(activation.NotServed);
         }
 
+        if (target.IsDegradedFollower)
+        {
+            // The pump has not seen this request. An idle group would not notice the loss of its leader.
+            target.Wake();
+            return Fail(ReadRejected.By(RejectionReason.NotLeader, "this follower's silo is degraded", target.Status.Leader?.Seat()));
+        }
+
         var allowsFollower = gets is not null && Array.Exists(gets, static get => get.AllowsFollower) && MayAskLeader;
         try
         {
@@ -371,8 +379,9 @@ internal sealed class ClientRequests(
                 return reply;
             }
 
+            // A scan waits as long as it may, because new transactions would enter its range between two attempts.
             left = timeout - time.GetElapsedTime(startedAt);
-            return await wait(held, reply, left < Hold ? left : Hold);
+            return await wait(held, reply, gets is null || left < Hold ? left : Hold);
         }
         catch (TimeoutException)
         {

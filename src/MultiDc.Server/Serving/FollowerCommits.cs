@@ -8,13 +8,15 @@ namespace MultiDc.Server.Serving;
 /// <summary>Both sides of a write whose client also waits for the outcome at the follower in its own datacenter.</summary>
 internal sealed class FollowerCommits(ShardId shard, RingView policies, TimeProvider time)
 {
-    private static readonly Unknown NotRunning = new("the replica is not running");
+    private static readonly Unknown Declined = new("the replica is not running, or its silo is degraded");
 
     public static bool OnlyAwaits(WriteRequest write) => write?.Operation is AwaitOutcomeOperation;
 
     /// <summary>At the follower.</summary>
     public static Task<WriteResult[]> AwaitAsync(ReplicaPump? pump, WriteRequest[] writes) =>
-        pump?.AwaitedWrites.WaitAsync(writes) ?? Task.FromResult<WriteResult[]>([.. writes.Select(static _ => NotRunning)]);
+        pump is { IsDegradedFollower: false }
+            ? pump.AwaitedWrites.WaitAsync(writes)
+            : Task.FromResult<WriteResult[]>([.. writes.Select(static _ => Declined)]);
 
     /// <summary>At the leader, after the writes of one client were proposed.</summary>
     public void Offer(ReplicaPump? pump, ReadOnlySpan<WriteRequest> writes)

@@ -44,6 +44,11 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
                     return result;
                 }
 
+                if (replica.Pump.IsDegradedFollower)
+                {
+                    return NotInTime(replica, request);
+                }
+
                 await replica.Freshness.RefreshAsync().WaitAsync(left, time);
             }
             catch (TimeoutException)
@@ -80,7 +85,7 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
                 // A follower learns of a commit with the next heartbeat. Asking the leader makes it send one.
                 var applied = replica.Pump.WaitUntilAppliedAsync(index, request.Timeout);
                 _ = replica.Freshness.RefreshAsync();
-                if (!await applied.WaitAsync(request.Timeout, time))
+                if (replica.Pump.IsDegradedFollower || !await applied.WaitAsync(request.Timeout, time))
                 {
                     return Behind(replica, index);
                 }
@@ -110,7 +115,7 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
             return activation.NotServed;
         }
 
-        if (replica.Pump.Status.Role == RaftRole.Leader)
+        if (replica.Pump.Status.Role == RaftRole.Leader || replica.Pump.IsDegradedFollower)
         {
             return await requests.ReadAsync(request);
         }

@@ -141,6 +141,31 @@ public sealed class LateAnswerTests : IDisposable
         Assert.Equal([A, C, C], known.World.Reads);
     }
 
+    [Fact]
+    public async Task A_slow_register_read_also_goes_to_another_silo_and_the_first_answer_counts()
+    {
+        var registers = new RegisterRouter(world, new(time), time, CancellationToken.None);
+        world.Read = (at, _) => AfterAsync<ReadResult>(5, new ReadServed(null, Datacenter: at));
+
+        var (read, _) = await time.DriveAsync(() => registers.ReadAsync(new("flags", 1, []), Key, new(time, Timeout), default));
+
+        Assert.Equal(A, Assert.IsType<ReadServed>(read).Datacenter);
+        Assert.Equal([A, B], world.Reads);
+    }
+
+    [Fact]
+    public async Task A_register_write_without_an_answer_is_never_sent_again()
+    {
+        var registers = new RegisterRouter(world, new(time), time, CancellationToken.None);
+        world.Write = static (_, _) => Never<WriteResult>();
+
+        var (result, _) = await time.DriveAsync(
+            () => registers.WriteAsync(new("flags", 1, []), new PutOperation(Key, Key), new(time, Timeout), default));
+
+        Assert.IsType<Unknown>(result);
+        Assert.Single(world.Writes);
+    }
+
     private async Task<T> AfterAsync<T>(double seconds, T result)
     {
         await Task.Delay(TimeSpan.FromSeconds(seconds), time);

@@ -112,6 +112,26 @@ public sealed class MultiDcLocksTests : IDisposable
         Assert.Equal(held.Token, (await b.GetHolderAsync("default", "l"))?.Token);
     }
 
+    [Fact]
+    public async Task A_lock_is_kept_while_each_renewal_takes_more_than_half_of_its_time_to_live()
+    {
+        DrivenTime.Begin();
+        var held = await a.AcquireAsync("default", "l", Ttl);
+        clientA.Way = _ => Task.Delay(Ttl * 0.55, time);
+        shard.Pass(5 * Ttl);
+        Assert.True(held.IsHeld);
+    }
+
+    [Fact]
+    public async Task A_lock_that_is_acquired_with_slow_writes_lasts_until_its_first_renewal_is_answered()
+    {
+        DrivenTime.Begin();
+        clientA.Way = _ => Task.Delay(Ttl * 0.4, time);
+        var held = await shard.DriveAsync(a.AcquireAsync("default", "l", Ttl));
+        shard.Pass(3 * Ttl);
+        Assert.True(held.IsHeld);
+    }
+
     /// <summary>The shard counts a life from when it renews the lease, and a slow answer tells of that late.</summary>
     [Theory]
     [InlineData(false)]
