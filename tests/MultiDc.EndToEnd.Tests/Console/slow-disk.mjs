@@ -1,12 +1,14 @@
 // Somebody slows down a disk under load. The page, doctor and the metrics name the cause, the leaders leave, and nothing is lost.
 import assert from 'node:assert/strict';
 import { button, checkAccess, withPage } from './browser.mjs';
-import { ask, eventually, readOverview, reset, url } from './playground.mjs';
+import { ask, eventually, readOverview, reset } from './playground.mjs';
 
-// The playground passes requests for metrics to this silo.
-const { seenFrom: name } = await reset();
+const [{ name }] = (await reset()).datacenters.toSorted((a, b) => b.leaders - a.leaders);
 const verdict = new RegExp(`^${name}/\\S+ is degraded: flushes take [\\d,]+ ms, and [\\d,]+ ms elsewhere`);
-const readMetrics = async () => (await fetch(new URL('metrics', url))).text();
+
+// A silo's web port is six above its gateway port.
+const [, gatewayPort] = new RegExp(`${name}=[^:]+:(\\d+)`).exec((await ask('api/playground')).connectionString);
+const readMetrics = async () => (await fetch(`http://127.0.0.1:${Number(gatewayPort) + 6}/metrics`)).text();
 
 await withPage('slow-disk', '#/', async page => {
   const row = page.locator(`article[data-datacenter=${name}]`);
