@@ -1,4 +1,3 @@
-using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Pump;
 using MultiDc.Server.Replicas.Suspicion;
