@@ -1,9 +1,10 @@
+# shellcheck shell=bash disable=SC2154 # it shares variables with local.sh
 # What "up --gray" and "up --etcd" add for "multidc drill gray": faulty disks, blocked connections, and an etcd to compare with.
 
 # Clients and silos connect to the same ports, so the firewall recognizes clients by their group.
 readonly client_group=65534
 
-build_faulty_disk() { gcc -O2 -Wall -o "$run/faulty-disk" "$here/faulty-disk.c" || die $broken "the build of faulty-disk.c failed"; }
+build_faulty_disk() { gcc -O2 -Wall -o "$run/faulty-disk" "$here/faulty-disk.c" || die "$broken" "the build of faulty-disk.c failed"; }
 
 # These extend the prefix of "inside". The drill writes the file DC.disk, which faulty-disk.c describes.
 use_disk() { [ "$gray" -eq 0 ] || prefix+=("$run/faulty-disk" "$run/$1.disk"); }
@@ -13,12 +14,12 @@ change_blocks() {
     local dc=${1:-} other silo ports=
     require_datacenter block "$dc"
     no_more_than 2 block "$@"
-    [ "$gray" -eq 1 ] || die $wrong_state "block: start the datacenters with \"up --gray\""
+    [ "$gray" -eq 1 ] || die "$wrong_state" "block: start the datacenters with \"up --gray\""
     case ${2:-} in
         incoming)
             inside "$dc"
             ports=$("${prefix[@]}" ss -Hltn | awk '{ sub(/.*:/, "", $4); print $4 }' | sort -u | paste -sd,)
-            [ -n "$ports" ] || die $wrong_state "block: nothing listens in $dc"
+            [ -n "$ports" ] || die "$wrong_state" "block: nothing listens in $dc"
             drop_packets "$dc" "$dc" input "iifname wan0 tcp dport { $ports }"
             ;;
         clients)
@@ -33,7 +34,7 @@ change_blocks() {
                 "${prefix[@]}" nft "add table ip block-$dc; delete table ip block-$dc"
             done
             ;;
-        *) die $wrong_usage "block needs incoming, clients or none after the datacenter" ;;
+        *) die "$wrong_usage" "block needs incoming, clients or none after the datacenter" ;;
     esac
     say "blocked connections to $dc: $2"
 }

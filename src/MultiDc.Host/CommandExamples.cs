@@ -20,6 +20,7 @@ internal static class CommandExamples
         multidc drill split --kill
         multidc drill grains --rounds 3
         multidc drill streams --rounds 3
+        multidc drill gray --fault slow-disk:ms=600
         multidc drill soak --minutes 2h --output soak
         multidc drill journey
         multidc run --web

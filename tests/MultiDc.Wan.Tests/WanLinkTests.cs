@@ -21,6 +21,24 @@ public sealed class WanLinkTests
     }
 
     [Fact]
+    public void A_narrow_link_queues_the_packets_of_each_address_separately()
+    {
+        var link = Link(new() { DelayMs = 5, RateKbit = 80 });
+        Assert.Equal(15 * Ms, link.Send(PacketBytes, 0, address: 1).Arrival);
+        Assert.Equal(25 * Ms, link.Send(PacketBytes, 0, address: 1).Arrival);
+        Assert.Equal(15 * Ms, link.Send(PacketBytes, 0, address: 2).Arrival);
+        Assert.Equal(115 * Ms, link.Send(PacketBytes, 100 * Ms, address: 1).Arrival);
+    }
+
+    [Fact]
+    public void A_narrow_link_drops_what_would_wait_for_more_than_a_second()
+    {
+        var link = Link(new() { RateKbit = 80 });
+        Assert.Equal(101, Enumerable.Range(0, 150).Sum(_ => link.Send(PacketBytes, 0).Copies));
+        Assert.Equal(49, link.Counters.RefusedPackets);
+    }
+
+    [Fact]
     public void A_shorter_delay_lets_no_packet_overtake() =>
         Gen.Int[0, 50].Array[1, 200].Sample(delays =>
         {

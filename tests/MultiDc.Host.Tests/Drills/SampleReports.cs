@@ -24,6 +24,7 @@ internal static class SampleReports
         ["partition.registers"] = Registers(),
         ["grains"] = new Trials.Drills.GlobalGrains.GrainsReport(
             new([new("audit", "", "", 1, 2, "5")]), [new("dc2 is cut off", "dc2", 0, System.Diagnostics.Stopwatch.Frequency)]),
+        ["gray"] = GrayDrillTests.Report(),
         ["streams"] = StreamsDrillTests.Report(parked: 0),
         ["streams.violated"] = StreamsDrillTests.Report(parked: 1),
         ["bank"] = BankDrillTests.Report(),

@@ -9,12 +9,16 @@ internal sealed class EtcdStore(string url, TimeProvider time) : IGrayStore, IDi
 {
     public const string Name = "etcd";
 
+    private const int MaxSmallValueBytes = 1_024;
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
-    private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(3) };
+    private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
 
-    public Task PutAsync(string key, byte[] value) => CallAsync("kv/put", new { Key = Encoding.UTF8.GetBytes(key), Value = value });
+    // A large put is late because it waits in a queue, so a second copy would only put etcd at a disadvantage.
+    public Task PutAsync(string key, byte[] value) =>
+        CallAsync("kv/put", new { Key = Encoding.UTF8.GetBytes(key), Value = value }, isPatient: value.Length > MaxSmallValueBytes);
 
     public async Task<ReadOnlyMemory<byte>> GetAsync(string key)
     {
@@ -40,14 +44,16 @@ internal sealed class EtcdStore(string url, TimeProvider time) : IGrayStore, IDi
 
     public void Dispose() => http.Dispose();
 
-    private async Task<JsonNode> CallAsync(string path, object request)
+    private async Task<JsonNode> CallAsync(string path, object request, bool isPatient = false)
     {
         using var deadline = new CancellationTokenSource(CallTimeout, time);
         while (true)
         {
+            using var attempt = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
+            attempt.CancelAfter(isPatient ? CallTimeout : AttemptTimeout);
             try
             {
-                using var response = await http.PostAsJsonAsync($"{url}/v3/{path}", request, deadline.Token);
+                using var response = await http.PostAsJsonAsync($"{url}/v3/{path}", request, attempt.Token);
                 return JsonNode.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(deadline.Token))!;
             }
             catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException)

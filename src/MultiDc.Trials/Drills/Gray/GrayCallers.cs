@@ -9,6 +9,7 @@ namespace MultiDc.Trials.Drills.Gray;
 internal sealed class GrayCallers(IGrayStore store, StartCallsOrder load, string datacenter, long startedAt, TimeProvider time)
 {
     private const int MaxReadBackBytes = 8 << 20;
+    private const int ReadBackAttempts = 6;
     private const int ReadBackBytesAtOnce = 512 << 10;
 
     private readonly string prefix = $"{DrillSurroundings.PrefixOf(time.GetTimestamp())}/{datacenter}";
@@ -43,7 +44,7 @@ internal sealed class GrayCallers(IGrayStore store, StartCallsOrder load, string
         string[] keys = [.. acknowledged.Where((_, index) => index % step == 0)];
         foreach (var chunk in keys.Chunk(Math.Clamp(ReadBackBytesAtOnce / load.ValueBytes, 1, 24)))
         {
-            await Task.WhenAll(chunk.Select(CheckAsync));
+            await Task.WhenAll(chunk.Select(CheckPatientlyAsync));
         }
 
         return new(keys.Length, lost.Count);
@@ -86,6 +87,23 @@ internal sealed class GrayCallers(IGrayStore store, StartCallsOrder load, string
 
     private Task GetAsync(long due) =>
         acknowledged.TryPeek(out var key) ? RecordAsync(GrayCall.Get, due, () => CheckAsync(key)) : Task.CompletedTask;
+
+    // The system may still be working off the fault's backlog.
+    private async Task CheckPatientlyAsync(string key)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await CheckAsync(key);
+                return;
+            }
+            catch (DrillFailedException) when (attempt < ReadBackAttempts)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), time);
+            }
+        }
+    }
 
     private async Task CheckAsync(string key)
     {

@@ -1,8 +1,10 @@
 namespace MultiDc.Trials.Drills.Gray;
 
-/// <summary>Runs the faults one after another. The clients and the application keep running, and the servers restart in between.</summary>
+/// <summary>Runs the faults one after another. The clients and the application keep running, even when the servers restart.</summary>
 internal sealed class GrayRun(GrayOptions options, GrayGrains? grains, DrillStage stage)
 {
+    private const string DegradedText = "is degraded: ";
+
     private readonly List<GrayResult> results = [];
 
     public async Task<GrayReport> RunAsync()
@@ -49,17 +51,20 @@ internal sealed class GrayRun(GrayOptions options, GrayGrains? grains, DrillStag
         }
 
         var trial = new GrayCase(fault, stores, stores.Contains(MultiDcStore.Name) ? grains : null, writers, stage);
+        var degradedBefore = stage.System.CountInLogs(DegradedText);
         var measured = await trial.RunAsync(options);
         foreach (var result in measured)
         {
             stage.Tell(GrayReport.Summarize(result));
         }
 
-        if (fault.Kind != GrayKind.None)
+        var sparesServers = fault.Writers > 0 || fault.Kind is GrayKind.None or GrayKind.ClientsCut or GrayKind.CutLink;
+        if (!sparesServers || stage.System.CountInLogs(DegradedText) > degradedBefore)
         {
             await RestartAsync();
         }
 
+        await stage.UntilWholeAsync();
         results.AddRange(await Task.WhenAll(measured.Select(trial.ReadBackAsync)));
         if (writers is not null)
         {
@@ -68,12 +73,11 @@ internal sealed class GrayRun(GrayOptions options, GrayGrains? grains, DrillStag
         }
     }
 
-    // Silos remember for minutes which of them was degraded. A restart clears that sooner, and also ends any backlog.
+    // Silos remember for minutes which of them was degraded. A restart clears that sooner.
     private async Task RestartAsync()
     {
         await Task.WhenAll(stage.System.Datacenters.Select(name => stage.DoAsync("kill-dc", name)));
         await Task.WhenAll(stage.System.Datacenters.Select(name => stage.DoAsync("start-dc", name)));
-        await stage.UntilWholeAsync();
         stage.Tell("the servers have restarted");
     }
 }
