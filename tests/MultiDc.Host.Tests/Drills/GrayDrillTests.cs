@@ -124,6 +124,7 @@ public sealed class GrayDrillTests
         Assert.Empty(good.Problems);
         Misses("overload: the writers", good with { Writers = new(Failing, 6.9) });
         Misses("overload: the writers", good with { Writers = new(Failing, 0), Overload = new(0, 100, 250) });
+        Misses("overload: healthy application silos", good with { Grains = new(Quick, 1) });
         Misses("overload: the p90", good with { Overload = new(10, 100, 251) });
     }
 

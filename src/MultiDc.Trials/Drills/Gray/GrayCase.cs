@@ -16,6 +16,11 @@ internal sealed class GrayCase(GrayFault fault, string[] stores, GrayGrains? gra
         await stage.Observers[GrayFault.Leading].OrderAsync(new GatherLeadersOrder(DrillWorkload.Keyspace), stage.Stop);
         await Task.WhenAll(
             WarmUpAsync(options, leaders), grains?.StartCallsAsync() ?? Task.CompletedTask, writers?.PrepareAsync() ?? Task.CompletedTask);
+        if (options.WarmUpSeconds > 0)
+        {
+            await Task.WhenAll(stage.WaitAsync(TimeSpan.FromSeconds(options.WarmUpSeconds)), CalmMachine.WaitAsync(stage));
+        }
+
         await Task.WhenAll(stores.Select(leaders.GatherAsync));
 
         stage.Tell($"{fault.Name} for {fault.Seconds} s, on {string.Join(" and ", stores)}");
@@ -43,7 +48,6 @@ internal sealed class GrayCase(GrayFault fault, string[] stores, GrayGrains? gra
         await StartCallsAsync(putRate: 0, options.GetRate, WarmUpWriters, WarmUpPuts);
         await stage.AskAllAsync(parts, static _ => new StopCallsOrder());
         await StartCallsAsync(options.PutRate, options.GetRate, closedLoops: 0, successes: 1);
-        await stage.WaitAsync(TimeSpan.FromSeconds(options.WarmUpSeconds));
     }
 
     private async Task StartCallsAsync(int putRate, int getRate, int closedLoops, int successes)

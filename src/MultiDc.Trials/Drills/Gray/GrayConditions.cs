@@ -17,7 +17,7 @@ internal static class GrayConditions
     {
         var problems = result.Cause switch
         {
-            { IsOverload: true } => Label("overload", OfOverload(result.Writers!, result.Overload!)),
+            { IsOverload: true } => Label("overload", [.. OfOverload(result.Writers!, result.Overload!), .. OfLeases(result)]),
             { Kind: GrayKind.Bulk } => Label("condition 3", [.. OfLosses(result), .. OfDelays(result), .. OfBulkRate(result)]),
             { Victim: null } => Label("condition 2", [.. OfLosses(result), .. OfEqualSlowness(result)]),
             _ => Label("condition 1", [.. OfLosses(result), .. OfDelays(result)]).Concat(Label("condition 4", OfDetection(result))),
@@ -48,13 +48,18 @@ internal static class GrayConditions
         return calls;
     }
 
-    private static IEnumerable<string> OfLosses(GrayResult result)
+    private static IEnumerable<string> OfLosses(GrayResult result) => [.. OfFailures(result), .. OfLeases(result)];
+
+    private static IEnumerable<string> OfFailures(GrayResult result)
     {
         foreach (var (name, calls) in CallsOf(result).Where(static each => each.Value.Failed > 0))
         {
             yield return $"{calls.Failed} of {calls.Calls} {name} failed; the first: {calls.FirstFailure}";
         }
+    }
 
+    private static IEnumerable<string> OfLeases(GrayResult result)
+    {
         if (result.Grains is { LostLeases: > 0 } grains)
         {
             yield return $"healthy application silos lost {grains.LostLeases} leases";

@@ -25,7 +25,7 @@ internal sealed class GrayDrill : Drill<GrayOptions>
 
     private readonly Option<int> puts = Number("--puts", "Puts of 1 KiB per second from each datacenter.", 3, 1, 1_000);
     private readonly Option<int> gets = Number("--gets", "Gets per second from each datacenter.", 2, 1, 1_000);
-    private readonly Option<int> warmUp = Number("--warm-up", "Seconds of steady load before each fault.", 2, 0, 3_600);
+    private readonly Option<int> warmUp = Number("--warm-up", "The minimum seconds of steady load before each fault.", 2, 0, 3_600);
     private readonly Option<bool> withoutGrains =
         new("--without-grains") { Description = "Do not run the application with global grains." };
     private readonly Option<FileInfo?> program = BankProgram.CreateOption();
