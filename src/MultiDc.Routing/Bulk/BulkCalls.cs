@@ -23,7 +23,8 @@ internal sealed class BulkCalls(GatewayClient light, Func<GatewayClient> open, T
     private static readonly ConcurrentDictionary<Type, ITypedSender> Senders = new();
 
     private readonly ConcurrentDictionary<(string Keyspace, CallKind Kind), CallTraffic> traffic = new();
-    private readonly CallWindow window = new(time);
+    private readonly CallWindow requests = new(time);
+    private readonly CallWindow replies = new(time);
     private Task? opening;
     private object? openingGate;
     private volatile GatewayClient? bulk;
@@ -34,7 +35,9 @@ internal sealed class BulkCalls(GatewayClient light, Func<GatewayClient> open, T
     }
 
     /// <summary>True while requests are on their way over a connection that works.</summary>
-    public bool IsSending => window.IsBusy && bulk is { IsUp: true };
+    public bool IsSending => requests.IsBusy && bulk is { IsUp: true };
+
+    private long LightBytes => BulkLimits.LightBytes(light.Distance ?? light.RoundTripTime);
 
     /// <summary>Makes a call, and returns its task.</summary>
     public object? Send(GrainCall call) => CallLoad.Of(call.Arguments) is { } load
@@ -60,12 +63,13 @@ internal sealed class BulkCalls(GatewayClient light, Func<GatewayClient> open, T
     private async Task<T> SendAsync<T>(GrainCall call, CallLoad load)
     {
         var counter = CounterOf(call, load.Kind);
-        var limit = BulkLimits.LightBytes(light.Distance ?? light.RoundTripTime);
-        var counted = counter.Begin(load, limit);
+        var counted = counter.Begin(load, LightBytes);
         long? replyBytes = null;
         try
         {
-            var sending = counted.IsBulk ? SendBulkAsync<T>(call, load, counted.Bytes > limit) : (Task<T>)call.InvokeOn(call.Target.Grain)!;
+            var sending = counted.IsBulk
+                ? SendBulkAsync<T>(call, load, counted.Bytes, counter.Turn)
+                : (Task<T>)call.InvokeOn(call.Target.Grain)!;
             var reply = await sending.ConfigureAwait(false);
             replyBytes = CallLoad.BytesOfReply(reply) / load.Count;
             return reply;
@@ -94,12 +98,13 @@ internal sealed class BulkCalls(GatewayClient light, Func<GatewayClient> open, T
         return traffic.GetOrAdd((keyspace, kind), static _ => new());
     }
 
-    private async Task<T> SendBulkAsync<T>(GrainCall call, CallLoad load, bool isLarge)
+    private async Task<T> SendBulkAsync<T>(GrainCall call, CallLoad load, long bytes, SemaphoreSlim turn)
     {
+        var startedAt = time.GetTimestamp();
         metrics.BulkCalls.Add(1, LinkMetrics.TagsOf(light));
         var maxWait = load.Timeout > TimeSpan.Zero && load.Timeout / 2 < MaxWait ? load.Timeout / 2 : MaxWait;
         var opened = LazyInitializer.EnsureInitialized(ref opening, ref openingGate, () => Background.Begin(() => Task.Run(OpenAsync)));
-        if (isLarge)
+        if (bytes > LightBytes)
         {
             await opened.WaitAsync(maxWait / 2, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -112,15 +117,30 @@ internal sealed class BulkCalls(GatewayClient light, Func<GatewayClient> open, T
             grain = found;
         }
 
-        if (load.RequestBytes == 0 || load.Kind == CallKind.Read)
+        if (load.Kind == CallKind.Watch)
         {
             return await SendOnAsync<T>(connection, grain, call).ConfigureAwait(false);
         }
 
-        var begun = await window.TryBeginAsync(
-            load.RequestBytes, maxWait, connection != light && light.AcceptsPacing, () => SendOnAsync<T>(connection, grain, call),
-            () => connection.Grains?.Get<IPingGrain>(light.Gateway).PingAsync() ?? throw new IOException("the gateway is not connected"))
-            .ConfigureAwait(false);
+        if (!await turn.WaitAsync(WaitTime.Left(maxWait, time.GetElapsedTime(startedAt))).ConfigureAwait(false))
+        {
+            return Refuse<T>(call);
+        }
+
+        Task<T>? begun;
+        try
+        {
+            // The answer to a ping waits behind large replies, just as the ping waits behind large requests.
+            var window = 2 * load.RequestBytes >= bytes ? requests : replies;
+            begun = await window.TryBeginAsync(
+                bytes, WaitTime.Left(maxWait, time.GetElapsedTime(startedAt)), connection != light && light.AcceptsPacing,
+                () => SendOnAsync<T>(connection, grain, call), () => PingAsync(connection)).ConfigureAwait(false);
+        }
+        finally
+        {
+            turn.Release();
+        }
+
         if (begun is null)
         {
             return Refuse<T>(call);
@@ -129,13 +149,16 @@ internal sealed class BulkCalls(GatewayClient light, Func<GatewayClient> open, T
         return await begun.ConfigureAwait(false);
     }
 
+    private static Task PingAsync(GatewayClient connection) =>
+        connection.Grains?.Get<IPingGrain>(connection.Gateway).PingAsync() ?? throw new IOException("the gateway is not connected");
+
     // The late answers of a bundle are collected over the ordinary connection. A load balancer may have led that to another silo.
     private bool Suits(GatewayClient connection, GrainCall call) => call.Arguments is not [Bundle] || Equals(connection.Silo, light.Silo);
 
     private T Refuse<T>(GrainCall call)
     {
         metrics.BulkRefusals.Add(1, LinkMetrics.TagsOf(light));
-        var reason = $"the network to datacenter {light.Datacenter} is too slow for the data that this process sends";
+        var reason = $"the network to datacenter {light.Datacenter} is too slow for the data that this process transfers";
         return CallLoad.Refuse(call.Arguments![0], new(RejectionReason.Overloaded, reason)) is T refusal
             ? refusal
             : throw new TimeoutException(reason);

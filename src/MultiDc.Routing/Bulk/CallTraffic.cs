@@ -8,6 +8,9 @@ internal sealed class CallTraffic
     private long allBytes;
     private long? replyBytes;
 
+    /// <summary>Held by the one call that may wait at the <see cref="CallWindow"/>, so that keyspaces take turns there.</summary>
+    public SemaphoreSlim Turn { get; } = new(1);
+
     /// <summary>Chooses the connection for a call. Pass the result to <see cref="End"/>.</summary>
     /// <param name="load">The call.</param>
     /// <param name="limit">See <see cref="BulkLimits.LightBytes"/>.</param>
@@ -40,6 +43,12 @@ internal sealed class CallTraffic
 
     private bool IsBulk(CallLoad load, long bytes, long limit)
     {
+        // A lease renewal must not wait because other small requests share its call.
+        if (load is { HasPriority: true, Count: > 1 })
+        {
+            return false;
+        }
+
         // An unanswered watch usually waits for a change, and not for the network.
         if (load.HasPriority || load.Kind == CallKind.Watch)
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
@@ -28,7 +29,7 @@ internal sealed partial class RunningReplica(
     private static readonly TimeSpan HandoverPatience = TimeSpan.FromMilliseconds(800);
 
     private readonly TaskCompletionSource left = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private FramePieces? pieces;
+    private ConcurrentDictionary<ReplicaId, FramePieces>? pieces;
     private StateFreshness? freshness;
     private int checksWithoutLeader;
     private TaskCompletionSource alone = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -256,13 +257,16 @@ internal sealed partial class RunningReplica(
     private bool HasLeftGroup(PumpStatus status) =>
         status is { IsConfigurationCommitted: true, Configuration.Voters.Length: > 0 } && !status.Configuration.Contains(self.Id);
 
+    // A former leader may still be sending pieces while its successor does.
+    private FramePieces PiecesFrom(ReplicaId sender) => LazyInitializer.EnsureInitialized(ref pieces).GetOrAdd(sender, static _ => new());
+
     private void Deliver(ReplicaFrame frame)
     {
         List<RaftMessage> messages;
         try
         {
             var bytes = frame.Messages.Memory;
-            if (FramePieces.IsPiece(bytes.Span) && !LazyInitializer.EnsureInitialized(ref pieces).TryJoin(bytes.Span, out bytes))
+            if (FramePieces.IsPiece(bytes.Span) && !PiecesFrom(frame.Sender.Id).TryJoin(bytes.Span, out bytes))
             {
                 return;
             }

@@ -99,7 +99,8 @@ internal sealed class StallingProxy : IAsyncDisposable
             if (!isCut)
             {
                 await far.ConnectAsync(target, until.Token);
-                var (there, back) = (near.GetStream().CopyToAsync(far.GetStream(), until.Token), AnswerAsync(far.GetStream(), near.GetStream(), until.Token));
+                var there = near.GetStream().CopyToAsync(far.GetStream(), until.Token);
+                var back = AnswerAsync(far.GetStream(), near.GetStream(), until.Token);
                 await await Task.WhenAny(there, back);
                 return;
             }

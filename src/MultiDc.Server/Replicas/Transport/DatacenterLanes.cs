@@ -29,7 +29,8 @@ internal sealed partial class DatacenterLanes : IDisposable
         var remote = link as RemoteClusterLink;
         var count = remote is null ? 1 : remote.Clients.Count * remote.LanesPerGateway;
         var budget = new OutboxBudget(surroundings.Options.MaxBytes, count == 1 ? 1 : count + 1);
-        common = new(link, link.Datacenter.Value, budget, surroundings, remote is not null && count == 1 ? () => OpenBulk(remote, 0) : null);
+        common = new(
+            link, link.Datacenter.Value, budget, surroundings, remote is not null && count == 1 ? () => OpenBulk(remote, 0) : null);
         Chunks = new(surroundings.Time);
         if (remote is null || count == 1)
         {

@@ -27,6 +27,7 @@ internal sealed partial class LaneSender : IDisposable
     private long requestedTicket;
     private long confirmations;
     private volatile bool hasBegun;
+    private volatile Func<Fitness> readFitness = static () => Fitness.Healthy;
 
     /// <param name="link">The light connection.</param>
     /// <param name="receiverKey">The key of the <see cref="IRaftReceiverGrain"/>.</param>
@@ -130,6 +131,7 @@ internal sealed partial class LaneSender : IDisposable
 
     private void SendApart(ReplicaSender sender, ReplicaId to, IReadOnlyList<RaftMessage> messages)
     {
+        readFitness = sender.ReadFitness;
         List<RaftMessage>? others = null;
         foreach (var message in messages.Where(message => message.To == to))
         {
@@ -242,8 +244,10 @@ internal sealed partial class LaneSender : IDisposable
     {
         try
         {
+            // The silo's fitness may have changed while the frames waited.
+            var fitness = readFitness();
             var lost = parcel.Link.Lost;
-            var delivery = DeliverAsync(parcel.Link, new([.. parcel.Frames.Select(static taken => taken.Frame)]));
+            var delivery = DeliverAsync(parcel.Link, new([.. parcel.Frames.Select(taken => taken.Frame with { Fitness = fitness })]));
             delivery.Ignore();
             await WaitWhileProgressingAsync(delivery.WaitAsync(lost), parcel.Link).ConfigureAwait(false);
             Settle(parcel, null);
