@@ -45,6 +45,9 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
     /// <inheritdoc cref="WriteWindow.Typical"/>
     public TimeSpan TypicalWrite => window.Typical;
 
+    /// <summary>The smoothed duration of recent attempts of all kinds.</summary>
+    public TimeSpan TypicalAnswer => TimeSpan.FromSeconds(Volatile.Read(ref smoothedSeconds));
+
     public int WritesInProgress => Volatile.Read(ref writesUnderWay);
 
     /// <summary>

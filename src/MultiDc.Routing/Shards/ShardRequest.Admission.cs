@@ -19,6 +19,8 @@ internal sealed partial class ShardRequest
 
     private TimeSpan TypicalWrite => IsWrite && Admission is { } admission ? admission.TypicalWrite : TimeSpan.Zero;
 
+    private TimeSpan TypicalDuration => IsWrite ? TypicalWrite : Admission?.TypicalAnswer ?? TimeSpan.Zero;
+
     private long Bytes => Operation is null ? 0 : OperationLimits.BytesOf(Operation);
 
     /// <summary>Waits until it is this request's turn, see <see cref="ShardAdmission.EnterOrRefuseAsync"/>.</summary>

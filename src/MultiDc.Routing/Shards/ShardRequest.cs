@@ -39,7 +39,7 @@ internal sealed partial class ShardRequest(
     /// <summary>The write that the attempts carry. Null for a read, and while a session is opened.</summary>
     public WriteOperation? Operation { get; set; }
 
-    /// <summary>True for a scan.</summary>
+    /// <summary>True for a scan that may return many entries.</summary>
     public bool HasLargeReply { get; set; }
 
     /// <inheritdoc cref="ReplicaCall.IsAlone"/>
@@ -196,7 +196,7 @@ internal sealed partial class ShardRequest(
         // A large message may still be in transit, and a copy would only delay it. A copy of a batch over several shards cannot join the
         // original, and would compete with it for the keys.
         var isCostly = HasLargeReply || Bytes >= ReplicaCall.LargeWriteBytes || IsCoordinated;
-        var expected = isCostly ? RetryRules.LongestCall : TypicalWrite;
+        var expected = isCostly ? RetryRules.LongestCall : TypicalDuration;
         return new()
         {
             Replica = Replica,

@@ -27,7 +27,7 @@ public sealed partial class ShardRouter
         var request = page.MayBeStale
             ? NewNearRequest(shard, replicas, timeout, cancellationToken)
             : NewRequest(shard, replicas, timeout, cancellationToken, hasPriority: page.HasPriority);
-        request.HasLargeReply = true;
+        request.HasLargeReply = !page.HasPriority && !page.CountsOnly;
         return ReadFromLeaderAsync<ScanReply>(
             request,
             call => call.Grain.ScanAsync(page with { Timeout = call.Timeout, Origin = origin }).WaitAsync(call.Lost),
