@@ -10,6 +10,8 @@ namespace MultiDc.Simulation.Availability;
 /// <summary>The client of one datacenter. It calls the product's router at a fixed rate, without waiting for answers.</summary>
 internal sealed class Application : IDisposable
 {
+    public const int BulkBytes = 256 * 1024;
+
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private const int Keys = 64;
@@ -60,6 +62,14 @@ internal sealed class Application : IDisposable
         var result = await router.WriteAsync(
             shard, keyspace.FullPlaces, put, Timeout, hasPriority: false, CancellationToken.None, keyspace.HasFollowerCommits);
         world.Ledger.NotePut(Finish(kind, shard, start, result), put);
+    }
+
+    public async Task WriteBulkAsync(TimeSpan end)
+    {
+        while (world.Now < end)
+        {
+            await Task.WhenAll(PutAsync(CallKind.HeavyPut, world.Bulk, BulkBytes), Task.Delay(TimeSpan.FromMilliseconds(10), machine));
+        }
     }
 
     public void Dispose() => router.Dispose();

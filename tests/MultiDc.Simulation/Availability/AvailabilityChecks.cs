@@ -20,15 +20,20 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
     {
         if (plan.Scenario == Scenario.Overload)
         {
-            RequireThroughput();
+            RequireThroughput(0.7, GrayFault.UnitBytes);
             RequireLatency("RecoversFromOverload", 0.9, Prompt, plan.End + Recovery, TimeSpan.MaxValue);
             return;
         }
 
         RequireNoFailure();
+        if (plan.Scenario == Scenario.BulkWriters)
+        {
+            RequireThroughput(0.5, Application.BulkBytes);
+        }
+
         switch (plan.Scenario)
         {
-            case Scenario.OneSickDatacenter:
+            case Scenario.OneSickDatacenter or Scenario.BulkWriters:
                 RequireNoGap();
                 RequireLatency("PromptCalls", 0.75, Prompt, plan.Start + Reaction, plan.End);
                 RequireFewTerms();
@@ -106,14 +111,14 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
         }
     }
 
-    private void RequireThroughput()
+    private void RequireThroughput(double share, int bytes)
     {
-        var capacity = ThroughputWindow / plan.Fault.Size;
+        var capacity = ThroughputWindow.TotalSeconds * plan.Fault.BytesPerSecond / bytes;
         for (var from = plan.Start; from < plan.End; from += ThroughputWindow)
         {
             var stored = world.Calls.Count(call =>
                 call is { Kind: CallKind.HeavyPut, HasSucceeded: true } && call.End >= from && call.End < from + ThroughputWindow);
-            if (stored < 0.7 * capacity)
+            if (stored < share * capacity)
             {
                 world.Report("KeepsThroughput", $"{stored} of {capacity:0} possible puts succeeded in 10 s from {from.TotalSeconds:0} s");
             }

@@ -4,6 +4,7 @@ namespace MultiDc.Simulation.Availability;
 internal enum Scenario
 {
     OneSickDatacenter,
+    BulkWriters,
     RecurringFault,
     EqualSlowness,
     RarePause,
@@ -26,6 +27,7 @@ internal sealed record AvailabilityPlan(Scenario Scenario, Layout Layout, GrayFa
         var calm = layout.Placement is Placement.Auto or Placement.Spread ? Settled : TimeSpan.FromSeconds(15);
         return (seed % 50) switch
         {
+            42 => new(Scenario.BulkWriters, layout, BulkLinks(random), TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(20)),
             43 or 44 => new(Scenario.RecurringFault, layout, Recurring(random), calm, TimeSpan.FromSeconds(120)),
             45 => new(Scenario.EqualSlowness, layout, Everywhere(GrayFaultKind.SlowDisk, 700), calm, TimeSpan.FromSeconds(30)),
             46 or 47 => new(Scenario.Overload, layout, Bottleneck(random), TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(30)),
@@ -75,6 +77,9 @@ internal sealed record AvailabilityPlan(Scenario Scenario, Layout Layout, GrayFa
 
     private static GrayFault Bottleneck(RunRandom random) =>
         Everywhere(random.PickOf(GrayFaultKind.NarrowDisk, GrayFaultKind.NarrowLinks), random.Next(15, 50));
+
+    // From 5 to 44 Mbit/s.
+    private static GrayFault BulkLinks(RunRandom random) => Everywhere(GrayFaultKind.NarrowLinks, random.Next(3, 27));
 
     private static GrayFault Everywhere(GrayFaultKind kind, int milliseconds) => new(kind, null, TimeSpan.FromMilliseconds(milliseconds));
 

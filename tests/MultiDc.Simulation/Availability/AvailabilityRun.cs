@@ -47,6 +47,12 @@ internal static class AvailabilityRun
             work.Add(clients[0].RepeatAsync(
                 plan.Fault.Size / 3, plan.End, () => clients[0].PutAsync(CallKind.HeavyPut, world.Data, GrayFault.UnitBytes)));
         }
+        else if (plan.Scenario == Scenario.BulkWriters)
+        {
+            // Together, their open writes occupy a link for about 1.5 s.
+            var writers = (int)Math.Ceiling(1.5 * plan.Fault.BytesPerSecond / Application.BulkBytes);
+            work.AddRange(Enumerable.Range(0, writers).Select(_ => clients[0].WriteBulkAsync(plan.End)));
+        }
 
         await Task.WhenAll(work);
         world.Ledger.Check();

@@ -20,7 +20,8 @@ internal sealed class AvailabilityWorld : PooledWorld, IDisposable
         Silos = [.. sites.SelectMany(_ => Enumerable.Range(0, layout.SilosPerDatacenter), (site, number) => new Silo(this, site, number))];
         Data = layout.Keyspace("data", 3);
         Idle = new(this, layout.Keyspace("idle", 1), 0);
-        Groups = [.. Enumerable.Range(0, Data.ShardCount).Select(number => new ShardGroup(this, Data, number)), Idle];
+        Bulk = layout.Keyspace("bulk", Plan.Scenario == Scenario.BulkWriters ? 2 : 0);
+        Groups = [.. CreateGroups(Data), .. CreateGroups(Bulk), Idle];
         Replicas = Groups.SelectMany(static group => group.Replicas).ToDictionary(static replica => replica.ToString());
     }
 
@@ -37,6 +38,9 @@ internal sealed class AvailabilityWorld : PooledWorld, IDisposable
     public Silo[] Silos { get; }
 
     public KeyspaceDescriptor Data { get; }
+
+    /// <summary>It has shards only in runs with bulk writers.</summary>
+    public KeyspaceDescriptor Bulk { get; }
 
     /// <summary>A shard that gets no calls before the fault, so that it can become quiescent.</summary>
     public ShardGroup Idle { get; }
@@ -94,6 +98,9 @@ internal sealed class AvailabilityWorld : PooledWorld, IDisposable
             part.Dispose();
         }
     }
+
+    private IEnumerable<ShardGroup> CreateGroups(KeyspaceDescriptor keyspace) =>
+        Enumerable.Range(0, keyspace.ShardCount).Select(number => new ShardGroup(this, keyspace, number));
 
     private async Task GatherLeadersAsync(DatacenterId target)
     {

@@ -28,6 +28,8 @@ internal sealed class ShardGroup
 
     public HostedReplica Find(ReplicaId id) => Array.Find(Replicas, replica => replica.Id == id)!;
 
+    public HostedReplica On(Silo silo) => Array.Find(Replicas, replica => replica.Silo == silo)!;
+
     public void ObserveLeader()
     {
         foreach (var replica in Replicas)

@@ -85,7 +85,8 @@ internal sealed class Silo : ITickSource, IDisposable
     }
 
     public SystemDescription Describe() => new(
-        "simulation", world.Plan.Layout.Datacenters, [.. Links.Direct.Where(static link => link.IsUp).Select(static up => up.Datacenter)])
+        "simulation", world.Plan.Layout.Datacenters,
+        [.. Links.Direct.Where(link => link.IsUp && !Health.IsSilent(link.Datacenter)).Select(static link => link.Datacenter)])
     {
         Protocol = SiloTopology.Protocol,
     };
