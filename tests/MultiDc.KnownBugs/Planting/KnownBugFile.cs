@@ -14,7 +14,7 @@ internal sealed record Edit(string Path, string Find, string Put);
 /// bug: 04
 /// pitfall: the leader commits an entry of an earlier term by counting
 /// mistake: what somebody would write
-/// shown by: simulation            (or: registers, transactions, splits, backups, grains or streams;
+/// shown by: simulation            (or: registers, transactions, splits, backups, grains, streams or availability;
 ///                                  or: the path of a test project, and a filter for its tests)
 /// seeds from: 10001               (where the hunt begins, when it takes clients that earlier seeds do not have)
 /// seed: 3                         (the first seed that finds it; written by "sweep --record")
@@ -35,6 +35,7 @@ internal sealed class KnownBugFile
     public const string Backups = "backups";
     public const string Grains = "grains";
     public const string Streams = "streams";
+    public const string Availability = "availability";
 
     private const string Simulation = "simulation";
 
@@ -61,14 +62,14 @@ internal sealed class KnownBugFile
         Mistake = Take(said, "mistake");
         var shownBy = Take(said, "shown by").Split(' ', 2);
         (TestProject, TestFilter) = shownBy is [var project, var filter] ? (project, filter) : (null, null);
-        World = shownBy is [Registers or Transactions or Splits or Backups or Grains or Streams] ? shownBy[0] : null;
+        World = shownBy is [Registers or Transactions or Splits or Backups or Grains or Streams or Availability] ? shownBy[0] : null;
         Seed = TakeSeed(said, "seed");
         FirstSeed = TakeSeed(said, "seeds from") ?? 1;
         Check = said.GetValueOrDefault("check");
         NotFound = said.GetValueOrDefault("not found");
         said.Remove("check");
         said.Remove("not found");
-        if (said.Count > 0 || shownBy is [not (Simulation or Registers or Transactions or Splits or Backups or Grains or Streams)]
+        if (said.Count > 0 || (World is null && shownBy is [not Simulation])
             || !Name.StartsWith($"{Id}-", StringComparison.Ordinal))
         {
             throw new KnownBugException($"{Name}: its name begins with its number, and it says nothing unknown ({string.Join(", ", said.Keys)})");
