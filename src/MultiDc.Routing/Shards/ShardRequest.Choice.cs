@@ -98,7 +98,9 @@ internal sealed partial class ShardRequest
             Admission?.Overloaded();
         }
 
-        return NextPause(verdict.RetryAfter) is { } pause && RetryRules.HasTimeToCommit(Remaining - pause, TypicalWrite) ? pause : null;
+        // A write that must wait may hold a place in the leader's line, which nobody else can use.
+        var needed = verdict.MustWait ? TimeSpan.Zero : TypicalWrite;
+        return NextPause(verdict.RetryAfter) is { } pause && RetryRules.HasTimeToCommit(Remaining - pause, needed) ? pause : null;
     }
 
     /// <summary>

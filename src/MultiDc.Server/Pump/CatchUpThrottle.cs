@@ -15,6 +15,9 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
     private const double LongestRetrySeconds = 1;
     private static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(5);
 
+    // Clients up to release 0.5.0 send the timeout of one attempt, which says nothing about how long their callers wait.
+    private static readonly TimeSpan LongestAttempt = TimeSpan.FromSeconds(1.5);
+
     private readonly Lock gate = new();
     private readonly Dictionary<(SessionId, SessionSequence), (double Position, long AskedAt)> places = [];
     private volatile bool isOn;
@@ -73,8 +76,11 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
     /// <param name="sequence">Its number, which all its attempts have.</param>
     /// <param name="bytes">The size of its entry.</param>
     /// <param name="isUrgent">True if it never waits. Others wait longer because of it.</param>
-    public Rejected? Admit(SessionId session, SessionSequence sequence, long bytes, bool isUrgent)
+    /// <param name="timeout">The timeout of the request.</param>
+    public Rejected? Admit(SessionId session, SessionSequence sequence, long bytes, bool isUrgent, TimeSpan timeout = default)
     {
+        // A turn that comes after the caller has given up is wasted. Under overload, nearly all turns would be.
+        var longestWait = timeout > LongestAttempt ? Math.Min(timeout.TotalSeconds, LongestLineSeconds) : LongestLineSeconds;
         lock (gate)
         {
             Advance();
@@ -82,7 +88,7 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
             var position = hasPlace ? place.Position : end;
             var seconds = (position - front) / rate;
             var passes = seconds <= 0 || isUrgent || !isOn;
-            if (!hasPlace && seconds <= LongestLineSeconds && (passes || places.Count < maxPlaces))
+            if (!hasPlace && seconds <= longestWait && (passes || places.Count < maxPlaces))
             {
                 (end, hasPlace) = (end + bytes, true);
             }

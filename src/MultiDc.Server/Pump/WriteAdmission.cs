@@ -38,7 +38,8 @@ internal sealed class WriteAdmission(ReplicaPumpSetup setup, PublishedStatus sta
 
         var bytes = KeyValueCommandCodec.LengthOf(new WriteCommand(request.Session, request.Sequence, request.Operation));
         var isUrgent = (hasPriority && bytes <= SiloLoad.VitalWriteBytes) || request.Operation is FinishOperation or AskOperation;
-        if (catchUp.IsOn && catchUp.Admit(request.Session, request.Sequence, EntryHeaderBytes + bytes, isUrgent) is { } early)
+        if (catchUp.IsOn
+            && catchUp.Admit(request.Session, request.Sequence, EntryHeaderBytes + bytes, isUrgent, request.Timeout) is { } early)
         {
             return early;
         }

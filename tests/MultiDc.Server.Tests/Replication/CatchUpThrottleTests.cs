@@ -36,6 +36,17 @@ public sealed class CatchUpThrottleTests : IDisposable
         Assert.InRange(writers.Sum(static one => (long)one.Done), 5_900, 6_030);
     }
 
+    [Fact]
+    public void A_write_whose_caller_cannot_wait_for_its_turn_takes_no_place()
+    {
+        var throttle = new CatchUpThrottle(time, metrics);
+        throttle.Set(1_000, 10);
+        Assert.Null(throttle.Admit(new(1), new(1), 5_000, isUrgent: false));
+        Assert.NotNull(throttle.Admit(new(2), new(1), 5_000, isUrgent: false, TimeSpan.FromSeconds(3)));
+        time.Advance(TimeSpan.FromSeconds(5));
+        Assert.Null(throttle.Admit(new(3), new(1), 5_000, isUrgent: false));
+    }
+
     [Theory]
     [InlineData(2, 3)]
     [InlineData(1_000, 9)]

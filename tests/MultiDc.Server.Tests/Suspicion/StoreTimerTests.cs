@@ -24,6 +24,17 @@ public sealed class StoreTimerTests
         Assert.Equal(600, End(second).Flush.TotalMilliseconds);
     }
 
+    [Fact]
+    public void A_write_outside_the_sample_is_noticed_when_it_hangs()
+    {
+        End(Begin());
+        Pass(10);
+        Begin();
+        timer.Read();
+        Pass(700);
+        Assert.Equal(700, timer.Read().Unfinished.TotalMilliseconds);
+    }
+
     [Theory]
     [InlineData(2, 2)]
     [InlineData(3, 200)]

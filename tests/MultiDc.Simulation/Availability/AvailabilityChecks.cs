@@ -113,7 +113,7 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
 
     private void RequireThroughput(double share, int bytes)
     {
-        var capacity = ThroughputWindow.TotalSeconds * plan.Fault.BytesPerSecond / bytes;
+        var capacity = ThroughputWindow.TotalSeconds * plan.Capacity / bytes;
         for (var from = plan.Start; from < plan.End; from += ThroughputWindow)
         {
             var stored = world.Calls.Count(call =>

@@ -19,6 +19,10 @@ internal sealed record AvailabilityPlan(Scenario Scenario, Layout Layout, GrayFa
 
     public TimeSpan End => Start + Length;
 
+    /// <summary>The bytes per second that a bottleneck can replicate. A link carries a copy for each replica behind it.</summary>
+    public double Capacity =>
+        Fault.BytesPerSecond / (Fault.Kind == GrayFaultKind.NarrowLinks && Layout.Shape == ReplicaShape.FiveInThreeDatacenters ? 2 : 1);
+
     public static AvailabilityPlan Draw(ulong seed)
     {
         var random = new RunRandom(seed).Branch(1);

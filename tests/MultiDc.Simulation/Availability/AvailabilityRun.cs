@@ -44,13 +44,14 @@ internal static class AvailabilityRun
         work.Add(new GrayFaultInjector(world).RunAsync(isOverload ? end : plan.End));
         if (isOverload)
         {
+            var interval = TimeSpan.FromSeconds(GrayFault.UnitBytes / (3 * plan.Capacity));
             work.Add(clients[0].RepeatAsync(
-                plan.Fault.Size / 3, plan.End, () => clients[0].PutAsync(CallKind.HeavyPut, world.Data, GrayFault.UnitBytes)));
+                interval, plan.End, () => clients[0].PutAsync(CallKind.HeavyPut, world.Data, GrayFault.UnitBytes)));
         }
         else if (plan.Scenario == Scenario.BulkWriters)
         {
             // Together, their open writes occupy a link for about 1.5 s.
-            var writers = (int)Math.Ceiling(1.5 * plan.Fault.BytesPerSecond / Application.BulkBytes);
+            var writers = (int)Math.Ceiling(1.5 * plan.Capacity / Application.BulkBytes);
             work.AddRange(Enumerable.Range(0, writers).Select(_ => clients[0].WriteBulkAsync(plan.End)));
         }
 
