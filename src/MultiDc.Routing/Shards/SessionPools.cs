@@ -6,7 +6,9 @@ namespace MultiDc.Routing.Shards;
 /// The idle sessions of a router. When commits become slow, more writes overlap, and a write that must first open a session takes two
 /// commits. So after a slow write, the shards in use get spare sessions. They all do, because they share disks and links.
 /// </summary>
-internal sealed class SessionPools(TimeProvider time)
+/// <param name="time">The clock.</param>
+/// <param name="rotates">True if the sessions are used in turn, so that spares do not expire.</param>
+internal sealed class SessionPools(TimeProvider time, bool rotates = false)
 {
     private const int Spares = 3;
     private const int MaxOpening = 96;
@@ -21,7 +23,7 @@ internal sealed class SessionPools(TimeProvider time)
     /// <summary>Takes an idle session, or else a new one that is not open yet.</summary>
     public ShardSession Take(ShardId shard, IReadOnlyList<ReplicaPlace> replicas, long now)
     {
-        var pool = pools.GetOrAdd(shard, static (_, places) => new() { Replicas = places }, replicas);
+        var pool = pools.GetOrAdd(shard, static (_, with) => new(with.rotates) { Replicas = with.replicas }, (replicas, rotates));
         pool.Replicas = replicas;
         pool.UsedAt = now;
         return pool.Idle.TryTake(out var session) ? session : new();
@@ -31,7 +33,7 @@ internal sealed class SessionPools(TimeProvider time)
     {
         if (session.Id is not null)
         {
-            pools[shard].Idle.Add(session);
+            pools[shard].Idle.TryAdd(session);
         }
     }
 
@@ -72,9 +74,10 @@ internal sealed class SessionPools(TimeProvider time)
         }
     }
 
-    private sealed class Pool
+    private sealed class Pool(bool rotates)
     {
-        public ConcurrentBag<ShardSession> Idle { get; } = [];
+        public IProducerConsumerCollection<ShardSession> Idle { get; } =
+            rotates ? new ConcurrentQueue<ShardSession>() : new ConcurrentBag<ShardSession>();
 
         public required IReadOnlyList<ReplicaPlace> Replicas { get; set; }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using MultiDc.Grains;
 
 namespace MultiDc.Routing.Shards;
 
@@ -6,6 +7,9 @@ namespace MultiDc.Routing.Shards;
 public sealed partial class ShardRouter
 {
     private readonly SessionPools sessions = new(time);
+
+    // A lease cannot wait for two slow commits. So renewals have sessions of their own, with spares that are opened in advance.
+    private readonly SessionPools renewalSessions = new(time, rotates: true);
     private Action? openSpares;
 
     // Returns null if the session is open. Otherwise the caller's write was never sent. So it is rejected, and not unknown, even if the
@@ -32,15 +36,41 @@ public sealed partial class ShardRouter
     [LoggerMessage(3091, LogLevel.Debug, "No spare session was opened with shard {Shard}: {Reason}")]
     private static partial void LogNoSpare(ILogger logger, ShardId shard, object reason);
 
-    private void OpenSpares()
+    private ShardSession TakeSession(in ShardWrite write)
     {
-        foreach (var (shard, replicas) in sessions.BeginSpares())
+        var now = time.GetTimestamp();
+        if (write.Operation is KeepAliveOperation && renewalSessions.Take(write.Shard, write.Replicas, now) is { Id: not null } reserved)
         {
-            _ = Background.Begin(() => OpenSpareAsync(shard, replicas));
+            return reserved;
+        }
+
+        return sessions.Take(write.Shard, write.Replicas, now);
+    }
+
+    private void ReturnSession(in ShardWrite write, ShardSession session)
+    {
+        if (write.Operation is not KeepAliveOperation)
+        {
+            sessions.Return(write.Shard, session);
+        }
+        else if (session.Id is not null)
+        {
+            renewalSessions.Return(write.Shard, session);
+            OpenSpares(renewalSessions);
         }
     }
 
-    private async Task OpenSpareAsync(ShardId shard, IReadOnlyList<ReplicaPlace> replicas)
+    private void OpenSpares() => OpenSpares(sessions);
+
+    private void OpenSpares(SessionPools pools)
+    {
+        foreach (var (shard, replicas) in pools.BeginSpares())
+        {
+            _ = Background.Begin(() => OpenSpareAsync(pools, shard, replicas));
+        }
+    }
+
+    private async Task OpenSpareAsync(SessionPools pools, ShardId shard, IReadOnlyList<ReplicaPlace> replicas)
     {
         var session = new ShardSession();
         try
@@ -57,7 +87,7 @@ public sealed partial class ShardRouter
         }
         finally
         {
-            sessions.EndSpare(shard, session);
+            pools.EndSpare(shard, session);
         }
     }
 }

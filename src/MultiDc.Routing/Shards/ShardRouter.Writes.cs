@@ -31,8 +31,7 @@ public sealed partial class ShardRouter
             // If this returns a time, the request is refused, and may be tried again after that time.
             return span.Tell(await request.EnterOrRefuseAsync().ConfigureAwait(false) is { } retryAfter
                 ? new Rejected(RejectionReason.Overloaded, DescribeRefusal(shard)) { RetryAfter = retryAfter }
-                : await WriteWithRetriesAsync(request, write, sessions.Take(shard, replicas, time.GetTimestamp()), null)
-                    .ConfigureAwait(false));
+                : await WriteWithRetriesAsync(request, write, TakeSession(write), null).ConfigureAwait(false));
         }
 
         var session = sessions.Take(shard, replicas, first.SentAt);
@@ -89,7 +88,7 @@ public sealed partial class ShardRouter
         finally
         {
             // Leave lets the next write start, which should find this session idle.
-            sessions.Return(write.Shard, session);
+            ReturnSession(write, session);
             request.Leave();
         }
 
