@@ -95,7 +95,9 @@ public sealed class ShardRouterLimitTests : IDisposable
         Assert.IsType<Applied>(await Soon(router.WriteAsync(Shard, world.Places, new PutOperation(key, key), Patience, true, default)));
         Assert.IsType<ReadServed>(await Soon(router.ReadAsync(Shard, world.Places, key, Patience, true, default)));
         Assert.Null((await Soon(router.ScanAsync(Shard, world.Places, page with { HasPriority = true }, Patience))).Rejection);
-        Assert.Equal(1, world.OpensWithPriority);
+
+        // The renewal keeps its session for later renewals, so the put opens another.
+        Assert.Equal(2, world.OpensWithPriority);
     }
 
     private static Task<T> Soon<T>(Task<T> task) => task.WaitAsync(TimeSpan.FromMinutes(2));

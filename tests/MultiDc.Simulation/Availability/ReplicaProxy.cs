@@ -52,12 +52,15 @@ internal sealed class ReplicaProxy(AvailabilityWorld world, Machine caller, Mode
 
     public Task<bool> TransferLeadershipAsync(DatacenterId to) => throw new NotSupportedException();
 
+    // A lock's value contains a random ID, which would make the logs of equal runs differ.
+    private static object? Describe(object? reply) => reply is ReadServed served ? $"ReadServed at revision {served.Revision}" : reply;
+
     private async Task<T> CallAsync<T>(object request, Func<Task<T>> serve, T refusal)
     {
         var number = world.NextNumber();
         world.Log.Tell($"{caller} calls {replica} via {gateway.Silo} #{number}: {request}");
         var reply = await SendAsync(gateway).WaitAsync(ResponseTimeout, caller);
-        world.Log.Tell($"{caller} hears {replica} #{number}: {reply}");
+        world.Log.Tell($"{caller} hears {replica} #{number}: {Describe(reply)}");
         return reply;
 
         Task<T> SendAsync(ModelGateway via) => via.Connection.CallAsync(BytesOf(request), () => ReceiveAsync(via.Silo));
