@@ -127,6 +127,12 @@ internal sealed partial class SiloUpkeep(
             await ended.CancelAsync();
             Drop(isLoss: !stop.IsCancellationRequested);
         }
+
+        // The silo gives up a valid lease. Its grains get as long to stop as they do before a lease expires.
+        if (lease.IsHeld)
+        {
+            await Task.Delay(options.TimeToLive / 10, silo.Time, stop);
+        }
     }
 
     private async Task ServeAsync(SiloLease lease, CancellationToken ended)
