@@ -23,7 +23,7 @@ internal sealed class AppendQueues(OutboxBudget budget, long firstFrameId)
 
     private readonly Dictionary<string, Keyspace> keyspaces = [];
     private readonly Dictionary<ReplicaAddress, Follower> followers = [];
-    private readonly Queue<(long Ticket, Keyspace Keyspace, long Bytes)> light = [];
+    private readonly Queue<(long TicketNumber, Keyspace Keyspace, long Bytes)> light = [];
     private readonly Queue<Keyspace> turns = [];
     private long nextFrameId = firstFrameId;
     private long bulkBytes;
@@ -59,7 +59,7 @@ internal sealed class AppendQueues(OutboxBudget budget, long firstFrameId)
     /// <summary>Records that the light appends up to a ticket have arrived, or are lost.</summary>
     public void SettleLight(long ticket)
     {
-        while (light.TryPeek(out var first) && first.Ticket <= ticket)
+        while (light.TryPeek(out var first) && first.TicketNumber <= ticket)
         {
             light.Dequeue();
             first.Keyspace.LightBytes -= first.Bytes;

@@ -145,7 +145,7 @@ internal sealed partial class DatacenterOutbox : IDisposable
                 continue;
             }
 
-            takenTicket = Math.Max(takenTicket, next.Ticket);
+            takenTicket = Math.Max(takenTicket, next.TicketNumber);
             bytes += frame.Messages.Length;
             groupBytes += OutboxBudget.BytesOf(frame);
             frames.Add(frame);
@@ -203,7 +203,7 @@ internal sealed partial class DatacenterOutbox : IDisposable
     }
 
     // Without a frame, this is a request for a confirmation.
-    private readonly record struct Waiting(ReplicaFrame? Frame, long Ticket);
+    private readonly record struct Waiting(ReplicaFrame? Frame, long TicketNumber);
 
     [LoggerMessage(1020, LogLevel.Debug, "Raft messages for datacenter {Datacenter} may be lost: {Reason}")]
     private static partial void LogNotSent(ILogger logger, DatacenterId datacenter, string reason);
