@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace MultiDc.Simulation.Tests;
 
 /// <summary>The product's routers, pumps and health monitors under gray failures.</summary>
+[Trait("Tier", "cluster")]
 public sealed class AvailabilityTests(ITestOutputHelper output)
 {
     private readonly WorldProcess world = new("availability", output);

@@ -70,7 +70,7 @@ public sealed class SiloHostTests
                 ["Silo:Postgres"] = server.ConnectionString(database),
                 ["Logging:LogLevel:Default"] = "None",
             }).Build(),
-            new(output, TimeProvider.System), CancellationToken.None);
+            new(output, TimeProvider.System), duringFlush: null, CancellationToken.None);
     }
 
     private static (int, int) FreePorts() => (Testing.TestPorts.Next(), Testing.TestPorts.Next());
