@@ -174,7 +174,8 @@ internal sealed class LocalSystem(string script)
     private sealed record Status(string Folder, string Store, StatusOfDatacenter[] Datacenters, Wan? Wan);
 
     private sealed record StatusOfDatacenter(
-        string Name, bool Witness, StatusOfProcess[] Silos, StatusOfProcess? Shop, int? ClockOffsetSeconds, string? DiskControl, string? EtcdUrl);
+        string Name, bool Witness, StatusOfProcess[] Silos, StatusOfProcess? Shop, int? ClockOffsetSeconds, string? DiskControl,
+        string? EtcdUrl);
 
     private sealed record StatusOfProcess(string Name, string State, string? Url);
 
