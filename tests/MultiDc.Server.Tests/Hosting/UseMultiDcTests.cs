@@ -141,7 +141,7 @@ public sealed class UseMultiDcTests
     public void A_misspelled_setting_is_refused_and_those_of_clients_are_known()
     {
         Assert.StartsWith(
-            "MultiDc options: MultiDc:Wieght is not a setting (did you mean Weight?). Known settings: Access, Application, BacklogBytes, ",
+            "MultiDc options: MultiDc:Wieght is not a setting (did you mean Weight?). Known settings: Access, Application, ",
             RefusalOf("MultiDc:Wieght"),
             StringComparison.Ordinal);
         Assert.DoesNotContain("Unsafe", RefusalOf("MultiDc:Wieght"), StringComparison.Ordinal);

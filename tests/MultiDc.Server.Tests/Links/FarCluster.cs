@@ -7,6 +7,7 @@ using MultiDc.Server.Basics;
 using MultiDc.Server.Diagnostics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas.Placement;
+using MultiDc.Server.Replicas.Suspicion;
 using Orleans.Configuration;
 using Orleans.Runtime.Hosting;
 
@@ -46,6 +47,7 @@ internal sealed class FarCluster : IAsyncDisposable
                 orleans.Services.AddSingleton<ISiloTopology>(new NoSilos());
                 orleans.Services.AddSingleton<OpenPorts>().AddSingleton(TestGate.Open).AddSingleton<SiloKeyCheck>();
                 orleans.Services.AddSingleton<IBackupIdentityStore, NoBackups>();
+                orleans.Services.AddSingleton(new HealthMonitor(new(new(Id), "far", Process: 1, new())));
                 orleans.AddGrainDirectory(SiloLocalGrainDirectory.Name, static (_, _) => new SiloLocalGrainDirectory());
                 orleans.UseDevelopmentClustering(new IPEndPoint(IPAddress.Loopback, ports[0]));
                 orleans.Configure<ClusterOptions>(static options => (options.ClusterId, options.ServiceId) = (Id, Id));

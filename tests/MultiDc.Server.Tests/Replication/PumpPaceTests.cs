@@ -133,14 +133,14 @@ public sealed class PumpPaceTests
     [Fact]
     public void A_status_is_written_as_ever_and_read()
     {
+        const string FieldsOf050 = "20E840037241037341037441036441034C0103C101010501070109010B010121000321E840036601030119011DC101E0E0C101";
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var serializer = services.GetRequiredService<Serializer>();
         var status = new ReplicaStatus("r", "s", "t", "d", "L", 1, null, 2, 3, 4, 5) { CatchUps = [new("f", true, 6, 7, null)] };
         var bytes = serializer.SerializeToArray(status);
         Assert.Equal(status.CatchUps, serializer.Deserialize<ReplicaStatus>(bytes)!.CatchUps);
-        Assert.Equal(
-            "20E840037241037341037441036441034C0103C101010501070109010B010121000321E840036601030119011DC101E0E0C101E0",
-            Convert.ToHexString(bytes));
+        Assert.Equal(FieldsOf050 + "0101C101E0", Convert.ToHexString(bytes));
+        Assert.Equal(status.CatchUps, serializer.Deserialize<ReplicaStatus>(Convert.FromHexString(FieldsOf050 + "E0"))!.CatchUps);
     }
 
     [Fact]
