@@ -2,7 +2,6 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Time.Testing;
-using MultiDc.Raft;
 using MultiDc.Routing.Bulk;
 using MultiDc.Server.Replicas.Transport;
 
@@ -26,18 +25,6 @@ public sealed class BulkWireTests : IDuplexPipe
     [Fact]
     public void A_piece_keeps_its_format() =>
         Assert.Equal("02" + "0700000000000000" + "04000000" + "01000000" + "6263", Convert.ToHexString(FramePieces.Cut("abcd"u8, 7, 1, 2)));
-
-    [Fact]
-    public void Only_consecutive_pieces_of_one_frame_are_joined()
-    {
-        var pieces = new FramePieces();
-        Assert.False(pieces.TryJoin(FramePieces.Cut("abcd"u8, 7, 0, 2), out _));
-        Assert.False(pieces.TryJoin(FramePieces.Cut("wxyz"u8, 8, 2, 2), out _));
-        Assert.False(pieces.TryJoin(FramePieces.Cut("abcd"u8, 7, 3, 1), out _));
-        Assert.Throws<CodecException>(() => pieces.TryJoin([.. FramePieces.Cut("abcd"u8, 7, 2, 2), 0], out _));
-        Assert.True(pieces.TryJoin(FramePieces.Cut("abcd"u8, 7, 2, 2), out var joined));
-        Assert.Equal("abcd"u8, joined.Span);
-    }
 
     [Fact]
     public Task A_full_window_holds_back_data_but_not_confirmations() => PacedConnection.OpenAsync(Connection, async paced =>

@@ -3,8 +3,9 @@ using System.Buffers.Binary;
 namespace MultiDc.Server.Replicas.Transport;
 
 /// <summary>
-/// Divides the messages of a large frame among several frames, and joins them at the receiving replica. If a piece is missing or out of
-/// order, the whole frame is lost, and Raft sends it again. Pieces need <see cref="ReleaseGate.BulkLanes"/>.
+/// Divides the messages of a large frame among several frames, and joins them at the receiving replica. Orleans delivers the
+/// messages of one connection in any order. If a piece is missing, the whole frame is lost, and Raft sends it again. Pieces need
+/// <see cref="ReleaseGate.BulkLanes"/>.
 /// <code>
 /// version (2), the frame's ID (8), its length (4), the offset of this piece (4), the bytes; numbers are little-endian
 /// </code>
@@ -15,10 +16,12 @@ internal sealed class FramePieces
     private const int HeadBytes = 17;
     private const int MaxFrameBytes = 100 * 1024 * 1024;
 
+    // A sender has about eight pieces on their way.
+    private const int MaxUnfinishedFrames = 12;
+    private const int MaxIdleChecks = 15;
+
     private readonly Lock gate = new();
-    private byte[]? frame;
-    private long frameId;
-    private int filled;
+    private readonly List<UnfinishedFrame> unfinished = [];
 
     public static bool IsPiece(ReadOnlySpan<byte> messages) => messages is [Version, ..];
 
@@ -33,7 +36,7 @@ internal sealed class FramePieces
         return piece;
     }
 
-    /// <summary>Adds a piece. Returns true, with the frame's messages, if it was the last one. Any thread may call this.</summary>
+    /// <summary>Adds a piece. Returns true, with the frame's messages, if no other was missing. Any thread may call this.</summary>
     /// <exception cref="CodecException">The bytes are not a piece.</exception>
     public bool TryJoin(ReadOnlySpan<byte> piece, out ReadOnlyMemory<byte> messages)
     {
@@ -53,29 +56,76 @@ internal sealed class FramePieces
 
         lock (gate)
         {
+            var frame = FindOrBegin(id, length);
             messages = default;
-            if (offset == 0)
-            {
-                frame = new byte[length];
-                frameId = id;
-                filled = 0;
-            }
-
-            if (frame?.Length != length || id != frameId || offset != filled)
+            if (!frame.TryComplete(offset, bytes))
             {
                 return false;
             }
 
-            bytes.CopyTo(frame.AsSpan(offset));
-            filled += bytes.Length;
-            if (filled < length)
-            {
-                return false;
-            }
-
-            messages = frame;
-            frame = null;
+            unfinished.Remove(frame);
+            messages = frame.Bytes;
             return true;
+        }
+    }
+
+    /// <summary>Call this every few seconds. It frees the frames whose sender has given up.</summary>
+    public void ForgetIdle()
+    {
+        lock (gate)
+        {
+            unfinished.RemoveAll(static frame => ++frame.IdleChecks > MaxIdleChecks);
+        }
+    }
+
+    private UnfinishedFrame FindOrBegin(long id, int length)
+    {
+        if (unfinished.Find(frame => frame.Id == id && frame.Bytes.Length == length) is { } known)
+        {
+            return known;
+        }
+
+        while (unfinished.Count == MaxUnfinishedFrames || unfinished.Sum(static frame => (long)frame.Bytes.Length) + length > MaxFrameBytes)
+        {
+            unfinished.RemoveAt(0);
+        }
+
+        unfinished.Add(new(id, length));
+        return unfinished[^1];
+    }
+
+    private sealed class UnfinishedFrame(long id, int length)
+    {
+        private readonly List<(int Start, int End)> received = [];
+        private int filled;
+
+        public long Id => id;
+
+        public byte[] Bytes { get; } = new byte[length];
+
+        public int IdleChecks { get; set; }
+
+        public bool TryComplete(int offset, ReadOnlySpan<byte> piece)
+        {
+            IdleChecks = 0;
+            var end = offset + piece.Length;
+            if (received.Exists(range => range.Start < end && offset < range.End))
+            {
+                return false;
+            }
+
+            piece.CopyTo(Bytes.AsSpan(offset));
+            filled += piece.Length;
+            if (received is [.., var last] && last.End == offset)
+            {
+                received[^1] = (last.Start, end);
+            }
+            else
+            {
+                received.Add((offset, end));
+            }
+
+            return filled == length;
         }
     }
 }
