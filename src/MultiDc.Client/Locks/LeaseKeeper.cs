@@ -44,7 +44,7 @@ internal sealed class KeptLease(IMultiDcClient client, string keyspace, string g
 }
 
 /// <summary>
-/// Renews leases. One call renews all leases of a shard. The next one follows after a third of their shortest time to live, or
+/// Renews leases. One call renews all leases of a shard. The next one follows after a quarter of their shortest time to live, or
 /// after a fifth if there is no answer by then. Renewals then overlap, and each answer counts for as long as it can extend a lease.
 /// After each renewal it reads the locks' keys, because a lease outlives a key that somebody deletes or overwrites.
 /// </summary>
@@ -68,7 +68,7 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
                 return;
             }
 
-            lease.DueAt = lease.ValidUntil - Stamps(lease.Ttl) + Stamps(lease.Ttl / 3);
+            lease.DueAt = lease.ValidUntil - Stamps(lease.Ttl) + Stamps(lease.Ttl / 4);
             ExpectRenewal(lease);
             if (kept.TryGetValue(lease.Group, out var leases))
             {
@@ -296,7 +296,7 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
             if (sentAt + Stamps(lease.Ttl) >= lease.ValidUntil)
             {
                 lease.ValidUntil = sentAt + Stamps(lease.Ttl);
-                lease.DueAt = Math.Max(lease.DueAt, sentAt + Stamps(lease.Ttl / 3));
+                lease.DueAt = Math.Max(lease.DueAt, sentAt + Stamps(lease.Ttl / 4));
                 ExpectRenewal(lease);
             }
         }

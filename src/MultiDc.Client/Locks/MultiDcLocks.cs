@@ -75,7 +75,7 @@ public sealed class MultiDcLocks : IDisposable
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="name">The name of the lock and of its guard: 1 to <see cref="Guard.MaxNameBytes"/> bytes.</param>
     /// <param name="ttl">
-    /// How long the lock stays taken if this process dies or is cut off. The lock is renewed after each third of this time. See
+    /// How long the lock stays taken if this process dies or is cut off. The lock is renewed after each quarter of this time. See
     /// <see cref="LeaseLimits"/>.
     /// </param>
     /// <param name="holder">A name for the holder, at most <see cref="MaxHolderBytes"/> bytes. Null: the machine's name.</param>
@@ -119,7 +119,7 @@ public sealed class MultiDcLocks : IDisposable
     /// delete <see cref="SemaphoreKeyOf"/> while nobody uses the semaphore.
     /// </param>
     /// <param name="ttl">
-    /// How long the place stays taken if this process dies or is cut off. It is renewed after each third of this time. See
+    /// How long the place stays taken if this process dies or is cut off. It is renewed after each quarter of this time. See
     /// <see cref="LeaseLimits"/>.
     /// </param>
     /// <param name="holder">A name for the holder, at most <see cref="MaxHolderBytes"/> bytes. Null: the machine's name.</param>

@@ -17,6 +17,7 @@ internal sealed partial class SiloUpkeep(
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan AcquirePatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan TimeToStop = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource stopping = new();
@@ -128,10 +129,10 @@ internal sealed partial class SiloUpkeep(
             Drop(isLoss: !stop.IsCancellationRequested);
         }
 
-        // The silo gives up a valid lease. Its grains get as long to stop as they do before a lease expires.
+        // The silo gives up a valid lease. Its grains get as long to stop as they do before a default lease expires.
         if (lease.IsHeld)
         {
-            await Task.Delay(options.TimeToLive / 10, silo.Time, stop);
+            await Task.Delay(TimeToStop, silo.Time, stop);
         }
     }
 

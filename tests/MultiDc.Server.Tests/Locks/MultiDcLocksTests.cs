@@ -288,7 +288,7 @@ public sealed class MultiDcLocksTests : IDisposable
 
         shard.Pass(TimeSpan.FromMinutes(1));
         var calls = shard.Done.OfType<KeepAliveOperation>().ToArray();
-        Assert.InRange(calls.Length, 18, 21);
+        Assert.InRange(calls.Length, 24, 27);
         Assert.All(calls, static call => Assert.Equal(100, call.Leases.Length));
         Assert.All(held, static one => Assert.False(one.Lost.IsCancellationRequested));
 
