@@ -64,7 +64,7 @@ public static class MultiDcClientSplitExtensions
                 if (links.TryGetLink(datacenter, out var link) && link.IsUp
                     && link.TryGetGrain<ISplitGrain>(datacenter.Value, out var grain))
                 {
-                    var report = await ask(grain).WaitAsync(link.Lost).WaitAsync(cancellationToken).ConfigureAwait(false);
+                    var report = await ask(grain).WaitAsync(link.Direct.Lost).WaitAsync(cancellationToken).ConfigureAwait(false);
                     return report.Failure is Rejected && failure is Unknown ? new(failure) : report;
                 }
             }

@@ -140,11 +140,11 @@ internal sealed class RegisterRouter(IDatacenterLinks links, SilentDatacenters s
         var up = links.Datacenters.Select(datacenter => links.TryGetLink(datacenter, out var link) ? link : null)
             .OfType<IDatacenterLink>().Where(static link => link is { IsUp: true, Trouble: null });
         foreach (var link in up.OrderBy(link => silent.Contains(link.Datacenter)).ThenBy(
-            link => link.Datacenter == links.Local ? TimeSpan.MinValue : link.RoundTripTime ?? TimeSpan.MaxValue))
+            link => link.Datacenter == links.Local ? TimeSpan.MinValue : link.Direct.RoundTripTime ?? TimeSpan.MaxValue))
         {
             if (SiloOf(link) is { } silo)
             {
-                yield return (link, silo);
+                yield return (link.Direct, silo);
             }
         }
     }

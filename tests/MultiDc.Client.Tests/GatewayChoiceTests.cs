@@ -35,6 +35,21 @@ public sealed class GatewayChoiceTests
     }
 
     [Fact]
+    public void One_that_keeps_stalling_is_left_only_for_a_steady_one()
+    {
+        Assert.Equal(0, choice.Choose(up.Contains, reached.Contains, static _ => false));
+        Assert.Equal(2, choice.Choose(up.Contains, reached.Contains, static gateway => gateway == 2));
+    }
+
+    [Fact]
+    public void One_whose_answers_are_late_is_left_only_after_many_unanswered_calls()
+    {
+        time.Advance(TimeSpan.FromMinutes(1));
+        choice.NoteLateAnswer();
+        Assert.Equal(127, Enumerable.Range(0, 200).First(_ => choice.NoteUnanswered(up.Contains)));
+    }
+
+    [Fact]
     public void One_that_answers_pings_but_leaves_calls_unanswered_is_left()
     {
         Assert.Equal(0, Choose());

@@ -16,7 +16,7 @@ internal static class ClientSection
     /// </summary>
     public static readonly IReadOnlyCollection<string> SettingsOfSilos =
     [
-        "Access", "BacklogBytes", "Backup",
+        "Access", "AvoidDegradedSilos", "BacklogBytes", "Backup",
         "DataFolder", "ElectionTimeoutTicks", "FoundingDelay", "HeartbeatTicks", "Keyspaces", "LeaderLeases",
         "LeaseMargin", "LeaseMaxDriftPpm", "LogMemoryBytes", "MaxWaitingWatchers", "MemoryLimitBytes", "PreferredLeaderDatacenters",
         "PumpThreads", "QuiesceAfterTicks", "RefillBytesPerSecond", "RefillLogBytes", "ReplaceLostStores", "ShowCallsToFilters", "SiloKey",

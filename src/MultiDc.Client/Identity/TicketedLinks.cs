@@ -73,6 +73,8 @@ internal sealed class TicketedLink(IDatacenterLink inner, ITicketSource tickets)
 
     public TimeSpan? Distance => inner.Distance;
 
+    public IDatacenterLink Direct => inner.Direct;
+
     public bool IsRelayed => inner.IsRelayed;
 
     public SystemDescription? System => inner.System;
@@ -86,6 +88,8 @@ internal sealed class TicketedLink(IDatacenterLink inner, ITicketSource tickets)
     public CancellationToken Lost => inner.Lost;
 
     public void NoteUnanswered() => inner.NoteUnanswered();
+
+    public void NoteLateAnswer() => inner.NoteLateAnswer();
 
     public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey

@@ -82,9 +82,12 @@ internal sealed class BulkCalls(GatewayClient light, Func<GatewayClient> open, T
 
     private CallTraffic CounterOf(GrainCall call, CallKind kind)
     {
-        var keyspace = call.Arguments is [Bundle { Parts: [{ Replica: { } replica }, ..] }]
-            ? CallTarget.KeyspaceOf(replica)
-            : call.Target.Keyspace;
+        var keyspace = call.Arguments switch
+        {
+            [Bundle { Parts: [{ Replica: { } replica }, ..] }] => CallTarget.KeyspaceOf(replica),
+            [string registers, _, _] => registers,
+            _ => call.Target.Keyspace,
+        };
         if (traffic.TryGetValue((keyspace, kind), out var known))
         {
             return known;
@@ -159,7 +162,7 @@ internal sealed class BulkCalls(GatewayClient light, Func<GatewayClient> open, T
     {
         metrics.BulkRefusals.Add(1, LinkMetrics.TagsOf(light));
         var reason = $"the network to datacenter {light.Datacenter} is too slow for the data that this process transfers";
-        return CallLoad.Refuse(call.Arguments![0], new(RejectionReason.Overloaded, reason)) is T refusal
+        return CallLoad.Refuse(call.Arguments, new(RejectionReason.Overloaded, reason)) is T refusal
             ? refusal
             : throw new TimeoutException(reason);
     }

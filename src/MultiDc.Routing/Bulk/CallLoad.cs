@@ -18,6 +18,12 @@ internal interface ICopyRequest
     CallLoad Weigh();
 }
 
+/// <summary>A reply between silos that may carry a value.</summary>
+internal interface ISizedReply
+{
+    long Bytes { get; }
+}
+
 /// <summary>What a call puts on the network.</summary>
 /// <param name="Kind">Its kind.</param>
 /// <param name="RequestBytes">The size of the request.</param>
@@ -54,6 +60,11 @@ internal readonly record struct CallLoad(CallKind Kind, long RequestBytes, TimeS
         },
         [WatchRequest watch] => new(CallKind.Watch, 0, watch.Timeout),
         [ICopyRequest copy, _] => copy.Weigh(),
+
+        // The write and the read of a register, and a proposer's request to an acceptor.
+        [string, WriteOperation write, TimeSpan timeout] => new(CallKind.Write, OperationLimits.BytesOf(write), timeout),
+        [string, ReadOnlyMemory<byte> key, TimeSpan timeout] => new(CallKind.Read, key.Length, timeout),
+        [ReadOnlyMemory<byte> key, byte[] request, _] => new(CallKind.Write, key.Length + request.Length, Shards.RetryRules.LongestCall),
         _ => null,
     };
 
@@ -61,6 +72,7 @@ internal readonly record struct CallLoad(CallKind Kind, long RequestBytes, TimeS
     public static long? BytesOfReply(object? reply) => reply switch
     {
         ReadServed served => BytesOf(served.Entry),
+        ISizedReply sized => sized.Bytes,
         ReadManyReply many => many.Results.Sum(BytesOfReply),
         BundleReply bundle => bundle.Answers.Sum(static answer => answer.Reads?.Sum(BytesOfReply)),
         ScanReply { Rejection: null, Split: null } page => page.Entries.Sum(BytesOf),
@@ -68,12 +80,13 @@ internal readonly record struct CallLoad(CallKind Kind, long RequestBytes, TimeS
         _ => null,
     };
 
-    /// <summary>The reply to writes that were never sent. Null for other calls, which fail with an exception instead.</summary>
-    public static object? Refuse(object? request, Rejected rejection) => request switch
+    /// <summary>The reply to writes and register reads that were never sent. Null for other calls, which throw instead.</summary>
+    public static object? Refuse(object?[]? arguments, Rejected rejection) => arguments switch
     {
-        WriteRequest => rejection,
-        WriteManyRequest many => new WriteManyReply([.. many.Writes.Select(_ => rejection)]),
-        Bundle bundle when Array.TrueForAll(bundle.Parts, static part => part.Writes is not null) =>
+        [WriteRequest] or [string, WriteOperation, TimeSpan] => rejection,
+        [string, ReadOnlyMemory<byte>, TimeSpan] => new ReadRejected(rejection.Reason, rejection.Detail),
+        [WriteManyRequest many] => new WriteManyReply([.. many.Writes.Select(_ => rejection)]),
+        [Bundle bundle] when Array.TrueForAll(bundle.Parts, static part => part.Writes is not null) =>
             new BundleReply([.. bundle.Parts.Select((part, i) => new PartAnswer(i, [.. part.Writes!.Select(_ => rejection)]))], null),
         _ => null,
     };

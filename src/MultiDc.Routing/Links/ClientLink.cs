@@ -4,14 +4,13 @@ using MultiDc.Grains;
 namespace MultiDc.Routing.Links;
 
 /// <summary>
-/// A client's connection to a datacenter. It uses the client's own connection while that is up. Otherwise another datacenter forwards the
-/// calls to replicas. So clients behind a firewall, or in a container network, need only the gateways of one datacenter.
+/// A client's connection to a datacenter. It uses the client's own connection while that is up and steady. Otherwise another datacenter
+/// forwards the calls to replicas. So clients behind a firewall, or in a container network, need only the gateways of one datacenter.
 /// </summary>
 /// <param name="datacenter">The datacenter.</param>
 /// <param name="own">The client's own connection. Null if it knows no gateway there.</param>
 /// <param name="findRelay">Finds a datacenter that forwards calls to this one. Null if there is none now.</param>
-internal sealed class ClientLink(DatacenterId datacenter, IDatacenterLink? own, Func<DatacenterId, IDatacenterLink?> findRelay)
-    : IDatacenterLink
+internal sealed class ClientLink(DatacenterId datacenter, IDatacenterLink? own, Func<DatacenterId, Relay?> findRelay) : IDatacenterLink
 {
     public event Action Severed
     {
@@ -21,13 +20,15 @@ internal sealed class ClientLink(DatacenterId datacenter, IDatacenterLink? own, 
 
     public DatacenterId Datacenter => datacenter;
 
-    public bool IsUp => IsOwnUp || Relay is not null;
+    public bool IsUp => own is { IsUp: true } || FindDetour() is not null;
 
     public TimeSpan? RoundTripTime => Way?.RoundTripTime;
 
     public TimeSpan? Distance => own?.Distance;
 
-    public bool IsRelayed => own is not { IsUp: true } && Relay is not null;
+    public IDatacenterLink Direct => own ?? this;
+
+    public bool IsRelayed => FindDetour() is not null;
 
     public CancellationToken Lost => Way?.Lost ?? CancellationToken.None;
 
@@ -39,27 +40,41 @@ internal sealed class ClientLink(DatacenterId datacenter, IDatacenterLink? own, 
 
     public string? Refusal => own?.Refusal;
 
-    private bool IsOwnUp => own is { IsUp: true };
-
-    // If the datacenter itself has just failed, the relay either refuses at once, or the router finds the next leader while it waits.
-    private IDatacenterLink? Relay => findRelay(datacenter);
-
-    private IDatacenterLink? Way => own is { IsUp: true } ? own : Relay ?? own;
+    private IDatacenterLink? Way => FindDetour() ?? own;
 
     public void NoteUnanswered() => Way?.NoteUnanswered();
+
+    public void NoteLateAnswer() => Way?.NoteLateAnswer();
 
     public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey
     {
         grain = null;
-        if (typeof(TGrain) == typeof(IReplicaGrain) && !IsOwnUp
-            && Relay is { } relay && relay.TryGetGrain<IReplicaRelayGrain>(key, out var passingOn))
+        var detour = FindDetour();
+        if (typeof(TGrain) == typeof(IReplicaGrain) && detour is not null && detour.TryGetGrain<IReplicaRelayGrain>(key, out var passingOn))
         {
             grain = (TGrain)passingOn;
             return true;
         }
 
         // Relays take no bundles.
-        return own is not null && (typeof(TGrain) != typeof(IBundleGrain) || IsOwnUp) && own.TryGetGrain(key, out grain);
+        if (own is null || (typeof(TGrain) == typeof(IBundleGrain) && (detour is not null || !own.IsUp)))
+        {
+            return false;
+        }
+
+        return own.TryGetGrain(key, out grain);
+    }
+
+    // If the datacenter itself has just failed, the relay either refuses at once, or the router finds the next leader while it waits.
+    private IDatacenterLink? FindDetour()
+    {
+        var isUp = own is { IsUp: true };
+        if (isUp && own!.IsSteady)
+        {
+            return null;
+        }
+
+        return findRelay(datacenter) is { } relay && (relay.IsSteady || !isUp) ? relay.Link : null;
     }
 }

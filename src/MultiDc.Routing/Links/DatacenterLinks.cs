@@ -227,20 +227,7 @@ public sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposable
     }
 
     // The local datacenter if it can forward requests, otherwise the nearest one that can.
-    private IDatacenterLink? FindRelay(DatacenterId datacenter)
-    {
-        IDatacenterLink? found = null;
-        foreach (var link in links.Values)
-        {
-            if (link.Datacenter != datacenter && link.IsUp && link.System is { } system && system.Reached.Contains(datacenter)
-                && (found is null || link.Datacenter == Local || (found.Datacenter != Local && link.RoundTripTime < found.RoundTripTime)))
-            {
-                found = link;
-            }
-        }
-
-        return found;
-    }
+    private Relay? FindRelay(DatacenterId datacenter) => RelayChoice.Find(links.Values, datacenter, Local);
 
     [LoggerMessage(
         3011, LogLevel.Error, "Datacenters {Datacenters} have the same gateway {Gateway} in the options. It belongs to only one of them")]

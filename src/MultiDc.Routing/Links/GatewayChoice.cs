@@ -10,10 +10,12 @@ namespace MultiDc.Routing.Links;
 internal sealed class GatewayChoice(int count, TimeProvider time)
 {
     /// <summary>
-    /// After this many calls without an answer, another gateway is used, even if other calls are answered. An unnecessary change costs next
-    /// to nothing.
+    /// After this many calls without an answer, another gateway is used, even if other calls are answered.
     /// </summary>
     private const int MaxUnanswered = 8;
+
+    /// <summary>While late answers arrive, calls are probably slow rather than lost, and a change would only send them all again.</summary>
+    private const int MaxUnansweredWhileSlow = 128;
 
     /// <summary>For this time after a change, unanswered calls may still belong to the previous gateway.</summary>
     private static readonly TimeSpan LeftOver = TimeSpan.FromSeconds(5);
@@ -21,6 +23,7 @@ internal sealed class GatewayChoice(int count, TimeProvider time)
     private readonly Lock gate = new();
     private volatile int current;
     private int unanswered;
+    private long? lateAt;
     private long changedAt = time.GetTimestamp();
 
     /// <summary>The gateway for the next call. If none answers, any gateway that was reached before.</summary>
@@ -36,12 +39,33 @@ internal sealed class GatewayChoice(int count, TimeProvider time)
         return chosen;
     }
 
+    /// <summary>The same, but it also leaves a gateway that keeps stalling for one that does not.</summary>
+    public int Choose(Func<int, bool> isUp, Func<int, bool> wasReached, Func<int, bool> isUpAndSteady)
+    {
+        if (count > 1 && !isUpAndSteady(current) && Next(current, isUpAndSteady) is { } steady)
+        {
+            current = steady;
+        }
+
+        return Choose(isUp, wasReached);
+    }
+
+    /// <summary>Reports that a call was answered after it had begun to look lost.</summary>
+    public void NoteLateAnswer()
+    {
+        lock (gate)
+        {
+            lateAt = time.GetTimestamp();
+        }
+    }
+
     /// <summary>Reports a call without an answer. True if calls use another gateway from now on.</summary>
     public bool NoteUnanswered(Func<int, bool> isUp)
     {
         lock (gate)
         {
-            if (time.GetElapsedTime(changedAt) < LeftOver || ++unanswered < MaxUnanswered)
+            var isSlow = lateAt is { } at && time.GetElapsedTime(at) < LeftOver;
+            if (time.GetElapsedTime(changedAt) < LeftOver || ++unanswered < (isSlow ? MaxUnansweredWhileSlow : MaxUnanswered))
             {
                 return false;
             }

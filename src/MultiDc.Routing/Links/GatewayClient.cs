@@ -46,6 +46,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private readonly CancellationTokenSource stopping = new();
     private readonly ConcurrentDictionary<ConnectionContext, OpenConnection> connections = new();
     private readonly StartWatch startWatch;
+    private readonly SilenceWatch silence;
     private readonly Task running;
     private readonly Lock stateGate = new();
     private readonly TaskCompletionSource firstAnswer = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -60,7 +61,6 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private readonly LeastRoundTrip leastRoundTrip = new();
     private long roundTripTicks;
     private long answeredAt;
-    private long receivedAt;
     private volatile GatewayGreeting? greeting;
 
     /// <param name="datacenter">Whose gateway it is.</param>
@@ -89,6 +89,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         isClient = surroundings.IsClient;
         cpu = surroundings.Cpu;
         startWatch = new(options.RenewAfter, time);
+        silence = new(time);
         address = new(name, port, GatewayHost.RetryDelay, surroundings.Names, time);
         var secure = surroundings.Security?.OpenTo(datacenter) ?? (static next => next);
         buildHost = () => GatewayHost.Build(
@@ -133,6 +134,9 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     /// <summary>Whether the last ping was answered before the connection fell silent.</summary>
     public bool IsUp => isUp;
 
+    /// <inheritdoc cref="IDatacenterLink.IsSteady"/>
+    public bool IsSteady => silence.IsSteady;
+
     /// <summary>The time since the last answer to a ping. Null before the first.</summary>
     public TimeSpan? SinceAnswer => RoundTripTime is null ? null : time.GetElapsedTime(Volatile.Read(ref answeredAt));
 
@@ -146,8 +150,6 @@ internal sealed partial class GatewayClient : IAsyncDisposable
 
     /// <inheritdoc cref="IDatacenterLink.Distance"/>
     public TimeSpan? Distance => leastRoundTrip.Value;
-
-    private TimeSpan Silence => time.GetElapsedTime(Volatile.Read(ref receivedAt));
 
     public async ValueTask DisposeAsync()
     {
@@ -184,7 +186,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     {
         var open = new OpenConnection(time.GetTimestamp());
         connections[connection] = open;
-        connection.Transport = new WatchedInput(connection.Transport, () => Volatile.Write(ref receivedAt, time.GetTimestamp()));
+        connection.Transport = new WatchedInput(connection.Transport, silence.NoteBytes);
         try
         {
             await next(connection).ConfigureAwait(false);
@@ -290,172 +292,6 @@ internal sealed partial class GatewayClient : IAsyncDisposable
                 Report(LinkTrouble.ClosedAtOnce);
             }
         }
-    }
-
-    // Returns when a gateway of an earlier release answers on a new connection: it may have been upgraded, and have more grains now.
-    private async Task PingAsync(GrainReferences reached)
-    {
-        var (ping, startedAfter) = (reached.Get<IPingGrain>(Gateway), Volatile.Read(ref closings));
-        var knownAfter = -1L;
-        using var timer = new PeriodicTimer(options.PingInterval, time);
-        var lastHeard = time.GetTimestamp();
-        var wasClosed = false;
-        do
-        {
-            // This keeps the measurement recent, for the moment when a ping times out.
-            cpu?.DescribeStarvation();
-            var (sentAt, sentAfter, closed) = (time.GetTimestamp(), Volatile.Read(ref closings), Lost);
-            using var ended = CancellationTokenSource.CreateLinkedTokenSource(closed, stopping.Token);
-            try
-            {
-                if (knownAfter != sentAfter)
-                {
-                    // This is a new connection, and the address may lead to another system than before.
-                    await IdentifyAsync(reached, ended.Token).ConfigureAwait(false);
-                    (knownAfter, sentAt) = (sentAfter, time.GetTimestamp());
-                }
-                else if (isClient || untold >= MaxUntold)
-                {
-                    _ = ListenAsync(reached, stopping.Token);
-                }
-
-                if (!await WaitForAnswerAsync(ping.PingAsync(), ended.Token).ConfigureAwait(false))
-                {
-                    continue;
-                }
-
-                if (!isUp && sentAfter != startedAfter && !reached.KnowsAll())
-                {
-                    return;
-                }
-
-                lastHeard = time.GetTimestamp();
-                Answered(time.GetElapsedTime(sentAt, lastHeard), sentAfter);
-                wasClosed = false;
-            }
-            catch (Exception exception) when (!stopping.IsCancellationRequested)
-            {
-                isUp = false;
-                if (closed.IsCancellationRequested && !wasClosed)
-                {
-                    wasClosed = true;
-                    continue;
-                }
-
-                // The gateway may have greeted this client, and then closed the connection instead of answering.
-                var isRefused = RoundTripTime is null && closed.IsCancellationRequested && exception is OperationCanceledException;
-                var trouble = TroubleOf(isRefused ? new ConnectionAbortedException() : exception);
-                Report(trouble);
-                if (trouble.IsMistake)
-                {
-                    // The name is resolved again only after its address has failed.
-                    address.MoveOn();
-                    Renew();
-                    await PauseAsync(trouble, stopping.Token).ConfigureAwait(false);
-                }
-                else if (connections.IsEmpty)
-                {
-                    address.MoveOn();
-                }
-                else if (time.GetElapsedTime(lastHeard) >= options.RenewAfter && !IsOnlySlow(exception))
-                {
-                    lastHeard = time.GetTimestamp();
-                    Renew();
-                }
-            }
-        }
-        while (await timer.WaitForNextTickAsync(stopping.Token).ConfigureAwait(false));
-    }
-
-    // The answer may wait behind other data, so the timeout counts from the last bytes received. False if Orleans has stopped waiting for
-    // the answer although bytes still arrive.
-    private async Task<bool> WaitForAnswerAsync(Task ping, CancellationToken cancellationToken)
-    {
-        var left = options.PingTimeout;
-        while (true)
-        {
-            try
-            {
-                await ping.WaitAsync(left, time, cancellationToken).ConfigureAwait(false);
-                return true;
-            }
-            catch (TimeoutException) when ((left = options.PingTimeout - Silence) > TimeSpan.Zero)
-            {
-                if (ping.IsFaulted)
-                {
-                    return false;
-                }
-            }
-        }
-    }
-
-    // A gateway that answers with errors sends bytes too, but another silo behind its address may do better.
-    private bool IsOnlySlow(Exception failure) => failure is TimeoutException && Silence < options.RenewAfter;
-
-    private async Task IdentifyAsync(GrainReferences reached, CancellationToken cancellationToken)
-    {
-        LinkTrouble? trouble = null;
-        try
-        {
-            trouble = await probe.AskAsync(reached, Gateway, options.PingTimeout, time, cancellationToken).ConfigureAwait(false);
-            untold = 0;
-        }
-        catch (Exception exception) when (exception is not (TimeoutException or OperationCanceledException) && ++untold >= MaxUntold)
-        {
-            // During an upgrade, a silo of release 0.1.0 may send the question to a silo that has just stopped. The ping shows whether the
-            // gateway answers.
-            LogNotTold(logger, Gateway, Datacenter, exception.Message);
-        }
-
-        references = trouble is null ? reached : null;
-        if (trouble is { } other)
-        {
-            throw new OtherSystemException(other);
-        }
-    }
-
-    // The ping alone decides whether the gateway answers. But until it has told its system, what an earlier connection has told would stay.
-    private async Task ListenAsync(GrainReferences reached, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await probe.AskAsync(reached, Gateway, options.PingTimeout, time, cancellationToken).ConfigureAwait(false);
-            untold = 0;
-        }
-        catch (Exception exception)
-        {
-            LogNotTold(logger, Gateway, Datacenter, exception.Message);
-        }
-    }
-
-    private void Answered(TimeSpan roundTrip, long sentAfter)
-    {
-        Volatile.Write(ref answeredAt, time.GetTimestamp());
-        leastRoundTrip.Add(roundTrip);
-        var before = Volatile.Read(ref roundTripTicks);
-        Volatile.Write(ref roundTripTicks, Math.Max(1, before == 0 ? roundTrip.Ticks : ((7 * before) + roundTrip.Ticks) / 8));
-        lock (stateGate)
-        {
-            if (closings != sentAfter)
-            {
-                // The answer may have come over a connection that is closed by now. It says nothing about the current one.
-                return;
-            }
-
-            hasAnswered = true;
-            if (isUp)
-            {
-                return;
-            }
-
-            isUp = true;
-        }
-
-        firstAnswer.TrySetResult();
-        address.Works();
-        clientLoggers.TakeTrouble();
-        lastTrouble = null;
-        report(null);
     }
 
     // If other addresses are left, the failure of one is not worth a log line.

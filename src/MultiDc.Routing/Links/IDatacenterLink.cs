@@ -25,6 +25,12 @@ public interface IDatacenterLink
     /// <summary>The least of the recent round trips, which load hardly changes. Null if it is not known.</summary>
     internal TimeSpan? Distance => null;
 
+    /// <summary>False if the link keeps stalling, although it is up.</summary>
+    internal bool IsSteady => true;
+
+    /// <summary>The link that carries the calls which no relay forwards, such as those for registers.</summary>
+    internal IDatacenterLink Direct => this;
+
     /// <summary>True if another datacenter forwards the calls.</summary>
     internal bool IsRelayed => false;
 
@@ -55,6 +61,11 @@ public interface IDatacenterLink
     /// datacenter.
     /// </summary>
     void NoteUnanswered()
+    {
+    }
+
+    /// <summary>Reports that a call was answered after it had begun to look lost.</summary>
+    internal void NoteLateAnswer()
     {
     }
 

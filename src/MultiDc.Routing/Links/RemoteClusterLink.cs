@@ -11,6 +11,7 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
     private readonly GatewayClient[] gateways = [];
     private readonly GatewayChoice choice;
     private readonly Func<int, bool> isUp;
+    private readonly Func<int, bool> isUpAndSteady;
     private readonly Func<int, bool> wasReached;
     private readonly LinkReport report;
     private readonly ILogger logger;
@@ -34,6 +35,7 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
         report = new(Datacenter, Gateways, logger, surroundings.Cpu);
         choice = new(datacenter.Gateways.Count, surroundings.Time);
         isUp = i => gateways[i].IsUp;
+        isUpAndSteady = i => gateways[i] is { IsUp: true, IsSteady: true };
         wasReached = i => gateways[i].Grains is not null;
         gateways = [.. datacenter.Gateways.Select((gateway, i) => new GatewayClient(
             datacenter, gateway, surroundings, trouble => report.Note(i, trouble), Disconnected, () => OpenLane(i, isForBulkCalls: true)))];
@@ -44,6 +46,8 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
     public DatacenterId Datacenter { get; }
 
     public bool IsUp => Choose().IsUp;
+
+    public bool IsSteady => Array.TrueForAll(gateways, static gateway => gateway.IsSteady);
 
     public TimeSpan? RoundTripTime => Choose().RoundTripTime;
 
@@ -129,7 +133,9 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
         }
     }
 
-    private GatewayClient Choose() => gateways[choice.Choose(isUp, wasReached)];
+    public void NoteLateAnswer() => choice.NoteLateAnswer();
+
+    private GatewayClient Choose() => gateways[choice.Choose(isUp, wasReached, isUpAndSteady)];
 
     [LoggerMessage(
         3005, LogLevel.Warning, "A gateway of datacenter {Datacenter} answers pings but no calls. Calls now go through {Gateway}")]

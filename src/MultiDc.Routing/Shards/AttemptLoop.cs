@@ -25,6 +25,7 @@ internal sealed class AttemptLoop<TReply>(ShardRequest request, Func<ReplicaCall
     private Task<LeaderNews>? inquiry;
     private LeaderNews news;
     private bool hasWokenFollower;
+    private bool wasLeaderConfirmed;
     private bool mayHaveHappened;
     private TReply? lastReply;
     private string problem = "";
@@ -120,6 +121,7 @@ internal sealed class AttemptLoop<TReply>(ShardRequest request, Func<ReplicaCall
         awaitedSince = since;
         inquiry = null;
         news = default;
+        wasLeaderConfirmed = false;
     }
 
     private void MoveOn(Verdict verdict)
@@ -204,8 +206,9 @@ internal sealed class AttemptLoop<TReply>(ShardRequest request, Func<ReplicaCall
             HasSuccessor: !isNamed && news.Leader is { } named && request.CanReach(named),
             IsLeaderConfirmed: isNamed && (news.IsHeard || hasWokenFollower) && attempt.Link.IsUp,
             attempt.HasLostRoute,
-            IsOverdue: request.Elapsed - awaitedSince >= attempt.Rules.OverdueAfter(attempt.IsAtFollower),
+            IsOverdue(attempt),
             MayBeLost: request.Elapsed >= attempt.ResendAt);
+        wasLeaderConfirmed |= silence.IsLeaderConfirmed;
         request.NoteLate(attempt, isNamed);
         var action = RetryRules.Decide(silence);
         if (action == SilenceAction.Wait)
@@ -230,6 +233,17 @@ internal sealed class AttemptLoop<TReply>(ShardRequest request, Func<ReplicaCall
         }
 
         return true;
+    }
+
+    private bool IsOverdue(OpenAttempt attempt)
+    {
+        // The followers are awake, so an inquiry will name any successor. A large copy would only congest the link that carries it.
+        if (attempt.IsCostly && wasLeaderConfirmed)
+        {
+            return request.Elapsed >= attempt.ResendAt;
+        }
+
+        return request.Elapsed - awaitedSince >= attempt.Rules.OverdueAfter(attempt.IsAtFollower);
     }
 
     private void GiveUp()

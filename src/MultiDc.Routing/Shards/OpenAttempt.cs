@@ -20,6 +20,9 @@ internal sealed class OpenAttempt
     /// <summary>True if the replica was asked as a follower.</summary>
     public required bool IsAtFollower { get; init; }
 
+    /// <summary>True if another copy would compete with this one, for the network or for the keys.</summary>
+    public required bool IsCostly { get; init; }
+
     public required RetryRules Rules { get; init; }
 
     public required TimeSpan SentAt { get; init; }

@@ -205,6 +205,7 @@ internal sealed partial class ShardRequest(
             Lost = lost,
             WasUp = wasUp,
             IsAtFollower = Followers is not null,
+            IsCostly = isCostly,
             Rules = rules,
             SentAt = sentAt,
             WritesInProgress = Admission?.WritesInProgress ?? 0,

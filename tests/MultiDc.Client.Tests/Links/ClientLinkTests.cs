@@ -39,7 +39,36 @@ public sealed class ClientLinkTests
         Assert.Equal(["relay IReplicaRelayGrain r"], relay.Asked);
     }
 
-    private IDatacenterLink Link(IDatacenterLink? way) => new ClientLink(new("dc2"), way, _ => hasRelay ? relay : null);
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_link_that_keeps_stalling_is_replaced_only_by_a_steady_relay(bool isRelaySteady)
+    {
+        own.IsSteady = false;
+        relay.IsSteady = isRelaySteady;
+        Assert.True(Link(own).TryGetGrain<IReplicaGrain>("r", out _));
+        Assert.Single(isRelaySteady ? relay.Asked : own.Asked);
+    }
+
+    [Theory]
+    [InlineData(30, 250, 5, false)]
+    [InlineData(30, 250, 40, true)]
+    [InlineData(30, 250, 0.1, true)]
+    [InlineData(30, 150, 5, true)]
+    [InlineData(1, 250, 5, true)]
+    public void A_distant_link_is_unsteady_after_two_separate_stalls(int usualMs, int silenceMs, double secondsBetween, bool isSteady)
+    {
+        var stalls = new LinkStalls();
+        var silence = TimeSpan.FromMilliseconds(silenceMs);
+        var later = TimeSpan.FromSeconds(1 + secondsBetween);
+        stalls.NoteAnswer(silence, TimeSpan.FromMilliseconds(usualMs), TimeSpan.FromSeconds(1));
+        stalls.NoteAnswer(silence, TimeSpan.FromMilliseconds(usualMs), later);
+        Assert.Equal(isSteady, !stalls.AreFrequent(later));
+        Assert.False(stalls.AreFrequent(later + LinkStalls.Memory));
+    }
+
+    private IDatacenterLink Link(IDatacenterLink? way) =>
+        new ClientLink(new("dc2"), way, _ => hasRelay ? new(relay, relay.IsSteady) : null);
 
     private sealed class Way(string name) : IDatacenterLink, IReplicaRelayGrain
     {
@@ -48,6 +77,8 @@ public sealed class ClientLinkTests
         public DatacenterId Datacenter => new("dc1");
 
         public bool IsUp { get; set; } = true;
+
+        public bool IsSteady { get; set; } = true;
 
         public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
             where TGrain : class, IGrainWithStringKey

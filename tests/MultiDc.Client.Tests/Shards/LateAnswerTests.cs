@@ -81,6 +81,16 @@ public sealed class LateAnswerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_large_value_is_not_sent_to_a_follower_that_stops_answering_inquiries()
+    {
+        using var silence = time.CreateTimer(_ => world.Status = _ => Never<ReplicaStatus>(), null, TimeSpan.FromSeconds(1), TimeSpan.Zero);
+        world.Write = (at, _) => at == A ? AfterAsync(6, Done) : Never<WriteResult>();
+
+        Assert.Equal(Done, await PutAsync(ReplicaCall.LargeWriteBytes));
+        Assert.Equal(A, Assert.Single(world.Writes).At);
+    }
+
+    [Fact]
     public async Task A_write_takes_a_new_route_to_its_leader_at_once()
     {
         using var relay = new CancellationTokenSource();

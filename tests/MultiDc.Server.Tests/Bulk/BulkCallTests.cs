@@ -19,6 +19,16 @@ public sealed class BulkCallTests
         Assert.False(traffic.Begin(small with { HasPriority = true }, Limit).IsBulk);
     }
 
+    [Fact]
+    public void A_load_of_registers_is_bulk_data_for_clients_and_for_proposers()
+    {
+        object?[] write = ["flags", new PutOperation(new byte[1], new byte[20_000]), TimeSpan.FromSeconds(1)];
+        object?[] accept = [new ReadOnlyMemory<byte>([1]), new byte[20_000], default(Basics.SiloCredential)];
+        Assert.False(traffic.Begin(CallLoad.Of(write)!.Value, Limit).IsBulk);
+        Assert.True(traffic.Begin(CallLoad.Of(accept)!.Value, Limit).IsBulk);
+        Assert.IsType<Rejected>(CallLoad.Refuse(write, new(RejectionReason.Overloaded, "")));
+    }
+
     [Theory]
     [InlineData(0, true, 100, false)]
     [InlineData(1, false, 500_000, true)]
