@@ -95,6 +95,10 @@ public sealed record OpenSessionRequest([property: Id(0)] TimeSpan Timeout) : IT
     /// <inheritdoc cref="WriteRequest.HasPriority"/>
     [Id(2)]
     internal bool HasPriority { get; init; }
+
+    /// <summary>A random value that all attempts of one opening share. Null up to release 0.5.0.</summary>
+    [Id(3)]
+    internal Guid? OpeningId { get; init; }
 }
 
 /// <summary>The new session, or why there is none.</summary>

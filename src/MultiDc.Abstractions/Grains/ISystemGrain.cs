@@ -52,6 +52,10 @@ public sealed record SystemDescription(
     /// <summary>How little CPU time the silo gets. Null if it gets enough, and up to release 0.4.0.</summary>
     [Id(13)]
     internal string? Starvation { get; init; }
+
+    /// <summary>The datacenters whose links keep stalling, which makes this one a poor relay. Null up to release 0.5.0.</summary>
+    [Id(14)]
+    internal DatacenterId[]? Unsteady { get; init; }
 }
 
 /// <summary>How a silo protects the system. Silos should not differ in it, except while an operator changes it.</summary>

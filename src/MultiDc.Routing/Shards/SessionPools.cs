@@ -7,10 +7,10 @@ namespace MultiDc.Routing.Shards;
 /// commits. So after a slow write, the shards in use get spare sessions. They all do, because they share disks and links.
 /// </summary>
 /// <param name="time">The clock.</param>
+/// <param name="spares">How many idle sessions a shard then gets.</param>
 /// <param name="rotates">True if the sessions are used in turn, so that spares do not expire.</param>
-internal sealed class SessionPools(TimeProvider time, bool rotates = false)
+internal sealed class SessionPools(TimeProvider time, int spares, bool rotates = false)
 {
-    private const int Spares = 3;
     private const int MaxOpening = 96;
     private static readonly TimeSpan InUseFor = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RefillPause = TimeSpan.FromMilliseconds(250);
@@ -52,7 +52,7 @@ internal sealed class SessionPools(TimeProvider time, bool rotates = false)
             var inUse = pools.Where(one => time.GetElapsedTime(one.Value.UsedAt) < InUseFor);
             foreach (var (shard, pool) in inUse.OrderByDescending(static one => one.Value.UsedAt).ThenBy(static one => one.Key.Number))
             {
-                while (opening < MaxOpening && pool.Idle.Count + pool.Opening < Spares)
+                while (opening < MaxOpening && pool.Idle.Count + pool.Opening < spares)
                 {
                     opening++;
                     pool.Opening++;

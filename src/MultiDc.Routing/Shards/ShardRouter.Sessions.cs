@@ -6,10 +6,10 @@ namespace MultiDc.Routing.Shards;
 /// <summary>Opens sessions, either for a write that has none or as spares.</summary>
 public sealed partial class ShardRouter
 {
-    private readonly SessionPools sessions = new(time);
+    private readonly SessionPools sessions = new(time, spares: 5);
 
     // A lease cannot wait for two slow commits. So renewals have sessions of their own, with spares that are opened in advance.
-    private readonly SessionPools renewalSessions = new(time, rotates: true);
+    private readonly SessionPools renewalSessions = new(time, spares: 3, rotates: true);
     private Action? openSpares;
 
     // Returns null if the session is open. Otherwise the caller's write was never sent. So it is rejected, and not unknown, even if the
@@ -17,8 +17,10 @@ public sealed partial class ShardRouter
     private static async Task<WriteResult?> OpenAsync(ShardSession session, ShardRequest request, bool hasPriority)
     {
         request.Operation = null;
+        var openingId = Guid.NewGuid();
         var end = await request.RunAsync(
-            call => call.Grain.OpenSessionAsync(new(call.Timeout) { HasPriority = hasPriority }).WaitAsync(call.Lost),
+            call => call.Grain.OpenSessionAsync(new(call.Timeout) { HasPriority = hasPriority, OpeningId = openingId })
+                .WaitAsync(call.Lost),
             static reply => Verdict.OfWrite(reply.Outcome)).ConfigureAwait(false);
         if (end.Reply is { Session: { } id } opened)
         {

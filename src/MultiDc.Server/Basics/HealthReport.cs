@@ -15,6 +15,17 @@ internal sealed record HealthReport(
     /// <summary>Null while the silo is healthy.</summary>
     [Id(4)]
     public Degradation? Verdict { get; init; }
+
+    /// <summary>True if the others must not replace its leaders for being slow, because of its load or its options.</summary>
+    [Id(5)]
+    public bool KeepsLeaders { get; init; }
+
+    /// <summary>The silo's name, for a verdict that others must give in its place.</summary>
+    [Id(6)]
+    public string Silo { get; init; } = "";
+
+    /// <summary>Zero if the datacenter has never answered.</summary>
+    public TimeSpan ExcessTo(DatacenterId datacenter) => Array.Find(Links, link => link.To == datacenter).Excess;
 }
 
 /// <summary>The delays that a silo adds to the commits of its leaders.</summary>

@@ -39,7 +39,10 @@ internal interface IAcceptorGrain : IGrainWithStringKey
 /// <param name="Problem">Why there is no reply.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.AcceptorAnswer")]
 internal sealed record AcceptorAnswer(
-    [property: Id(0)] byte[]? Reply, [property: Id(1)] long WriteCount, [property: Id(2)] string? Problem);
+    [property: Id(0)] byte[]? Reply, [property: Id(1)] long WriteCount, [property: Id(2)] string? Problem) : Routing.Bulk.ISizedReply
+{
+    long Routing.Bulk.ISizedReply.Bytes => Reply?.Length ?? 0;
+}
 
 /// <summary>A page of an acceptor's keys.</summary>
 /// <param name="Rows">The keys of the registers. Each value is an <see cref="Raft.Paxos.Acceptor"/>.</param>

@@ -38,6 +38,9 @@ internal sealed record ReplicaSender(ReplicaAddress Address, Guid StoreId, Stora
     /// <inheritdoc cref="ReplicaFrame.Fitness"/>
     public Func<Fitness> ReadFitness { get; set; } = static () => Fitness.Healthy;
 
+    /// <inheritdoc cref="ReplicaFrame.IsWriting"/>
+    public Func<bool> IsWriting { get; set; } = static () => false;
+
     public BacklogNotice Backlog { get; } = new();
 
     /// <summary>What its watchers wait for. Its leader tells it of these changes at once.</summary>
@@ -51,6 +54,7 @@ internal sealed record ReplicaSender(ReplicaAddress Address, Guid StoreId, Stora
         {
             Member = Member,
             Fitness = ReadFitness(),
+            IsWriting = IsWriting(),
             AnswersProbes = AnswersProbes,
             NeededFrom = Backlog.NeededFrom,
             UrgentOffset = Backlog.UrgentOffset,

@@ -56,6 +56,10 @@ internal sealed record ReplicaFrame(
     [Id(14)]
     public Fitness Fitness { get; init; }
 
+    /// <summary>True if the sender waits for a slow write, so that its unanswered appends are not lost. Since release 0.6.0.</summary>
+    [Id(15)]
+    public bool IsWriting { get; init; }
+
     /// <summary>The sender, according to the frame.</summary>
     public GroupMember Sender => GroupMember.Of(Shard, From, Member);
 

@@ -30,6 +30,7 @@ internal sealed class SystemGrain(
         TakesBundles = !options.Value.ShowCallsToFilters
             && links.Datacenters.SelectMany(topology.SilosOf).All(static silo => ReleaseGate.Bundles.Admits(silo.Protocol) == true),
         PreferredLeaders = [.. options.Value.PreferredLeaderDatacenters.Select(static name => new DatacenterId(name))],
+        Unsteady = [.. links.Datacenters.Where(health.IsUnsteady)],
         Open = ports.Describe(),
         WithOtherKey = keys.WithOtherKey,
         Starvation = CpuPressure.OfProcess.DescribeStarvation(),

@@ -16,7 +16,7 @@ internal sealed record LeaderRound(
     IReadOnlyList<KeyspaceDescriptor> Keyspaces, IReadOnlyList<DatacenterId> Answering, IReadOnlyList<ReplicaAddress> Leaders,
     IReadOnlyList<OriginCount> Counts, IReadOnlyList<MeasuredTrip> Trips)
 {
-    /// <summary>The datacenters in which no silo accepts leaders. They are treated as if they were down.</summary>
+    /// <summary>The datacenters in which no silo accepts leaders.</summary>
     public IReadOnlyList<DatacenterId> Degraded { get; init; } = [];
 }
 
@@ -26,6 +26,10 @@ internal sealed class LeaderPlan
     /// <summary>A datacenter gets leaders when it has answered in so many rounds in a row.</summary>
     public const int SteadyRounds = 4;
 
+    /// <summary>For this time, the leaders that have left a degraded datacenter wait for its recovery instead of moving again.</summary>
+    public static readonly TimeSpan RecoveryWait = TimeSpan.FromMinutes(10);
+
+    private readonly Dictionary<DatacenterId, TimeSpan> degradedSince = [];
     private readonly Distances distances = new();
     private Dictionary<string, LoadTrend> trends = [];
     private Dictionary<DatacenterId, int> roundsUp = [];
@@ -37,6 +41,8 @@ internal sealed class LeaderPlan
         roundsUp = round.Answering.ToDictionary(static one => one, one => roundsUp.GetValueOrDefault(one) + 1);
         trends = round.Keyspaces.Where(static one => one.LeaderPolicy == LeaderPolicy.Auto)
             .ToDictionary(static one => one.Group, one => trends.GetValueOrDefault(one.Group) ?? new());
+        var awaited = FindAwaited(round, now);
+        round = round with { Keyspaces = [.. round.Keyspaces.Where(one => !WaitsFor(awaited, one))] };
         var leaders = round.Leaders.ToLookup(static leader => leader.Shard.Keyspace);
         ObserveLoads(round, leaders, now);
         var (moves, spread) = (new List<LeaderMove>(), new List<KeyspaceDescriptor>());
@@ -61,6 +67,27 @@ internal sealed class LeaderPlan
         var totals = spread.SelectMany(one => leaders[one.Group]).CountBy(static at => at.Datacenter).ToDictionary();
         return [.. moves, .. spread.SelectMany(keyspace => Spread(keyspace, leaders[keyspace.Group], totals))];
     }
+
+    private List<DatacenterId> FindAwaited(LeaderRound round, TimeSpan now)
+    {
+        foreach (var healthy in round.Answering)
+        {
+            degradedSince.Remove(healthy);
+        }
+
+        foreach (var degraded in round.Degraded)
+        {
+            degradedSince.TryAdd(degraded, now);
+        }
+
+        return [.. degradedSince.Where(one => now - one.Value < RecoveryWait).Select(static one => one.Key)];
+    }
+
+    // Without a target, the leaders may belong anywhere. The plan is also new if the ring's leader has left the degraded datacenter.
+    private bool WaitsFor(List<DatacenterId> awaited, KeyspaceDescriptor keyspace) =>
+        trends.GetValueOrDefault(keyspace.Group)?.Target is { } target
+            ? awaited.Contains(target)
+            : keyspace.FullDatacenters.Any(awaited.Contains);
 
     // Leaders count where they are going, so that keyspaces which decide in the same round do not all pick the same datacenter in a tie.
     private void ObserveLoads(LeaderRound round, ILookup<string, ReplicaAddress> leaders, TimeSpan now)

@@ -20,6 +20,9 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
 
     private readonly Lock gate = new();
     private readonly Dictionary<(SessionId, SessionSequence), (double Position, long AskedAt)> places = [];
+
+    // The refused writes that have shown their caller's timeout, so that their last attempts are not taken for those of an earlier client.
+    private readonly Dictionary<(SessionId, SessionSequence), long> timed = [];
     private volatile bool isOn;
     private double rate;
     private int maxPlaces;
@@ -58,6 +61,8 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
                 (front, end, refusedAt) = (SavedSeconds * rate, 0, null);
                 places.Clear();
                 places.TrimExcess();
+                timed.Clear();
+                timed.TrimExcess();
             }
 
             isOn = bytesPerSecond is not null;
@@ -66,6 +71,14 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
                 if (time.GetElapsedTime(place.AskedAt) > KeptFor)
                 {
                     places.Remove(write);
+                }
+            }
+
+            foreach (var (write, askedAt) in timed)
+            {
+                if (time.GetElapsedTime(askedAt) > KeptFor)
+                {
+                    timed.Remove(write);
                 }
             }
         }
@@ -79,10 +92,11 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
     /// <param name="timeout">The timeout of the request.</param>
     public Rejected? Admit(SessionId session, SessionSequence sequence, long bytes, bool isUrgent, TimeSpan timeout = default)
     {
-        // A turn that comes after the caller has given up is wasted. Under overload, nearly all turns would be.
-        var longestWait = timeout > LongestAttempt ? Math.Min(timeout.TotalSeconds, LongestLineSeconds) : LongestLineSeconds;
         lock (gate)
         {
+            // A turn that comes after the caller has given up is wasted. Under overload, nearly all turns would be.
+            var isTimed = timed.Remove((session, sequence)) || timeout > LongestAttempt;
+            var longestWait = isTimed ? Math.Min(timeout.TotalSeconds, LongestLineSeconds) : LongestLineSeconds;
             Advance();
             var hasPlace = places.Remove((session, sequence), out var place);
             var position = hasPlace ? place.Position : end;
@@ -101,6 +115,10 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
             if (hasPlace)
             {
                 places[(session, sequence)] = (position, countedAt);
+            }
+            else if (isTimed && timed.Count < maxPlaces)
+            {
+                timed[(session, sequence)] = countedAt;
             }
 
             refusedAt = countedAt;

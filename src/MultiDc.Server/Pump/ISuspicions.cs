@@ -19,4 +19,7 @@ internal interface ISuspicions
 
     /// <summary>True if a silo of the datacenter is late with its answer, or none is connected.</summary>
     bool IsSuspected(DatacenterId datacenter);
+
+    /// <summary>True if a majority of the datacenters, which reach each other quickly, get very late answers from this one.</summary>
+    bool IsCongested(DatacenterId datacenter);
 }

@@ -12,6 +12,12 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     private const int FirstPauseTimeouts = 3;
     private const int LongestPauseTimeouts = 96;
 
+    // An election timer runs for up to two timeouts.
+    private const int IgnoredTimeouts = 2;
+
+    private readonly LaggingFollowers lagging = new(node, members, setup.Node.ElectionTimeoutTicks);
+    private ReplicaId ignored;
+    private int ignoredTicksLeft;
     private int pauseTimeouts;
     private long ticksSinceAttempt;
     private int ticksUnderDegradedLeader;
@@ -24,6 +30,13 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
 
     private bool MayAttempt => TimeoutsSinceAttempt >= pauseTimeouts;
 
+    /// <summary>
+    /// True if the message must be dropped. With leader leases, each answered heartbeat renews the follower's promise not to vote, so the
+    /// only safe way to leave a slow leader is to stop listening until the promise has expired.
+    /// </summary>
+    public bool Ignores(RaftMessage message) =>
+        ignoredTicksLeft > 0 && message.From == ignored && message is AppendRequest or HeartbeatRequest or QuiesceRequest;
+
     public void CountTicks(int ticks)
     {
         if (setup.Suspicions is not { } suspicions)
@@ -34,6 +47,8 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         var own = suspicions.Fitness;
         node.CampaignsLast = own != Fitness.Healthy;
         ticksSinceAttempt += ticks;
+        ignoredTicksLeft = Math.Max(0, ignoredTicksLeft - ticks);
+        lagging.CountTicks(ticks);
         if (node.Role != RaftRole.Leader)
         {
             WatchLeader(suspicions, ticks);
@@ -41,10 +56,6 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         else if (own == Fitness.Degraded)
         {
             HandOver();
-        }
-        else if (!node.Configuration.Witnesses.IsEmpty)
-        {
-            LeaveOutDegradedFollowers();
         }
     }
 
@@ -70,18 +81,6 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         }
     }
 
-    // With witnesses, a commit waits for every full replica that is present. A degraded one is treated like one that is down.
-    private void LeaveOutDegradedFollowers()
-    {
-        foreach (var voter in node.Configuration.Voters)
-        {
-            if (members.Of(voter) == Fitness.Degraded)
-            {
-                node.ReportGone(voter);
-            }
-        }
-    }
-
     private void WatchLeader(ISuspicions suspicions, int ticks)
     {
         if (setup.Members.DatacenterOf(node.Leader) is not { } datacenter)
@@ -97,12 +96,23 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
             PumpLog.Suspected(setup.Logger, setup.Sender.Address, datacenter);
             node.ForgetLeader();
         }
-        else if (ticksUnderDegradedLeader > setup.Node.ElectionTimeoutTicks && MayAttempt)
+        else if (MayAttempt && (ticksUnderDegradedLeader > setup.Node.ElectionTimeoutTicks || suspicions.IsCongested(datacenter)))
         {
-            // The handover has failed.
-            NoteAttempt();
-            PumpLog.Suspected(setup.Logger, setup.Sender.Address, datacenter);
-            node.ForgetSlowLeader();
+            // The handover has failed, or it would wait in the same queue as everything else.
+            LeaveSlowLeader(datacenter);
         }
+    }
+
+    private void LeaveSlowLeader(DatacenterId datacenter)
+    {
+        NoteAttempt();
+        PumpLog.Suspected(setup.Logger, setup.Sender.Address, datacenter);
+        if (setup.Node.Lease is not null)
+        {
+            ignored = node.Leader;
+            ignoredTicksLeft = IgnoredTimeouts * setup.Node.ElectionTimeoutTicks;
+        }
+
+        node.ForgetSlowLeader();
     }
 }

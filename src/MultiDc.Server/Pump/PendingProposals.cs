@@ -13,6 +13,7 @@ internal sealed class PendingProposals(TimeProvider time)
 
     // Only the writes of one term. The log may have lost those of earlier terms, so a retry must not wait for them.
     private readonly Dictionary<WriteId, (ProposeRequest Request, long ProposedAt, int InProgress)> writes = [];
+    private readonly Dictionary<Guid, ProposeRequest> openings = [];
     private Term writesTerm;
     private WriteWindow window = new();
 
@@ -24,17 +25,17 @@ internal sealed class PendingProposals(TimeProvider time)
     /// <summary>False if a further write would wait too long behind the open ones.</summary>
     public bool HasRoomIn(Term term) => term != writesTerm || window.HasRoom(writes.Count);
 
-    /// <summary>Attaches a retry to the open proposal of the same write. False if this term has none.</summary>
-    public bool TryJoin(WriteId write, ProposeRequest retry, Term term)
+    /// <summary>Attaches a retry to the open proposal of the same write or session opening. False if this term has none.</summary>
+    public bool TryJoin(ProposeRequest retry, Term term)
     {
-        if (term != writesTerm || !writes.TryGetValue(write, out var open))
+        if (term != writesTerm || FindOriginal(retry) is not { } original)
         {
             return false;
         }
 
         // Each retry holds a copy of the value, so only the latest is kept.
-        open.Request.Retry?.Complete(new(new Unknown("the write is not committed yet, and a later attempt waits for it")));
-        open.Request.Retry = retry;
+        original.Retry?.Complete(new(new Unknown("the write is not committed yet, and a later attempt waits for it")));
+        original.Retry = retry;
         return true;
     }
 
@@ -53,13 +54,17 @@ internal sealed class PendingProposals(TimeProvider time)
         if (id.Term != writesTerm)
         {
             writesTerm = id.Term;
-            writes.Clear();
+            ForgetRetryTargets();
             window = new();
         }
 
         if (request.Write is { } write)
         {
             writes[write] = (request, time.GetTimestamp(), writes.Count + 1);
+        }
+        else if (request.OpeningId is { } opening)
+        {
+            openings[opening] = request;
         }
     }
 
@@ -70,6 +75,10 @@ internal sealed class PendingProposals(TimeProvider time)
             if (request.Write is { } write && request.ProposedAs!.Value.Term == writesTerm && writes.Remove(write, out var open))
             {
                 window.Note(time.GetElapsedTime(open.ProposedAt), open.InProgress, request.WaitingBytes);
+            }
+            else if (request.OpeningId is { } opening && request.ProposedAs!.Value.Term == writesTerm)
+            {
+                openings.Remove(opening);
             }
 
             request.Complete(request.ProposedAs == applied.Id
@@ -87,13 +96,13 @@ internal sealed class PendingProposals(TimeProvider time)
         }
 
         byIndex.Clear();
-        writes.Clear();
+        ForgetRetryTargets();
     }
 
     /// <summary>A snapshot has replaced the entries up to this index, so the outcome of their proposals is unknown.</summary>
     public void ForgetUpTo(LogIndex index)
     {
-        writes.Clear();
+        ForgetRetryTargets();
         foreach (var (at, request) in InOrder().Where(one => one.Key <= index.Value))
         {
             byIndex.Remove(at);
@@ -109,7 +118,23 @@ internal sealed class PendingProposals(TimeProvider time)
         }
 
         byIndex.Clear();
+        ForgetRetryTargets();
+    }
+
+    private ProposeRequest? FindOriginal(ProposeRequest retry)
+    {
+        if (retry.Write is { } write)
+        {
+            return writes.GetValueOrDefault(write).Request;
+        }
+
+        return retry.OpeningId is { } opening ? openings.GetValueOrDefault(opening) : null;
+    }
+
+    private void ForgetRetryTargets()
+    {
         writes.Clear();
+        openings.Clear();
     }
 
     private KeyValuePair<ulong, ProposeRequest>[] InOrder() => [.. byIndex.OrderBy(static one => one.Key)];

@@ -41,6 +41,9 @@ internal sealed class PumpKeepalive(ReplicaPumpSetup setup, SiloLoad load, RaftN
     /// <summary>True if the current write does not count as stuck yet.</summary>
     public bool ExcusesWrite => Volatile.Read(ref writeTicks) < StuckTimeouts * timeoutTicks;
 
+    /// <summary>True if the current write has outlasted a tick.</summary>
+    public bool IsWriteSlow => Volatile.Read(ref writeTicks) > 0 && !write.IsCompleted;
+
     public void BeginRound() => isInRound = true;
 
     public void EndRound()

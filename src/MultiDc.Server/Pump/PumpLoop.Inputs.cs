@@ -94,17 +94,25 @@ internal sealed partial class PumpLoop
         {
             foreach (var member in members)
             {
-                Node.ReportQueued(member, member != Node.Id && setup.Transport.HasQueued(setup.Sender, member));
+                Node.ReportQueued(member, member != Node.Id && HasQueued(member));
             }
         }
     }
 
+    private bool HasQueued(ReplicaId member) => Fitness.IsWriting(member) || setup.Transport.HasQueued(setup.Sender, member);
+
     private void TakeMessage(RaftMessage message)
     {
         ObserveTime();
-        if (message is SnapshotRequest snapshot && !Arrivals.TakeWithoutState(snapshot))
+        if (suspicion.Ignores(message) || (message is SnapshotRequest snapshot && !Arrivals.TakeWithoutState(snapshot)))
         {
             return;
+        }
+
+        // The next tick would be too late: the node would take the appends for lost, and send no more until they are written.
+        if (message is HeartbeatResponse && Fitness.IsWriting(message.From))
+        {
+            Node.ReportQueued(message.From, hasQueued: true);
         }
 
         Node.Step(message);

@@ -14,14 +14,14 @@ internal sealed partial class PumpLoop
     // A retry appends nothing. A second entry would be as late as the first, and add to the load that delays it.
     private ValueTask ProposeUnlessRetryAsync(ProposeRequest request)
     {
-        if (Node.Role == RaftRole.Leader && request.Write is { } write)
+        if (Node.Role == RaftRole.Leader)
         {
-            if (stateMachine.HasDecided(write.Session, write.Sequence))
+            if (request.Write is { } write && stateMachine.HasDecided(write.Session, write.Sequence))
             {
                 return AnswerFromSessionAsync(request, write);
             }
 
-            if (proposals.TryJoin(write, request, Node.Term))
+            if (proposals.TryJoin(request, Node.Term))
             {
                 return ValueTask.CompletedTask;
             }

@@ -32,6 +32,9 @@ internal abstract class ProposeRequest : PumpRequest
     /// <summary>Null if the proposal needs an entry of its own even when it repeats an earlier one.</summary>
     public WriteId? Write { get; init; }
 
+    /// <inheritdoc cref="Grains.OpenSessionRequest.OpeningId"/>
+    public Guid? OpeningId { get; init; }
+
     /// <summary>True if it ends a transaction, so that refusing it would only keep keys held.</summary>
     public bool EndsTransaction { get; init; }
 

@@ -26,6 +26,21 @@ internal sealed partial class ReplicaPump
         WriteCommand? command = null) =>
         ProposeAsync(_ => loop.Clock.Propose(payload), patience, trace, payload.Length, hasPriority, command);
 
+    /// <summary>Proposes a new session. An attempt with the id of an open proposal joins it, and gets the same session.</summary>
+    public Task<ApplyResult> ProposeOpeningAsync(Guid? openingId, TimeSpan patience, bool hasPriority)
+    {
+        var payload = KeyValueCommandCodec.Encode(OpenSessionCommand.Instance);
+        var request = new ProposeAlone(_ => loop.Clock.Propose(payload))
+        {
+            GivenUpAt = GivenUpAt(patience),
+            WaitingBytes = payload.Length,
+            HasPriority = hasPriority,
+            OpeningId = openingId,
+        };
+        HandIn(request);
+        return request.Result;
+    }
+
     /// <summary>Proposes a command whose result is returned together with others.</summary>
     /// <param name="payload">The command.</param>
     /// <param name="patience">The time after which the caller waits no more, so that the command is not proposed. Null: no limit.</param>

@@ -33,6 +33,7 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
         if (setup.Suspicions is { } suspicions)
         {
             setup.Sender.ReadFitness = () => suspicions.Fitness;
+            setup.Sender.IsWriting = () => loop.Keepalive is { IsWriteSlow: true };
         }
     }
 
@@ -134,7 +135,7 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
     public void LearnOpening(ReplicaId member, ReplicaFrame frame)
     {
         loop.Probes.Learn(member, frame);
-        loop.Fitness.Learn(member, frame.Fitness);
+        loop.Fitness.Learn(member, frame);
         loop.BacklogNeeds?.Hear(member, frame);
         loop.WatchesOfOthers.Add(new(frame.WatchedLengths, frame.WatchedHashes), time);
     }

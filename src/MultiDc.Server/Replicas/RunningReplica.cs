@@ -119,6 +119,11 @@ internal sealed partial class RunningReplica(
 
     public void CheckMembership()
     {
+        foreach (var fromOne in pieces?.Values ?? [])
+        {
+            fromOne.ForgetIdle();
+        }
+
         var status = pump.Status;
         checksWithoutLeader = status.IsQuiesced || HasLeader(status) ? 0 : checksWithoutLeader + 1;
 

@@ -79,7 +79,7 @@ internal sealed class ClientRequests(
     {
         var left = await WaitForLeaderAsync(request.Timeout, isWrite: true, mayPause: false);
         var reply = activation.Running is { } replica
-            ? await replica.Transactions.OpenSessionAsync(left, request.HasPriority)
+            ? await replica.Transactions.OpenSessionAsync(left, request.HasPriority, request.OpeningId)
             : new(null, NotServed);
         CountFailures(IsFailure(reply.Outcome) ? 1 : 0);
         return reply;

@@ -69,11 +69,12 @@ internal sealed class ShardTransactions
         _ => IsPaused(operation) || pump.Open.FindHolders(KeyUse.Of(operation)).Length > 0 ? WriteRoute.Wait : WriteRoute.Propose,
     };
 
-    public async Task<OpenSessionReply> OpenSessionAsync(TimeSpan timeout, bool hasPriority = false)
+    public async Task<OpenSessionReply> OpenSessionAsync(TimeSpan timeout, bool hasPriority = false, Guid? openingId = null)
     {
         try
         {
-            var applied = await ProposeAsync(OpenSessionCommand.Instance, timeout, trace: null, hasPriority);
+            var opening = pump.ProposeOpeningAsync(openingId, timeout, hasPriority);
+            var applied = await setup.AwaitProposal(opening, timeout, setup.Time);
             return new(applied.Session, applied.Result);
         }
         catch (TimeoutException)

@@ -201,6 +201,21 @@ public sealed class MiddleTests
     }
 
     [Fact]
+    public void Leaders_that_have_left_a_slow_middle_wait_for_it_and_return_when_it_has_recovered()
+    {
+        var world = new Triangle(65, 75, 135) { Requests = EqualLoad }.With("abc");
+        Settle(world);
+        world.Degraded = All[..1];
+        world.Elect("bcc");
+        world.Run(8 * Minute);
+        Assert.Equal("bcc", world.Places);
+
+        world.Degraded = [];
+        world.Run(2);
+        Assert.Equal("aaa", world.Places);
+    }
+
+    [Fact]
     public void A_missed_report_moves_no_leader()
     {
         var world = new Triangle(1, 1, 1) { Requests = EqualLoad }.With("abc");

@@ -47,6 +47,19 @@ public sealed class CatchUpThrottleTests : IDisposable
         Assert.Null(throttle.Admit(new(3), new(1), 5_000, isUrgent: false));
     }
 
+    [Fact]
+    public void The_last_attempt_of_such_a_write_is_not_taken_for_that_of_an_earlier_client()
+    {
+        var throttle = new CatchUpThrottle(time, metrics);
+        throttle.Set(1_000, 10);
+        Assert.Null(throttle.Admit(new(1), new(1), 5_000, isUrgent: false));
+        Assert.NotNull(throttle.Admit(new(2), new(1), 5_000, isUrgent: false, TimeSpan.FromSeconds(3)));
+        time.Advance(TimeSpan.FromSeconds(2));
+        Assert.NotNull(throttle.Admit(new(2), new(1), 5_000, isUrgent: false, TimeSpan.FromSeconds(1)));
+        time.Advance(TimeSpan.FromSeconds(3));
+        Assert.Null(throttle.Admit(new(3), new(1), 5_000, isUrgent: false));
+    }
+
     [Theory]
     [InlineData(2, 3)]
     [InlineData(1_000, 9)]

@@ -39,6 +39,25 @@ public sealed class PumpRetryTests : IDisposable
     }
 
     [Fact]
+    public void A_retried_opening_gets_the_same_session_and_another_opening_does_not()
+    {
+        var before = leader.Pump!.Status.Last.Value;
+        var id = Guid.NewGuid();
+        HoldCommits();
+        var first = Open(id);
+        var retry = Open(id);
+        var other = Open(Guid.NewGuid());
+        ReleaseCommits();
+
+        Assert.NotNull(PumpGroup.Done(first).Session);
+        Assert.Equal(PumpGroup.Done(first).Session, PumpGroup.Done(retry).Session);
+        Assert.NotEqual(PumpGroup.Done(first).Session, PumpGroup.Done(other).Session);
+        Assert.Equal(before + 2, leader.Pump.Status.Last.Value);
+
+        Task<ApplyResult> Open(Guid opening) => leader.Pump.ProposeOpeningAsync(opening, TimeSpan.FromMinutes(1), hasPriority: false);
+    }
+
+    [Fact]
     public void A_delayed_copy_does_not_get_the_result_of_a_later_write()
     {
         var put = Writes.Put(session, 1, "k", "v");

@@ -51,7 +51,7 @@ public sealed class ReserveTests
     {
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var serializer = services.GetRequiredService<Serializer>();
-        Assert.Equal("20E8800000000000000000C1010103E0", Hex(new OpenSessionRequest(default) { HasPriority = true }));
+        Assert.Equal("20E8800000000000000000C1010103C101E0", Hex(new OpenSessionRequest(default) { HasPriority = true }));
         Assert.Equal(
             "20E820E80001E021E80001E0C101810000000000000000C101C101C10101030101C101E0",
             Hex(new WriteRequest(default, default, null!, default) { HasPriority = true }));

@@ -119,6 +119,45 @@ public sealed class HealthMonitorTests
         Assert.Equal(["a"], silos.Blamed);
     }
 
+    [Theory]
+    [InlineData("a b c", "b c", true)]
+    [InlineData("a b c", "b", false)]
+    [InlineData("a b c d e", "b c d", true)]
+    [InlineData("a b c d e", "b c", false)]
+    public void A_datacenter_is_congested_before_its_own_verdict_if_a_majority_gets_late_answers(string all, string late, bool isCongested)
+    {
+        var silos = new MonitoredSilos(all)
+        {
+            Delay = (from, to) => (from == "a" && late.Contains(to)) || (to == "a" && late.Contains(from)) ? 400 : 0,
+        };
+        silos.Run(1.5);
+        Assert.Empty(silos.Blamed);
+        Assert.Equal(isCongested, silos["b"].Monitor.IsCongested(new("a")));
+    }
+
+    [Theory]
+    [InlineData(400, "a/a is degraded: its network adds")]
+    [InlineData(0, null)]
+    public void The_others_name_a_congested_silo_whose_verdict_cannot_get_through_but_not_a_dead_one(int lastDelayMs, string? verdict)
+    {
+        var silos = new MonitoredSilos { Delay = (from, to) => from == "a" || to == "a" ? lastDelayMs : 0 };
+        silos.Run(1);
+        silos.Delay = static (from, to) => from == "a" || to == "a" ? null : 0;
+        silos.Run(6);
+        Assert.Equal(verdict, silos["b"].Monitor.Verdicts.SingleOrDefault()?.Describe()[..33]);
+    }
+
+    [Fact]
+    public void Nobody_is_congested_if_all_links_are_slow()
+    {
+        var silos = new MonitoredSilos { Delay = static (_, _) => 400 };
+        for (var i = 0; i < 100; i++)
+        {
+            silos.Run(0.05);
+            Assert.False(silos["b"].Monitor.IsCongested(new("a")));
+        }
+    }
+
     [Fact]
     public void A_silo_that_nobody_reaches_learns_it_from_the_answers_to_its_own_pings()
     {

@@ -120,17 +120,41 @@ public sealed class LeaderSuspicionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_witness_stands_in_for_a_follower_only_while_that_is_degraded(bool isDegraded)
+    public void A_witness_stands_in_only_for_a_degraded_follower_that_lags_by_an_election_timeout(bool isDegraded)
     {
         using var group = new PumpGroup(nodeOptions: Node, witnesses: 1, hasSuspicions: true);
         var leader = group.ElectLeader();
         var session = group.OpenSession(leader);
         group.Followers[0].Suspicions.Fitness = isDegraded ? Fitness.Degraded : Fitness.Doubtful;
         group.Tick(4);
-        using var hold = group.Followers[0].Disk.HoldFlushes();
+
+        // It still answers heartbeats, as a follower with a slow disk does.
+        var slow = group.Followers[0].Id;
+        group.Network.Rule = parcel => parcel.Message is AppendAccepted accepted && accepted.From == slow ? Fate.Drop : Fate.Deliver;
         var write = PumpGroup.Propose(leader, Writes.Put(session, 1, "k", "v"));
-        group.Tick(2);
+        group.Tick(Timeout - 2);
+        Assert.False(write.IsCompleted, "violation: a write that is in only one datacenter was acknowledged");
+        group.Tick(6);
         Assert.Equal(isDegraded, write.IsCompleted);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Followers_replace_a_leader_behind_a_congested_network_without_its_help(bool hasLeases)
+    {
+        using var group = NewGroup(hasLeases ? Node with { Lease = new() { TickNanoseconds = 50_000_000 } } : Node);
+        var leader = group.ElectLeader();
+        var followers = group.Followers;
+        Array.ForEach(followers, follower => follower.Suspicions.Congested.Add(leader.Address.Datacenter));
+        if (hasLeases)
+        {
+            group.Tick(Timeout - 3);
+            Assert.Same(leader, group.Leader);
+        }
+
+        group.Tick(Timeout + 10);
+        Assert.Contains(group.Leader, followers);
     }
 
     [Fact]

@@ -8,9 +8,13 @@ internal sealed class SetSuspicions : ISuspicions
 {
     public HashSet<DatacenterId> Suspected { get; } = [];
 
+    public HashSet<DatacenterId> Congested { get; } = [];
+
     public Fitness Fitness { get; set; }
 
     public bool KeepsLeaders { get; set; }
 
     public bool IsSuspected(DatacenterId datacenter) => Suspected.Contains(datacenter);
+
+    public bool IsCongested(DatacenterId datacenter) => Congested.Contains(datacenter);
 }

@@ -32,6 +32,7 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     private readonly List<PeerWatch> peers = [];
     private TimeSpan? tickedAt;
     private volatile DatacenterId[] suspected = [];
+    private volatile DatacenterId[] congested = [];
     private volatile Degradation[] verdicts = [];
     private volatile HealthReport report = new(settings.Process, default, []);
     private volatile Fitness fitness;
@@ -53,6 +54,17 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     public bool IsStoreHung => report.Delays.IsStoreHung;
 
     public bool IsSuspected(DatacenterId datacenter) => suspected.Contains(datacenter);
+
+    public bool IsCongested(DatacenterId datacenter) => congested.Contains(datacenter);
+
+    /// <summary>True if the link to a silo of another datacenter has stalled repeatedly.</summary>
+    public bool IsUnsteady(DatacenterId datacenter)
+    {
+        lock (gate)
+        {
+            return peers.Exists(watch => watch.Peer.Datacenter == datacenter && watch.Stalls.AreFrequent(tickedAt!.Value));
+        }
+    }
 
     /// <summary>True if another datacenter of a stretched cluster has stopped answering. Its link does not show that.</summary>
     public bool IsSilent(DatacenterId datacenter)
@@ -184,22 +196,54 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
         var slowness = HealthRules.Judge(own, others, answering.Min(static peer => peer.Usual).GetValueOrDefault(), settings);
         state.Observe(slowness, DescribeSurroundings(answering, slowness?.Cause, now), now);
 
-        report = new(settings.Process, own, links) { IsSlow = slowness is not null, Verdict = state.Verdict };
-        verdicts = [.. answering.Select(static peer => peer.Report?.Verdict).Prepend(state.Verdict).OfType<Degradation>()];
+        report = new(settings.Process, own, links)
+        {
+            Silo = settings.Silo,
+            IsSlow = slowness is not null,
+            Verdict = state.Verdict,
+            KeepsLeaders = state.IsOverloaded || !settings.Options.AvoidDegradedSilos,
+        };
+        DatacenterId[] congestion = [.. CongestionRules.Find(report, ViewOtherDatacenters(now), settings)];
+        verdicts = [.. peers.Select(peer => VerdictOn(peer, congestion, now)).Prepend(state.Verdict).OfType<Degradation>()];
         if (settings.Options.AvoidDegradedSilos)
         {
             fitness = state.Fitness;
             keepsLeaders = state.IsOverloaded;
+            congested = congestion;
         }
     }
 
-    // A delay is this silo's own only if all its links have it. Raft's requests and responses use different connections, so a link is as
-    // slow as its slower direction.
+    // A congested silo's own verdict may never get through.
+    private Degradation? VerdictOn(PeerWatch peer, DatacenterId[] congestion, TimeSpan now)
+    {
+        if (congestion.Contains(peer.Peer.Datacenter) && peer.IsOutdated(now) && peer.Report is { } last)
+        {
+            return new(peer.Peer.Datacenter, last.Silo, SlowPart.Network, report.ExcessTo(peer.Peer.Datacenter), report.Delays.Network);
+        }
+
+        return peer.HasAnsweredRecently(now) ? peer.Report?.Verdict : null;
+    }
+
+    private List<PeerView> ViewOtherDatacenters(TimeSpan now)
+    {
+        var views = new List<PeerView>();
+        foreach (var watch in peers)
+        {
+            if (watch.Peer.Datacenter != settings.Datacenter && watch.ReadLateness(now) is { } lateness)
+            {
+                views.Add(new(watch.Peer.Datacenter, lateness, watch.MayBeAlive(now) ? watch.Report : null));
+            }
+        }
+
+        return views;
+    }
+
+    // Raft's requests and responses use different connections, so a link is as slow as its slower direction.
     private LinkDelay[] MeasureLinks(TimeSpan now, out TimeSpan network)
     {
         var hasOtherDatacenters = peers.Exists(watch => watch.Peer.Datacenter != settings.Datacenter);
         var links = new Dictionary<DatacenterId, TimeSpan>();
-        var bothWays = new List<TimeSpan>();
+        var bothWays = new Dictionary<DatacenterId, TimeSpan>();
         foreach (var watch in peers)
         {
             var datacenter = watch.Peer.Datacenter;
@@ -208,15 +252,19 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
                 continue;
             }
 
-            if (!links.TryGetValue(datacenter, out var best) || excess < best)
-            {
-                links[datacenter] = excess;
-            }
-
-            bothWays.Add(HealthRules.Longest(excess, watch.InboundExcess));
+            KeepBest(links, datacenter, excess);
+            KeepBest(bothWays, datacenter, HealthRules.Longest(excess, watch.InboundExcess));
         }
 
-        network = bothWays.DefaultIfEmpty().Min();
+        network = HealthRules.NetworkDelay(bothWays.Values);
         return [.. links.Select(static link => new LinkDelay(link.Key, link.Value))];
+
+        static void KeepBest(Dictionary<DatacenterId, TimeSpan> delays, DatacenterId datacenter, TimeSpan delay)
+        {
+            if (!delays.TryGetValue(datacenter, out var best) || delay < best)
+            {
+                delays[datacenter] = delay;
+            }
+        }
     }
 }

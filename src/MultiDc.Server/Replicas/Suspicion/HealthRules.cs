@@ -56,6 +56,18 @@ internal static class HealthRules
         Slowness Find(SlowPart part, bool isHung) => new(part, own.Of(part), Typical(others, other => other.Delays.Of(part)), isHung);
     }
 
+    /// <summary>
+    /// A delay is a silo's own only if all its links have it. But if the second-best link is worse, callers there pay for the best one
+    /// twice: on the detour to the leader, and in the commit.
+    /// </summary>
+    /// <param name="links">How much later than usual each other datacenter answers.</param>
+    public static TimeSpan NetworkDelay(IEnumerable<TimeSpan> links) => links.Order().ToArray() switch
+    {
+        [] => TimeSpan.Zero,
+        [var only] => only,
+        [var best, var second, ..] => second < 2 * best ? second : 2 * best,
+    };
+
     public static TimeSpan Longest(params ReadOnlySpan<TimeSpan> times)
     {
         var longest = TimeSpan.MinValue;

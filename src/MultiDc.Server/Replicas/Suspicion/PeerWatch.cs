@@ -1,3 +1,4 @@
+using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
 
@@ -17,6 +18,7 @@ internal sealed class PeerWatch(Peer peer, HealthSettings settings)
 
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LateAnswerMemory = TimeSpan.FromSeconds(15);
 
     private readonly FailureDetector detector = new(settings.ElectionTimeout / 3);
     private readonly RecentMax negatedUsual = new(UsualMemory);
@@ -27,6 +29,7 @@ internal sealed class PeerWatch(Peer peer, HealthSettings settings)
     private TimeSpan? dueAt;
     private TimeSpan sentAt;
     private TimeSpan? answeredAt;
+    private TimeSpan lastRoundTrip;
     private bool hasReachedUs;
 
     public Peer Peer => peer;
@@ -48,7 +51,16 @@ internal sealed class PeerWatch(Peer peer, HealthSettings settings)
     /// <summary>How much later than usual our datacenter answers the peer.</summary>
     public TimeSpan InboundExcess { get; private set; }
 
+    /// <summary>The answers that were late, which show whether this silo should relay requests to the peer.</summary>
+    public LinkStalls Stalls { get; private set; } = new();
+
     public bool HasAnsweredRecently(TimeSpan now) => now - answeredAt <= ReportLifetime;
+
+    /// <summary>True if the peer still answers, but so late that its reports are outdated. A dead one's last answer was prompt.</summary>
+    public bool IsOutdated(TimeSpan now) =>
+        now - AskedAt > ReportLifetime && MayBeAlive(now) && lastRoundTrip - Usual > settings.LeastExcess;
+
+    public bool MayBeAlive(TimeSpan now) => now - answeredAt <= LateAnswerMemory;
 
     public bool HasFallenSilent(TimeSpan now) => now - answeredAt > Second;
 
@@ -99,7 +111,11 @@ internal sealed class PeerWatch(Peer peer, HealthSettings settings)
             unanswered.Clear();
             roundTrips = new();
             hasReachedUs = false;
+            Stalls = new();
         }
+
+        lastRoundTrip = now - (unanswered.TryPeek(out var oldest) && oldest < pingSentAt ? oldest : pingSentAt);
+        Stalls.NoteAnswer(lastRoundTrip, Usual, now);
 
         while (unanswered.TryPeek(out var due) && due <= pingSentAt)
         {
@@ -126,13 +142,17 @@ internal sealed class PeerWatch(Peer peer, HealthSettings settings)
         return HealthRules.Longest(roundTrips.Read(now), silence, usual) - usual;
     }
 
+    /// <summary>Like <see cref="ReadExcess"/>, but only for the latest ping.</summary>
+    public TimeSpan? ReadLateness(TimeSpan now) =>
+        HealthRules.Longest(lastRoundTrip, unanswered.TryPeek(out var oldest) ? now - oldest : TimeSpan.Zero) - Usual;
+
     private void Take(HealthReport? report, TimeSpan now)
     {
         Report = report;
         DegradedAt = report?.Verdict is null ? null : DegradedAt ?? now;
 
         // After our own restart, the peer reports the downtime until it has reconnected.
-        var inbound = Array.Find(report?.Links ?? [], link => link.To == settings.Datacenter).Excess;
+        var inbound = report?.ExcessTo(settings.Datacenter) ?? TimeSpan.Zero;
         hasReachedUs |= inbound < settings.LeastExcess;
         InboundExcess = hasReachedUs ? inbound : TimeSpan.Zero;
     }

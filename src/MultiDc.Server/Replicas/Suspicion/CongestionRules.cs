@@ -1,0 +1,52 @@
+using MultiDc.Server.Basics;
+
+namespace MultiDc.Server.Replicas.Suspicion;
+
+/// <summary>What a silo sees of another silo at this moment.</summary>
+/// <param name="Datacenter">The other silo's datacenter.</param>
+/// <param name="Lateness">How much later than usual it answers.</param>
+/// <param name="Report">Its latest report. Null if that is old, and from silos up to release 0.5.0.</param>
+internal readonly record struct PeerView(DatacenterId Datacenter, TimeSpan Lateness, HealthReport? Report);
+
+/// <summary>
+/// Finds a datacenter whose network is so slow that the others must not wait for its own verdict. That verdict and the handover would
+/// travel through the same queue, and arrive after the callers' leases have ended.
+/// </summary>
+internal static class CongestionRules
+{
+    private const int CongestedFactor = 2;
+
+    /// <summary>Returns the congested datacenters. Those that are down count too.</summary>
+    /// <param name="own">This silo's report.</param>
+    /// <param name="peers">The silos of other datacenters that have ever answered.</param>
+    /// <param name="settings">The silo's timing.</param>
+    public static IEnumerable<DatacenterId> Find(HealthReport own, IReadOnlyList<PeerView> peers, HealthSettings settings)
+    {
+        var limit = CongestedFactor * settings.LeastExcess;
+        if (own.Verdict is not null || !Array.Exists(own.Links, link => link.Excess > limit))
+        {
+            yield break;
+        }
+
+        var datacenters = peers.ToLookup(static peer => peer.Datacenter);
+        foreach (var suspect in datacenters.Where(silos => own.ExcessTo(silos.Key) > limit && silos.All(IsLate)))
+        {
+            // If the leaders have just left another datacenter, they may have brought the congestion with them.
+            var others = peers.Where(peer => peer.Datacenter != suspect.Key).ToList();
+            if (suspect.Any(static peer => peer.Report is { KeepsLeaders: true }) || others.Exists(HasJustRecovered))
+            {
+                continue;
+            }
+
+            var agreeing = others.Where(peer => !IsLate(peer) && peer.Report?.ExcessTo(suspect.Key) > limit);
+            if (2 * (agreeing.DistinctBy(static peer => peer.Datacenter).Count() + 1) > datacenters.Count + 1)
+            {
+                yield return suspect.Key;
+            }
+        }
+
+        bool IsLate(PeerView peer) => peer.Lateness > settings.LeastExcess;
+
+        static bool HasJustRecovered(PeerView peer) => peer.Report?.Verdict is not null;
+    }
+}
