@@ -14,10 +14,25 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [Trait("Tier", "cluster")]
     public async Task Fixed_seeds_of_every_scenario_find_no_violation()
     {
-        // Seed 47 is one of the known failures in the simulator's README.
-        var counts = await world.SweepAsync(1, 46) + await world.SweepAsync(48, 2);
+        var counts = await world.SweepAsync(1, 49);
         AssertReached(counts, [.. Enum.GetNames<Scenario>(), "BecameDegraded", "CallRelayed", "MovePlanned"]);
     }
+
+    [Theory]
+    [InlineData(95)] // A renewal needs four flushes.
+    [InlineData(133)] // The handover waits in a congested link, with leader leases.
+    [InlineData(142)] // Slow answers look lost, and large writes are sent again through another gateway.
+    [InlineData(255)] // Only the clients' links flap.
+    [InlineData(397)] // The catch-up throttle outlasts an overload.
+    [InlineData(428)] // A congested link in a stretched cluster.
+    [InlineData(507)] // The local relay has the same flapping link as the client.
+    [InlineData(641)] // One link is congested, and the other nearly so.
+    [InlineData(645)] // Slow writes run out of sessions.
+    [InlineData(793)] // The leader plan moves leaders a second time.
+    [InlineData(1245)] // A follower's slow flush looks like a lost append.
+    [InlineData(1612)] // Calls keep using a gateway that stutters.
+    public async Task A_seed_that_once_failed_finds_no_violation(int seed) =>
+        Assert.StartsWith("no violation", await world.RunAsync(["run", "--seed", $"{seed}"]), StringComparison.Ordinal);
 
     [Fact]
     [Trait("Tier", "long")]

@@ -9,12 +9,20 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
     private static readonly TimeSpan LongestGap = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Reaction = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan Prompt = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan ElectionTimeout = TimeSpan.FromMilliseconds(600);
     private static readonly TimeSpan PromptOnSlowDisks = TimeSpan.FromSeconds(3.1);
     private static readonly TimeSpan ThroughputWindow = TimeSpan.FromSeconds(10);
 
     private readonly AvailabilityPlan plan = world.Plan;
     private readonly Call[] calls =
         [.. world.Calls.Where(call => call.Kind != CallKind.HeavyPut && healthy.Any(client => client.Site == call.Site))];
+
+    // With a witness, a write is in two datacenters only if it waits for the sick one. It does so for up to an election timeout.
+    private bool NeedsSickReplica =>
+        plan is { Scenario: Scenario.OneSickDatacenter, Layout.Shape: ReplicaShape.TwoAndWitness, Fault.Site: 0 or 1 };
+
+    // A bad link also delays the witness, and the handover to a replica that has fallen behind.
+    private TimeSpan LimitWithSickReplica => plan.Fault.Kind <= GrayFaultKind.Paused ? Prompt + ElectionTimeout : LongestGap;
 
     public void Check()
     {
@@ -79,10 +87,11 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
         }
     }
 
-    private void RequireLatency(string check, double share, TimeSpan limit, TimeSpan from, TimeSpan to)
+    private void RequireLatency(string check, double share, TimeSpan usual, TimeSpan from, TimeSpan to)
     {
         foreach (var kind in calls.Where(call => call.Start >= from && call.Start < to).GroupBy(static call => call.Kind))
         {
+            var limit = kind.Key == CallKind.Put && NeedsSickReplica ? LimitWithSickReplica : usual;
             var prompt = kind.Count(call => call.HasSucceeded && call.Duration <= limit);
             if (prompt < share * kind.Count())
             {

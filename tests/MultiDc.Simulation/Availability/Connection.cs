@@ -10,10 +10,10 @@ internal sealed class Connection : IDisposable
     private readonly TcpStream replies;
     private readonly CancellationTokenSource closed = new();
 
-    public Connection(AvailabilityWorld world, Machine from, Machine to)
+    public Connection(AvailabilityWorld world, Machine from, Machine to, Action hear)
     {
         requests = new(world, from, to, IsBlocked);
-        replies = new(world, to, from, IsBlocked);
+        replies = new(world, to, from, IsBlocked) { Progressed = hear };
         Lost = closed.Token;
 
         bool IsBlocked() => world.Blocks?.Invoke(from, to) == true;

@@ -11,6 +11,7 @@ internal sealed class ModelGateway
     private readonly AvailabilityWorld world;
     private readonly Machine owner;
     private readonly LeastRoundTrip least = new();
+    private readonly SilenceWatch silence;
     private bool hasAnswered;
 
     public ModelGateway(AvailabilityWorld world, Machine owner, Silo silo)
@@ -18,7 +19,8 @@ internal sealed class ModelGateway
         this.world = world;
         this.owner = owner;
         Silo = silo;
-        Connection = new(world, owner, silo.Machine);
+        silence = new(owner);
+        Connection = new(world, owner, silo.Machine, silence.NoteBytes);
         silo.Machine.Killed += () => owner.After(world.Plan.Layout.RoundTrip(owner.Site, silo.Machine.Site) / 2, Close);
         owner.After(world.Random.Between(TimeSpan.Zero, Options.PingInterval), () => world.Watch(PingAsync()));
     }
@@ -34,6 +36,8 @@ internal sealed class ModelGateway
 
     public bool IsUp { get; private set; }
 
+    public bool IsSteady => silence.IsSteady;
+
     public TimeSpan? RoundTripTime { get; private set; }
 
     public TimeSpan? Distance => least.Value;
@@ -46,6 +50,7 @@ internal sealed class ModelGateway
         {
             var sentAt = world.Now;
             var next = Task.Delay(Options.PingInterval, owner);
+            silence.NotePing();
             var ping = Connection.CallAsync(0, () => Task.FromResult(Silo.Describe())).WaitAsync(Connection.Lost);
             await WaitWhileBytesArriveAsync(ping);
             if (IsUp != ping.IsCompletedSuccessfully)
@@ -59,6 +64,7 @@ internal sealed class ModelGateway
                 hasAnswered = true;
                 System = await ping;
                 var took = world.Now - sentAt;
+                silence.NoteAnswer(Distance);
                 least.Add(took);
                 RoundTripTime = ((7 * (RoundTripTime ?? took)) + took) / 8;
             }
@@ -89,7 +95,7 @@ internal sealed class ModelGateway
         IsUp = false;
         if (!Silo.Machine.IsKilled)
         {
-            Connection = new(world, owner, Silo.Machine);
+            Connection = new(world, owner, Silo.Machine, silence.NoteBytes);
         }
 
         closing.Dispose();

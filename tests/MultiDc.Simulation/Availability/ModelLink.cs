@@ -36,6 +36,8 @@ internal sealed class ModelLink : IDatacenterLink
 
     public bool IsUp => IsWithinCluster || Chosen.IsUp;
 
+    public bool IsSteady => Array.TrueForAll(Clients, static gateway => gateway.IsSteady);
+
     public TimeSpan? RoundTripTime => IsWithinCluster ? null : Chosen.RoundTripTime;
 
     public TimeSpan? Distance => Chosen.Distance;
@@ -44,9 +46,12 @@ internal sealed class ModelLink : IDatacenterLink
 
     public CancellationToken Lost => IsWithinCluster ? CancellationToken.None : Chosen.Connection.Lost;
 
-    private ModelGateway Chosen => Clients[choice.Choose(isUp, static _ => true)];
+    private ModelGateway Chosen =>
+        Clients[choice.Choose(isUp, static _ => true, index => Clients[index] is { IsUp: true, IsSteady: true })];
 
     public void NoteUnanswered() => choice.NoteUnanswered(isUp);
+
+    public void NoteLateAnswer() => choice.NoteLateAnswer();
 
     public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey

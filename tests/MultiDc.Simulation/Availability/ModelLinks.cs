@@ -30,7 +30,5 @@ internal sealed class ModelLinks : IDatacenterLinks
     public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link) =>
         links.TryGetValue(datacenter, out link);
 
-    private ModelLink? FindRelay(DatacenterId target) => Direct
-        .Where(link => link.Datacenter != target && link.IsUp && link.System?.Reached.Contains(target) == true)
-        .MinBy(link => link.Datacenter == Local ? TimeSpan.Zero : link.RoundTripTime);
+    private Relay? FindRelay(DatacenterId target) => RelayChoice.Find(Direct, target, Local);
 }

@@ -89,6 +89,7 @@ internal sealed class Silo : ITickSource, IDisposable
         [.. Links.Direct.Where(link => link.IsUp && !Health.IsSilent(link.Datacenter)).Select(static link => link.Datacenter)])
     {
         Protocol = SiloTopology.Protocol,
+        Unsteady = [.. world.Plan.Layout.Datacenters.Where(Health.IsUnsteady)],
     };
 
     public IDisposable Register(Action tick)

@@ -16,6 +16,8 @@ internal sealed class TcpStream(AvailabilityWorld world, Machine from, Machine t
     /// <summary>When bytes last passed through it.</summary>
     public TimeSpan LastProgress { get; private set; } = world.Now;
 
+    public Action? Progressed { get; init; }
+
     public void Send(long bytes, Action arrive)
     {
         if (isClosed || from.IsKilled)
@@ -71,7 +73,7 @@ internal sealed class TcpStream(AvailabilityWorld world, Machine from, Machine t
             taken += part;
         }
 
-        LastProgress = world.Now;
+        NoteProgress();
         return taken;
     }
 
@@ -86,6 +88,12 @@ internal sealed class TcpStream(AvailabilityWorld world, Machine from, Machine t
         return lastArrival = arrival > lastArrival ? arrival : lastArrival;
     }
 
+    private void NoteProgress()
+    {
+        LastProgress = world.Now;
+        Progressed?.Invoke();
+    }
+
     private void Wait(TimeSpan delay)
     {
         isWaiting = true;
@@ -96,7 +104,7 @@ internal sealed class TcpStream(AvailabilityWorld world, Machine from, Machine t
     {
         if (!isClosed)
         {
-            LastProgress = world.Now;
+            NoteProgress();
             to.Run(arrive);
         }
     }
