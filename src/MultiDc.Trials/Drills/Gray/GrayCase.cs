@@ -19,6 +19,12 @@ internal sealed class GrayCase(GrayFault fault, string[] stores, GrayGrains? gra
         if (options.WarmUpSeconds > 0)
         {
             await Task.WhenAll(stage.WaitAsync(TimeSpan.FromSeconds(options.WarmUpSeconds)), CalmMachine.WaitAsync(stage));
+
+            // A cold silo on a small machine can pause for long enough to be degraded, and would then give up its leaders before the fault.
+            if (!await stage.Observers[observer].AskAsync(new AwaitRecoveredOrder(), stage.Stop))
+            {
+                stage.Tell("a silo is degraded before the fault begins, so the machine is probably too busy for this drill");
+            }
         }
 
         await Task.WhenAll(stores.Select(leaders.GatherAsync));

@@ -22,6 +22,9 @@ internal sealed record GatherLeadersOrder(string Keyspace) : Order;
 /// <summary>Returns the seconds until <c>multidc status</c> calls a datacenter degraded, or null if it does not in time.</summary>
 internal sealed record AwaitDegradedOrder(string Datacenter, int Seconds) : Order<double?>;
 
+/// <summary>Waits until <c>multidc status</c> names no slow silo. Returns false if it keeps doing so.</summary>
+internal sealed record AwaitRecoveredOrder : Order<bool>;
+
 /// <summary>Returns the status of the local member of etcd.</summary>
 internal sealed record EtcdStatusOrder : Order<EtcdStatus>;
 
@@ -63,6 +66,8 @@ internal sealed class GrayPart(DrillSurroundings surroundings) : IDrillPart
                 return Answer.Done;
             case AwaitDegradedOrder wait:
                 return wait.Answer(await new StatusPoll(surroundings, time).UntilDegradedAsync(wait.Datacenter, wait.Seconds, stop));
+            case AwaitRecoveredOrder recovery:
+                return recovery.Answer(await new StatusPoll(surroundings, time).UntilRecoveredAsync(stop));
             case EtcdStatusOrder status:
                 return status.Answer(await Etcd.GetStatusAsync());
             case EtcdHandOverOrder handOver:

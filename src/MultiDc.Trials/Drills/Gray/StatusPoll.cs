@@ -9,6 +9,8 @@ namespace MultiDc.Trials.Drills.Gray;
 /// <summary>Runs <c>multidc status</c> once per second, with this process's client, because new processes would be a load too.</summary>
 internal sealed class StatusPoll(DrillSurroundings surroundings, TimeProvider time)
 {
+    private static readonly TimeSpan LongestRecovery = TimeSpan.FromSeconds(130);
+
     public static bool NamesDegraded(string output, string datacenter) =>
         Regex.IsMatch(output, $@"\b{Regex.Escape(datacenter)}(/\S+)? is degraded");
 
@@ -38,6 +40,23 @@ internal sealed class StatusPoll(DrillSurroundings surroundings, TimeProvider ti
                 return null;
             }
         }
+    }
+
+    /// <summary>Returns false if a silo is still degraded or recovering after the longest probation.</summary>
+    public async Task<bool> UntilRecoveredAsync(CancellationToken stop)
+    {
+        var startedAt = time.GetTimestamp();
+        while (Regex.IsMatch(await RunAsync(stop), " is (degraded|recovering): "))
+        {
+            if (time.GetElapsedTime(startedAt) > LongestRecovery)
+            {
+                return false;
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(1), time, stop);
+        }
+
+        return true;
     }
 
     private async Task<string> RunAsync(CancellationToken stop)
