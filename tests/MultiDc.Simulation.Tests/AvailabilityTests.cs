@@ -25,12 +25,14 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(255)] // Only the clients' links flap.
     [InlineData(397)] // The catch-up throttle outlasts an overload.
     [InlineData(428)] // A congested link in a stretched cluster.
+    [InlineData(451)] // Beside a witness, the only successor needs more than an election timeout to catch up.
     [InlineData(507)] // The local relay has the same flapping link as the client.
     [InlineData(641)] // One link is congested, and the other nearly so.
     [InlineData(645)] // Slow writes run out of sessions.
     [InlineData(793)] // The leader plan moves leaders a second time.
     [InlineData(1245)] // A follower's slow flush looks like a lost append.
     [InlineData(1612)] // Calls keep using a gateway that stutters.
+    [InlineData(5000464)] // With leader leases, four followers begin to ignore their leader at different times.
     public async Task A_seed_that_once_failed_finds_no_violation(int seed) =>
         Assert.StartsWith("no violation", await world.RunAsync(["run", "--seed", $"{seed}"]), StringComparison.Ordinal);
 

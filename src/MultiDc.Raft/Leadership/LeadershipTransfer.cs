@@ -9,7 +9,7 @@ internal sealed class LeadershipTransfer(int electionTimeoutTicks)
     /// <summary>The number of election timeouts until the next attempt after a transfer that was given up.</summary>
     private const int RetryTimeouts = 20;
 
-    private int ticks;
+    private int ticksLeft;
     private int ticksUntilMove = SettledTimeouts * electionTimeoutTicks;
 
     /// <summary>The next leader; <see cref="ReplicaId.None"/> if no transfer is under way.</summary>
@@ -26,7 +26,11 @@ internal sealed class LeadershipTransfer(int electionTimeoutTicks)
     /// <summary>Whether the leader may begin a transfer without being asked.</summary>
     public bool MayMove => ticksUntilMove == 0 && !IsUnderWay;
 
-    public void Begin(ReplicaId target) => (Target, ticks) = (target, 0);
+    public void Begin(ReplicaId target, int timeouts)
+    {
+        Target = target;
+        ticksLeft = timeouts * electionTimeoutTicks;
+    }
 
     public void End() => Target = ReplicaId.None;
 
@@ -38,7 +42,7 @@ internal sealed class LeadershipTransfer(int electionTimeoutTicks)
     public bool Tick()
     {
         ticksUntilMove = Math.Max(0, ticksUntilMove - 1);
-        if (!IsUnderWay || ++ticks < electionTimeoutTicks)
+        if (!IsUnderWay || --ticksLeft > 0)
         {
             return false;
         }

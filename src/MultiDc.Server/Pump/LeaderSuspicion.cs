@@ -12,11 +12,14 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     private const int FirstPauseTimeouts = 3;
     private const int LongestPauseTimeouts = 96;
 
-    // An election timer runs for up to two timeouts.
-    private const int IgnoredTimeouts = 2;
+    // If a handover fails, the successor probably needs longer to catch up. Beside a witness, it cannot be elected in any other way.
+    private const int RepeatedHandoverTimeouts = 3;
+
+    // An election timer runs for up to two timeouts, and the other followers may begin to ignore the leader up to two timeouts later.
+    private const int IgnoredTimeouts = 4;
 
     private readonly LaggingFollowers lagging = new(node, members, setup.Node.ElectionTimeoutTicks);
-    private ReplicaId ignored;
+    private Term ignoredTerm;
     private int ignoredTicksLeft;
     private int pauseTimeouts;
     private long ticksSinceAttempt;
@@ -28,6 +31,8 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
 
     private long TimeoutsSinceAttempt => ticksSinceAttempt / setup.Node.ElectionTimeoutTicks;
 
+    private bool IsRetry => pauseTimeouts > 0 && TimeoutsSinceAttempt < 2 * LongestPauseTimeouts;
+
     private bool MayAttempt => TimeoutsSinceAttempt >= pauseTimeouts;
 
     /// <summary>
@@ -35,7 +40,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     /// only safe way to leave a slow leader is to stop listening until the promise has expired.
     /// </summary>
     public bool Ignores(RaftMessage message) =>
-        ignoredTicksLeft > 0 && message.From == ignored && message is AppendRequest or HeartbeatRequest or QuiesceRequest;
+        ignoredTicksLeft > 0 && message.Term == ignoredTerm && message is AppendRequest or HeartbeatRequest or QuiesceRequest;
 
     public void CountTicks(int ticks)
     {
@@ -61,8 +66,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
 
     private void NoteAttempt()
     {
-        var isRetry = TimeoutsSinceAttempt < 2 * LongestPauseTimeouts;
-        pauseTimeouts = isRetry ? Math.Clamp(2 * pauseTimeouts, FirstPauseTimeouts, LongestPauseTimeouts) : FirstPauseTimeouts;
+        pauseTimeouts = IsRetry ? Math.Clamp(2 * pauseTimeouts, FirstPauseTimeouts, LongestPauseTimeouts) : FirstPauseTimeouts;
         ticksSinceAttempt = 0;
     }
 
@@ -73,8 +77,9 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
             return;
         }
 
-        if (node.HandOverLeadership(id => members.Of(id) == Fitness.Healthy)
-            || node.HandOverLeadership(id => members.Of(id) == Fitness.Doubtful))
+        var timeouts = IsRetry ? RepeatedHandoverTimeouts : 1;
+        if (node.HandOverLeadership(id => members.Of(id) == Fitness.Healthy, timeouts)
+            || node.HandOverLeadership(id => members.Of(id) == Fitness.Doubtful, timeouts))
         {
             NoteAttempt();
             PumpLog.LeavingDegradedSilo(setup.Logger, setup.Sender.Address);
@@ -109,7 +114,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         PumpLog.Suspected(setup.Logger, setup.Sender.Address, datacenter);
         if (setup.Node.Lease is not null)
         {
-            ignored = node.Leader;
+            ignoredTerm = node.Term;
             ignoredTicksLeft = IgnoredTimeouts * setup.Node.ElectionTimeoutTicks;
         }
 
