@@ -13,6 +13,9 @@ internal readonly record struct CatchUpSample(double Seconds, long TakenBytes, l
 
     /// <summary>True if a limit has delayed writes lately.</summary>
     public bool IsSlowed { get; init; }
+
+    /// <summary>True if its silo reports that it is degraded.</summary>
+    public bool IsDegraded { get; init; }
 }
 
 /// <summary>
@@ -20,7 +23,8 @@ internal readonly record struct CatchUpSample(double Seconds, long TakenBytes, l
 /// <list type="bullet">
 /// <item>During a snapshot the log only grows. Writers get what is left of the budget, spread over the time that is left.</item>
 /// <item>After that the follower must gain. If it does not, writers get half of its speed until it has caught up.</item>
-/// <item>A follower that confirms nothing limits nobody. Nor does one that is far too slow (<see cref="CatchUpAllowance"/>).</item>
+/// <item>A follower that confirms nothing limits nobody.</item>
+/// <item>Nor does one that is degraded or far too slow (<see cref="CatchUpAllowance"/>), unless it is recovering at a sound speed.</item>
 /// </list>
 /// </summary>
 /// <param name="harshSeconds">How long writers may be nearly stopped.</param>
@@ -120,7 +124,8 @@ internal sealed class CatchUpPace(double harshSeconds = 600)
         // A few free seconds can overflow the budget. So a dip in its speed does not end a recovery.
         soundSeconds = speed >= SoundBytesPerSecond ? PatienceSeconds : soundSeconds - sample.Seconds;
         var isRecovering = !hasSlipped && soundSeconds > 0;
-        Limit = IsStalled || restSeconds > 0 || (allowance.IsRefused && !isRecovering) ? null : limit;
+        var isLeftBehind = (allowance.IsRefused || sample.IsDegraded) && !isRecovering;
+        Limit = IsStalled || restSeconds > 0 || isLeftBehind ? null : limit;
     }
 
     private void Measure(CatchUpSample sample)

@@ -1,4 +1,5 @@
 using MultiDc.Grains;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Pump;
 
@@ -13,7 +14,8 @@ internal readonly record struct KeptLog(LogIndex After, long MaxBytes, double Fu
 /// decides. Only the pump's own turns call its methods.
 /// </summary>
 internal sealed class CatchUpSampler(
-    ReplicaPumpSetup setup, RaftNode node, StateSize size, PublishedStatus status, Func<LogIndex, long> bytesAfter, Func<KeptLog> findLog)
+    ReplicaPumpSetup setup, RaftNode node, MemberFitness members, StateSize size, PublishedStatus status,
+    Func<LogIndex, long> bytesAfter, Func<KeptLog> findLog)
 {
     private const int PlacesOfSilo = 65_536;
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
@@ -137,9 +139,13 @@ internal sealed class CatchUpSampler(
         var shards = setup.Metrics.CatchUps.LimitedShards + (Throttle.IsOn ? 0 : 1);
         var memoryBytes = (8.0 * setup.Options.CompactAfterBytes) + (setup.RefillBudget.MaxLogBytes / shards);
         var (fullness, share) = log.MaxBytes > 0 ? (log.Fullness, log.MaxBytes / (double)shards) : (logBytes / memoryBytes, memoryBytes);
-        var sample = new CatchUpSample(seconds, taken, written, rowsLeft ?? snapshot?.Bytes, isBehind ? logBytes : 0);
-        var isQueued = heard is not null && node.UnansweredBacklogBytes(id) == 0 && node.WantsBacklog(id, out _, out _);
-        follower.Pace.Take(sample with { IsQueued = isQueued, IsSlowed = Throttle.SlowedTo is not null }, fullness, share);
+        var sample = new CatchUpSample(seconds, taken, written, rowsLeft ?? snapshot?.Bytes, isBehind ? logBytes : 0)
+        {
+            IsQueued = heard is not null && node.UnansweredBacklogBytes(id) == 0 && node.WantsBacklog(id, out _, out _),
+            IsSlowed = Throttle.SlowedTo is not null,
+            IsDegraded = members.Of(id) == Fitness.Degraded,
+        };
+        follower.Pace.Take(sample, fullness, share);
         if (!isBehind && follower.Pace.IsSettled)
         {
             followers.Remove(id);

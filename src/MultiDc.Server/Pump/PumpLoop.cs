@@ -75,7 +75,8 @@ internal sealed partial class PumpLoop
         stamp = new(setup.Stamps, setup.Sender.OpeningId, storage);
         Probes = new(setup, Node, turns);
         Status = new(setup, Node);
-        CatchUps = new(setup, Node, Size, Status, backlog.BytesAfter, () => new(Node.LogStart, backlog.MaxBytes, backlog.Fullness));
+        CatchUps = new(
+            setup, Node, Fitness, Size, Status, backlog.BytesAfter, () => new(Node.LogStart, backlog.MaxBytes, backlog.Fullness));
         refillStreams = new(setup, Node, refills, turns, background, stopping.Token) { CatchUps = CatchUps };
 
         // Skip at most a third of the election timeout. After a pause of this process, a follower still has the rest to hear its leader.

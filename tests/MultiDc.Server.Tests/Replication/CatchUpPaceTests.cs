@@ -27,6 +27,17 @@ public sealed class CatchUpPaceTests
         Assert.Equal(isLimited, pace.Limit is not null);
     }
 
+    [Theory]
+    [InlineData(1_000, false, true)]
+    [InlineData(1_000, true, false)]
+    [InlineData(2_000_000, true, true)]
+    public void A_degraded_follower_limits_writers_only_while_it_recovers_at_a_sound_speed(long speed, bool isDegraded, bool isLimited)
+    {
+        var pace = new CatchUpPace();
+        pace.Take(new(1, speed, 2 * speed, null, 100 * speed) { IsDegraded = isDegraded }, 0.6, Budget);
+        Assert.Equal(isLimited, pace.Limit is not null);
+    }
+
     private static void RunSeeds(IEnumerable<int> seeds)
     {
         foreach (var seed in seeds)

@@ -8,8 +8,8 @@ namespace MultiDc.Server.Replicas.Suspicion;
 /// <param name="leastMargin">The margin if no delay was seen.</param>
 internal sealed class FailureDetector(TimeSpan leastMargin)
 {
-    /// <summary>How long a passing delay widens the margin.</summary>
-    public static readonly TimeSpan DelayMemory = TimeSpan.FromSeconds(30);
+    /// <summary>A passing delay widens the margin for at most this time, and for at least half of it.</summary>
+    public static readonly TimeSpan DelayMemory = TimeSpan.FromSeconds(50);
 
     /// <summary>A round trip that stays longer for this time is the usual one.</summary>
     public static readonly TimeSpan UsualMemory = TimeSpan.FromMinutes(2);

@@ -187,7 +187,10 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     private void Judge(List<PeerWatch> answering, StoreDelay store, TimeSpan now)
     {
         var links = MeasureLinks(now, out var network);
-        var own = new SiloDelays(store.Flush, store.Unfinished, pauses.Read(now), network);
+
+        // Pauses are measured in ticks. Without a margin, one that has degraded the silo could recur unnoticed during its probation.
+        var pause = pauses.Read(now, margin: state.Verdict is null ? TimeSpan.Zero : 2 * settings.Tick);
+        var own = new SiloDelays(store.Flush, store.Unfinished, pause, network);
 
         // Silos up to release 0.5.0 report nothing. They may be as slow as this one, but they are probably neither hung nor cut off.
         var assumed = own with { Unfinished = TimeSpan.Zero, Network = TimeSpan.Zero };
