@@ -29,6 +29,7 @@ internal static class OrleansRuntime
     private static readonly NamedMember UsesDefaultDirectory = Directories.Method("IsUsingDefaultDirectory", typeof(GrainType));
     private static readonly NamedType RuntimeClient = Package.Declare("Orleans.Runtime.InsideRuntimeClient");
     private static readonly NamedMember Callbacks = RuntimeClient.Value<IDictionary>("callbacks");
+    private static readonly NamedMember CallFilters = RuntimeClient.Value<List<IIncomingGrainCallFilter>>("grainCallFilters");
     private static readonly NamedMember CallbackMessage = Core.Declare("Orleans.Runtime.CallbackData").Value<object>("Message");
     private static readonly NamedMember MessageSilo = Message.Value<SiloAddress>("TargetSilo");
     private static readonly NamedType Locator = Package.Declare("Orleans.Runtime.GrainDirectory.GrainLocator");
@@ -42,6 +43,13 @@ internal static class OrleansRuntime
     private static readonly NamedMember GetDirector = Directors.Method("GetDirector", typeof(GrainInterfaceType));
 
     public static bool IsCancellation(IGrainCallContext call) => call.InterfaceName == Cancellation.FullName;
+
+    /// <summary>
+    /// Adds a filter that runs after all registered ones, which the order of registration cannot ensure. Call it at the first stage of the
+    /// silo's lifecycle, before any call arrives.
+    /// </summary>
+    public static void AddInnermostFilter(IServiceProvider services, IIncomingGrainCallFilter filter) =>
+        CallFilters.Get<List<IIncomingGrainCallFilter>>(services.GetRequiredService(RuntimeClient.Type)).Add(filter);
 
     /// <summary>Ends the waits of a deactivation that has begun, as its timeout would. A second <c>Deactivate</c> does not.</summary>
     public static void CancelDeactivationWaits(IGrainContext grain) => CancelPendingOperations.Invoke(grain);

@@ -31,6 +31,8 @@ internal static class OrleansTransactions
     private static readonly string[] LastMessages = [Confirm, "Cancel", "Abort", "CommitReadOnly"];
     private static readonly NamedMember RequestInfo = Request.Value<object>("TransactionInfo");
     private static readonly NamedMember NeedsTransaction = Request.Value<bool>("IsTransactionRequired");
+    private static readonly NamedType TransactionResponse = Package.Declare("Orleans.TransactionResponse");
+    private static readonly NamedMember InnerResponse = TransactionResponse.Value<Response>("InnerResponse");
     private static readonly NamedMember InfoId = Package.Declare("Orleans.Transactions.TransactionInfo").Value<Guid>("TransactionId");
     private static readonly NamedMember PendingStates = Record.Value<IEnumerable>("PendingStates");
     private static readonly NamedMember CommittedSequence = Record.Value<long>("CommittedSequenceId");
@@ -94,6 +96,10 @@ internal static class OrleansTransactions
 
         return NeedsTransaction.Get<bool>(request) ? new(TransactionStep.Begin, Guid.Empty) : null;
     }
+
+    /// <summary>True if a transactional method has thrown. Its response hides that from call filters.</summary>
+    public static bool HasFailed(Response response) =>
+        TransactionResponse.Is(response.GetType()) && InnerResponse.Get<Response>(response).Exception is not null;
 
     /// <summary>The prepared transactions in a transactional state.</summary>
     public static IEnumerable<object> PreparesOf(object? state) =>

@@ -54,6 +54,7 @@ public static class MultiDcStreamExtensions
         services.AddTransient<IConfigurationValidator>(provider => new OptionRules.Validator(provider, name));
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => new Lifecycle(provider, name));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, RestoreWarning>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, OutboxFilter>());
         services.TryAddSingleton(static provider => new StreamKeyspace(
             provider, provider.GetRequiredService<OwnershipOptions>(), provider.GetRequiredService<ProviderMetrics>(),
             TimeProvider.System));

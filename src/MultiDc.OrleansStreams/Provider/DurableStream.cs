@@ -90,23 +90,10 @@ internal sealed class DurableStream<T> : IAsyncStream<T>, IOnDeserialized
     internal static Position? PositionOf(StreamSequenceToken? token) =>
         token is null ? null : new(Math.Max(0, token.SequenceNumber), Math.Max(0, token.EventIndex));
 
-    internal void AddToOutbox(T item)
+    internal StreamEvent EncodeForOutbox(T item)
     {
-        if (Provider.CurrentGrain is not { } grain || Provider.States.FindOutbox(grain) is not { } outbox)
-        {
-            throw new InvalidOperationException(
-                "PublishWithNextWrite must be called on the scheduler of a grain that has persistent state in a MultiDc grain storage, "
-                + "with the Application, Keyspace and connection of streams. Transactional state and journals have no outbox.");
-        }
-
         using var span = EventCodec.StartPublishing(Name);
-        var isFirst = !outbox.IsInUse;
-        outbox.Add(Name, Provider.Codec.Encode([item])[0], Provider.Caller, Provider.Context);
-        if (isFirst)
-        {
-            outbox.Deactivate = () => grain.Deactivate(new(DeactivationReasonCode.ApplicationError, "A write with events has failed."));
-            grain.Deactivated.ContinueWith(_ => outbox.Close(), TaskScheduler.Current).Ignore();
-        }
+        return Provider.Codec.Encode([item])[0];
     }
 
     internal IEventHandler CreateHandler(Consumer consumer, IAsyncObserver<T>? observer, IAsyncBatchObserver<T>? batchObserver)

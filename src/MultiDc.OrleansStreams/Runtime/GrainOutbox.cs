@@ -29,10 +29,13 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     /// <summary>True if the grain's memory probably has changes that the store lacks.</summary>
     public bool HasUnsavedChanges => hasRefused || isAbandoned || failedStates is { Count: > 0 } || (IsInUse && Unwritten.Count > 0);
 
-    /// <summary>Deactivates the grain after a write with events has failed.</summary>
+    /// <summary>Deactivates the grain after a write or a call with events has failed.</summary>
     public Action? Deactivate { get; set; }
 
     public bool IsInUse { get; private set; }
+
+    /// <summary>Changes whenever the unwritten events are taken by a write or discarded.</summary>
+    public long Generation { get; private set; }
 
     /// <summary>The streams that have yet to take committed entries, and some that were used recently.</summary>
     private Dictionary<StreamName, OutboxNotifier> Notifiers => field ??= [];
@@ -61,6 +64,25 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
         IsInUse = true;
     }
 
+    /// <summary>Adds either all events or, if one is refused, none.</summary>
+    public void AddAll(IEnumerable<(StreamName Stream, StreamEvent Event, StreamCaller Caller, ProviderContext Provider)> events)
+    {
+        var before = Unwritten.ToDictionary(static entry => entry, static entry => entry.Events.Count);
+        try
+        {
+            foreach (var one in events)
+            {
+                Add(one.Stream, one.Event, one.Caller, one.Provider);
+            }
+        }
+        catch (Exception)
+        {
+            Unwritten.RemoveAll(entry => !before.ContainsKey(entry));
+            Unwritten.ForEach(entry => entry.Truncate(before[entry]));
+            throw;
+        }
+    }
+
     public void OnRead(string stateKey)
     {
         lockedStates?.Remove(stateKey);
@@ -81,7 +103,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
         failedStates.Add(stateKey);
         if (IsInUse && Unwritten.Count > 0)
         {
-            Unwritten.Clear();
+            ClearUnwritten();
             Lock(stateKey);
         }
     }
@@ -91,9 +113,22 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     {
         if (IsInUse && Unwritten.Count > 0)
         {
-            Unwritten.Clear();
+            ClearUnwritten();
             isAbandoned = true;
         }
+    }
+
+    /// <summary>Grain code has failed halfway, so neither its events nor the state in memory may be stored.</summary>
+    public void Fail()
+    {
+        if (Unwritten is [var first, ..])
+        {
+            first.Provider.Logger.CallFailed(grain, Unwritten.Sum(static one => one.Events.Count));
+        }
+
+        ClearUnwritten();
+        isAbandoned = true;
+        Deactivate?.Invoke();
     }
 
     /// <summary>The activation has ended. The periodic scan finds the entries that the last notifications do not move.</summary>
@@ -108,7 +143,14 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
 
     public async Task<StateETag> WriteAsync(StateChange change, Func<StateChange, Task<StateETag>> write)
     {
-        if (isAbandoned || lockedStates?.Contains(change.Key) == true)
+        if (isAbandoned)
+        {
+            throw new InconsistentStateException(
+                $"The state '{change.Key}' was not changed, because this activation has failed before it wrote its stream events. "
+                + "Retry the call: the next activation reads what is stored.");
+        }
+
+        if (lockedStates?.Contains(change.Key) == true)
         {
             throw new InconsistentStateException(
                 $"The state '{change.Key}' was not changed, because an earlier write with stream events has failed. Read the state again.");
@@ -142,20 +184,26 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
         Deactivate?.Invoke();
     }
 
+    private void ClearUnwritten()
+    {
+        Unwritten.Clear();
+        Generation++;
+    }
+
     private void Discard()
     {
         if (Unwritten is [var first, ..])
         {
             var count = Unwritten.Sum(static one => one.Events.Count);
             first.Provider.Logger.Discarded(grain, count);
-            Unwritten.Clear();
+            ClearUnwritten();
         }
     }
 
     private async Task<StateETag> WriteWithEventsAsync(StateChange change, Func<StateChange, Task<StateETag>> write)
     {
         List<Entry> entries = [.. Unwritten];
-        Unwritten.Clear();
+        ClearUnwritten();
         mayCommitOutOfOrder |= ++writesInProgress > 1;
         try
         {
@@ -240,5 +288,11 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
         public int OverheadBytes => KeyLimits.MaxKeyBytes + (6 * Math.Min(stream.Text.Length, StreamLimits.StreamIdBytes + 200));
 
         public string? Name { get; set; }
+
+        public void Truncate(int count)
+        {
+            Events.RemoveRange(count, Events.Count - count);
+            Bytes = Events.Sum(static one => (long)one.Size);
+        }
     }
 }

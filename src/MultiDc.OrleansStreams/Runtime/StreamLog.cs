@@ -39,6 +39,12 @@ internal static partial class StreamLog
     [LoggerMessage(6710, LogLevel.Warning, "{Consumer} has resumed subscription {Subscription}, which stream {Stream} does not have")]
     public static partial void NotSubscribed(this ILogger logger, string consumer, Guid subscription, StreamName stream);
 
+    [LoggerMessage(
+        6711, LogLevel.Warning,
+        "Grain {Grain} is deactivated, because a call failed or had an event refused before writing its other events. "
+        + "{Count} events and all unsaved changes of its state are discarded")]
+    public static partial void CallFailed(this ILogger logger, GrainId grain, int count);
+
     /// <summary>An outage affects all streams at once, and the silo reports it elsewhere.</summary>
     public static LogLevel LevelOf(Exception exception) => Outages.IsOutage(exception) ? LogLevel.Debug : LogLevel.Warning;
 }

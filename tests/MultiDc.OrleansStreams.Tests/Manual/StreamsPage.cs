@@ -77,9 +77,7 @@ public sealed class CheckoutGrain([PersistentState("orders")] IPersistentState<L
     public async Task OrderAsync(int amount)
     {
         var stream = this.GetStreamProvider("events").GetStream<int>("orders", this.GetPrimaryKeyString());
-        stream.PublishWithNextWrite(amount);
-        orders.State.Add(amount);
-        await orders.WriteStateAsync();
+        await orders.WriteStateAsync(() => orders.State.Add(amount), stream.Event(amount));
     }
 }
 #endregion

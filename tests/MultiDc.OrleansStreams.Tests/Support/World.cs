@@ -115,6 +115,7 @@ public class World : IAsyncLifetime
             .Configure<SiloMessagingOptions>(static options => options.WaitForMessageToBeQueuedForOutboundTime = TimeSpan.Zero)
             .UseMultiDcClustering().AddMultiDcGrainStorageAsDefault();
         (configure ?? ConfigureSilo)(silo);
+        silo.AddIncomingGrainCallFilter<Clusters.HidingFilter>();
     }));
 
     public Task StartClientAsync(string name, string silo, Action<IClientBuilder>? configure = null) =>
