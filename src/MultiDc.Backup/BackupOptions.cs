@@ -39,6 +39,12 @@ public sealed record RestoreOptions : BackupOptions
     /// <summary>The backup. Null: the newest.</summary>
     public string? BackupId { get; init; }
 
+    /// <summary>
+    /// The <c>ClusterId</c> that the backup must have. A system with <c>MultiDc:RefuseForeignRestores</c> requires it before the backup of
+    /// another system may change its live keys or permissions.
+    /// </summary>
+    public string? FromSystem { get; init; }
+
     /// <summary>Another name for the keyspace, if only one is restored.</summary>
     public string? NewName { get; init; }
 

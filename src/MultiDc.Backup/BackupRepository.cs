@@ -91,6 +91,7 @@ public sealed class BackupRepository
             {
                 var (manifest, chosen) = Choose(wanted);
                 await CheckSystemAsync(work, wanted, manifest, cancellationToken).ConfigureAwait(false);
+                await CheckOriginAsync(work, wanted, manifest, wanted.Overwrite ? chosen : [], cancellationToken).ConfigureAwait(false);
                 var restored = await new RestoreRun(work, manifest, wanted, chosen).RunAsync(cancellationToken).ConfigureAwait(false);
                 return new RestoredBackup(manifest.ToInfo(), restored, work.Progress.Notices);
             },
@@ -111,6 +112,9 @@ public sealed class BackupRepository
 
         var (work, manifest) = (WorkOf(client, options ?? new()), Read(options?.BackupId));
         await CheckSystemAsync(work, options ?? new(), manifest, cancellationToken).ConfigureAwait(false);
+        var target = await SystemFacts.FindAsync(work, AssumedClusterId, cancellationToken).ConfigureAwait(false);
+        await RestoreOrigin.RequireAsync(work, manifest, options?.FromSystem, target, static () => Task.FromResult(true))
+            .ConfigureAwait(false);
         await new BackupRights(work).RestoreAsync(manifest, cancellationToken).ConfigureAwait(false);
         return new(manifest.ToInfo(), [], work.Progress.Notices);
     }
@@ -118,10 +122,12 @@ public sealed class BackupRepository
     /// <summary>Restores only the keys that a live keyspace lacks.</summary>
     internal Task<MissingKeysResult> RestoreMissingAsync(
         IMultiDcClient client, RestoreOptions options, MissingKeysRequest request, CancellationToken cancellationToken) => Task.Run(
-        () =>
+        async () =>
         {
             var (manifest, chosen) = Choose(options);
-            return new MissingKeysRun(WorkOf(client, options), manifest.Id, request).RunAsync(chosen, cancellationToken);
+            var work = WorkOf(client, options);
+            await CheckOriginAsync(work, options, manifest, request.DryRun is null ? chosen : [], cancellationToken).ConfigureAwait(false);
+            return await new MissingKeysRun(work, manifest.Id, request).RunAsync(chosen, cancellationToken).ConfigureAwait(false);
         },
         CancellationToken.None);
 
@@ -156,6 +162,16 @@ public sealed class BackupRepository
         {
             await SharedFolderCheck.RequireAsync(work, chosen, AssumedClusterId, cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    private async Task CheckOriginAsync(
+        BackupWork work, RestoreOptions options, BackupManifest backup, IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> changed,
+        CancellationToken cancellationToken)
+    {
+        var target = await SystemFacts.FindAsync(work, AssumedClusterId, cancellationToken).ConfigureAwait(false);
+        var names = changed.Select(static one => one.NewName);
+        await RestoreOrigin.RequireAsync(work, backup, options.FromSystem, target, () => LiveKeys.AnyAsync(work, names, cancellationToken))
+            .ConfigureAwait(false);
     }
 
     private BackupManifest Read(string? id)

@@ -58,15 +58,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
     private async Task<ExistingKeyspace> ExamineAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
         var name = keyspace.Name;
-        var hasKeys = keyspace.HasRegisters
-            ? await Existing(keyspace, null, null, cancellationToken).AnyAsync(cancellationToken).ConfigureAwait(false)
-            : await new Retries(work.Progress).RunAsync(
-                async () => await client.ScanPageAsync(name, default, 2, null, timeout, cancellationToken).ConfigureAwait(false) switch
-                {
-                    { Rejection: { } rejection } => throw BackupProblem.Of(name, rejection.Reason, rejection.Detail),
-                    var page => page.Entries.Any(static entry => !HeldLocks.IsOfBackups(entry.Key.Span)),
-                },
-                cancellationToken).ConfigureAwait(false);
+        var hasKeys = await LiveKeys.AnyAsync(work, keyspace, cancellationToken).ConfigureAwait(false);
 
         // Overwriting promises exactly the keys of the backup, so it leaves no part out.
         var checkpoint = checkpoints.Read(keyspace);

@@ -13,6 +13,8 @@ internal sealed record CallerWords
 
     public string Overwrite { get; init; } = nameof(RestoreOptions.Overwrite);
 
+    public string FromSystem { get; init; } = nameof(RestoreOptions.FromSystem);
+
     public string AllowLowerRevisions { get; init; } = nameof(RestoreOptions.AllowLowerRevisions);
 
     /// <summary>What tells the ids of backups.</summary>

@@ -1,4 +1,3 @@
-using MultiDc.Grains;
 using MultiDc.Ring;
 
 namespace MultiDc.Backup;
@@ -69,31 +68,8 @@ internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? na
     }
 
     // The name in the options of the client need not be that of the system.
-    public static async Task<string> FindClusterIdAsync(SystemWork work, string assumedClusterId, CancellationToken cancellationToken)
-    {
-        if (work.Client.Links is not { } links)
-        {
-            return assumedClusterId;
-        }
-
-        if (links.Datacenters.Select(datacenter => links.TryGetLink(datacenter, out var link) ? link.System?.ClusterId : null)
-            .FirstOrDefault(static name => name is not null) is { } told)
-        {
-            return told;
-        }
-
-        // The link to a process's own Orleans cluster does not know it.
-        var request = new GrainRequest<ISystemGrain, SystemName>(
-            links.Local, static async grain => new((await grain.DescribeAsync().ConfigureAwait(false)).ClusterId, null),
-            static name => name.Failure, static failure => new(null, failure))
-        {
-            IsRead = true,
-        };
-        var answer = await request.SendAsync(links, work.Timeout, cancellationToken).ConfigureAwait(false);
-        return answer.Failure is Rejected { Reason: RejectionReason.Unavailable } silence
-            ? throw new BackupException(BackupError.Unavailable, $"no datacenter returned the name of the system: {silence.Detail}")
-            : answer.ClusterId ?? assumedClusterId;
-    }
+    public static async Task<string> FindClusterIdAsync(SystemWork work, string assumedClusterId, CancellationToken cancellationToken) =>
+        (await SystemFacts.FindAsync(work, assumedClusterId, cancellationToken).ConfigureAwait(false)).ClusterId;
 
     private async Task TellNewOnesAsync(BackupInfo backup, CancellationToken cancellationToken)
     {
@@ -104,6 +80,4 @@ internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? na
             work.Progress.Notice($"{name}: it was created meanwhile, so the backup does not include it. The next one will have it");
         }
     }
-
-    private sealed record SystemName(string? ClusterId, WriteResult? Failure);
 }

@@ -37,6 +37,10 @@ public sealed record SystemDescription(
     [Id(11)]
     public ImmutableArray<DatacenterId> PreferredLeaders { get; init; } = [];
 
+    /// <summary>The silo's <c>MultiDc:RefuseForeignRestores</c>. False up to release 0.5.0.</summary>
+    [Id(15)]
+    public bool RefusesForeignRestores { get; init; }
+
     /// <summary>The silo's <see cref="Ring.RingMember.Protocol"/>. Zero: release 0.2.0, which does not tell it.</summary>
     [Id(9)]
     internal int Protocol { get; init; }

@@ -32,6 +32,12 @@ internal static partial class BackupCommand
             Description = "Allow restoring into keyspaces that are not empty. Existing values are overwritten, and keys that are not in "
                 + "the backup are permanently deleted.",
         };
+        var fromSystem = new Option<string?>(Words.FromSystem)
+        {
+            Description = "The ClusterId that the backup must have. A system with MultiDc:RefuseForeignRestores requires this option "
+                + "before the backup of another system may change its live keys or permissions.",
+            HelpName = "cluster-id",
+        };
         var allowLower = new Option<bool>(Words.AllowLowerRevisions)
         {
             Description = "Keep a keyspace whose revisions are lower than the backup's, instead of replacing it. Fencing tokens will then "
@@ -63,7 +69,7 @@ internal static partial class BackupCommand
             + "their original settings. If the restore is interrupted, run the same command to resume it.")
         {
             folder, id, keyspaces, name, missingOnly, prefix, dryRun, overwrite, allowLower, onlyRights, rate, bucket.At, bucket.System,
-            bucket.KeyFiles, bucket.CredentialsFile, workFolder,
+            fromSystem, bucket.KeyFiles, bucket.CredentialsFile, workFolder,
         };
         return command.Connected(surroundings, connecting, parsed =>
         {
@@ -72,6 +78,7 @@ internal static partial class BackupCommand
             {
                 BackupId = parsed.GetValue(id),
                 Keyspaces = NullIfNone(parsed.GetValue(keyspaces)),
+                FromSystem = parsed.GetValue(fromSystem),
                 NewName = parsed.GetValue(name),
                 Overwrite = parsed.GetValue(overwrite),
                 AllowLowerRevisions = parsed.GetValue(allowLower),
@@ -112,11 +119,14 @@ internal static partial class BackupCommand
                 using var fetched = new FetchedFolder(
                     parsed.GetValue(workFolder) ?? wanted.CheckpointFolder ?? surroundings.WorkingFolder,
                     $"{address.Address} {string.Join(',', query.Keyspaces ?? [])} {wanted.NewName}");
-                var changesLiveData = wanted.Overwrite || parsed.GetValue(missingOnly);
-                var target = await actions.FindTargetAsync(work.Client, work.Timeout, changesLiveData, cancellationToken)
+                var needsName = wanted.FromSystem is null && (wanted.Overwrite || parsed.GetValue(missingOnly));
+                var target = await actions.FindTargetAsync(work.Client, work.Timeout, needsName, cancellationToken)
                     .ConfigureAwait(false);
                 var targeted = query with { Target = target, IsForRights = parsed.GetValue(onlyRights) };
                 var manifest = await actions.FetchAsync(targeted, fetched.Path, cancellationToken).ConfigureAwait(false);
+
+                // A system's id names it too.
+                wanted = query.System is null ? wanted : wanted with { FromSystem = wanted.FromSystem ?? manifest.ClusterId };
                 return await RestoreAsync(Open(surroundings, fetched.Path), manifest.Id, work, cancellationToken).ConfigureAwait(false);
             };
 

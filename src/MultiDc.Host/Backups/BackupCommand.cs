@@ -17,6 +17,7 @@ internal static partial class BackupCommand
         BackupId = "--backup",
         NewName = "--as",
         Overwrite = "--overwrite",
+        FromSystem = "--from-system",
         AllowLowerRevisions = "--allow-lower-revisions",
         Lists = "'multidc backup list' prints",
         AddRights = static id => $"rerun the command with --only-rights --backup {id}",

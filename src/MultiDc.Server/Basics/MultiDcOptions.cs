@@ -83,6 +83,12 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public bool AvoidDegradedSilos { get; set; } = true;
 
     /// <summary>
+    /// Whether a restore must name the system of its backup with <c>--from-system</c> before a backup with another <c>ClusterId</c> may
+    /// change live keys or permissions. Set it on all silos of a production system. Default: false.
+    /// </summary>
+    public bool RefuseForeignRestores { get; set; }
+
+    /// <summary>
     /// True if leaders may serve linearizable reads under a lease, without asking a quorum each time. That saves a round trip between
     /// datacenters for each read, but depends on clocks. The rates of the silos' monotonic clocks must not differ by more than
     /// <see cref="LeaseMaxDriftPpm"/>, and the clocks must not stop while a machine is suspended. Leaders check what they can, and ask a

@@ -31,6 +31,7 @@ internal sealed class SystemGrain(
             && links.Datacenters.SelectMany(topology.SilosOf).All(static silo => ReleaseGate.Bundles.Admits(silo.Protocol) == true),
         PreferredLeaders = [.. options.Value.PreferredLeaderDatacenters.Select(static name => new DatacenterId(name))],
         Unsteady = [.. links.Datacenters.Where(health.IsUnsteady)],
+        RefusesForeignRestores = options.Value.RefuseForeignRestores,
         Open = ports.Describe(),
         WithOtherKey = keys.WithOtherKey,
         Starvation = CpuPressure.OfProcess.DescribeStarvation(),

@@ -1,0 +1,46 @@
+using MultiDc.Ring;
+
+namespace MultiDc.Backup;
+
+/// <summary>Finds out whether a restore meets data that it could change.</summary>
+internal static class LiveKeys
+{
+    /// <summary>True if one of these keyspaces exists and has keys.</summary>
+    public static async Task<bool> AnyAsync(BackupWork work, IEnumerable<string> names, CancellationToken cancellationToken)
+    {
+        var existing = await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces");
+        foreach (var keyspace in existing.IntersectBy(names, static one => one.Name))
+        {
+            if (await AnyAsync(work, keyspace, cancellationToken).ConfigureAwait(false))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    public static async Task<bool> AnyAsync(BackupWork work, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
+        if (keyspace.HasRegisters)
+        {
+            return await new RegisterScan(work, keyspace).RunAsync(null, null, cancellationToken).AnyAsync(cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        return await new Retries(work.Progress).RunAsync(ScanAsync, cancellationToken).ConfigureAwait(false);
+
+        async Task<bool> ScanAsync()
+        {
+            var page = await work.Client.ScanPageAsync(keyspace.Name, default, 2, null, work.Timeout, cancellationToken)
+                .ConfigureAwait(false);
+            if (page.Rejection is { } rejection)
+            {
+                throw BackupProblem.Of(keyspace.Name, rejection.Reason, rejection.Detail);
+            }
+
+            return page.Entries.Any(static entry => !HeldLocks.IsOfBackups(entry.Key.Span));
+        }
+    }
+}
