@@ -34,7 +34,7 @@ public sealed class MultiDcClientOptions : MultiDcTopologyOptions
     internal IReadOnlyList<string> Ignored { get; set; } = [];
 
     /// <summary>The settings that had no value in the configuration.</summary>
-    internal IReadOnlyList<EmptySetting> EmptySettings { get; set; } = [];
+    internal IReadOnlyList<DoubtfulSetting> DoubtfulSettings { get; set; } = [];
 
     /// <summary>One sentence for each setting of TLS that has no effect. The client does not start with such a setting.</summary>
     internal IReadOnlyList<string> IdleSecurity { get; set; } = [];

@@ -285,13 +285,13 @@ internal sealed class ConnectOptions
 
     private void Bind(IConfigurationSection section, object options)
     {
-        EmptySetting.RemoveAll(section, options).Bind(options);
-        foreach (var empty in EmptySetting.FindAll(section, options))
+        DoubtfulSetting.Prepare(section, options).Bind(options);
+        foreach (var setting in DoubtfulSetting.FindAll(section, options))
         {
             // Some commands read the file twice.
-            if (reportedSettings.Add(empty.Path))
+            if (reportedSettings.Add(setting.Path))
             {
-                surroundings.Error.WriteLine($"multidc: {empty.Warning}");
+                surroundings.Error.WriteLine($"multidc: {setting.Warning}");
             }
         }
     }

@@ -3,6 +3,10 @@ using System.Text.RegularExpressions;
 
 #if MULTIDC_BACKUP
 namespace MultiDc.Backup.Shared;
+#elif MULTIDC_ROUTING
+namespace MultiDc.Routing.Shared;
+#elif MULTIDC_PROVIDERS
+namespace MultiDc.OrleansProviders.Shared;
 #else
 namespace MultiDc.CommandLine;
 #endif
@@ -22,6 +26,9 @@ internal static partial class Duration
             .Sum(one => decimal.Parse(match.Groups[one.Name].Value, CultureInfo.InvariantCulture) * one.Milliseconds)
             / (decimal)unit.TotalMilliseconds
         : null;
+
+    /// <summary>True for a text such as <c>1M</c>. Next to another unit, as in <c>1H30M</c>, the M can only mean minutes.</summary>
+    public static bool MayMeanMonths(string text) => text.Where(char.IsLetter).SequenceEqual("M");
 
     [GeneratedRegex(
         $@"\A((?<d>{Number})d)?((?<h>{Number})h)?((?<m>{Number})m)?((?<s>{Number})s)?((?<ms>{Number})ms)?\z", RegexOptions.ExplicitCapture)]

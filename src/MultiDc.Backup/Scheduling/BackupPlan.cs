@@ -97,12 +97,12 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
         const string Remedy = "Write it like 30d or 30m, and restart the silo";
         var keep = $"MultiDc:Backup:Keep is {Shown.Quoted(settings.Keep)}";
         var every = $"MultiDc:Backup:Every is {Shown.Quoted(settings.Every)}";
-        if (MayMeanMonths(settings.Keep))
+        if (Duration.MayMeanMonths(settings.Keep))
         {
             return this with { Keep = Forever, Warning = $"{keep}, which can mean months or minutes, so no backup is deleted. {Remedy}" };
         }
 
-        if (MayMeanMonths(settings.Every))
+        if (Duration.MayMeanMonths(settings.Every))
         {
             return this with { Warning = $"{every}, which is read as minutes, not months. {Remedy}" };
         }
@@ -114,9 +114,6 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
 
         return this;
     }
-
-    // Next to another unit, as in 1H30M, the M can only mean minutes.
-    private static bool MayMeanMonths(string duration) => duration.Where(char.IsLetter).SequenceEqual("M");
 
     // .NET itself would read 24:00:00 as 24 days, and 10 as ten days.
     private static TimeSpan LengthOf(string name, string? text, string least, string most)

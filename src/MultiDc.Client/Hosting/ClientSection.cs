@@ -35,11 +35,11 @@ internal static class ClientSection
         return SettingsSection.Ignored(section, typeof(MultiDcClientOptions), SettingsOfSilos);
     }
 
-    /// <summary>Sets the options from any section, and remembers its empty settings for the log.</summary>
+    /// <summary>Sets the options from any section, and remembers its doubtful settings for the log.</summary>
     public static void BindValues(IConfigurationSection section, MultiDcClientOptions options)
     {
-        options.EmptySettings = EmptySetting.FindAll(section, options);
-        EmptySetting.RemoveAll(section, options).Bind(options);
+        options.DoubtfulSettings = DoubtfulSetting.FindAll(section, options);
+        DoubtfulSetting.Prepare(section, options).Bind(options);
     }
 
     /// <summary>The settings of TLS that have no effect, with the place where they belong.</summary>

@@ -20,9 +20,9 @@ internal sealed partial class ClientSettings(MultiDcClientOptions options, IRead
             return;
         }
 
-        foreach (var empty in options.EmptySettings)
+        foreach (var setting in options.DoubtfulSettings)
         {
-            LogEmpty(logger, empty.Warning);
+            LogDoubtful(logger, setting.Warning);
         }
 
         if (ignored.Count > 0)
@@ -36,7 +36,7 @@ internal sealed partial class ClientSettings(MultiDcClientOptions options, IRead
     }
 
     [LoggerMessage(4002, LogLevel.Warning, "The setting {Problem}")]
-    public static partial void LogEmpty(ILogger logger, string problem);
+    public static partial void LogDoubtful(ILogger logger, string problem);
 
     [LoggerMessage(4001, LogLevel.Warning, "The client ignores a part of the configuration section MultiDc: {Settings}")]
     private static partial void LogIgnored(ILogger logger, string settings);

@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 using Microsoft.Extensions.Options;
 using MultiDc.Routing;
 using MultiDc.Routing.Settings;
+using MultiDc.Routing.Shared;
 
 namespace MultiDc.Client.Hosting;
 
@@ -159,10 +160,14 @@ internal static partial class ConnectionString
 
     private static Func<MultiDcClientOptions, string, string?> Seconds(Action<MultiDcClientOptions, TimeSpan> set) => (options, value) =>
     {
-        if (!double.TryParse(value, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
-            || seconds is not (>= 0.001 and <= MaxSeconds))
+        if (!double.TryParse(value, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds))
         {
-            return $"it must be a number of seconds, from 0.001 to {MaxSeconds}";
+            seconds = (double)Duration.Parse(value, TimeSpan.FromSeconds(1)).GetValueOrDefault();
+        }
+
+        if (seconds is not (>= 0.001 and <= MaxSeconds))
+        {
+            return $"it must be a number of seconds from 0.001 to {MaxSeconds}, or a duration such as 500ms or 2m";
         }
 
         set(options, TimeSpan.FromSeconds(seconds));

@@ -23,6 +23,11 @@ internal static partial class TypedTime
     public static DateTimeOffset Parse(string text, DateTimeOffset now, TimeZoneInfo local)
     {
         var typed = Spaces().Replace(text, " ").Trim();
+        if (Duration.MayMeanMonths(typed.Replace("ago", "", StringComparison.OrdinalIgnoreCase)))
+        {
+            throw Wrong(typed, "can mean months or minutes. Write it like '30 days ago' or '30 minutes ago'");
+        }
+
         var moment = ParseAge(typed.ToLowerInvariant()) is { } age ? now - age : ParseUnixTime(typed) ?? ParseMoment(typed, now, local);
 
         // The writer's clock may be a little ahead.

@@ -124,9 +124,9 @@ internal static class RunCommand
         var web = WebFace.ReadOptions(configuration.Values, multiDc, configuration.IsForDevelopment);
         var consul = ConsulSettings.Read(configuration.Values, multiDc);
         var dns = DnsOptions.Read(configuration.Values, multiDc);
-        foreach (var empty in IdleSettings.FindEmpty(configuration.Values, silo, web, consul?.Options, dns))
+        foreach (var setting in IdleSettings.FindDoubtful(configuration.Values, silo, web, consul?.Options, dns))
         {
-            await surroundings.Error.WriteLineAsync($"multidc: {empty.Warning}").ConfigureAwait(false);
+            await surroundings.Error.WriteLineAsync($"multidc: {setting.Warning}").ConfigureAwait(false);
         }
 
         var wait = new StartWait(output, surroundings.Time);

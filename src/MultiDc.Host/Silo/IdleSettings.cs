@@ -20,14 +20,14 @@ internal static class IdleSettings
         .Order(StringComparer.Ordinal)
         .Select(HasNoEffect);
 
-    /// <summary>Finds the empty settings in the executable's own sections. The silo logs those in the section <c>MultiDc</c>.</summary>
-    public static IEnumerable<EmptySetting> FindEmpty(
+    /// <summary>Finds the doubtful settings in the executable's own sections. The silo logs those in the section <c>MultiDc</c>.</summary>
+    public static IEnumerable<DoubtfulSetting> FindDoubtful(
         IConfiguration configuration, SiloOptions silo, WebOptions? web, ConsulApiOptions? consul, DnsOptions? dns) =>
     [
-        .. EmptySetting.FindAll(configuration.GetSection("Silo"), silo),
-        .. EmptySetting.FindAll(configuration.GetSection("Web"), web ?? new WebOptions()),
-        .. EmptySetting.FindAll(configuration.GetSection(ConsulApiOptions.Section), consul ?? new ConsulApiOptions()),
-        .. EmptySetting.FindAll(configuration.GetSection(DnsOptions.Section), dns ?? new DnsOptions()),
+        .. DoubtfulSetting.FindAll(configuration.GetSection("Silo"), silo),
+        .. DoubtfulSetting.FindAll(configuration.GetSection("Web"), web ?? new WebOptions()),
+        .. DoubtfulSetting.FindAll(configuration.GetSection(ConsulApiOptions.Section), consul ?? new ConsulApiOptions()),
+        .. DoubtfulSetting.FindAll(configuration.GetSection(DnsOptions.Section), dns ?? new DnsOptions()),
     ];
 
     /// <summary>Finds those of security. A silo does not start with them.</summary>

@@ -41,17 +41,15 @@ internal abstract partial class ProviderBuilder
         }
     }).PostConfigure<ILogger<ProviderBuilder>>((options, logger) =>
     {
-        foreach (var empty in EmptySetting.FindAll(section, options))
+        foreach (var setting in DoubtfulSetting.FindAll(section, options))
         {
-            LogEmpty(logger, empty.Warning);
+            LogDoubtful(logger, setting.Warning);
         }
     });
 
     private static void Bind(IConfigurationSection section, object options)
     {
-        // Sizes are expanded in a copy, because the configuration belongs to the application.
-        var values = EmptySetting.ValuesOf(EmptySetting.RemoveAll(section, options));
-        var copy = new ConfigurationBuilder().AddInMemoryCollection(values).Build().GetSection(section.Path);
+        var copy = DoubtfulSetting.Prepare(section, options);
         if (SizeSettings.Expand(copy, options.GetType()) is [var problem, ..])
         {
             throw new OrleansConfigurationException(problem);
@@ -61,7 +59,7 @@ internal abstract partial class ProviderBuilder
     }
 
     [LoggerMessage(6304, LogLevel.Warning, "The provider setting {Problem}")]
-    private static partial void LogEmpty(ILogger logger, string problem);
+    private static partial void LogDoubtful(ILogger logger, string problem);
 }
 
 internal sealed class StorageBuilder : ProviderBuilder, IProviderBuilder<ISiloBuilder>

@@ -29,7 +29,7 @@ internal static class SettingsSection
         {
             try
             {
-                EmptySetting.RemoveAll(own, options).Bind(options, Strict);
+                DoubtfulSetting.Prepare(own, options).Bind(options, Strict);
             }
             catch (InvalidOperationException exception)
             {

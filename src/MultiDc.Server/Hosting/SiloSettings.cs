@@ -16,7 +16,7 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
     private const string DevelopmentDatacenter = "dc1";
 
     /// <summary>The settings that had no value in the configuration.</summary>
-    internal IReadOnlyList<EmptySetting> EmptySettings { get; private init; } = [];
+    internal IReadOnlyList<DoubtfulSetting> DoubtfulSettings { get; private init; } = [];
 
     /// <summary>Reads the section. <paramref name="configure"/> can override it.</summary>
     /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
@@ -54,8 +54,8 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
 
         var problems = new MultiDcOptionsValidator().Validate(null, options) is { Failed: true } invalid ? invalid.Failures : [];
         Require([.. problems, .. MultiDcClientServices.Problems(client)], prefix: "");
-        var emptySettings = EmptySetting.FindAll(section, options).UnionBy(EmptySetting.FindAll(section, client), static one => one.Path);
-        return new(options, client, isForDevelopment) { EmptySettings = [.. emptySettings] };
+        var doubtful = DoubtfulSetting.FindAll(section, options).UnionBy(DoubtfulSetting.FindAll(section, client), static one => one.Path);
+        return new(options, client, isForDevelopment) { DoubtfulSettings = [.. doubtful] };
     }
 
     /// <summary>Sets the options from the section, and returns the problems.</summary>

@@ -19,9 +19,9 @@ internal sealed partial class SiloValidator(
 {
     public void ValidateConfiguration()
     {
-        foreach (var empty in settings.EmptySettings)
+        foreach (var setting in settings.DoubtfulSettings)
         {
-            Client.Hosting.ClientSettings.LogEmpty(logger, empty.Warning);
+            Client.Hosting.ClientSettings.LogDoubtful(logger, setting.Warning);
         }
 
         // Trimming the key would lock an upgraded silo out of a system in which all keys have the same white space.

@@ -22,7 +22,7 @@ public sealed class ConnectionStringTests
     public void Each_keyword_sets_its_option()
     {
         var options = MultiDcClientOptions.Parse(
-            "Key File=k;Gateways=a=h:1;Cluster Id=shop;Timeout=2.5;PingTimeout=3;CaFile='a;b';CertificateFile=C:\\my certs\\c;"
+            "Key File=k;Gateways=a=h:1;Cluster Id=shop;Timeout=2.5;PingTimeout=3000ms;CaFile='a;b';CertificateFile=C:\\my certs\\c;"
             + "IssuersFile=i;RevokedFile=r;ServerName={datacenter}.x;OrleansClusterId=oc;OrleansServiceId=os");
         var (tls, datacenter) = (options.Tls, options.Datacenters[0]);
         Assert.Equal(("shop", 2.5, 3), (options.ClusterId, options.DefaultTimeout.TotalSeconds, options.Links.PingTimeout.TotalSeconds));

@@ -58,7 +58,7 @@ public sealed class EmptySettingsTests : IDisposable
             var web = WebFace.ReadOptions(values, multiDc);
             var consul = ConsulSettings.Read(values, multiDc)?.Options;
             var dns = DnsOptions.Read(values, multiDc);
-            warnings.AddRange(IdleSettings.FindEmpty(values, silo, web, consul, dns).Select(static empty => empty.Warning));
+            warnings.AddRange(IdleSettings.FindDoubtful(values, silo, web, consul, dns).Select(static setting => setting.Warning));
             return new object?[] { silo, web, consul, dns, ReadAsSilo(values) };
         });
 
@@ -155,7 +155,7 @@ public sealed class EmptySettingsTests : IDisposable
     private SiloSettings ReadAsSilo(IConfiguration configuration)
     {
         var settings = SiloSettings.Read(configuration, static _ => { });
-        warnings.AddRange(settings.EmptySettings.Select(static empty => empty.Warning));
+        warnings.AddRange(settings.DoubtfulSettings.Select(static setting => setting.Warning));
         return settings;
     }
 
