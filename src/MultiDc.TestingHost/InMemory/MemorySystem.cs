@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using MultiDc.Grains;
 using MultiDc.Ring;
+using MultiDc.Routing;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Control;
@@ -9,7 +10,7 @@ using MultiDc.Server.Ring;
 namespace MultiDc.TestingHost.InMemory;
 
 /// <summary>Stands where a client has its connections: it holds the ring and the shards, and gives out objects for their grains.</summary>
-internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, IDisposable
+internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, ISystemGrain, IDisposable
 {
     private const string DefaultKeyspace = "default";
 
@@ -43,6 +44,9 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, IDisposable
         Create(new(DefaultKeyspace, shardCount, [.. Datacenters]) { HasTransactions = transactions }) is Rejected rejected
             ? throw new ArgumentException(rejected.Detail, nameof(shardCount))
             : this;
+
+    public Task<SystemDescription> DescribeAsync() =>
+        Task.FromResult(new SystemDescription(new MultiDcTopologyOptions().ClusterId, [.. Datacenters], [.. Datacenters]));
 
     public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
     {

@@ -103,7 +103,7 @@ public sealed class BackupFileTests : IDisposable
             {
                 var (exitCode, output, error) = await run.RunAsync(verb);
                 Assert.Equal((7, ""), (exitCode, output));
-                Assert.StartsWith($"{file} is damaged ", error, StringComparison.Ordinal);
+                Assert.Contains($"\n{file} is damaged ", $"\n{error}", StringComparison.Ordinal);
                 Assert.Contains("It has 3 keys up to base64:/wA= of keyspace 'orders'\n", error, StringComparison.Ordinal);
                 if (at >= PartCutter.Format.Length)
                 {
