@@ -26,7 +26,8 @@ public sealed partial class RaftNode
     /// <summary>
     /// The host has reason to believe that the way to the leader is slow. As with <see cref="ForgetLeader"/>, but this leader goes on
     /// sending. So for one election timeout its messages are no sign of life, and its entries are dropped: while logs grow, each
-    /// candidate's is behind when its request arrives. If no majority believes the same by then, the leader stays.
+    /// candidate's is behind when its request arrives. If no majority believes the same by then, the leader stays. A follower that gives
+    /// leases keeps its promise, but campaigns soon after that has expired. The host must drop the leader's messages meanwhile.
     /// </summary>
     public void ForgetSlowLeader() => Forget(isSlow: true);
 
@@ -47,6 +48,11 @@ public sealed partial class RaftNode
             missedLeader.ExpectLateWords(Term, isSlow ? options.ElectionTimeoutTicks : options.HeartbeatTicks, isSlow);
             ResetElectionTimer(1, (options.ElectionTimeoutTicks / 4) + 1);
             GrantPreVoteHeldBack();
+        }
+        else if (isSlow && campaignAfterTicks > options.ElectionTimeoutTicks)
+        {
+            // The promise lasts one election timeout. Only the random part of the wait can be shortened.
+            campaignAfterTicks = options.ElectionTimeoutTicks + ((campaignAfterTicks - options.ElectionTimeoutTicks) / 4);
         }
     }
 }

@@ -35,6 +35,7 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(5000464)] // With leader leases, four followers begin to ignore their leader at different times.
     [InlineData(6000017)] // A degraded follower makes its leader throttle the healthy datacenters.
     [InlineData(6001093)] // A pause near the threshold degrades a silo only the first time.
+    [InlineData(7000903)] // With leader leases, followers wait for their whole election timer after the promise.
     public async Task A_seed_that_once_failed_finds_no_violation(int seed) =>
         Assert.StartsWith("no violation", await world.RunAsync(["run", "--seed", $"{seed}"]), StringComparison.Ordinal);
 
