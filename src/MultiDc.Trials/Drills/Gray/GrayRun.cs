@@ -37,8 +37,8 @@ internal sealed class GrayRun(GrayOptions options, GrayGrains? grains, DrillStag
             return [[MultiDcStore.Name]];
         }
 
-        // Two bulk loads at once would compete for the processors.
-        return fault.Kind == GrayKind.Bulk ? [[MultiDcStore.Name], [EtcdStore.Name]] : [[MultiDcStore.Name, EtcdStore.Name]];
+        // Two heavy loads at once would compete for the processors.
+        return fault.Writers > 0 ? [[MultiDcStore.Name], [EtcdStore.Name]] : [[MultiDcStore.Name, EtcdStore.Name]];
     }
 
     private async Task RunCaseAsync(GrayFault fault, string[] stores)
