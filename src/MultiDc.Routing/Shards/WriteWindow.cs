@@ -1,20 +1,24 @@
 namespace MultiDc.Routing.Shards;
 
 /// <summary>
-/// Limits a shard's writes in progress to what its disks and links complete within <see cref="Target"/>. A longer queue would add no
-/// throughput, and its writes would be committed after their callers have given up. There is no limit until a write takes longer than
-/// that. Pure. Leaders use it for their proposals, and clients for the writes on their way to the leader.
+/// Limits a shard's writes in progress to what its disks and links complete within a target time. A longer queue would add no throughput,
+/// and its writes would be committed after their callers have given up. There is no limit while writes are prompt. Pure. Leaders use it
+/// for their proposals, and clients for the writes on their way to the leader.
 /// </summary>
-internal sealed class WriteWindow
+/// <param name="findTarget">Returns the target time. If null, it is <see cref="LongestTarget"/>.</param>
+internal sealed class WriteWindow(Func<TimeSpan>? findTarget = null)
 {
     /// <summary>Less than half of the default timeout, because a write can spend the other half in the client's queue.</summary>
-    public static readonly TimeSpan Target = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan LongestTarget = TimeSpan.FromSeconds(3);
 
     // So little data is not the cause of a delay, and limiting it would only make a slow disk's flushes smaller.
     private const double AlwaysAllowedBytes = 8 * 1024;
+
+    // The delay may come from the distance instead of a queue, so the first limit leaves room for a burst.
+    private const double FirstAllowedBytes = 128 * 1024;
     private const int OverheadBytes = 256;
     private const double Smoothing = 0.25;
-    private static readonly TimeSpan Prompt = Target / 10;
+    private static readonly TimeSpan Prompt = LongestTarget / 10;
 
     private double limit = double.PositiveInfinity;
 
@@ -30,14 +34,27 @@ internal sealed class WriteWindow
     public void Note(TimeSpan took, int inProgress, long bytes)
     {
         Typical += Smoothing * (took - Typical);
-        if (Typical <= Prompt)
+        if (Typical <= Prompt && took <= Prompt)
         {
             limit = double.PositiveInfinity;
             return;
         }
 
         // By Little's law, this many writes in progress would take the target time.
-        var fitting = Math.Max(Math.Max(1, inProgress) * (Target / took), AlwaysAllowedBytes / (bytes + OverheadBytes));
-        limit = took > Target ? fitting : Math.Max(limit, fitting);
+        var target = findTarget?.Invoke() ?? LongestTarget;
+        var fitting = Math.Max(Math.Max(1, inProgress) * (target / took), AlwaysAllowedBytes / (bytes + OverheadBytes));
+        if (took > target)
+        {
+            limit = fitting;
+        }
+        else if (double.IsPositiveInfinity(limit))
+        {
+            // By the time that a write has taken the target time, the queue behind it would be several times as long.
+            limit = Math.Max(fitting, FirstAllowedBytes / (bytes + OverheadBytes));
+        }
+        else
+        {
+            limit = Math.Max(limit, fitting);
+        }
     }
 }

@@ -7,8 +7,11 @@ namespace MultiDc.Server.Pump;
 /// The proposals that are not decided yet. A proposal is decided when the entry at its index is applied. If that is another entry, the
 /// proposal never happens. The loss of the leadership decides nothing.
 /// </summary>
-internal sealed class PendingProposals(TimeProvider time)
+internal sealed class PendingProposals(TimeProvider time, StoreTimer? store)
 {
+    // A lease renewal cannot overtake the entries before it in the log. With a lease of five seconds, it must finish in less than three.
+    private static readonly TimeSpan QueueTarget = TimeSpan.FromSeconds(1.25);
+
     private readonly Dictionary<ulong, ProposeRequest> byIndex = [];
 
     // Only the writes of one term. The log may have lost those of earlier terms, so a retry must not wait for them.
@@ -55,7 +58,7 @@ internal sealed class PendingProposals(TimeProvider time)
         {
             writesTerm = id.Term;
             ForgetRetryTargets();
-            window = new();
+            window = new(FindTarget);
         }
 
         if (request.Write is { } write)
@@ -129,6 +132,13 @@ internal sealed class PendingProposals(TimeProvider time)
         }
 
         return retry.OpeningId is { } opening ? openings.GetValueOrDefault(opening) : null;
+    }
+
+    // A shorter queue does not make a slow disk flush sooner.
+    private TimeSpan FindTarget()
+    {
+        var target = QueueTarget + (2 * (store?.Read().Flush ?? TimeSpan.Zero));
+        return target < WriteWindow.LongestTarget ? target : WriteWindow.LongestTarget;
     }
 
     private void ForgetRetryTargets()

@@ -31,4 +31,17 @@ public sealed class WriteWindowTests
         Assert.InRange(inTime, 27 * perSecond, 30 * perSecond);
         Assert.InRange(queue.Count, 1, 5 * perSecond);
     }
+
+    [Fact]
+    public void The_limit_begins_with_the_first_late_write_and_ends_with_a_prompt_one()
+    {
+        const int Bytes = 64 * 1024;
+        var window = new WriteWindow(static () => TimeSpan.FromSeconds(1));
+        window.Note(TimeSpan.FromMilliseconds(500), inProgress: 10, Bytes);
+        Assert.True(window.HasRoom(19));
+        Assert.False(window.HasRoom(20));
+
+        window.Note(TimeSpan.FromMilliseconds(50), inProgress: 1, Bytes);
+        Assert.True(window.HasRoom(10_000));
+    }
 }

@@ -6,6 +6,9 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
     /// <summary>After an overload, latency must be normal within this time.</summary>
     public static readonly TimeSpan Recovery = TimeSpan.FromSeconds(10);
 
+    // In bytes per second. Behind a narrower bottleneck, the queue at the start of an overload can still outlast a lease.
+    private const double LeastCapacityForLeases = 500_000;
+
     private static readonly TimeSpan LongestGap = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Reaction = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan Prompt = TimeSpan.FromMilliseconds(300);
@@ -29,11 +32,17 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
         if (plan.Scenario == Scenario.Overload)
         {
             RequireThroughput(0.7, GrayFault.UnitBytes);
+            if (plan.Capacity >= LeastCapacityForLeases)
+            {
+                RequireLeases();
+            }
+
             RequireLatency("RecoversFromOverload", 0.9, Prompt, plan.End + Recovery, TimeSpan.MaxValue);
             return;
         }
 
         RequireNoFailure();
+        RequireLeases();
         if (plan.Scenario == Scenario.BulkWriters)
         {
             RequireThroughput(0.5, Application.BulkBytes);
@@ -63,7 +72,10 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
         {
             world.Report("NoCallFails", $"{failed.Length} of {calls.Length} calls failed. {first}");
         }
+    }
 
+    private void RequireLeases()
+    {
         if (Array.Find(healthy, static client => client.LeaseLostAt is not null) is { LeaseLostAt: { } at } loser)
         {
             world.Report("LeasesAreKept", $"the client in {Layout.DatacenterAt(loser.Site)} lost its lease at {at.TotalSeconds:0.0} s");
