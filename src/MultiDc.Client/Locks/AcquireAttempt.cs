@@ -61,12 +61,14 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
             }
 
             mayHold = true;
-            var renewal = RenewIfOldAsync(cancellationToken);
+            var renewal = RenewIfOlderAsync(ttl / 4, cancellationToken);
             var result = await client.WriteAsync(contest.Keyspace, Acquiring(contest.Places[chosen]), null, cancellationToken).ConfigureAwait(false);
             await renewal.ConfigureAwait(false);
             switch (result)
             {
                 case AppliedBatch { Succeeded: true } batch:
+                    // The first renewal takes two commits if it has to open a session. Too little of the lease is left after that.
+                    await RenewIfOlderAsync(ttl / 2, cancellationToken).ConfigureAwait(false);
                     Win(chosen, batch.Revision);
                     return null;
 
@@ -161,10 +163,10 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
     }
 
     // With slow commits, the lease would end before the grant, the acquisition and the first renewal have followed each other.
-    private async Task RenewIfOldAsync(CancellationToken cancellationToken)
+    private async Task RenewIfOlderAsync(TimeSpan age, CancellationToken cancellationToken)
     {
         var sentAt = time.GetTimestamp();
-        if (time.GetElapsedTime(leaseBegunAt, sentAt) <= ttl / 4)
+        if (time.GetElapsedTime(leaseBegunAt, sentAt) <= age)
         {
             return;
         }

@@ -132,6 +132,17 @@ public sealed class MultiDcLocksTests : IDisposable
         Assert.True(held.IsHeld);
     }
 
+    [Fact]
+    public async Task A_lock_lasts_although_its_first_renewal_takes_two_slow_commits()
+    {
+        DrivenTime.Begin();
+        var renewals = 0;
+        clientA.Way = operation => Task.Delay(Ttl * 0.35 * (operation is KeepAliveOperation && ++renewals == 1 ? 2 : 1), time);
+        var held = await shard.DriveAsync(a.AcquireAsync("default", "l", Ttl));
+        shard.Pass(3 * Ttl);
+        Assert.True(held.IsHeld);
+    }
+
     /// <summary>The shard counts a life from when it renews the lease, and a slow answer tells of that late.</summary>
     [Theory]
     [InlineData(false)]
