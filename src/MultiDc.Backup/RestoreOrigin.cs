@@ -16,7 +16,8 @@ internal static class RestoreOrigin
         if (named is not null && named != backup.ClusterId)
         {
             throw new BackupException(
-                BackupError.InvalidArgument, $"backup {source}, but {work.Words.FromSystem} is {Shown.Quoted(named)}. Nothing was restored");
+                BackupError.InvalidArgument,
+                $"backup {source}, but {work.Words.FromSystem} is {Shown.Quoted(named)}. Nothing was restored");
         }
 
         if (target.ClusterId.Length == 0 || target.ClusterId == backup.ClusterId)

@@ -32,7 +32,8 @@ public sealed class FailedCallTests(World world)
             "one-way" => payer.FailOneWayAsync(target),
             "timer" => payer.FailInTimerAsync(target),
             "filter" => payer.FailBehindFilterAsync(target),
-            "enumerator" => Assert.ThrowsAsync<InvalidOperationException>(() => payer.FailInEnumeratorAsync(target).ToArrayAsync().AsTask()),
+            "enumerator" => Assert.ThrowsAsync<InvalidOperationException>(
+                () => payer.FailInEnumeratorAsync(target).ToArrayAsync().AsTask()),
             _ => Assert.ThrowsAsync<InvalidOperationException>(() => payer.FailAsync(target)),
         });
         await world.ExpectAsync(payer.GetPrimaryKeyString(), "failing");
