@@ -26,6 +26,9 @@ internal sealed class Committer
     // The thread that holds this lock commits. When it has released the lock, it checks again for commands that came meanwhile.
     private readonly object commitGate = new();
     private readonly object wakeGate = new();
+
+    // While a batch with records is being synced: the stored bytes that those records had before it.
+    private volatile Dictionary<string, byte[]?>? durableRecords;
     private bool isAwake;
     private bool sleeps;
 
@@ -103,6 +106,19 @@ internal sealed class Committer
         {
             Monitor.Exit(commitGate);
         }
+    }
+
+    /// <summary>The durable value of a record. Null if there is none.</summary>
+    public byte[]? ReadRecord(string key)
+    {
+        // In this order, because the database may get a newer value at any moment.
+        var stored = ReadStoredRecord(key);
+        if (durableRecords is { } durable && durable.TryGetValue(key, out var former))
+        {
+            stored = former;
+        }
+
+        return stored is null ? null : HardRecords.Decode(database.Hard, StoreKeys.Record(key), null, stored, StoreRecords.DecodeRecord);
     }
 
     /// <summary>Takes no more commands, answers those that wait, and ends the thread.</summary>
@@ -239,12 +255,20 @@ internal sealed class Committer
         // current one, and does not happen if that has failed.
         syncer.WaitUntilIdle();
         failure.ThrowIfFailed();
+
+        // A synced write would hide the records too, but every thread that applies rows would wait for the disk with it.
+        durableRecords = batch.Records.Keys.ToDictionary(static key => key, ReadStoredRecord);
+        batch.Write();
         var started = time.GetTimestamp();
         options.DuringFlush?.Invoke();
-        batch.WriteSynced();
+        database.SyncLog();
+        failure.ThrowIfFailed();
+        durableRecords = null;
         metrics.Committed(waiting.Count, time.GetElapsedTime(started));
         return true;
     }
+
+    private byte[]? ReadStoredRecord(string key) => HardRecords.Get(database, database.Hard, StoreKeys.Record(key), null);
 
     private void Stage(StoreCommand<CommitBatch> command, CommitBatch batch)
     {

@@ -260,7 +260,7 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
     {
         cancellationToken.ThrowIfCancellationRequested();
         RequireLength(key, MaxRecordKeyBytes, nameof(key));
-        var value = HardRecords.Read(database, StoreKeys.Record(key), null, StoreRecords.DecodeRecord);
+        var value = committer.ReadRecord(key);
         return ValueTask.FromResult(value is null ? (ReadOnlyMemory<byte>?)null : value);
     }
 
