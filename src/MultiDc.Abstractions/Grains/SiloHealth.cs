@@ -13,4 +13,10 @@ internal sealed record SiloHealth(
     public const string HungStore = "the silo's store has not responded for at least 10 s";
 
     public static readonly TimeSpan HangTime = TimeSpan.FromSeconds(10);
+
+    public static readonly TimeSpan LeastSlowFlush = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>How long this silo's flushes take, if that is at least <see cref="LeastSlowFlush"/>. Otherwise null.</summary>
+    [Id(3)]
+    public TimeSpan? SlowFlush { get; init; }
 }

@@ -27,11 +27,22 @@ internal static class SlowSilos
         .Where(static one => one.Health is { IsStoreHung: true })
         .Select(static one => $"{Commands.SiloName.Of(DatacenterOf(one), one.Silo)}: {SiloHealth.HungStore}").Distinct();
 
+    /// <summary>Verdicts are relative, so there is none while most datacenters have slow disks. Null if they do not.</summary>
+    public static string? DescribeSlowDisks(IEnumerable<ReplicaStatus> replicas)
+    {
+        var flushes = replicas.GroupBy(DatacenterOf).Select(static silos => (Name: silos.Key, Flush: silos.Max(SlowFlushOf))).ToList();
+        var slow = flushes.Where(static one => one.Flush is not null).OrderBy(static one => one.Name)
+            .Select(static one => FormattableString.Invariant($"{one.Flush!.Value.TotalMilliseconds:N0} ms in {one.Name}")).ToList();
+        return 2 * slow.Count > flushes.Count ? $"most disks are slow, so all writes are: flushes take {string.Join(", ", slow)}" : null;
+    }
+
     /// <summary>True if the replica's silo is slow now.</summary>
     public static bool IsDegraded(ReplicaStatus replica) => VerdictOn(replica) is { IsRecovering: false };
 
     private static Degradation? VerdictOn(ReplicaStatus replica) =>
         replica.Health?.Verdicts.FirstOrDefault(verdict => verdict.IsAbout(DatacenterOf(replica), replica.Silo));
+
+    private static TimeSpan? SlowFlushOf(ReplicaStatus replica) => replica.Health?.SlowFlush;
 
     private static DatacenterId DatacenterOf(ReplicaStatus replica) =>
         ReplicaAddress.TryParse(replica.Replica, out var address) ? address.Datacenter : default;

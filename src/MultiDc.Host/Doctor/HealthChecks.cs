@@ -16,6 +16,13 @@ internal static class HealthChecks
                 $"Check its disk or database, and restart no other silo until it responds: {Guide}");
         }
 
+        if (SlowSilos.DescribeSlowDisks(facts.Replicas) is { } disks)
+        {
+            yield return new(
+                Severity.Note, Check.Health, disks,
+                $"Moving leaders cannot help. Check the write load, and the disks' I/O limits: {Guide}");
+        }
+
         var refusing = SlowSilos.FindRefusing(facts.Replicas);
         foreach (var verdict in SlowSilos.Find(facts.Replicas))
         {

@@ -31,9 +31,17 @@ internal sealed class StatusRequests(
             HearsLeader = now is { HeardLeader: not null, IsQuiesced: false },
             Bytes = lifecycle.Running?.Pump.Size.Bytes,
             CatchUps = lifecycle.Running?.Pump.CatchUps,
-            Health = health is { Verdicts: [], IsStoreHung: false }
-                ? null
-                : new(health.Verdicts, health.RefusesLeaders, health.IsStoreHung),
+            Health = DescribeHealth(),
         };
+    }
+
+    private SiloHealth? DescribeHealth()
+    {
+        var flush = health.Report.Delays.Flush;
+        var described = new SiloHealth(health.Verdicts, health.RefusesLeaders, health.IsStoreHung)
+        {
+            SlowFlush = flush >= SiloHealth.LeastSlowFlush ? flush : null,
+        };
+        return described is { Verdicts: [], IsStoreHung: false, SlowFlush: null } ? null : described;
     }
 }

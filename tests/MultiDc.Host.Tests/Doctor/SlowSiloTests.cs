@@ -35,6 +35,19 @@ public sealed class SlowSiloTests
             ring.RootElement.GetProperty("slowSilos").GetRawText());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Slow_disks_are_named_if_most_datacenters_have_them(bool areMost)
+    {
+        const string words = "most disks are slow, so all writes are: flushes take 700 ms in east, 700 ms in north, 700 ms in west";
+        var slow = new SiloHealth([], false, false) { SlowFlush = TimeSpan.FromMilliseconds(700) };
+        var facts = Healthy.WithReplicas(one => areMost || one.Silo == Silo ? one with { Health = slow } : one);
+
+        Assert.Equal(areMost, (await Connect(facts).RunAsync("status")).Out.Contains(words, StringComparison.Ordinal));
+        Assert.Equal(areMost ? [words] : [], Examination.Of(facts).Findings.Select(static one => one.Text));
+    }
+
     [Fact]
     public void The_others_speak_for_a_silo_only_if_it_does_not_answer()
     {
@@ -120,7 +133,7 @@ public sealed class SlowSiloTests
     public void Health_is_sent_as_in_the_golden_file()
     {
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
-        var health = new SiloHealth([Recovering with { IsLasting = true }], true, true);
+        var health = new SiloHealth([Recovering with { IsLasting = true }], true, true) { SlowFlush = TimeSpan.FromSeconds(1) };
         var sent = Convert.ToHexString(services.GetRequiredService<Serializer>().SerializeToArray(health));
         var file = Repository.PathOf("tests", "MultiDc.Host.Tests", "Doctor", "silo-health.txt");
         if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")
