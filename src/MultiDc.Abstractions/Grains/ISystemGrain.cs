@@ -60,6 +60,10 @@ public sealed record SystemDescription(
     /// <summary>The datacenters whose links keep stalling, which makes this one a poor relay. Null up to release 0.5.0.</summary>
     [Id(14)]
     internal DatacenterId[]? Unsteady { get; init; }
+
+    /// <summary>The <see cref="Ring.RingSnapshot.Founding"/>. Zero until the silo knows its ring, and up to release 0.5.0.</summary>
+    [Id(16)]
+    internal ulong Identity { get; init; }
 }
 
 /// <summary>How a silo protects the system. Silos should not differ in it, except while an operator changes it.</summary>

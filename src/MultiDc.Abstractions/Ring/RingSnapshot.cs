@@ -74,8 +74,8 @@ public sealed partial record RingSnapshot(
     internal ulong DroppedFirstIndex { get; init; }
 
     /// <summary>
-    /// The version before the ring's first change. Rings that differ in it belong to different foundings of the system, so their versions
-    /// do not say which one is in use. Zero: a silo of release 0.2.0 or earlier has written the ring.
+    /// Identifies the founding of the system. The versions of rings that differ in it do not say which one is in use. Zero: a silo of
+    /// release 0.2.0 or earlier has written the ring.
     /// </summary>
     [Id(9)]
     internal ulong Founding { get; init; }

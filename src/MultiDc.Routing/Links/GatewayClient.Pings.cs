@@ -10,7 +10,7 @@ internal sealed partial class GatewayClient
     private async Task PingAsync(GrainReferences reached)
     {
         var (ping, startedAfter) = (reached.Get<IPingGrain>(Gateway), Volatile.Read(ref closings));
-        var knownAfter = -1L;
+        Volatile.Write(ref identifiedAfter, -1);
         using var timer = new PeriodicTimer(options.PingInterval, time);
         var lastHeard = time.GetTimestamp();
         var wasClosed = false;
@@ -22,11 +22,12 @@ internal sealed partial class GatewayClient
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(closed, stopping.Token);
             try
             {
-                if (knownAfter != sentAfter)
+                if (Volatile.Read(ref identifiedAfter) != sentAfter)
                 {
                     // This is a new connection, and the address may lead to another system than before.
                     await IdentifyAsync(reached, ended.Token).ConfigureAwait(false);
-                    (knownAfter, sentAt) = (sentAfter, time.GetTimestamp());
+                    Volatile.Write(ref identifiedAfter, sentAfter);
+                    sentAt = time.GetTimestamp();
                 }
                 else if (isClient || untold >= MaxUntold)
                 {
@@ -60,15 +61,18 @@ internal sealed partial class GatewayClient
                 // The gateway may have greeted this client, and then closed the connection instead of answering.
                 var isRefused = RoundTripTime is null && closed.IsCancellationRequested && exception is OperationCanceledException;
                 var trouble = TroubleOf(isRefused ? new ConnectionAbortedException() : exception);
-                Report(trouble);
                 if (trouble.IsMistake)
                 {
                     // The name is resolved again only after its address has failed.
                     address.MoveOn();
+                    Report(trouble);
                     Renew();
                     await PauseAsync(trouble, stopping.Token).ConfigureAwait(false);
+                    continue;
                 }
-                else if (connections.IsEmpty)
+
+                Report(trouble);
+                if (connections.IsEmpty)
                 {
                     address.MoveOn();
                 }
@@ -134,7 +138,12 @@ internal sealed partial class GatewayClient
     {
         try
         {
-            await probe.AskAsync(reached, Gateway, options.PingTimeout, time, cancellationToken).ConfigureAwait(false);
+            // A silo that was starting may learn its system only now.
+            if (await probe.AskAsync(reached, Gateway, options.PingTimeout, time, cancellationToken).ConfigureAwait(false) is not null)
+            {
+                Volatile.Write(ref identifiedAfter, -1);
+            }
+
             untold = 0;
         }
         catch (Exception exception)

@@ -53,6 +53,8 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private IHost host;
     private CancellationTokenSource lost = new();
     private long closings;
+    private long identifiedAfter = -1;
+    private LinkTrouble? lastMistake;
     private bool hasAnswered;
     private int untold;
     private LinkTrouble? lastTrouble;
@@ -85,7 +87,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         this.disconnected = disconnected;
         logger = surroundings.Loggers.CreateLogger<GatewayClient>();
         clientLoggers = new(surroundings.Loggers);
-        probe = new(surroundings.ClusterId);
+        probe = new(surroundings.ClusterId, surroundings.System);
         isClient = surroundings.IsClient;
         cpu = surroundings.Cpu;
         startWatch = new(options.RenewAfter, time);
@@ -113,8 +115,11 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     /// <inheritdoc cref="GatewayAddress.Endpoints"/>
     public IEnumerable<IPEndPoint> Endpoints => address.Endpoints;
 
-    /// <summary>The grains of the cluster. Null if the gateway was never reached, or belongs to another system.</summary>
-    public GrainReferences? Grains => references;
+    /// <summary>
+    /// The grains of the cluster. Null if the gateway was never reached, or belongs to another system. In a client, it is also null from
+    /// the end of a connection until the next one has been identified, because the address may lead to another system by then.
+    /// </summary>
+    public GrainReferences? Grains => isClient && Volatile.Read(ref identifiedAfter) != Volatile.Read(ref closings) ? null : references;
 
     /// <summary>The system to which it belongs, if it has reported it.</summary>
     public SystemDescription? System => probe.Told;
@@ -294,10 +299,17 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         }
     }
 
-    // If other addresses are left, the failure of one is not worth a log line.
+    // While other addresses are left, callers must not give up. But somebody has to correct a mistake, even if another gateway works.
     private void Report(LinkTrouble trouble)
     {
-        if (trouble.IsMistake || address.HaveAllFailed)
+        var isHidden = !address.HaveAllFailed || (isClient && trouble.IsOtherSystem);
+        if (trouble.IsMistake && isHidden && trouble != lastMistake)
+        {
+            lastMistake = trouble;
+            LogNotUsed(logger, Gateway, Datacenter, trouble.Text);
+        }
+
+        if (address.HaveAllFailed)
         {
             report(trouble);
         }
@@ -381,6 +393,9 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     [LoggerMessage(
         3001, LogLevel.Debug, "Gateway {Gateway} of datacenter {Datacenter} did not report which datacenters it can reach: {Reason}")]
     private static partial void LogNotTold(ILogger logger, string gateway, DatacenterId datacenter, string reason);
+
+    [LoggerMessage(3012, LogLevel.Warning, "An address of gateway {Gateway} of datacenter {Datacenter} is not used: {Reason}")]
+    private static partial void LogNotUsed(ILogger logger, string gateway, DatacenterId datacenter, string reason);
 
     [LoggerMessage(3002, LogLevel.Error, "Gateway {Gateway} of datacenter {Datacenter} cannot be used")]
     private static partial void LogBroken(ILogger logger, string gateway, DatacenterId datacenter, Exception exception);

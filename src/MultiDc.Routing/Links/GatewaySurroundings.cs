@@ -23,6 +23,9 @@ internal sealed record GatewaySurroundings(
     /// <summary>True if this process is a client. With every ping, a client asks which datacenters the gateway can reach.</summary>
     public bool IsClient { get; init; }
 
+    /// <summary>Shared by all connections of a client. Null in a silo, whose replicas reject other systems themselves.</summary>
+    public ChosenSystem? System { get; init; }
+
     /// <summary>True for a further connection to a gateway. The gauges show only the first one.</summary>
     public bool IsLane { get; init; }
 

@@ -38,6 +38,14 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
     public static LinkTrouble OtherSystem(string theirs, string ours) =>
         new($"it belongs to system '{theirs}', and MultiDc:ClusterId is '{ours}' here", true) { IsOtherSystem = true };
 
+    /// <summary>The gateway's system has an acceptable name, but the client already uses another one.</summary>
+    public static LinkTrouble SecondSystem(string theirs) => new(
+        $"it belongs to another system (named '{theirs}') than the one that this client has used. Correct the gateways, or restart "
+        + "the client if its system was replaced", true)
+    {
+        IsOtherSystem = true,
+    };
+
     /// <summary>
     /// The gateway belongs to another datacenter, for example because two datacenters have the same address in the options.
     /// </summary>

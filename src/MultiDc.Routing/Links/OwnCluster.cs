@@ -25,7 +25,7 @@ internal sealed partial class OwnCluster : IAsyncDisposable
     {
         this.grains = grains;
         this.surroundings = surroundings;
-        probe = new(surroundings.ClusterId);
+        probe = new(surroundings.ClusterId, surroundings.System);
         logger = surroundings.Loggers.CreateLogger<OwnCluster>();
         running = Background.Begin(WatchAsync);
     }

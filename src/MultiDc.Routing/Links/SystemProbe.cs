@@ -4,7 +4,8 @@ namespace MultiDc.Routing.Links;
 
 /// <summary>Asks the silos of a cluster to which system they belong, and remembers the answer.</summary>
 /// <param name="clusterId">The expected system. Null: any.</param>
-internal sealed class SystemProbe(string? clusterId)
+/// <param name="chosen">The system that this client already uses. Null in a silo.</param>
+internal sealed class SystemProbe(string? clusterId, ChosenSystem? chosen)
 {
     private volatile SystemDescription? told;
 
@@ -32,8 +33,18 @@ internal sealed class SystemProbe(string? clusterId)
         }
 
         var description = await grain.DescribeAsync().WaitAsync(patience, time, cancellationToken).ConfigureAwait(false);
-        var isOther = clusterId is not null && description.ClusterId != clusterId;
-        told = isOther ? null : description;
-        return isOther ? LinkTrouble.OtherSystem(description.ClusterId, clusterId!) : null;
+        var trouble = FindTrouble(description);
+        told = trouble is null ? description : null;
+        return trouble;
+    }
+
+    private LinkTrouble? FindTrouble(SystemDescription description)
+    {
+        if (clusterId is not null && description.ClusterId != clusterId)
+        {
+            return LinkTrouble.OtherSystem(description.ClusterId, clusterId);
+        }
+
+        return chosen?.Admits(description.Identity) == false ? LinkTrouble.SecondSystem(description.ClusterId) : null;
     }
 }

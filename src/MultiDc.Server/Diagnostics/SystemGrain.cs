@@ -5,6 +5,7 @@ using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas.Placement;
 using MultiDc.Server.Replicas.Suspicion;
+using MultiDc.Server.Ring;
 using MultiDc.Server.Serving;
 using Orleans.Concurrency;
 using Orleans.GrainDirectory;
@@ -17,7 +18,7 @@ namespace MultiDc.Server.Diagnostics;
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
 internal sealed class SystemGrain(
     IOptions<MultiDcOptions> options, IDatacenterLinks links, ISiloTopology topology, OpenPorts ports, IBackupIdentityStore backupIdentity,
-    SiloKeyCheck keys, HealthMonitor health) : Grain, ISystemGrain, IBackupIdentityGrain
+    SiloKeyCheck keys, HealthMonitor health, RingView ring) : Grain, ISystemGrain, IBackupIdentityGrain
 {
     public Task<string?> ReadBackupIdentityAsync() => backupIdentity.ReadAsync();
 
@@ -27,6 +28,7 @@ internal sealed class SystemGrain(
         [.. links.Datacenters.Where(d => links.TryGetLink(d, out var link) && link.IsUp && !health.IsSilent(d))])
     {
         Protocol = SiloTopology.Protocol,
+        Identity = ring.Ring.Founding,
         TakesBundles = !options.Value.ShowCallsToFilters
             && links.Datacenters.SelectMany(topology.SilosOf).All(static silo => ReleaseGate.Bundles.Admits(silo.Protocol) == true),
         PreferredLeaders = [.. options.Value.PreferredLeaderDatacenters.Select(static name => new DatacenterId(name))],

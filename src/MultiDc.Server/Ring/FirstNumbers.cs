@@ -19,8 +19,13 @@ internal static class FirstNumbers
     public const ulong MaxAbove = 1UL << 52;
 
     /// <summary>A new ring before its first change. A ring changes less than once in a millisecond.</summary>
-    public static RingSnapshot RingAt(DateTimeOffset now) =>
-        RingSnapshot.Empty with { Version = new(MillisecondsAt(now)), Founding = MillisecondsAt(now) };
+    /// <param name="now">The time.</param>
+    /// <param name="random">Distinguishes systems that are founded in the same millisecond. Its bits keep the sum below 2^53.</param>
+    public static RingSnapshot RingAt(DateTimeOffset now, int random = 0) => RingSnapshot.Empty with
+    {
+        Version = new(MillisecondsAt(now)),
+        Founding = MillisecondsAt(now) + ((ulong)(random & 0xFFF) << 40),
+    };
 
     /// <summary>The first index of a new keyspace. Over its life, a shard commits less than one entry in a microsecond.</summary>
     /// <param name="ring">The ring that gets the keyspace.</param>

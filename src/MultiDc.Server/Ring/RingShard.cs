@@ -73,7 +73,7 @@ internal sealed partial class RingShard(
                     return mended;
                 }
 
-                before = FirstNumbers.RingAt(time.GetUtcNow());
+                before = FirstNumbers.RingAt(time.GetUtcNow(), Random.Shared.Next());
             }
 
             if (before.Keyspaces.FirstOrDefault(keyspace => system.DescribeOtherWitnesses(before, keyspace) is not null) is { } other)

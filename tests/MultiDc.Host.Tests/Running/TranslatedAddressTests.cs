@@ -57,6 +57,27 @@ public sealed class TranslatedAddressTests : IDisposable
             "a put", async () => await client.PutAsync("default", "a", "1"), good, static result => $"{result}", TimeSpan.FromMinutes(1));
     }
 
+    [Fact]
+    public async Task A_client_uses_only_one_of_two_systems_with_the_same_name_even_when_that_one_is_gone()
+    {
+        var (first, second) = (FreePorts.Find(), FreePorts.Find());
+        await using var a = await StartAsync(first);
+        await using var b = await StartAsync(second);
+        await using var ofA = await MultiDcConnection.ConnectAsync($"Gateways=dc1=127.0.0.1:{first.Gateway};Timeout=60");
+        await using var ofB = await MultiDcConnection.ConnectAsync($"Gateways=dc1=127.0.0.1:{second.Gateway};Timeout=60");
+        await using var client = await MultiDcConnection.ConnectAsync(
+            $"Gateways=dc1=127.0.0.1:{first.Gateway},dc1=127.0.0.1:{second.Gateway};ClusterId=multidc;Timeout=60");
+
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(number => client.Keyspace("default").PutAsync($"key/{number}", "1")));
+
+        long[] counts = [await ofA.Keyspace("default").CountAsync("key/"), await ofB.Keyspace("default").CountAsync("key/")];
+        Assert.Equal([0, 100], counts.Order());
+        var (used, other) = counts[0] > 0 ? (a, ofB) : (b, ofA);
+        await used.StopAsync();
+        Assert.IsNotType<Applied>(await client.PutAsync("default", "key/late", "1", timeout: TimeSpan.FromSeconds(3)), exactMatch: false);
+        Assert.Equal(0, await other.Keyspace("default").CountAsync("key/"));
+    }
+
     [Theory]
     [InlineData("Silo:Address=0.0.0.0", "set Silo:ListenAddress to 0.0.0.0")]
     [InlineData("Silo:Address=::", "set Silo:ListenAddress to ::")]

@@ -56,9 +56,24 @@ public sealed class RemoteLinkTests(RemoteLinkTests.TwoSilos shared) : IClassFix
     public async Task A_link_that_keeps_receiving_bytes_is_up_although_its_pings_exceed_the_timeout()
     {
         var link = Open(First.Address);
-        await UntilAsync(() => link.IsUp);
-        First.Trickles = true;
-        await UntilAsync(() => link.IsUp && link.RoundTripTime > new Reaching().PingTimeout);
+
+        // If the machine pauses the proxy for longer than the timeout, the link is rightly down. It cannot reconnect at this rate.
+        for (var attempt = 1; !await StaysUpAsync(); attempt++)
+        {
+            Assert.True(attempt < Attempts, string.Join('\n', log.Lines));
+        }
+
+        async Task<bool> StaysUpAsync()
+        {
+            First.Heal();
+            await UntilAsync(() => link.IsUp && !IsSlow());
+            First.Trickles = true;
+            await UntilAsync(() => !link.IsUp || IsSlow());
+            return link.IsUp && IsSlow();
+        }
+
+        // The round-trip time is smoothed, so two pings beyond the timeout are enough.
+        bool IsSlow() => link.RoundTripTime > new Reaching().PingTimeout / 2;
     }
 
     [Fact]
@@ -216,6 +231,19 @@ public sealed class RemoteLinkTests(RemoteLinkTests.TwoSilos shared) : IClassFix
         addresses[0] = "127.0.0.2";
         await UntilAsync(() => link.Trouble == "connection refused");
         Assert.Null(link.Refusal);
+    }
+
+    [Fact]
+    public async Task A_name_is_refused_only_when_all_its_addresses_have_failed()
+    {
+        // The first address belongs to another system, and nobody listens at the second.
+        var names = new Names("127.0.0.1", "127.0.0.2");
+        var link = OpenWith(new() { ClusterId = "staging", Names = names }, $"gateways.example:{First.Port}");
+
+        await UntilAsync(() => link.Trouble is not null);
+
+        Assert.Contains("is not used: it belongs to system", log.Lines[0], StringComparison.Ordinal);
+        Assert.DoesNotContain("belongs to system", log.Lines.FirstOrDefault(static line => line.Contains("is down")) ?? "");
     }
 
     [Fact]
