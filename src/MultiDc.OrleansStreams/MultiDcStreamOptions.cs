@@ -26,6 +26,12 @@ public sealed class MultiDcStreamOptions : MultiDcProviderOptions
     /// <summary>How long events are kept for an absent subscriber. Default: 7 days.</summary>
     public TimeSpan AbsentSubscriberRetention { get; set; } = TimeSpan.FromDays(7);
 
+    /// <summary>
+    /// How long a stream without events and subscriptions keeps its last key, of about 450 bytes. Until then, a consumer that rewinds
+    /// to a deleted event is told so. The range is 10 minutes to 366 days. Default: 30 days.
+    /// </summary>
+    public TimeSpan EmptyStreamRetention { get; set; } = TimeSpan.FromDays(30);
+
     /// <summary>How long an event is retried while its handler throws, before the event is parked. Default: 1 minute.</summary>
     public TimeSpan PoisonTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
@@ -43,6 +49,9 @@ public sealed class MultiDcStreamOptions : MultiDcProviderOptions
 
     /// <summary>How often one silo looks for streams that have work.</summary>
     internal TimeSpan ScanPeriod { get; set; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>How often a stream that has a backlog but writes nothing checks whether an operator has changed it.</summary>
+    internal TimeSpan ClaimCheckPeriod { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The size of each of a process's buffers.</summary>
     internal long BufferBytes { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32;

@@ -20,6 +20,9 @@ internal static class StreamGrains
 
     public static bool IsDelivery(IInvokable? request) => request is not null
         && Deliveries.GetOrAdd(request.GetInterfaceType(), static type => type.IsDefined(typeof(StreamDeliveryAttribute), inherit: false));
+
+    /// <summary>True if a stream asks its consumer how far a delivery has come. The call runs no code of the application.</summary>
+    public static bool IsProgressQuestion(IInvokable request) => request.GetMethodName() == "FindProgressAsync" && IsDelivery(request);
 }
 
 /// <summary>Marks the interfaces of consumers. The relay delivers their calls also to grains that are not global.</summary>

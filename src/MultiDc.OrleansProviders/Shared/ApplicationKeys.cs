@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Unicode;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
 
 namespace MultiDc.OrleansProviders.Shared;
 
@@ -39,6 +40,8 @@ internal sealed class ApplicationKeys(string application)
 
     public string AdoptedTypes => $"{AllGlobal}adopted";
 
+    public string AllConsumers => $"{AllGlobal}consumers/";
+
     /// <summary>Exists for a day after a silo began to search for unused parts.</summary>
     public string LastSearch => $"{application}/searched";
 
@@ -67,7 +70,11 @@ internal sealed class ApplicationKeys(string application)
 
     public string PartsOfUpload(string upload) => AllStates + upload[AllUploads.Length..];
 
-    public string State(GrainId grain, string name) => $"{application}/state/{{{Part(grain)}}}/{Part(name)}";
+    public string StatesOf(GrainId grain) => $"{application}/state/{{{Part(grain)}}}/";
+
+    public string State(GrainId grain, string name) => StatesOf(grain) + Part(name);
+
+    public string CopyMarksOf(GrainId grain) => $"{application}/copied/{{{Part(grain)}}}/";
 
     /// <summary>Exists if this state must not be copied from another provider any more.</summary>
     public string CopyMark(GrainId grain, string name) => $"{application}/copied/{{{Part(grain)}}}/{Part(name)}";
@@ -102,6 +109,10 @@ internal sealed class ApplicationKeys(string application)
     public string SiloLock(string lease) => $"{AllGlobal}silos/{lease}";
 
     public string SiloStatus(string lease) => $"{AllGlobal}status/{lease}";
+
+    /// <summary>Each version of a class has its own key, so that two versions can run side by side.</summary>
+    public string Consumer(ImplicitConsumer consumer) =>
+        $"{AllConsumers}{Part(consumer.Type)}/{Convert.ToHexStringLower(SHA256.HashData(StoredValue.ToJson(consumer)), 0, 8)}";
 
     private static string Part(GrainId grain) => Shorten($"{Escape(grain.Type.AsSpan())}/{Escape(grain.Key.AsSpan())}", MaxGrainBytes);
 

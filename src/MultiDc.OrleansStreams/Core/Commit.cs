@@ -39,10 +39,10 @@ internal sealed class Commit(StreamHead before, long number, Moment now)
 
     public List<RecordKey> Deleted { get; } = [];
 
-    /// <summary>True if the head is all that remains of the stream.</summary>
-    public bool HeadExpires { get; set; }
+    /// <summary>The head's time to live, if it is all that remains of the stream.</summary>
+    public TimeSpan? HeadLifetime { get; set; }
 
-    public bool HasWrites => Events.Count > 0 || Operations > 0 || Head.Due != Before.Due;
+    public bool HasWrites => Events.Count > 0 || Operations > 0 || Head.Due != Before.Due || Head.Unsubscribed != Before.Unsubscribed;
 
     public bool HasRoomForSubscription => HasRoom(1, MaxSubscriptionBytes);
 

@@ -13,9 +13,13 @@ internal sealed record Delivery(
     [Id(5)]
     public Position? LostThrough { get; init; }
 
-    /// <summary>An event that was parked since the last delivery.</summary>
+    /// <summary>The first event that was parked since the consumer last took a delivery.</summary>
     [Id(6)]
     public Position? Parked { get; init; }
+
+    /// <summary>The events that were parked after that one. Null if there are none.</summary>
+    [Id(7)]
+    public Position[]? ParkedLater { get; init; }
 
     public bool IsEmpty => Events.Length == 0 && LostThrough is null && Parked is null;
 }
@@ -36,6 +40,9 @@ internal enum DeliveryStatus
 
     NoHandler = 4,
     Unreachable = 5,
+
+    /// <summary>The consumer is running, but the call failed before it reached a handler, for example in a call filter.</summary>
+    Refused = 6,
 }
 
 /// <summary>The outcome of a delivery, of which the first <paramref name="Handled"/> events are done.</summary>
@@ -43,9 +50,18 @@ internal enum DeliveryStatus
 internal sealed record DeliveryReply(
     [property: Id(0)] DeliveryStatus Status, [property: Id(1)] int Handled = 0, [property: Id(2)] string Error = "")
 {
+    /// <summary>True if the failed event could not be deserialized as the subscription's type.</summary>
+    [Id(3)]
+    public bool IsUnreadable { get; init; }
+
     /// <summary>True if a handler has got the call, including its reports of lost and parked events.</summary>
     public bool WasTaken => Status is DeliveryStatus.Handled or DeliveryStatus.Failed or DeliveryStatus.Interrupted;
 }
+
+/// <summary>What a consumer says about a delivery that it has not answered.</summary>
+/// <param name="IsAnswered">False if the consumer could not be asked. Those of release 0.5.0 do not know the question.</param>
+/// <param name="Handled">The last event that it has handled. Null if it is not working on a delivery of this subscription.</param>
+internal readonly record struct DeliveryProgress(bool IsAnswered, Position? Handled = null);
 
 /// <summary>A delivery, and the events that it covers, including those that the subscriber does not get.</summary>
 internal sealed record Batch(Delivery Delivery, IReadOnlyList<StoredEvent> Covered, TimeSpan BeganAt);
@@ -61,7 +77,7 @@ internal sealed record Page(IReadOnlyList<EventRecord> Records, Position Through
     }
 
     /// <summary>The events after the cursor, up to the next gap.</summary>
-    public List<StoredEvent> Take(Position cursor, int maxEvents)
+    public List<StoredEvent> Take(Position cursor, int maxEvents, int maxBytes)
     {
         var taken = new List<StoredEvent>();
         var bytes = 0;
@@ -74,9 +90,9 @@ internal sealed record Page(IReadOnlyList<EventRecord> Records, Position Through
 
             for (var index = record.Key.Last.Number == cursor.Number ? cursor.Index + 1 : 0; index < record.Events.Count; index++)
             {
-                taken.Add(new(record, index));
+                taken.Add(record[index]);
                 bytes += record.Events[index].Size;
-                if (taken.Count == maxEvents || bytes >= StreamLimits.PageBytes)
+                if (taken.Count == maxEvents || bytes >= maxBytes)
                 {
                     return taken;
                 }

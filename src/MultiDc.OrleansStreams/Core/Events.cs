@@ -34,12 +34,12 @@ internal sealed record RecordStart(Position Previous, long Events, long Bytes);
 internal sealed record EventRecord(RecordKey Key, RecordStart Start, IReadOnlyList<StreamEvent> Events)
 {
     public long Size => Key.EndBytes - Start.Bytes;
+
+    public StoredEvent this[int index] => new(Key, Start, index, Events[index]);
 }
 
-/// <summary>An event in its record.</summary>
-internal readonly record struct StoredEvent(EventRecord Record, int Index)
+/// <summary>An event and its place in a record. It does not keep the record's other events in memory.</summary>
+internal readonly record struct StoredEvent(RecordKey Key, RecordStart Start, int Index, StreamEvent Event)
 {
-    public Position Position => new(Record.Key.Last.Number, Index);
-
-    public StreamEvent Event => Record.Events[Index];
+    public Position Position => new(Key.Last.Number, Index);
 }

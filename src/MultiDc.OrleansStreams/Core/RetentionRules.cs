@@ -23,14 +23,15 @@ internal static class RetentionRules
     /// <summary>When a stream that is deactivated now must be woken. Null if never.</summary>
     public static long? NextDue(StreamHead head, IEnumerable<Subscription> subscriptions, Moment now, MultiDcStreamOptions options)
     {
-        if (subscriptions.Any(one => one.HasWork(head)))
-        {
-            return DueMinutes.AbsentSubscriber;
-        }
-
+        // An absent subscriber hears of deleted events when it resumes, or with the next event.
         if (head.IsEmpty)
         {
             return null;
+        }
+
+        if (subscriptions.Any(one => one.HasWork(head)))
+        {
+            return DueMinutes.AbsentSubscriber;
         }
 
         // One activation can then delete all events.

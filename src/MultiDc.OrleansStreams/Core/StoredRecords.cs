@@ -34,6 +34,10 @@ internal sealed record StreamHead(string Stream)
 
     public OutboxReceipt[] Outboxes { get; init; } = [];
 
+    /// <summary>The implicit subscriptions that the application has removed, although their classes are still recorded.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Guid[]? Unsubscribed { get; init; }
+
     [JsonIgnore]
     public bool IsEmpty => Deleted == Last;
 }
@@ -93,19 +97,28 @@ internal sealed record SubscriptionRecord(Subscriber Subscriber, long Epoch, Pos
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Standby { get; init; }
 
+    /// <summary>The cluster from which the stream has moved the subscription, and to which it returns when that runs again.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Home { get; init; }
+
     /// <summary>The request that caused the last rewind. A retry of it changes nothing.</summary>
     public Guid? Rewind { get; init; }
 
     /// <summary>The most recently parked events. A rewind skips them, or a consumer that rewinds on activation would never pass.</summary>
     public Position[] Parked { get; init; } = [];
 
-    /// <summary>The parked event about which the subscriber has yet to be told.</summary>
+    /// <summary>The first parked event about which the subscriber has yet to be told.</summary>
     public Position? Unreported { get; init; }
 }
 
 /// <summary>Describes a poison event.</summary>
 internal sealed record ParkedHeader(
-    string Stream, Guid Subscription, string Consumer, bool IsImplicit, Position Position, long At, string Error);
+    string Stream, Guid Subscription, string Consumer, bool IsImplicit, Position Position, long At, string Error)
+{
+    /// <summary>The beginning of the event as JSON. Null if whoever parked it could not deserialize it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Content { get; init; }
+}
 
 internal sealed record ParkedEvent(ParkedHeader Header, StreamEvent Event);
 

@@ -26,6 +26,9 @@ internal static class StreamLimits
     /// <summary>A read or a delivery ends with the record or event that reaches this size.</summary>
     public const int PageBytes = 256 * 1024;
 
+    /// <summary>Every subscriber can get a delivery of this size, however much memory slow subscribers are holding.</summary>
+    public const int GuaranteedDeliveryBytes = 4 * 1024;
+
     /// <summary>Null if events of this size can be published together.</summary>
     public static StreamReply? CheckPublication(long bytes) => bytes <= PublicationBytes ? null : StreamReply.OverLimit(
         $"the event or batch has {bytes} bytes, including its request context; at most {PublicationBytes} are allowed");

@@ -42,7 +42,7 @@ internal abstract record StreamRequest
 
     public sealed record AppendOutbox(OutboxReceipt Receipt, StreamEvent[] Events) : StreamRequest;
 
-    public sealed record Park(Guid Subscription, long Epoch, StoredEvent Poison, string Error) : StreamRequest;
+    public sealed record Park(Guid Subscription, long Epoch, StoredEvent Poison, string Error, string? Content = null) : StreamRequest;
 
     /// <summary>Deletes as many of these oldest records as retention allows.</summary>
     public sealed record Delete(RecordKey[] Oldest) : StreamRequest;
@@ -77,6 +77,10 @@ internal sealed record StreamReply([property: Id(0)] ReplyStatus Status, [proper
 
     [Id(5)]
     public Subscriber[]? Subscribers { get; init; }
+
+    /// <summary>True if the stream is full until a subscriber catches up, which can take any time.</summary>
+    [Id(6)]
+    public bool IsBacklogged { get; init; }
 
     public bool IsDone => Status == ReplyStatus.Done;
 

@@ -6,6 +6,12 @@ internal interface IDeployment
     IReadOnlyList<Subscriber> ImplicitSubscribers { get; }
 
     bool IsClusterRunning(string cluster);
+
+    /// <summary>False if only the record of its class says that it subscribes.</summary>
+    bool IsInOwnCluster(Subscriber implicitSubscriber);
+
+    /// <summary>The running clusters that have the subscriber's grain class, the best first.</summary>
+    IReadOnlyList<string> ClustersOf(Subscriber subscriber);
 }
 
 /// <summary>How far a stream's slowest subscriber is behind.</summary>
@@ -52,10 +58,10 @@ internal sealed class StreamState(
         var commit = new Commit(Head, Math.Max(revision, Head.Last.Number + 1), now);
         if (!Head.IsEmpty)
         {
-            Subscriptions.AddImplicit(commit, deployment.ImplicitSubscribers);
+            Subscriptions.AddImplicit(commit, FindImplicit(commit.Head));
         }
 
-        Subscriptions.FailOverAbsent(commit, deployment);
+        Subscriptions.Relocate(commit, deployment);
         Subscriptions.RemoveAll(commit, one => one.Subscriber.IsClient && now.Elapsed - one.HeardAt >= options.ClientTimeout);
 
         if (now.Elapsed >= saveAt && !Subscriptions.IsSaving)
@@ -99,7 +105,7 @@ internal sealed class StreamState(
         var now = commit.Now;
         if (commit.Events.Count > 0)
         {
-            Subscriptions.AddImplicit(commit, deployment.ImplicitSubscribers);
+            Subscriptions.AddImplicit(commit, FindImplicit(commit.Head));
         }
 
         Subscriptions.ContinueSaving(commit);
@@ -107,7 +113,7 @@ internal sealed class StreamState(
         if (isIdle)
         {
             Subscriptions.RemoveAll(commit, one => Head.IsEmpty && one.Subscriber.IsImplicit && !one.HasWork(Head));
-            commit.HeadExpires = Head.IsEmpty && Subscriptions.All.Count == 0;
+            commit.HeadLifetime = Head.IsEmpty && Subscriptions.All.Count == 0 ? options.EmptyStreamRetention : null;
         }
 
         if (isIdle || commit.HasWrites)
@@ -144,6 +150,16 @@ internal sealed class StreamState(
         }
 
         return park;
+    }
+
+    /// <inheritdoc cref="Subscription.NoteProgress"/>
+    public void NoteProgress(Subscription subscription, Batch batch, Position handled, TimeSpan now)
+    {
+        subscription.NoteProgress(Head, batch, handled);
+        if (subscription.IsUnsaved)
+        {
+            saveAt ??= now;
+        }
     }
 
     /// <summary>Makes the next commits save all cursors, before a planned deactivation.</summary>
@@ -232,27 +248,44 @@ internal sealed class StreamState(
     {
         if (Subscriptions.All.FirstOrDefault(one => RetentionRules.BlocksProducers(one, Head, options)) is { } slow)
         {
-            return new(ReplyStatus.Full, $"its subscriber {slow.Subscriber.Consumer} is {slow.BacklogOf(Head)} bytes behind, "
-                + $"and MaxBacklogBytes is {options.MaxBacklogBytes}");
+            var detail = $"its subscriber {slow.Subscriber.Consumer} is {slow.BacklogOf(Head)} bytes behind, "
+                + $"and MaxBacklogBytes is {options.MaxBacklogBytes}";
+            return new(ReplyStatus.Full, detail) { IsBacklogged = true };
         }
 
         return StreamLimits.CheckPublication(StreamEvent.SizeOf(events));
     }
 
-    // An implicit subscription can be removed only when its class is gone. Otherwise it would come back and get all events again.
-    private StreamReply Unsubscribe(Commit commit, Guid id)
+    private IReadOnlyList<Subscriber> FindImplicit(StreamHead current)
     {
-        if (deployment.ImplicitSubscribers.All(one => one.Id != id))
+        if (current.Unsubscribed is not { } removed)
         {
-            Subscriptions.Remove(commit, id);
+            return deployment.ImplicitSubscribers;
         }
 
+        return [.. deployment.ImplicitSubscribers.Where(one => !removed.Contains(one.Id) || deployment.IsInOwnCluster(one))];
+    }
+
+    // An implicit subscription can be removed only when its class has left the cluster. Otherwise it would get all events again.
+    private StreamReply Unsubscribe(Commit commit, Guid id)
+    {
+        if (FindImplicit(commit.Head).FirstOrDefault(one => one.Id == id) is { } known)
+        {
+            if (deployment.IsInOwnCluster(known))
+            {
+                return StreamReply.Done;
+            }
+
+            commit.Head = commit.Head with { Unsubscribed = [.. commit.Head.Unsubscribed ?? [], id] };
+        }
+
+        Subscriptions.Remove(commit, id);
         return StreamReply.Done;
     }
 
     private StreamReply ListSubscribers(string? consumer)
     {
-        var all = Subscriptions.All.Select(static one => one.Subscriber).Union(deployment.ImplicitSubscribers);
+        var all = Subscriptions.All.Select(static one => one.Subscriber).Union(FindImplicit(Head));
         return StreamReply.Done with { Subscribers = [.. all.Where(one => consumer is null || one.Consumer == consumer)] };
     }
 

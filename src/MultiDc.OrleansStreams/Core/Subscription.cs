@@ -4,8 +4,9 @@ namespace MultiDc.OrleansStreams.Core;
 internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptions options)
 {
     private const int RememberedParkedEvents = 32;
+    private const int DeliveriesPerRead = 4;
 
-    // A single timeout can also mean a slow handler.
+    // A single failure can also mean that the consumer is moving to another silo.
     private const int MissesUntilAbsent = 2;
 
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
@@ -18,6 +19,8 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
     private Position suspect;
     private TimeSpan failedFor;
     private TimeSpan? failedAt;
+    private TimeSpan? parkedUnreadableAt;
+    private int eventsPerDelivery = StreamLimits.EventsPerDelivery;
 
     public SubscriptionRecord Record { get; set; } = record;
 
@@ -38,8 +41,19 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
     /// <summary>When the oldest undelivered event was published, in Unix milliseconds. Null if that is not known.</summary>
     public long? WaitingSince { get; private set; }
 
-    /// <summary>True from a failed attempt until the next successful one.</summary>
-    public bool IsStalled => stalledSince is not null;
+    /// <summary>How many events are worth reading from the store. More would only take the cache from other subscribers.</summary>
+    public int ReadAhead
+    {
+        get
+        {
+            if (stalledSince is not null)
+            {
+                return 1;
+            }
+
+            return eventsPerDelivery < StreamLimits.EventsPerDelivery ? DeliveriesPerRead * eventsPerDelivery : int.MaxValue;
+        }
+    }
 
     public bool IsUnsaved => Record != Saved;
 
@@ -70,20 +84,31 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
         PauseAfter(now - stalledSince.Value, now);
     }
 
-    public Batch NextBatch(StreamHead head, Page page, Func<Subscriber, StreamEvent, bool> filter, TimeSpan now)
+    public Batch NextBatch(StreamHead head, Page page, int maxBytes, Func<Subscriber, StreamEvent, bool> filter, TimeSpan now)
     {
         // Single events find the poison in a batch, and make the attempts to reach a missing subscriber cheap.
         var isCareful = Record.Cursor < oneByOneThrough || misses >= MissesUntilAbsent;
-        var covered = page.Take(Record.Cursor, isCareful ? 1 : StreamLimits.EventsPerDelivery);
-        WaitingSince = covered is [var first, ..] ? first.Record.Key.At : null;
+        var covered = page.Take(Record.Cursor, isCareful ? 1 : eventsPerDelivery, maxBytes);
+        WaitingSince = covered is [var first, ..] ? first.Key.At : null;
         var wanted = covered.Where(one => IsMeantForSubscriber(one) && filter(Subscriber, one.Event))
             .Select(static one => new DeliveredEvent(one.Position, one.Event));
         var delivery = new Delivery(head.Stream, Subscriber, Record.Epoch, Record.Cursor, [.. wanted])
         {
             LostThrough = page.FindLoss(Record.Cursor),
             Parked = Record.Unreported,
+            ParkedLater = FindParkedLater(),
         };
         return new(delivery, covered, now);
+    }
+
+    /// <summary>Moves the cursor to the event that a slow handler is working on, so that operators see it and can park it.</summary>
+    public void NoteProgress(StreamHead head, Batch batch, Position handled)
+    {
+        var delivery = batch.Delivery;
+        if (!IsRemoved && delivery.Epoch == Record.Epoch && delivery.Events is [var first, ..] && handled >= first.Position)
+        {
+            Pass(head, batch, delivery.Events.Count(one => one.Position <= handled));
+        }
     }
 
     /// <summary>Takes the outcome of a delivery. Returns the event that must be parked, if any.</summary>
@@ -102,17 +127,16 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
 
         if (reply.WasTaken)
         {
-            Record = Record with { Cursor = delivery.LostThrough ?? Record.Cursor, Unreported = null };
-            var isComplete = reply.Handled == delivery.Events.Length;
-            Pass(head, [.. batch.Covered.TakeWhile(one => isComplete || one.Position < delivery.Events[reply.Handled].Position)]);
+            Pass(head, batch, reply.Handled);
         }
 
         switch (reply.Status)
         {
             case DeliveryStatus.Handled:
                 stalledSince = null;
+                AdaptDeliverySize(batch, reply.Handled);
                 return null;
-            case DeliveryStatus.Failed:
+            case DeliveryStatus.Failed or DeliveryStatus.Refused when delivery.Events is not []:
                 return NoteFailure(batch, reply, now);
             default:
                 failedAt = null;
@@ -125,12 +149,44 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
     {
         Pass(head, [poison]);
         Position[] parked = [.. Record.Parked.TakeLast(RememberedParkedEvents - 1), poison.Position];
-        Record = Record with { Parked = parked, Unreported = poison.Position };
+        Record = Record with { Parked = parked, Unreported = Record.Unreported ?? poison.Position };
         RetryNow();
     }
 
-    private bool IsMeantForSubscriber(StoredEvent one) =>
+    public bool IsMeantForSubscriber(StoredEvent one) =>
         (one.Event.OnlyFor ?? Subscriber.Id) == Subscriber.Id && !Record.Parked.Contains(one.Position);
+
+    private Position[]? FindParkedLater()
+    {
+        if (Record.Unreported is not { } first)
+        {
+            return null;
+        }
+
+        // After a rewind, the order of parking is not that of the positions.
+        var later = Record.Parked[(Array.IndexOf(Record.Parked, first) + 1)..];
+        return later is [] ? null : later;
+    }
+
+    // A handler that uses up its time gets little more than it can handle, because the rest would wait in memory and be sent again.
+    private void AdaptDeliverySize(Batch batch, int handled)
+    {
+        var events = batch.Delivery.Events;
+        var enough = handled > 0 && handled < events.Length
+            ? batch.Covered.Count(one => one.Position < events[handled].Position)
+            : eventsPerDelivery;
+        eventsPerDelivery = Math.Min(2 * enough, StreamLimits.EventsPerDelivery);
+    }
+
+    // The consumer has heard the delivery's reports, and has handled its first events.
+    private void Pass(StreamHead head, Batch batch, int handled)
+    {
+        var events = batch.Delivery.Events;
+        var cursor = Position.Max(Record.Cursor, batch.Delivery.LostThrough ?? Record.Cursor);
+        Record = Record with { Cursor = cursor, Unreported = null };
+        var done = batch.Covered.TakeWhile(one => handled == events.Length || one.Position < events[handled].Position);
+        Pass(head, [.. done.Where(one => one.Position > cursor)]);
+    }
 
     private void Pass(StreamHead head, StoredEvent[] done)
     {
@@ -140,13 +196,13 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
         }
 
         // Replayed events count too, so that producers continue at the pace of a subscriber that is catching up.
-        var bytes = Math.Max(Record.Bytes, done[0].Record.Start.Bytes) + done.Sum(static one => one.Event.Size);
+        var bytes = Math.Max(Record.Bytes, done[0].Start.Bytes) + done.Sum(static one => one.Event.Size);
         var hasCaughtUp = last.Position == head.Last;
-        WaitingSince = hasCaughtUp ? null : last.Record.Key.At;
+        WaitingSince = hasCaughtUp ? null : last.Key.At;
         Record = Record with
         {
             Cursor = last.Position,
-            Events = last.Record.Start.Events + last.Index + 1,
+            Events = last.Start.Events + last.Index + 1,
             Bytes = hasCaughtUp ? head.Bytes : Math.Min(bytes, head.Bytes),
         };
     }
@@ -192,9 +248,18 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
         failedFor += now - (failedAt ?? now);
         failedAt = now;
         PauseAfter(failedFor, now);
-        if (!options.ParkPoisonEvents || sent.Length > 1 || failedFor < options.PoisonTimeout)
+
+        // A deployment gets one timeout to bring a missing event type, and not one for each event of a backlog.
+        var isKnownUnreadable = reply.IsUnreadable && now - parkedUnreadableAt < options.PoisonTimeout;
+        var isPoison = failedFor >= options.PoisonTimeout || isKnownUnreadable;
+        if (!options.ParkPoisonEvents || sent.Length > 1 || !isPoison || suspect <= Record.Cursor)
         {
             return null;
+        }
+
+        if (reply.IsUnreadable)
+        {
+            parkedUnreadableAt = now;
         }
 
         return new(Subscriber.Id, Record.Epoch, batch.Covered.First(one => one.Position == suspect), reply.Error);

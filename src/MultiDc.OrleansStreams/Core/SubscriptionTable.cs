@@ -16,7 +16,7 @@ internal sealed class SubscriptionTable(IEnumerable<SubscriptionRecord> stored, 
 
     public Subscription? Find(Guid id) => all.GetValueOrDefault(id);
 
-    /// <summary>They start with the oldest event, so a class loses nothing while it is missing from the cluster's manifest.</summary>
+    /// <summary>They start with the oldest event, so a new class also gets those from before its first silo started.</summary>
     public void AddImplicit(Commit commit, IReadOnlyList<Subscriber> subscribers)
     {
         foreach (var subscriber in subscribers)
@@ -66,7 +66,7 @@ internal sealed class SubscriptionTable(IEnumerable<SubscriptionRecord> stored, 
         var next = subscription.Record;
         if (next.Subscriber.Cluster != request.Subscriber.Cluster)
         {
-            next = FailOver(next with { Standby = request.Subscriber.Cluster }, isClusterRunning);
+            next = ClusterChoice.FailOver(next with { Standby = request.Subscriber.Cluster }, isClusterRunning);
         }
 
         if (next.Rewind != request.RequestId && CursorBefore(request.From, commit.Head) is { } cursor)
@@ -90,16 +90,25 @@ internal sealed class SubscriptionTable(IEnumerable<SubscriptionRecord> stored, 
         return Describe(subscription);
     }
 
-    /// <summary>A grain may have resumed a subscription before the lease of the lost cluster had expired.</summary>
-    public void FailOverAbsent(Commit commit, IDeployment deployment)
+    /// <summary>Moves explicit subscriptions out of lost clusters, and back into those that have returned.</summary>
+    public void Relocate(Commit commit, IDeployment deployment)
     {
+        ILookup<string, Subscription>? byConsumer = null;
         foreach (var subscription in all.Values)
         {
-            if (subscription.Record is { IsAbsent: true, Standby: not null } && commit.HasRoomForSubscription
-                && FailOver(subscription.Record, deployment.IsClusterRunning) is var next && next != subscription.Record)
+            if (!ClusterChoice.MayMove(subscription.Record, deployment))
             {
-                subscription.Record = next;
-                subscription.RetryNow();
+                continue;
+            }
+
+            byConsumer ??= all.Values.ToLookup(static one => one.Subscriber.Consumer);
+            Subscription[] own = [.. byConsumer[subscription.Subscriber.Consumer]];
+            var moves = ClusterChoice.Plan(subscription.Record, Array.ConvertAll(own, static one => one.Record), deployment);
+            foreach (var next in moves.Where(_ => commit.HasRoomForSubscription))
+            {
+                var moved = all[next.Subscriber.Id];
+                moved.Record = next;
+                moved.RetryNow();
                 commit.Save(next);
             }
         }
@@ -115,7 +124,10 @@ internal sealed class SubscriptionTable(IEnumerable<SubscriptionRecord> stored, 
         var subscriber = subscription.Subscriber;
         var header = new ParkedHeader(
             commit.Head.Stream, subscriber.Id, StreamLimits.Shorten(subscriber.Consumer), subscriber.IsImplicit, request.Poison.Position,
-            commit.Now.UnixMilliseconds, StreamLimits.Shorten(request.Error));
+            commit.Now.UnixMilliseconds, StreamLimits.Shorten(request.Error))
+        {
+            Content = request.Content is null ? null : StreamLimits.Shorten(request.Content),
+        };
         subscription.Park(commit.Head, request.Poison);
         commit.Save(subscription.Record);
         commit.Park(new(header, request.Poison.Event));
@@ -164,11 +176,6 @@ internal sealed class SubscriptionTable(IEnumerable<SubscriptionRecord> stored, 
             Find(id)?.Saved = saved;
         }
     }
-
-    private static SubscriptionRecord FailOver(SubscriptionRecord record, Func<string, bool> isRunning) =>
-        record is { Subscriber.Cluster: { } lost, Standby: { } standby } && !isRunning(lost) && isRunning(standby)
-            ? record with { Subscriber = record.Subscriber with { Cluster = standby }, Standby = lost }
-            : record;
 
     private static StreamReply Describe(Subscription subscription) =>
         StreamReply.Done with { Epoch = subscription.Record.Epoch, Cursor = subscription.Record.Cursor };

@@ -55,6 +55,9 @@ public static class MultiDcStreamExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => new Lifecycle(provider, name));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, RestoreWarning>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, OutboxFilter>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ConsumerRecorder>());
+        services.TryAddSingleton<ConsumerDirectory>();
+        services.TryAddSingleton<WorkerDeliveries>();
         services.TryAddSingleton(static provider => new StreamKeyspace(
             provider, provider.GetRequiredService<OwnershipOptions>(), provider.GetRequiredService<ProviderMetrics>(),
             TimeProvider.System));

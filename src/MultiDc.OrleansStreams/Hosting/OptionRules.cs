@@ -3,10 +3,12 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
+using MultiDc.Grains;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Shared;
+using MultiDc.OrleansStreams.Core;
 
 namespace MultiDc.OrleansStreams.Hosting;
 
@@ -52,6 +54,13 @@ internal static class OptionRules
         foreach (var (name, value) in times.Where(static one => one.Value < TimeSpan.Zero || one.Value > LongestTime))
         {
             yield return $"{name} is {value}. Use 0 to {LongestTime.Days} days.";
+        }
+
+        // The head has the receipts that keep a producer's retry from being appended twice.
+        if (options.EmptyStreamRetention < Receipts.Lifetime || options.EmptyStreamRetention > TimeToLive.MaxLength)
+        {
+            yield return $"EmptyStreamRetention is {options.EmptyStreamRetention}. "
+                + $"Use {Receipts.Lifetime.TotalMinutes} minutes to {TimeToLive.MaxLength.Days} days.";
         }
 
         if (options.MaxBacklogBytes < 1)

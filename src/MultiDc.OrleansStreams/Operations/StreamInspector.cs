@@ -32,8 +32,9 @@ internal sealed class StreamInspector(IKeyScanner store, StreamKeys keys, TimePr
     /// <param name="stream">Null for all streams.</param>
     /// <param name="subscription">Null for all of the stream's subscriptions.</param>
     /// <param name="after">The <see cref="KeyOf"/> of the previous page's last event.</param>
-    public IAsyncEnumerable<ParkedHeader> ListParkedAsync(StreamName? stream, Guid? subscription, string? after = null) =>
-        store.ScanAsync(ParkedPrefixOf(stream, subscription), after).Select(EventValue.HeaderOf<ParkedHeader>);
+    public IAsyncEnumerable<ParkedSummary> ListParkedAsync(StreamName? stream, Guid? subscription, string? after = null) =>
+        store.ScanAsync(ParkedPrefixOf(stream, subscription), after)
+            .Select(static entry => ParkedSummary.Of(new(EventValue.HeaderOf<ParkedHeader>(entry), EventValue.EventsOf(entry)[0])));
 
     public IAsyncEnumerable<ParkedKey> ListParkedKeysAsync(StreamName? stream, Guid? subscription) =>
         store.ScanWithoutValuesAsync(ParkedPrefixOf(stream, subscription), null).Select(ParkedKey.Of);

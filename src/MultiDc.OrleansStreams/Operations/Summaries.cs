@@ -1,4 +1,5 @@
 using MultiDc.OrleansStreams.Core;
+using MultiDc.OrleansStreams.Storage;
 
 namespace MultiDc.OrleansStreams.Operations;
 
@@ -35,4 +36,12 @@ internal sealed record SubscriptionSummary(StreamHead Head, SubscriptionRecord R
         { IsImplicit: true } => "implicit",
         _ => "explicit",
     };
+}
+
+/// <summary>A parked event with the stored name of its type, and the beginning of its content as text.</summary>
+internal sealed record ParkedSummary(ParkedHeader Header, string Type, string Content)
+{
+    public static ParkedSummary Of(ParkedEvent parked) => new(
+        parked.Header, StreamLimits.Shorten(EventPayload.TypeNameOf(parked.Event.Payload)),
+        parked.Header.Content ?? StreamLimits.Shorten(EventPayload.TextOf(parked.Event.Payload, StreamLimits.ErrorLength + 1)));
 }

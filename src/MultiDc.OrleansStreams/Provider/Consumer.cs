@@ -91,6 +91,9 @@ internal abstract class Consumer
         Detach(subscriber.Id);
     }
 
+    public virtual Task<Position?> FindProgressAsync(Guid subscription, long epoch) =>
+        Task.FromResult(Receivers.GetValueOrDefault(subscription)?.FindProgress(epoch));
+
     public abstract Task<IEnumerable<Subscriber>> ListAsync(DurableStreamProvider provider, StreamName stream);
 
     public virtual void OnHandlerFailed(Exception exception)

@@ -31,7 +31,7 @@ internal sealed class DurableStreamProvider : IStreamProvider, IStreamSubscripti
         Context = new(name, services.OptionsOf<MultiDcStreamOptions>(name), services.GetRequiredService<StreamMetrics>(), logger);
         Context.Metrics.Observe(Context);
         Cluster = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId;
-        Codec = new(services.GetRequiredService<Serializer>());
+        Codec = new(services.GetRequiredService<Serializer>(), logger);
         Filter = services.GetKeyedService<IStreamFilter>(name);
         Caller = new(new GrainTransport(this), messaging.ResponseTimeout, Context.Time);
         Publisher = new(Caller, Context);
@@ -57,12 +57,14 @@ internal sealed class DurableStreamProvider : IStreamProvider, IStreamSubscripti
 
     public IGrainFactory Grains => field ??= services.GetRequiredService<IGrainFactory>();
 
-    /// <summary>Null in a client, which has none of the next four services either.</summary>
+    /// <summary>Null in a client, which has none of the next five services either.</summary>
     public LocalSilo? Silo => field ??= services.GetService<LocalSilo>();
 
     public StreamKeyspace Keyspace => field ??= services.GetRequiredService<StreamKeyspace>();
 
     public GrainStates States => field ??= services.GetRequiredService<GrainStates>();
+
+    public ConsumerDirectory Consumers => field ??= services.GetRequiredService<ConsumerDirectory>();
 
     public ImplicitSubscriptions Implicit => field ??= new(services, Context.Logger);
 

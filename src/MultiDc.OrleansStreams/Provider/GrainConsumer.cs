@@ -13,12 +13,21 @@ namespace MultiDc.OrleansStreams.Provider;
 /// <summary>The extension through which an activation receives the events of all MultiDc stream providers.</summary>
 internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamExtension
 {
+    private const string NoLongerImplicit =
+        "its class no longer subscribes to this namespace. If that is final, run 'multidc streams unsubscribe' with --class";
+
     private readonly HashSet<Guid> attaching = [];
     private bool hasLackedHandler;
+    private bool? isWorker;
 
     public bool HasStaleState { get; private set; }
 
     public override string Name { get; } = Subscriber.NameOf(context.GrainId);
+
+    private bool IsWorker =>
+        (isWorker ??= context.GrainInstance?.GetType().IsDefined(typeof(StatelessWorkerAttribute), inherit: true)) == true;
+
+    private WorkerDeliveries Workers => context.ActivationServices.GetRequiredService<WorkerDeliveries>();
 
     public static GrainConsumer Of(IGrainContext context) => (GrainConsumer)context.GetGrainExtension<IStreamExtension>();
 
@@ -33,10 +42,14 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
         if (!Receivers.ContainsKey(id) && context.GrainInstance is IStreamSubscriptionObserver observer)
         {
             var stream = new StreamName(delivery.Stream);
-            var provider = context.ActivationServices.GetRequiredKeyedService<DurableStreamProvider>(stream.Provider);
+            if (context.ActivationServices.GetKeyedService<DurableStreamProvider>(stream.Provider) is not { } provider)
+            {
+                return new(DeliveryStatus.NoHandler, Error: $"its silo lacks the stream provider '{stream.Provider}'");
+            }
+
             if (delivery.Subscriber.IsImplicit && FindImplicit(provider, stream) is null)
             {
-                return new(DeliveryStatus.NoHandler, Error: "its class no longer subscribes to this namespace");
+                return new(DeliveryStatus.NoHandler, Error: NoLongerImplicit);
             }
 
             attaching.Add(id);
@@ -44,11 +57,12 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
             {
                 await observer.OnSubscribed(new HandleFactory(provider, stream.Id, delivery.Subscriber));
             }
-            catch (Exception exception) when (!hasLackedHandler)
+            catch (Exception exception)
             {
+                // No event is at fault, so the subscriber becomes absent, and nothing is parked.
+                provider.Context.Logger.HandlerFailed(hasLackedHandler ? LogLevel.Debug : LogLevel.Warning, exception, Name, stream);
                 hasLackedHandler = true;
-                provider.Context.Logger.HandlerFailed(LogLevel.Warning, exception, Name, stream);
-                throw;
+                return new(DeliveryStatus.Unreachable, Error: StreamLimits.Shorten(exception.Message));
             }
             finally
             {
@@ -57,8 +71,16 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
         }
 
         hasLackedHandler |= !Receivers.ContainsKey(id);
+        if (IsWorker && Receivers.GetValueOrDefault(id) is { Handler: not null } receiver)
+        {
+            return await Workers.ReceiveAsync(receiver, delivery);
+        }
+
         return await ReceiveAsync(delivery);
     }
+
+    public override Task<Position?> FindProgressAsync(Guid subscription, long epoch) =>
+        IsWorker ? Task.FromResult(Workers.FindProgress(subscription, epoch)) : base.FindProgressAsync(subscription, epoch);
 
     /// <summary>A grain that is not global sees the subscriptions of its own cluster, or else those of a cluster that is lost.</summary>
     public override async Task<IEnumerable<Subscriber>> ListAsync(DurableStreamProvider provider, StreamName stream)
@@ -107,8 +129,7 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
             throw new NotSupportedException("A grain service cannot subscribe on its own scheduler. Subscribe inside Task.Run.");
         }
 
-        var isWorker = context.GrainInstance?.GetType().IsDefined(typeof(StatelessWorkerAttribute), inherit: true) == true;
-        if (isWorker && (from is not null || context.GrainInstance is not IStreamSubscriptionObserver))
+        if (IsWorker && (from is not null || context.GrainInstance is not IStreamSubscriptionObserver))
         {
             throw new InvalidOperationException(
                 "A stateless worker has many activations, so it must implement IStreamSubscriptionObserver, and cannot pass a token.");

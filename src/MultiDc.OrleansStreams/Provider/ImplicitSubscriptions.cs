@@ -10,16 +10,16 @@ using Orleans.Streams;
 
 namespace MultiDc.OrleansStreams.Provider;
 
-/// <summary>Finds the grains of this cluster's manifest that subscribe to a stream with an attribute.</summary>
+/// <summary>Finds the grains that subscribe to a stream with an attribute.</summary>
 internal sealed class ImplicitSubscriptions(IServiceProvider services, ILogger logger)
 {
     private readonly GrainBindingsResolver resolver = services.GetRequiredService<GrainBindingsResolver>();
     private readonly ConcurrentDictionary<string, IStreamNamespacePredicate> predicates = new();
 
-    /// <summary>Becomes another object when the manifest changes.</summary>
-    public object Version => resolver.GetAllBindings().Bindings;
+    /// <summary>Finds them among the classes of this cluster's manifest.</summary>
+    public Subscriber[] Find(StreamName stream) => Find(stream, resolver.GetAllBindings().Bindings.Values);
 
-    public Subscriber[] Find(StreamName stream)
+    public Subscriber[] Find(StreamName stream, IEnumerable<GrainBindings> classes)
     {
         var id = stream.Id;
         if (string.IsNullOrWhiteSpace(id.GetNamespace()))
@@ -27,8 +27,8 @@ internal sealed class ImplicitSubscriptions(IServiceProvider services, ILogger l
             return [];
         }
 
-        var classes = resolver.GetAllBindings().Bindings.Values.Where(static one => !one.Bindings.IsEmpty);
-        return [.. classes.Select(one => Match(one, stream, id)).OfType<Subscriber>()];
+        var found = classes.Where(static one => !one.Bindings.IsEmpty).Select(one => Match(one, stream, id));
+        return [.. found.OfType<Subscriber>().Distinct()];
     }
 
     private Subscriber? Match(GrainBindings grainClass, StreamName stream, StreamId id)

@@ -16,16 +16,24 @@ internal interface IStreamGrain : IGrainWithStringKey
 [Alias("MultiDc.IStreamExtension"), GrainInterfaceType(References.Extension), StreamDelivery]
 internal interface IStreamExtension : IGrainExtension
 {
-    [Alias("Deliver")]
+    [Alias("Deliver"), ResponseTimeout(References.DeliveryTimeout)]
     Task<DeliveryReply> DeliverAsync(Delivery delivery);
+
+    /// <inheritdoc cref="Runtime.Receiver.FindProgress"/>
+    [Alias("FindProgress"), AlwaysInterleave]
+    Task<Position?> FindProgressAsync(Guid subscription, long epoch);
 }
 
 /// <summary>Receives events in a client. Calls interleave, so that a slow subscription does not delay the others.</summary>
 [Alias("MultiDc.IStreamObserver"), GrainInterfaceType(References.Observer), StreamDelivery]
 internal interface IStreamObserver : IGrainObserver
 {
-    [Alias("Deliver"), AlwaysInterleave]
+    [Alias("Deliver"), AlwaysInterleave, ResponseTimeout(References.DeliveryTimeout)]
     Task<DeliveryReply> DeliverAsync(Delivery delivery);
+
+    /// <inheritdoc cref="Runtime.Receiver.FindProgress"/>
+    [Alias("FindProgress"), AlwaysInterleave]
+    Task<Position?> FindProgressAsync(Guid subscription, long epoch);
 }
 
 /// <summary>Creates references by the names of their interfaces. The generic <c>GetGrain</c> reads attributes on every call.</summary>
@@ -34,6 +42,9 @@ internal static class References
     public const string Stream = "multidc.stream";
     public const string Extension = "multidc.stream.extension";
     public const string Observer = "multidc.stream.observer";
+
+    /// <summary>By default, Orleans replaces an activation whose call has run this long.</summary>
+    public const string DeliveryTimeout = "02:00:00";
 
     private static readonly GrainInterfaceType StreamType = GrainInterfaceType.Create(Stream);
     private static readonly GrainInterfaceType ExtensionType = GrainInterfaceType.Create(Extension);

@@ -3,6 +3,7 @@ using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Runtime;
+using Orleans.Metadata;
 
 namespace MultiDc.OrleansStreams.Provider;
 
@@ -10,19 +11,21 @@ namespace MultiDc.OrleansStreams.Provider;
 internal sealed class StreamHost(StreamName name, Ownership ownership, DurableStreamProvider provider) : IStreamHost
 {
     private readonly StreamId id = name.Id;
-    private object? bindings;
+    private GrainBindings[]? classes;
     private Subscriber[] found = [];
 
     public bool IsOwner => ownership.IsValid;
+
+    public TimeSpan ProgressPeriod => provider.Caller.Timeout / 2;
 
     public IReadOnlyList<Subscriber> ImplicitSubscribers
     {
         get
         {
-            if (provider.Implicit.Version is var current && current != bindings)
+            if (provider.Consumers.Classes is var current && current != classes)
             {
-                found = provider.Implicit.Find(name);
-                bindings = current;
+                found = provider.Implicit.Find(name, current);
+                classes = current;
             }
 
             return found;
@@ -30,6 +33,10 @@ internal sealed class StreamHost(StreamName name, Ownership ownership, DurableSt
     }
 
     public bool IsClusterRunning(string cluster) => provider.Silo!.View.Clusters.Contains(cluster);
+
+    public IReadOnlyList<string> ClustersOf(Subscriber subscriber) => provider.Consumers.ClustersOf(subscriber.ToGrainId().Type);
+
+    public bool IsInOwnCluster(Subscriber implicitSubscriber) => provider.Implicit.Find(name).Contains(implicitSubscriber);
 
     public void Deactivate(string reason)
     {
@@ -52,33 +59,85 @@ internal sealed class StreamHost(StreamName name, Ownership ownership, DurableSt
         }
     }
 
-    public async Task<DeliveryReply> DeliverAsync(Delivery delivery)
+    public string? Describe(StreamEvent parked)
     {
-        var subscriber = delivery.Subscriber;
-        ImportContext(delivery);
         try
         {
-            if (subscriber.IsClient)
-            {
-                return await provider.Grains.GetClient(subscriber.ToGrainId()).DeliverAsync(delivery);
-            }
-
-            if (subscriber.Cluster is { } cluster)
-            {
-                RequestContext.Set(StreamGrains.ClusterKey, cluster);
-            }
-
-            return await provider.Grains.GetConsumer(subscriber.ToGrainId()).DeliverAsync(delivery);
-        }
-        catch (TimeoutException timeout) when (!subscriber.IsClient)
-        {
-            // The call waits behind a slow one. A slow client would have answered that it is busy.
-            return new(DeliveryStatus.Busy, Error: timeout.Message);
+            return provider.Codec.Describe(parked);
         }
         catch (Exception exception)
         {
-            return new(DeliveryStatus.Unreachable, Error: exception.Message);
+            provider.Context.Logger.TaskFailed(LogLevel.Debug, name, "describe a parked event", exception.Message);
+            return null;
         }
+    }
+
+    public async Task<DeliveryReply> DeliverAsync(Delivery delivery)
+    {
+        try
+        {
+            return await SendAsync(delivery);
+        }
+        catch (Exception exception)
+        {
+            // If the consumer answers a call without the event and its request context, these have caused the failure.
+            if (delivery.Events is not [] && !Outages.IsOutage(exception)
+                && await FindProgressAsync(delivery) is { IsAnswered: true, Handled: null })
+            {
+                return new(DeliveryStatus.Refused, Error: StreamLimits.Shorten(exception.ToString()));
+            }
+
+            // The call waits behind a slow one. A slow client would have answered that it is busy.
+            var isBusy = exception is TimeoutException && !delivery.Subscriber.IsClient;
+            return new(isBusy ? DeliveryStatus.Busy : DeliveryStatus.Unreachable, Error: exception.Message);
+        }
+    }
+
+    public async Task<DeliveryProgress> FindProgressAsync(Delivery delivery)
+    {
+        var subscriber = delivery.Subscriber;
+        try
+        {
+            var asked = subscriber.IsClient
+                ? provider.Grains.GetClient(subscriber.ToGrainId()).FindProgressAsync(subscriber.Id, delivery.Epoch)
+                : RouteTo(subscriber).FindProgressAsync(subscriber.Id, delivery.Epoch);
+            return new(IsAnswered: true, await asked);
+        }
+        catch (Exception exception)
+        {
+            provider.Context.Logger.TaskFailed(LogLevel.Debug, name, $"ask {subscriber.Consumer} for its progress", exception.Message);
+            return new(IsAnswered: false);
+        }
+    }
+
+    // It is asynchronous, so that its request context ends with it.
+    private async Task<DeliveryReply> SendAsync(Delivery delivery)
+    {
+        var subscriber = delivery.Subscriber;
+        ImportContext(delivery);
+        if (subscriber.IsClient)
+        {
+            return await provider.Grains.GetClient(subscriber.ToGrainId()).DeliverAsync(delivery);
+        }
+
+        return await RouteTo(subscriber).DeliverAsync(delivery);
+    }
+
+    // An implicit subscriber that is not global runs in the stream's cluster, unless only other clusters have its class.
+    private IStreamExtension RouteTo(Subscriber subscriber)
+    {
+        var cluster = subscriber.Cluster;
+        if (cluster is null && ClustersOf(subscriber) is [var best, ..])
+        {
+            cluster = best;
+        }
+
+        if (cluster is not null)
+        {
+            RequestContext.Set(StreamGrains.ClusterKey, cluster);
+        }
+
+        return provider.Grains.GetConsumer(subscriber.ToGrainId());
     }
 
     // As in Orleans, call filters and the consumer's activation see the producer's request context.

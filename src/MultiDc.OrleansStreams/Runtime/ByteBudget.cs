@@ -9,6 +9,8 @@ internal sealed class ByteBudget(string name, long limit)
 
     public long Used => Volatile.Read(ref used);
 
+    public bool HasRoom => Used < limit;
+
     public string Refusal => $"the process's buffer for {name} events is full ({limit} bytes)";
 
     /// <summary>Succeeds while any room is left, so that small requests cannot starve large ones.</summary>
@@ -22,6 +24,8 @@ internal sealed class ByteBudget(string name, long limit)
         Release(bytes);
         return false;
     }
+
+    public void Take(long bytes) => Interlocked.Add(ref used, bytes);
 
     public void Release(long bytes) => Interlocked.Add(ref used, -bytes);
 }

@@ -19,13 +19,13 @@ internal sealed class DeliveryLoop(StreamLoop stream, Subscription subscription,
         {
             while (CanDeliver)
             {
-                if (State.Tail.Find(subscription.Record.Cursor, State.Head.Last) is { } recent)
+                if (FindRecentBatch() is { } recent)
                 {
-                    await DeliverAsync(NextBatch(recent));
+                    await DeliverAsync(recent);
                 }
-                else
+                else if (await ReadBatchAsync() is { } stored)
                 {
-                    await ReplayAsync();
+                    await ReplayAsync(stored);
                 }
             }
         }
@@ -42,39 +42,45 @@ internal sealed class DeliveryLoop(StreamLoop stream, Subscription subscription,
         }
     }
 
-    private Batch NextBatch(Page page) => subscription.NextBatch(State.Head, page, host.ShouldDeliver, stream.Elapsed);
+    private Batch NextBatch(Page page, int maxBytes) =>
+        subscription.NextBatch(State.Head, page, maxBytes, host.ShouldDeliver, stream.Elapsed);
 
-    private async Task ReplayAsync()
+    // These two methods keep the page out of the loop's variables, which would hold it while the handler runs.
+    private Batch? FindRecentBatch() =>
+        State.Tail.Find(subscription.Record.Cursor, State.Head.Last) is { } page ? NextBatch(page, StreamLimits.PageBytes) : null;
+
+    private async Task<Batch?> ReadBatchAsync()
     {
-        var reserved = Math.Min(StreamLimits.PageBytes, State.Head.Bytes - State.Head.DeletedBytes);
-        if (!Provider.Replayed.TryTake(reserved))
+        var before = subscription.Record;
+        var page = await stream.Replays.ReadAsync(before.Cursor, subscription.ReadAhead);
+        if (page is null || !CanDeliver || subscription.Record.Epoch != before.Epoch)
         {
-            subscription.RetryLater(stream.Elapsed);
-            return;
+            return null;
         }
 
+        return NextBatch(page, Provider.Delivering.HasRoom ? StreamLimits.PageBytes : StreamLimits.GuaranteedDeliveryBytes);
+    }
+
+    private async Task ReplayAsync(Batch batch)
+    {
+        var bytes = StreamEvent.SizeOf(batch.Covered.Select(static one => one.Event));
+        Provider.Delivering.Take(bytes);
         try
         {
-            var epoch = subscription.Record.Epoch;
-            var page = await stream.Store.ReadAsync(subscription.Record.Cursor, State.Head, subscription.IsStalled);
-            var used = page.Records.Sum(static record => record.Size);
-            Provider.Replayed.Release(reserved - used);
-            reserved = used;
-            while (CanDeliver && subscription.Record.Epoch == epoch && subscription.Record.Cursor < page.Through)
-            {
-                await DeliverAsync(NextBatch(page));
-            }
+            await DeliverAsync(batch);
         }
         finally
         {
-            Provider.Replayed.Release(reserved);
+            Provider.Delivering.Release(bytes);
         }
     }
 
     private async Task DeliverAsync(Batch batch)
     {
         var subscriber = subscription.Subscriber;
-        var reply = batch.Delivery.IsEmpty ? new(DeliveryStatus.Handled) : await host.DeliverAsync(batch.Delivery);
+        var reply = batch.Delivery.IsEmpty
+            ? new(DeliveryStatus.Handled)
+            : await new DeliveryCall(stream, subscription, host, batch).RunAsync();
         var wasAbsent = subscription.Record.IsAbsent;
         var park = State.Acknowledge(subscription, batch, reply, stream.Elapsed);
         Provider.Metrics.Delivered.Add(reply.Handled, Provider.Tag);
@@ -93,7 +99,7 @@ internal sealed class DeliveryLoop(StreamLoop stream, Subscription subscription,
 
         if (park is not null)
         {
-            await ParkAsync(park);
+            await ParkAsync(park with { Content = host.Describe(park.Poison.Event) });
         }
     }
 

@@ -32,7 +32,10 @@ internal sealed class ProviderContext(string name, MultiDcStreamOptions options,
     public ByteBudget Incoming { get; } = new("incoming", options.BufferBytes);
 
     /// <summary>Events that were read from the store for subscribers that are behind.</summary>
-    public ByteBudget Replayed { get; } = new("replayed", options.BufferBytes);
+    public PageCache Replayed { get; } = new(new("replayed", options.BufferBytes));
+
+    /// <summary>Replayed events that subscribers are working on. While it is full, replays continue with small deliveries.</summary>
+    public ByteBudget Delivering { get; } = new("delivering", options.BufferBytes);
 
     public ConcurrentDictionary<StreamLoop, StreamLag> Lags { get; } = new();
 

@@ -38,9 +38,13 @@ internal sealed class Publisher(StreamCaller caller, ProviderContext provider)
                 return new(ReplyStatus.Full, $"{lane.Bytes} bytes of earlier events are still waiting in this process");
             }
 
-            if (!provider.Outgoing.TryTake(publication.Bytes + WaiterBytes))
+            var bytes = publication.Bytes + WaiterBytes;
+            while (!provider.Outgoing.TryTake(bytes))
             {
-                return new(ReplyStatus.Full, provider.Outgoing.Refusal);
+                if (!TryMakeRoom((lane?.Bytes ?? 0) + bytes))
+                {
+                    return new(ReplyStatus.Full, provider.Outgoing.Refusal);
+                }
             }
 
             if (lane is not null)
@@ -55,6 +59,21 @@ internal sealed class Publisher(StreamCaller caller, ProviderContext provider)
 
         caller.Transport.Detach(() => SendAllAsync(stream));
         return null;
+    }
+
+    // Several blocked streams can fill the buffer together. The one with the most waiting events then loses its newest.
+    private bool TryMakeRoom(long wantedBytes)
+    {
+        var (stream, longest) = lanes.DefaultIfEmpty().MaxBy(static one => one.Value?.Bytes);
+        if (longest is null || longest.Bytes <= wantedBytes)
+        {
+            return false;
+        }
+
+        var newest = longest.TakeNewest();
+        provider.Outgoing.Release(newest.Bytes + WaiterBytes);
+        Fail(stream, newest, new(ReplyStatus.Full, provider.Outgoing.Refusal));
+        return true;
     }
 
     private async Task SendAllAsync(StreamName stream)
@@ -110,23 +129,32 @@ internal sealed class Publisher(StreamCaller caller, ProviderContext provider)
 
     private sealed class Lane
     {
-        private readonly Queue<Publication> waiting = new();
+        private readonly LinkedList<Publication> waiting = new();
 
         public long Bytes { get; private set; }
 
         public void Add(Publication publication)
         {
-            waiting.Enqueue(publication);
+            waiting.AddLast(publication);
             Bytes += publication.Bytes + WaiterBytes;
+        }
+
+        public Publication TakeNewest()
+        {
+            var newest = waiting.Last!.Value;
+            waiting.RemoveLast();
+            Bytes -= newest.Bytes + WaiterBytes;
+            return newest;
         }
 
         public List<Publication> Take()
         {
             var group = new List<Publication>();
             var bytes = 0L;
-            while (waiting.TryPeek(out var next) && (group.Count == 0 || bytes + next.Bytes <= StreamLimits.PageBytes))
+            while (waiting.First?.Value is { } next && (group.Count == 0 || bytes + next.Bytes <= StreamLimits.PageBytes))
             {
-                group.Add(waiting.Dequeue());
+                waiting.RemoveFirst();
+                group.Add(next);
                 bytes += next.Bytes;
                 Bytes -= next.Bytes + WaiterBytes;
             }

@@ -40,6 +40,15 @@ internal sealed class Receiver(StreamName stream, Subscriber subscriber, IEventH
         }
     }
 
+    /// <summary>The last handled event while a delivery of this epoch is in progress, and otherwise null.</summary>
+    public Position? FindProgress(long ofEpoch)
+    {
+        lock (gate)
+        {
+            return isReceiving && epoch == ofEpoch ? handled : null;
+        }
+    }
+
     /// <summary>Sends a request that creates, renews or resumes the subscription. During a rewind, no event is handled.</summary>
     public async Task<StreamReply> RegisterAsync(StreamCaller caller, StreamRequest request)
     {
@@ -108,16 +117,9 @@ internal sealed class Receiver(StreamName stream, Subscriber subscriber, IEventH
 
     private async Task<bool> TryReportAsync(Delivery delivery)
     {
-        if (delivery.Parked is { } parked && parked != reportedAsParked)
+        if (delivery.Parked is { } first && !await TryReportParkedAsync([first, .. delivery.ParkedLater ?? []]))
         {
-            var message = $"Event {parked} of stream '{stream}' was parked, because its handler kept failing. "
-                + "Run 'multidc streams parked' to see it.";
-            if (!await TryReportAsync(new StreamEventDeliveryFailureException(message)))
-            {
-                return false;
-            }
-
-            reportedAsParked = parked;
+            return false;
         }
 
         if (delivery.LostThrough is { } lost && lost > Cursor)
@@ -130,6 +132,25 @@ internal sealed class Receiver(StreamName stream, Subscriber subscriber, IEventH
             }
 
             Follow(delivery.Epoch, lost);
+        }
+
+        return true;
+    }
+
+    private async Task<bool> TryReportParkedAsync(Position[] unreported)
+    {
+        // An earlier attempt may have reported some of them.
+        var reported = reportedAsParked is { } last ? Array.IndexOf(unreported, last) + 1 : 0;
+        foreach (var parked in unreported.Skip(reported))
+        {
+            var message = $"Event {parked} of stream '{stream}' was parked, because it could not be handled. "
+                + "Run 'multidc streams parked' to see it.";
+            if (!await TryReportAsync(new StreamEventDeliveryFailureException(message)))
+            {
+                return false;
+            }
+
+            reportedAsParked = parked;
         }
 
         return true;
@@ -152,7 +173,10 @@ internal sealed class Receiver(StreamName stream, Subscriber subscriber, IEventH
             {
                 current.OnFailure(exception);
                 var status = Outages.IsOutage(exception) ? DeliveryStatus.Interrupted : DeliveryStatus.Failed;
-                return new(status, done, StreamLimits.Shorten(exception.ToString()));
+                return new(status, done, StreamLimits.Shorten(exception.ToString()))
+                {
+                    IsUnreadable = exception is UnreadableEventException,
+                };
             }
 
             done += next.Count;

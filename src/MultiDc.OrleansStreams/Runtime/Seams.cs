@@ -20,10 +20,19 @@ internal interface IStreamHost : IDeployment
     /// <summary>False once the lease or the claim has ended.</summary>
     bool IsOwner { get; }
 
+    /// <summary>How long a delivery may take before the consumer is asked for its progress.</summary>
+    TimeSpan ProgressPeriod { get; }
+
     bool ShouldDeliver(Subscriber subscriber, StreamEvent candidate);
 
-    /// <summary>Makes one attempt. A failure is a reply, not an exception.</summary>
+    /// <summary>Makes one attempt, which stays open while the handler runs. A failure is a reply, not an exception.</summary>
     Task<DeliveryReply> DeliverAsync(Delivery delivery);
+
+    /// <summary>The consumer answers while its handler runs. A failure is an answer, not an exception.</summary>
+    Task<DeliveryProgress> FindProgressAsync(Delivery delivery);
+
+    /// <summary>The event as text for operators. Null if this silo cannot read it.</summary>
+    string? Describe(StreamEvent parked);
 
     void Deactivate(string reason);
 }

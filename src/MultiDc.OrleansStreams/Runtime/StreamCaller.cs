@@ -16,7 +16,14 @@ internal sealed class StreamCaller(IStreamTransport transport, TimeSpan response
 
     public Task<StreamReply> CallAsync(StreamName stream, StreamRequest request) => CallAsync(stream, request, time.GetTimestamp());
 
-    public async Task<StreamReply> CallAsync(StreamName stream, StreamRequest request, long beganAt)
+    public Task<StreamReply> CallAsync(StreamName stream, StreamRequest request, long beganAt) =>
+        CallAsync(stream, request, beganAt, waitsForSubscribers: true);
+
+    /// <summary>Gives up at once if the stream waits for a slow subscriber, because other streams need the caller too.</summary>
+    public Task<StreamReply> CallUnlessBackloggedAsync(StreamName stream, StreamRequest request) =>
+        CallAsync(stream, request, time.GetTimestamp(), waitsForSubscribers: false);
+
+    private async Task<StreamReply> CallAsync(StreamName stream, StreamRequest request, long beganAt, bool waitsForSubscribers)
     {
         var backoff = new Backoff(FirstPause, LongestPause);
         var isUnknown = false;
@@ -29,13 +36,14 @@ internal sealed class StreamCaller(IStreamTransport transport, TimeSpan response
             }
 
             isUnknown |= reply.Status == ReplyStatus.Unknown;
-            if (!reply.IsPermanent)
+            var isFinal = reply.IsPermanent || (reply.IsBacklogged && !waitsForSubscribers);
+            if (!isFinal)
             {
                 await Task.Delay(backoff.Next(), time);
             }
 
             // The relay refuses a call shortly before its timeout. Another attempt would then double the wait.
-            if (reply.IsPermanent || time.GetElapsedTime(beganAt) >= Timeout * 0.9)
+            if (isFinal || time.GetElapsedTime(beganAt) >= Timeout * 0.9)
             {
                 return isUnknown ? reply with { Status = ReplyStatus.Unknown } : reply;
             }

@@ -45,6 +45,30 @@ internal static partial class StreamLog
         + "{Count} events and all unsaved changes of its state are discarded")]
     public static partial void CallFailed(this ILogger logger, GrainId grain, int count);
 
+    [LoggerMessage(
+        6712, LogLevel.Warning,
+        "Stream {Stream} has deleted events up to {Token} that {Count} absent subscribers, such as {Consumer}, had not received. "
+        + "They are told when they return. To keep such events, raise AbsentSubscriberRetention or set WaitForAbsentSubscribers")]
+    public static partial void DeletedForAbsent(this ILogger logger, StreamName stream, Position token, int count, string consumer);
+
+    [LoggerMessage(
+        6713, LogLevel.Warning,
+        "Subscriber {Consumer} of stream {Stream} has not finished a delivery in {Seconds} s, so its later events wait. "
+        + "If its handler hangs, run 'multidc streams park' with '--subscription {Subscription}', and restart its process")]
+    public static partial void Stuck(this ILogger logger, string consumer, StreamName stream, int seconds, Guid subscription);
+
+    [LoggerMessage(
+        EventId = 6714,
+        Message = "The implicit consumer {Type} is not recorded yet, so streams keep no events for it while its silos are stopped. "
+        + "This silo will retry: {Reason}")]
+    public static partial void NotRecorded(this ILogger logger, LogLevel level, string type, string reason);
+
+    [LoggerMessage(
+        6715, LogLevel.Warning,
+        "Events of the unknown type {Stored} are read as {Read}, which is right only if that type was renamed. "
+        + "If it was not, make all producers of the stream use its consumers' type in GetStream")]
+    public static partial void ReadAsRenamed(this ILogger logger, string stored, Type read);
+
     /// <summary>An outage affects all streams at once, and the silo reports it elsewhere.</summary>
     public static LogLevel LevelOf(Exception exception) => Outages.IsOutage(exception) ? LogLevel.Debug : LogLevel.Warning;
 }

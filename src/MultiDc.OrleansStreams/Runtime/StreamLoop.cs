@@ -21,7 +21,10 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
     private readonly Signal signal = new(provider.Time);
     private StreamState? state;
     private OutboxIntake? intake;
+    private ReplayReader? replays;
     private StreamReply? refusal;
+    private TimeSpan claimCheckedAt;
+    private bool hasLostClaim;
     private bool isStopping;
     private bool isDeleting;
 
@@ -32,6 +35,8 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
     public ProviderContext Provider => provider;
 
     public StreamState State => state ?? throw new InvalidOperationException("The stream is not loaded yet.");
+
+    public ReplayReader Replays => replays ??= new(this);
 
     public TimeSpan Elapsed => provider.Time.GetElapsedTime(beganAt);
 
@@ -80,6 +85,7 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
         waiting.Clear();
         AnswerTaken(refusal);
         signal.Dispose();
+        replays?.Close();
         provider.Lags.TryRemove(this, out _);
         provider.CountActiveStreams(-1);
         host.Deactivate(reason);
@@ -112,7 +118,7 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
 
     private async Task ServeAsync()
     {
-        while (host.IsOwner)
+        while (host.IsOwner && !hasLostClaim)
         {
             State.IsSiloCrowded = provider.IsCrowded;
             var commit = State.Begin(Now);
@@ -154,6 +160,7 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
             var revision = await store.WriteAsync(commit)
                 ?? throw new MultiDcRejectedException(RejectionReason.Unavailable, "the stream has another owner");
             State.Confirm(commit, revision, Elapsed);
+            claimCheckedAt = Elapsed;
             provider.Metrics.Published.Add(commit.Events.Count, provider.Tag);
         }
         catch (Exception exception)
@@ -190,6 +197,10 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
         if (State.FindLag() is { } lag)
         {
             provider.Lags[this] = lag;
+            if (now.Elapsed - claimCheckedAt >= provider.Options.ClaimCheckPeriod)
+            {
+                CheckClaimAsync().Ignore();
+            }
         }
         else
         {
@@ -197,9 +208,36 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
         }
     }
 
+    // Commands such as 'multidc streams park' revoke the claim. A stream that is stuck has no write that would notice it.
+    private async Task CheckClaimAsync()
+    {
+        claimCheckedAt = Elapsed;
+        try
+        {
+            hasLostClaim |= !await store.HasClaimAsync();
+            signal.Set();
+        }
+        catch (Exception exception)
+        {
+            LogFailure("check its claim", exception);
+        }
+    }
+
+    private void ReportLoss(Position deletedBefore)
+    {
+        var deleted = State.Head.Deleted;
+        var behind = State.Subscriptions.All
+            .Where(one => one is { Record.IsAbsent: true, Subscriber.IsClient: false } && one.Record.Cursor < deleted).ToList();
+        if (deleted > deletedBefore && behind is [var first, ..])
+        {
+            provider.Logger.DeletedForAbsent(name, deleted, behind.Count, first.Subscriber.Consumer);
+        }
+    }
+
     private async Task DeleteAsync()
     {
         isDeleting = true;
+        var deletedBefore = State.Head.Deleted;
         try
         {
             var end = State.Head.Last;
@@ -221,6 +259,7 @@ internal sealed class StreamLoop(StreamName name, StreamStore store, IStreamHost
         }
         finally
         {
+            ReportLoss(deletedBefore);
             isDeleting = false;
             signal.Set();
         }

@@ -64,6 +64,6 @@ internal sealed class StreamMetrics
 
     private IEnumerable<Measurement<long>> MeasureBuffers() =>
         from one in providers.Values
-        from buffer in new[] { one.Outgoing, one.Incoming, one.Replayed }
+        from buffer in new[] { one.Outgoing, one.Incoming, one.Replayed.Budget, one.Delivering }
         select new Measurement<long>(buffer.Used, one.Tag, new("buffer", buffer.Name));
 }

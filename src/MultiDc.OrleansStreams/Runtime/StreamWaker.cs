@@ -243,6 +243,6 @@ internal sealed class StreamWaker(StreamKeyspace keyspace, StreamCaller caller, 
             .FirstOrDefaultAsync().AsTask());
         return collect is null
             ? StreamReply.Done
-            : await caller.CallAsync(new(collect.Stream), new StreamRequest.Collect(StreamKeys.SourceOf(collect.Key)));
+            : await caller.CallUnlessBackloggedAsync(new(collect.Stream), new StreamRequest.Collect(StreamKeys.SourceOf(collect.Key)));
     }
 }

@@ -64,9 +64,13 @@ internal sealed class StreamKeys(ApplicationKeys application)
 
     public string MarksAt(string provider, long minute) => $"{root}due/{Part(provider)}/{minute:D10}/";
 
+    public string Mark(StreamName stream, long minute) => MarksAt(stream.Provider, minute) + TagOf(stream);
+
     public string AllOutboxes(string provider) => $"{root}outbox/{Part(provider)}/";
 
-    public string Outbox(StreamName stream, string source) => $"{AllOutboxes(stream.Provider)}{Hash(stream.Text)}/{source}/";
+    public string OutboxesOf(StreamName stream) => $"{AllOutboxes(stream.Provider)}{Hash(stream.Text)}/";
+
+    public string Outbox(StreamName stream, string source) => $"{OutboxesOf(stream)}{source}/";
 
     private static string Part(string provider) => ApplicationKeys.IsName(provider) ? provider : $"%{Hash(provider)}";
 

@@ -19,6 +19,8 @@ internal sealed class StreamKeyspace(IServiceProvider services, MultiDcProviderO
 
     public StreamKeys Keys => field ??= new(connection.Keys);
 
+    public ApplicationKeys ApplicationKeys => connection.Keys;
+
     /// <summary>For writes and single keys.</summary>
     public MultiDcKeyspace Queued => connection.Keyspace;
 

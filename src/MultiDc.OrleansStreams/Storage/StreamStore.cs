@@ -16,9 +16,6 @@ internal sealed class StreamStore(StreamKeyspace keyspace, StreamName stream, ul
     private const int RecordsPerPage = 256;
     private const int KeysPerPage = 1000;
 
-    // Until then, a consumer that rewinds to a deleted event is told so.
-    private static readonly TimeSpan EmptyHeadLifetime = TimeSpan.FromDays(30);
-
     private readonly string tag = StreamKeys.TagOf(stream);
     private ulong headRevision;
 
@@ -63,21 +60,25 @@ internal sealed class StreamStore(StreamKeyspace keyspace, StreamName stream, ul
         return (long)headRevision;
     }
 
-    /// <summary>Reads the first records after a cursor. A stalled subscriber gets only one, because it may hold the page long.</summary>
-    public Task<Page> ReadAsync(Position cursor, StreamHead head, bool isStalled) => keyspace.InTurnAsync(async () =>
+    public async Task<bool> HasClaimAsync() => (await keyspace.Queued.GetEntryAsync(Keys.Claim(tag)))?.ModifyRevision.Value == claim;
+
+    /// <summary>Reads the first records after a cursor, and stops when they have enough events or fill a page.</summary>
+    public Task<Page> ReadAsync(Position cursor, StreamHead head, int enoughEvents) => keyspace.InTurnAsync(async () =>
     {
         var records = new List<EventRecord>();
+        var events = 0L;
         var bytes = 0L;
         await foreach (var entry in keyspace.ScanAsync(RetainedFrom(cursor.Number, head)))
         {
             if (StreamKeys.ParseRecord(entry).Last > cursor)
             {
                 records.Add(EventValue.RecordOf(entry));
+                events += records[^1].Events.Count;
                 bytes += records[^1].Size;
             }
 
             // One entry of the store's page may be the record of the cursor.
-            if (bytes >= StreamLimits.PageBytes || records.Count == (isStalled ? 1 : RecordsPerPage - 1))
+            if (bytes >= StreamLimits.PageBytes || events >= enoughEvents || records.Count == RecordsPerPage - 1)
             {
                 return new Page(records, records[^1].Key.Last);
             }
@@ -128,7 +129,7 @@ internal sealed class StreamStore(StreamKeyspace keyspace, StreamName stream, ul
 
     private IEnumerable<WriteOperation> OperationsOf(Commit commit)
     {
-        yield return Do.PutBytes(HeadKey, StoredValue.OfJson(commit.Head), commit.HeadExpires ? EmptyHeadLifetime : null);
+        yield return Do.PutBytes(HeadKey, StoredValue.OfJson(commit.Head), commit.HeadLifetime);
         if (commit.Record is { } record)
         {
             yield return Do.PutBytes(Keys.Record(tag, record.Key), EventValue.Of(record.Start, record.Events));

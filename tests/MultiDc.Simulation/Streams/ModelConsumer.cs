@@ -58,6 +58,9 @@ internal sealed class ModelConsumer(StreamWorld world, StreamProcess process, Gr
         return await Attach(subscription).ReceiveAsync(delivery);
     }
 
+    public Task<DeliveryProgress> FindProgressAsync(SubscriptionLedger subscription, long epoch) =>
+        Task.FromResult(new DeliveryProgress(IsAnswered: true, handlers.GetValueOrDefault(subscription)?.Receiver.FindProgress(epoch)));
+
     public async Task RenewAsync()
     {
         while (true)

@@ -48,6 +48,11 @@ internal sealed class ModelHandler(StreamWorld world, StreamProcess process, Sub
             await process.Clock.SleepAsync(50, 3_000);
         }
 
+        if (subscription.HangsBetween is var (from, until) && world.Now >= from && world.Now < until)
+        {
+            await Task.Delay(until - world.Now, process.Clock);
+        }
+
         if (FindFailure(sent) is { } failure)
         {
             throw failure;
@@ -76,7 +81,7 @@ internal sealed class ModelHandler(StreamWorld world, StreamProcess process, Sub
         }
         else
         {
-            subscription.ReportedAsParked.Add(current!.Parked!.Value);
+            subscription.ReportedAsParked.UnionWith([current!.Parked!.Value, .. current.ParkedLater ?? []]);
         }
 
         return Task.CompletedTask;

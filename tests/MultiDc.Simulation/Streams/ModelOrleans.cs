@@ -14,6 +14,7 @@ internal sealed class ModelOrleans(StreamWorld world)
 {
     private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ForwardingPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromHours(2);
 
     private readonly List<StreamProcess> leased = [];
     private string situation = "";
@@ -65,10 +66,11 @@ internal sealed class ModelOrleans(StreamWorld world)
         }
     }
 
-    public Task<T> CallAsync<TGrain, T>(StreamProcess caller, GrainId grain, Func<TGrain, Task<T>> method, CallFailures<T> failures)
+    public Task<T> CallAsync<TGrain, T>(
+        StreamProcess caller, GrainId grain, Func<TGrain, Task<T>> method, CallFailures<T> failures, TimeSpan? timeout = null)
         where TGrain : ClaimedActivation
     {
-        var answer = ExpectAnswer(caller, failures.Unknown);
+        var answer = ExpectAnswer(caller, failures.Unknown, timeout);
         var refuseAt = world.Now + (world.Plan.CallTimeout * 0.9);
         Leave(caller, Route);
         return answer.Task;
@@ -115,24 +117,26 @@ internal sealed class ModelOrleans(StreamWorld world)
     public Task<DeliveryReply> DeliverAsync(StreamProcess caller, SubscriptionLedger subscription, Delivery delivery)
     {
         var unreachable = new DeliveryReply(DeliveryStatus.Unreachable);
-        if (!delivery.Subscriber.IsClient)
+        if (delivery.Subscriber.IsClient)
         {
-            // Orleans reports a timeout within a cluster, and the relay an unknown outcome.
-            var unknown = world.Random.OneIn(2) ? unreachable : new(DeliveryStatus.Busy);
-            return CallAsync<ApplicationGrain, DeliveryReply>(
-                caller, subscription.Consumer, grain => grain.ReceiveAsync(subscription, delivery), new(unreachable, unknown));
+            return CallClientAsync(caller, subscription, one => one.ReceiveAsync(subscription, delivery), unreachable, DeliveryTimeout);
         }
 
-        var answer = ExpectAnswer(caller, unreachable);
-        if (world.Processes.Find(one => one.Client?.Id == subscription.Consumer) is { } process)
+        // Orleans reports a timeout within a cluster, and the relay an unknown outcome.
+        var unknown = world.Random.OneIn(2) ? unreachable : new(DeliveryStatus.Busy);
+        return CallAsync<ApplicationGrain, DeliveryReply>(
+            caller, subscription.Consumer, grain => grain.ReceiveAsync(subscription, delivery), new(unreachable, unknown), DeliveryTimeout);
+    }
+
+    public Task<DeliveryProgress> FindProgressAsync(StreamProcess caller, SubscriptionLedger subscription, long epoch)
+    {
+        if (subscription.Subscriber.IsClient)
         {
-            Leave(caller, () => Enter(process, () => world.Watch(ServeAsync(process))));
+            return CallClientAsync(caller, subscription, client => client.FindProgressAsync(subscription, epoch), default, null);
         }
 
-        return answer.Task;
-
-        async Task ServeAsync(StreamProcess target) =>
-            Send(target, caller, answer, await target.Client!.ReceiveAsync(subscription, delivery));
+        return CallAsync<ApplicationGrain, DeliveryProgress>(
+            caller, subscription.Consumer, grain => grain.Consumer.FindProgressAsync(subscription, epoch), default);
     }
 
     private static void Enter(StreamProcess process, Action arrive)
@@ -141,6 +145,20 @@ internal sealed class ModelOrleans(StreamWorld world)
         {
             process.Clock.Post(delay, arrive);
         }
+    }
+
+    private Task<T> CallClientAsync<T>(
+        StreamProcess caller, SubscriptionLedger subscription, Func<ModelConsumer, Task<T>> method, T unknown, TimeSpan? timeout)
+    {
+        var answer = ExpectAnswer(caller, unknown, timeout);
+        if (world.Processes.Find(one => one.Client?.Id == subscription.Consumer) is { } process)
+        {
+            Leave(caller, () => Enter(process, () => world.Watch(ServeAsync(process))));
+        }
+
+        return answer.Task;
+
+        async Task ServeAsync(StreamProcess target) => Send(target, caller, answer, await method(target.Client!));
     }
 
     private void Leave(StreamProcess process, Action travel)
@@ -154,12 +172,13 @@ internal sealed class ModelOrleans(StreamWorld world)
     private void Send<T>(StreamProcess from, StreamProcess to, TaskCompletionSource<T> answer, T result) =>
         Leave(from, () => Enter(to, () => answer.TrySetResult(result)));
 
-    private TaskCompletionSource<T> ExpectAnswer<T>(StreamProcess caller, T unknown)
+    private TaskCompletionSource<T> ExpectAnswer<T>(StreamProcess caller, T unknown, TimeSpan? timeout)
     {
         // A connection that breaks fails its calls before their timeout, which leaves time for a retry.
         var breaks = !world.Plan.IsCalm && !world.IsHealing && world.Random.OneIn(3);
         var answer = new TaskCompletionSource<T>();
-        caller.Clock.Post(breaks ? world.Random.BetweenMilliseconds(0, 1_500) : world.Plan.CallTimeout, () => answer.TrySetResult(unknown));
+        var failsAfter = breaks ? world.Random.BetweenMilliseconds(0, 1_500) : timeout ?? world.Plan.CallTimeout;
+        caller.Clock.Post(failsAfter, () => answer.TrySetResult(unknown));
         return answer;
     }
 

@@ -24,6 +24,8 @@ internal sealed class ModelStream : ClaimedActivation, IStreamHost
 
     public IReadOnlyList<Subscriber> ImplicitSubscribers { get; }
 
+    public TimeSpan ProgressPeriod => World.Plan.CallTimeout / 2;
+
     /// <summary>The subscribers that this activation has failed to reach, or has found without a handler.</summary>
     public HashSet<SubscriptionLedger> Missed { get; } = [];
 
@@ -38,6 +40,28 @@ internal sealed class ModelStream : ClaimedActivation, IStreamHost
 
     public bool IsClusterRunning(string cluster) => World.Processes.Exists(one => one.Name == cluster);
 
+    public bool IsInOwnCluster(Subscriber implicitSubscriber) => true;
+
+    public IReadOnlyList<string> ClustersOf(Subscriber subscriber) =>
+        [.. World.Processes.Where(static one => one.Client is null).Select(static one => one.Name)];
+
+    public string? Describe(StreamEvent parked) => null;
+
+    public async Task<DeliveryProgress> FindProgressAsync(Delivery delivery)
+    {
+        var subscription = stream.SubscriptionOf(delivery.Subscriber.Id);
+
+        // The stream may count a client as unreachable before this call ends.
+        if (delivery.Subscriber.IsClient)
+        {
+            NoteMissed(subscription);
+        }
+
+        var progress = await World.Orleans.FindProgressAsync(Silo, subscription, delivery.Epoch);
+        World.Note(progress.Handled is null ? "NoProgress" : "Progress", this, delivery);
+        return progress;
+    }
+
     public bool ShouldDeliver(Subscriber subscriber, StreamEvent candidate) => stream.EventOf(candidate).Matches(subscriber);
 
     public async Task<DeliveryReply> DeliverAsync(Delivery delivery)
@@ -49,8 +73,7 @@ internal sealed class ModelStream : ClaimedActivation, IStreamHost
         World.Note($"Reply{reply.Status}", subscription, reply);
         if (reply.Status is DeliveryStatus.NoHandler or DeliveryStatus.Unreachable)
         {
-            Missed.Add(subscription);
-            subscription.WasEverMissed = true;
+            NoteMissed(subscription);
         }
 
         return reply;
@@ -70,6 +93,12 @@ internal sealed class ModelStream : ClaimedActivation, IStreamHost
             World.Note("LeftWithWork", this);
             World.Events.After(HandoverLimit, CheckSuccessor);
         }
+    }
+
+    private void NoteMissed(SubscriptionLedger subscription)
+    {
+        Missed.Add(subscription);
+        subscription.WasEverMissed = true;
     }
 
     private void CheckSuccessor()

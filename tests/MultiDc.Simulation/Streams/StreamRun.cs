@@ -29,6 +29,7 @@ internal sealed class StreamRun(StreamWorld world)
         if (world.Plan.IsCalm)
         {
             await DrainWithBacklogAsync();
+            await new FairnessCheck(world, workload).RunAsync();
         }
 
         world.Note("Healing");
@@ -146,7 +147,7 @@ internal sealed class StreamRun(StreamWorld world)
         }
 
         var stored = world.Subscriptions.Where(static one => one.Stored is not null);
-        if (stored.FirstOrDefault(static one => !one.IsWanted || one.Subscriber.IsImplicit) is { } old)
+        if (stored.FirstOrDefault(static one => !one.IsWanted || (one.Subscriber.IsImplicit && !one.Stored!.IsAbsent)) is { } old)
         {
             return $"{old} is still stored";
         }
@@ -159,7 +160,8 @@ internal sealed class StreamRun(StreamWorld world)
         }
 
         var busy = world.Processes.Find(static one =>
-            one is not { UnfinishedTasks: 0, Provider: { Incoming.Used: 0, Outgoing.Used: 0, Replayed.Used: 0, Lags.IsEmpty: true } });
+            one is not { UnfinishedTasks: 0, Provider: { Incoming.Used: 0, Outgoing.Used: 0, Lags.IsEmpty: true } }
+            || one.Provider.Replayed.Budget.Used + one.Provider.Delivering.Used != 0);
         return busy is null ? FindUndelivered() : $"{busy} still has tasks or buffered events";
     }
 }

@@ -33,6 +33,9 @@ internal sealed class SubscriptionLedger(StreamWorld world, StreamLedger stream,
 
     public TimeSpan OutageUntil { get; set; }
 
+    /// <summary>A handler that begins in this period returns at its end.</summary>
+    public (TimeSpan From, TimeSpan Until) HangsBetween { get; set; }
+
     /// <summary>The token with which it has subscribed.</summary>
     public Position? From { get; set; }
 
@@ -45,8 +48,13 @@ internal sealed class SubscriptionLedger(StreamWorld world, StreamLedger stream,
 
     public IEnumerable<SentEvent> Backlog => Stored is null ? [] : NeededIn(Stored.Epoch);
 
-    /// <summary>An empty stream removes its implicit subscriptions.</summary>
-    public bool HasCaughtUp => Stored is null ? subscriber.IsImplicit : Stored.Cursor >= stream.Last && Stored.Unreported is null;
+    /// <summary>An empty stream removes its implicit subscriptions, and tells absent subscribers nothing before its next event.</summary>
+    public bool HasCaughtUp => Stored switch
+    {
+        null => subscriber.IsImplicit,
+        { IsAbsent: true } when stream.Deleted >= stream.Last => true,
+        _ => Stored.Cursor >= stream.Last && Stored.Unreported is null,
+    };
 
     public void CheckCommitted(Delivery delivery)
     {

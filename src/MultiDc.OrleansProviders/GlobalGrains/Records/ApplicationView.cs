@@ -31,6 +31,9 @@ internal sealed class ApplicationView(
 
     public IReadOnlyDictionary<string, SiloReport> Statuses => statuses;
 
+    /// <summary>The recorded implicit consumers of streams, by their keys.</summary>
+    public IReadOnlyDictionary<string, ImplicitConsumer> Consumers { get; private init; } = new Dictionary<string, ImplicitConsumer>();
+
     public bool HasAllReports => Silos.Keys.All(statuses.ContainsKey);
 
     /// <summary>False while a silo does not monitor its links. One of release 0.5.0 would still send grains to a withdrawn home.</summary>
@@ -44,7 +47,11 @@ internal sealed class ApplicationView(
             stored is null ? GlobalSettings.Default : StoredValue.JsonOf<GlobalSettings>(stored), stored?.ModifyRevision.Value ?? 0,
             [.. locks.Select(SiloOf)],
             records.Where(entry => StoredValue.KeyOf(entry).StartsWith(prefix, StringComparison.Ordinal))
-                .ToDictionary(entry => StoredValue.KeyOf(entry)[prefix.Length..], StoredValue.JsonOf<SiloReport>));
+                .ToDictionary(entry => StoredValue.KeyOf(entry)[prefix.Length..], StoredValue.JsonOf<SiloReport>))
+        {
+            Consumers = records.Where(entry => StoredValue.KeyOf(entry).StartsWith(keys.AllConsumers, StringComparison.Ordinal))
+                .ToDictionary(StoredValue.KeyOf, StoredValue.JsonOf<ImplicitConsumer>),
+        };
     }
 
     public static string HolderOf(SiloRecord silo) => Encoding.UTF8.GetString(StoredValue.OfJson(silo));
@@ -60,6 +67,14 @@ internal sealed class ApplicationView(
     /// <summary>The hosts that may own grains of a type. Withdrawn silos are among them only if no other silo can take over.</summary>
     public ILookup<string, SiloRecord> CandidatesFor(GrainType type) =>
         candidates.GetOrAdd(type, static (type, view) => view.FindCandidates(type), this);
+
+    /// <summary>The silos that have reported both MultiDc streams and this type, whether it is global or not.</summary>
+    public IEnumerable<SiloRecord> ConsumerHostsOf(GrainType type)
+    {
+        var name = GlobalTypes.NameOf(type);
+        return Silos.Values.Where(silo =>
+            ClassesOf(silo) is { Streams: not null } classes && (classes.Global.Contains(name) || classes.Cluster.Contains(name)));
+    }
 
     public LinkReport? LinksOf(SiloRecord silo) => statuses.GetValueOrDefault(silo.Id)?.Links;
 

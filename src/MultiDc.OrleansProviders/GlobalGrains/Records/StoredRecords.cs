@@ -43,6 +43,11 @@ internal sealed record SiloClasses(string[] Global, string[] Cluster, string[] S
     public string[]? Streams { get; init; }
 }
 
+/// <summary>A version of a grain class that subscribes to streams with an attribute. The record outlives the class's silos.</summary>
+/// <param name="Type">The grain type.</param>
+/// <param name="Bindings">Orleans' properties for each attribute, such as the pattern of its namespaces.</param>
+internal sealed record ImplicitConsumer(string Type, SortedDictionary<string, string>[] Bindings);
+
 /// <summary>How far a silo has come in a switch.</summary>
 /// <param name="Revision">The revision of the settings that ordered the switch.</param>
 /// <param name="Round">The number of rounds of deactivations that the silo has completed.</param>

@@ -215,7 +215,7 @@ internal sealed class CallRouter(
 
     private Task PauseAsync(RelayedCall call, int number, string refusal)
     {
-        var pause = CallRules.PauseAfter(silo.State, number, call.Remaining) ?? throw Refuse(call, refusal);
+        var pause = CallRules.PauseAfter(silo.State, number, call.RemainingToRoute) ?? throw Refuse(call, refusal);
         return Task.Delay(pause, silo.Time, call.Cancellation);
     }
 

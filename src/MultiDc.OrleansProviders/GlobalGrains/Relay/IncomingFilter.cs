@@ -34,7 +34,7 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
             return isForObserver ? CallObserverAsync(context, request.Call) : RouteAsync(context, request.Call, 0);
         }
 
-        if (context.Grain is HandoverGrain)
+        if (context.Grain is HandoverGrain || StreamGrains.IsProgressQuestion(context.Request))
         {
             return ServePeerAsync(context);
         }
@@ -66,7 +66,7 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
     {
         if (ClientIds.IsExternal(context.SourceId))
         {
-            throw new UnauthorizedAccessException("Only a silo may announce its shutdown.");
+            throw new UnauthorizedAccessException($"Only a silo may call {context.MethodName}.");
         }
 
         context.Response = await context.Request.Invoke();

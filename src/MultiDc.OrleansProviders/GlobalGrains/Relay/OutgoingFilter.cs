@@ -137,6 +137,7 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
         Context = [.. RequestContext.Entries],
         Version = (context.Grain as GrainReference)?.InterfaceVersion ?? 0,
         Source = SourceOf(context),
+        RoutingTimeout = StreamGrains.IsDelivery(context.Request) ? messaging.ResponseTimeout : null,
     }.Begin(context.Request.GetDefaultResponseTimeout() ?? messaging.ResponseTimeout, Time, cancellation);
 
     private async Task RelayAsync(IOutgoingGrainCallContext context, RelayedCall call)

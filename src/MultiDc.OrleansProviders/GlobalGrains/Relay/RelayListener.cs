@@ -24,6 +24,10 @@ internal sealed partial class RelayListener(
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan WarningPeriod = TimeSpan.FromMinutes(1);
 
+    // The deliveries of streams stay open while their handlers run. Those that hang must not keep all other calls out.
+    private static readonly TimeSpan OpenEndedCall = TimeSpan.FromHours(1);
+    private static readonly TimeSpan OpenEndedHold = TimeSpan.FromSeconds(10);
+
     private readonly CancellationTokenSource ended = new();
     private readonly ConcurrentDictionary<Task, bool> connections = new();
     private TcpListener? listener;
@@ -118,13 +122,16 @@ internal sealed partial class RelayListener(
         {
             var bytes = frame.Body.Length + OverheadBytesOfCall;
             var isFull = Interlocked.Add(ref receivedBytes, bytes) - bytes >= options.Value.MaxReceivedBytes;
-            var answer = await DecideAsync(frame, isFull);
+            var deciding = DecideAsync(frame, isFull);
+            var limit = frame.TimeoutMilliseconds > OpenEndedCall.TotalMilliseconds ? OpenEndedHold : Timeout.InfiniteTimeSpan;
+            await ((Task)deciding).WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Interlocked.Add(ref receivedBytes, -bytes);
+            var answer = await deciding;
             running.TryRemove(frame.Number, out _);
             connection.TrySend(answer with { Number = frame.Number });
         }
 
-        async ValueTask<Frame> DecideAsync(Frame frame, bool isFull)
+        async Task<Frame> DecideAsync(Frame frame, bool isFull)
         {
             if (!watch.View.Certificates.Contains(peer))
             {

@@ -48,6 +48,12 @@ internal sealed class RelayedCall
     [field: NonSerialized]
     public CancellationToken Cancellation { get; private set; }
 
+    /// <summary>Limits the search for the target, if the call itself may take much longer.</summary>
+    [field: NonSerialized]
+    public TimeSpan? RoutingTimeout { get; init; }
+
+    public TimeSpan RemainingToRoute => RoutingTimeout < Timeout ? RoutingTimeout.Value - Time.GetElapsedTime(BeganAt) : Remaining;
+
     public TimeSpan Remaining => TimeSpan.FromMilliseconds(RemainingMilliseconds);
 
     public int RemainingMilliseconds => (int)Math.Clamp((Timeout - Time.GetElapsedTime(BeganAt)).TotalMilliseconds, 0, int.MaxValue);
