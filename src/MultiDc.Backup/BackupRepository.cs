@@ -127,7 +127,19 @@ public sealed class BackupRepository
             var (manifest, chosen) = Choose(options);
             var work = WorkOf(client, options);
             await CheckOriginAsync(work, options, manifest, request.DryRun is null ? chosen : [], cancellationToken).ConfigureAwait(false);
-            return await new MissingKeysRun(work, manifest.Id, request).RunAsync(chosen, cancellationToken).ConfigureAwait(false);
+            return await new MissingKeysRun(work, manifest, request).RunAsync(chosen, cancellationToken).ConfigureAwait(false);
+        },
+        CancellationToken.None);
+
+    /// <summary>Returns one grain to its state in a backup.</summary>
+    internal Task<GrainRollbackResult> RollBackGrainAsync(
+        IMultiDcClient client, RestoreOptions options, GrainRollbackRequest request, CancellationToken cancellationToken) => Task.Run(
+        async () =>
+        {
+            var (manifest, chosen) = Choose(options);
+            var work = WorkOf(client, options);
+            await CheckOriginAsync(work, options, manifest, request.IsDryRun ? [] : chosen, cancellationToken).ConfigureAwait(false);
+            return await new GrainRollback(work, manifest, request).RunAsync(chosen, cancellationToken).ConfigureAwait(false);
         },
         CancellationToken.None);
 

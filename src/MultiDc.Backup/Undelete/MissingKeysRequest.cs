@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace MultiDc.Backup.Undelete;
 
 /// <summary>Selects the missing keys to restore.</summary>
@@ -5,6 +7,14 @@ namespace MultiDc.Backup.Undelete;
 /// <param name="DryRun">If set, nothing is written, and this is called with each key that would be restored.</param>
 internal sealed record MissingKeysRequest(byte[] Prefix, Action<ReadOnlyMemory<byte>>? DryRun)
 {
+    /// <summary>True if reminders also come back beside a state that has changed since the backup.</summary>
+    public bool AllReminders { get; init; }
+
+    /// <summary>Reads the entries that have a prefix.</summary>
+    /// <exception cref="BackupDamagedException">A part is damaged.</exception>
+    public static IEnumerable<BackupEntry> Read(BackupFolder folder, KeyspaceBackup backup, string prefix) =>
+        new MissingKeysRequest(Encoding.UTF8.GetBytes(prefix), null).Read(folder, backup).SelectMany(static entries => entries);
+
     /// <summary>Reads the entries that have the prefix, one part at a time. No array is empty.</summary>
     /// <exception cref="BackupDamagedException">A part is damaged.</exception>
     public IEnumerable<BackupEntry[]> Read(BackupFolder folder, KeyspaceBackup backup) => PartsOf(backup)
@@ -39,7 +49,7 @@ internal sealed class MissingKeysResult(string nameInBackup, string name)
 
     public long Expired { get; set; }
 
-    /// <summary>Locks, claims, and parts that no grain state uses.</summary>
+    /// <summary>Locks, claims, keys of streams, finished reminders, and parts that no grain state uses.</summary>
     public long Skipped { get; set; }
 
     /// <summary>Large grain states that were not restored, because one of their parts is lost.</summary>

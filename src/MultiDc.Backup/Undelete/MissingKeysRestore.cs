@@ -7,10 +7,11 @@ namespace MultiDc.Backup.Undelete;
 
 /// <summary>
 /// Writes the keys that a backup has and a live keyspace lacks. Each write requires its key to be absent, so clients can keep writing,
-/// and a repeated run needs no checkpoint. All requests stay within the prefix, which may be all that the user can access.
+/// and a repeated run needs no checkpoint. The user may have access only to the prefix, so a refusal outside it is only a warning.
 /// </summary>
 internal sealed class MissingKeysRestore(
-    BackupWork work, KeyspaceBackup backup, KeyspaceDescriptor keyspace, MissingKeysRequest request, IClientChanges changes)
+    BackupWork work, KeyspaceBackup backup, KeyspaceDescriptor keyspace, MissingKeysRequest request, IClientChanges changes,
+    RestoredGrains grains)
 {
     private readonly MissingKeysResult result = new(backup.Settings.Name, keyspace.Name);
     private readonly KeptKeys kept = new(work, keyspace, changes);
@@ -18,6 +19,7 @@ internal sealed class MissingKeysRestore(
 
     // A large state sorts before its parts, but is written after them, so that no grain reads an incomplete state.
     private readonly Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> largeStates = new(KeyEquality.Instance);
+    private readonly List<BackupEntry> reminders = [];
     private long bytes;
     private long streamKeys;
 
@@ -25,6 +27,8 @@ internal sealed class MissingKeysRestore(
     {
         await WriteAsync(FindMissingAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
         await WriteAsync(FindCompleteStatesAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
+        await WriteAsync(FindDueRemindersAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
+        result.Written += await grains.CompleteAsync(cancellationToken).ConfigureAwait(false);
         result.Written -= kept.RefusedPuts;
         result.Existing += kept.WrittenByClients;
         result.DeletedMeanwhile = kept.DeletedByClients;
@@ -63,6 +67,7 @@ internal sealed class MissingKeysRestore(
             }
 
             result.Written++;
+            grains.NoteWritten(entry);
             if (request.DryRun is { } list)
             {
                 list(entry.Key);
@@ -88,6 +93,7 @@ internal sealed class MissingKeysRestore(
             var absent = await FindAbsentAsync([.. entries.Select(static entry => entry.Key)], cancellationToken).ConfigureAwait(false);
             foreach (var entry in entries)
             {
+                grains.NoteSeen(entry);
                 if (!absent.Contains(entry.Key))
                 {
                     result.Existing++;
@@ -101,6 +107,10 @@ internal sealed class MissingKeysRestore(
                 {
                     result.Skipped++;
                 }
+                else if (OrleansKey.Of(entry).Kind == OrleansKeyKind.Reminder)
+                {
+                    reminders.Add(entry with { Key = entry.Key.ToArray(), Value = entry.Value!.Value.ToArray() });
+                }
                 else if (LargeGrainState.PartsOf(entry.Key.Span, entry.Value!.Value.Span).Length > 0)
                 {
                     largeStates.Add(entry.Key.ToArray(), entry.Value.Value.ToArray());
@@ -110,6 +120,17 @@ internal sealed class MissingKeysRestore(
                     yield return entry;
                 }
             }
+        }
+    }
+
+    // Reminders follow the states, so that none ticks for a grain that is still empty.
+    private async IAsyncEnumerable<BackupEntry> FindDueRemindersAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var due = await grains.SelectRemindersAsync(reminders, cancellationToken).ConfigureAwait(false);
+        result.Skipped += reminders.Count - due.Count;
+        foreach (var reminder in due)
+        {
+            yield return reminder;
         }
     }
 

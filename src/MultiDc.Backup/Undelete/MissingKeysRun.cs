@@ -4,14 +4,14 @@ using MultiDc.Ring;
 namespace MultiDc.Backup.Undelete;
 
 /// <summary>Checks a backup, chooses the keyspace, and restores its missing keys. It changes neither settings nor permissions.</summary>
-internal sealed class MissingKeysRun(BackupWork work, string backupId, MissingKeysRequest request)
+internal sealed class MissingKeysRun(BackupWork work, BackupManifest manifest, MissingKeysRequest request)
 {
     /// <exception cref="BackupException">The keyspace is ambiguous or absent, the backup is damaged, or a request failed.</exception>
     public async Task<MissingKeysResult> RunAsync(
         IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen, CancellationToken cancellationToken)
     {
         var needed = chosen.Select(one => one.Keyspace with { Parts = [.. request.PartsOf(one.Keyspace)] });
-        BackupCheck.Require(work.Folder, backupId, needed, work.Progress, cancellationToken);
+        BackupCheck.Require(work.Folder, manifest.Id, needed, work.Progress, cancellationToken);
         var (backup, name) = Choose(chosen);
         var keyspace = await FindAsync(name, cancellationToken).ConfigureAwait(false) ?? throw new BackupException(
             BackupError.Rejected, $"there is no keyspace {Shown.Quoted(name)}. If it was dropped, restore the whole keyspace instead");
@@ -20,7 +20,7 @@ internal sealed class MissingKeysRun(BackupWork work, string backupId, MissingKe
         {
             var keys = request.Read(work.Folder, backup).SelectMany(static entries => entries).Select(static entry => entry.Key);
             var changes = await clients.FollowAsync(keyspace, request.Prefix, keys, cancellationToken).ConfigureAwait(false);
-            var restore = new MissingKeysRestore(work, backup, keyspace, request, changes);
+            var restore = new MissingKeysRestore(work, backup, keyspace, request, changes, new(work, manifest, backup, keyspace, request));
             var result = await restore.RunAsync(cancellationToken).ConfigureAwait(false);
             return (await FindAsync(name, cancellationToken).ConfigureAwait(false))?.Origin == keyspace.Origin
                 ? result
@@ -47,8 +47,8 @@ internal sealed class MissingKeysRun(BackupWork work, string backupId, MissingKe
             [var only] => only,
             [] => throw new BackupException(
                 BackupError.Rejected,
-                $"backup {backupId} has no keys with the prefix {Shown.Quoted(request.Prefix)}, so nothing was restored. Check the prefix "
-                    + "and the keyspace, or choose a backup or time from before the delete"),
+                $"backup {manifest.Id} has no keys with the prefix {Shown.Quoted(request.Prefix)}, so nothing was restored. Check the "
+                    + "prefix and the keyspace, or choose a backup or time from before the delete"),
             _ => throw new BackupException(
                 BackupError.InvalidArgument,
                 $"several keyspaces have keys with the prefix {Shown.Quoted(request.Prefix)}: "

@@ -1,12 +1,10 @@
-using System.Text;
-
 namespace MultiDc.Backup.Undelete;
 
 /// <summary>
 /// Recognizes locks, claims and other keys that belong to a running process. They disappear in normal operation, so restoring one would
 /// give it back to an owner that has released it.
 /// </summary>
-/// <remarks>The shapes are stored formats: see KeyExpiry, ApplicationKeys of the Orleans providers, and Consul's LAYOUT.md.</remarks>
+/// <remarks>The shapes are stored formats: see KeyExpiry, <see cref="OrleansKey"/>, and Consul's LAYOUT.md.</remarks>
 internal static class OwnedKeys
 {
     // Greater values are times to live, not leases that a client holds.
@@ -20,21 +18,9 @@ internal static class OwnedKeys
     {
         var key = entry.Key.Span;
         var value = entry.Value!.Value.Span;
-        return entry.Lease is > 0 and <= MaxGrantedLease || HeldLocks.IsPlace(key) || IsOfOrleans(key, value) || IsOfConsul(key, value);
+        return entry.Lease is > 0 and <= MaxGrantedLease || HeldLocks.IsPlace(key) || IsOfConsul(key, value)
+            || OrleansKey.Of(key, value).Kind == OrleansKeyKind.Owned;
     }
-
-    // The value's header distinguishes the providers' keys from application keys with similar names.
-    private static bool IsOfOrleans(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        value.StartsWith("1:"u8) && Encoding.UTF8.GetString(key).Split('/') switch
-        {
-            [_, "owners" or "ticks" or "uploads" or "clusters", ['{', ..], ..] => true,
-            [_, "global", ['{', ..], "status", _] => true,
-            [_, "directory", _, _, ..] => value.StartsWith("1:{"u8),
-            [_, "searched"] => true,
-            [_, "state", .., [.., '}'], _, "holder"] => true,
-            [_, "state", .., [.., '}'], _, _, "open"] => true,
-            _ => false,
-        };
 
     private static bool IsOfConsul(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {

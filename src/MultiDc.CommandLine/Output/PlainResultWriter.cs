@@ -168,6 +168,11 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
             output.WriteLine(slow.Describe());
         }
 
+        if (SlowSilos.DescribeSlowDisks(replicas) is { } disks)
+        {
+            output.WriteLine(disks);
+        }
+
         if (verdict is not null)
         {
             output.WriteLine($"verdict: {verdict}");

@@ -59,8 +59,13 @@ internal static partial class BackupCommand
         };
         var dryRun = new Option<bool>("--dry-run")
         {
-            Description = "With --missing-only, list the keys that would be restored, and write nothing.",
+            Description = "With --missing-only or --grain, list the keys that would change, and write nothing.",
         };
+        var allReminders = new Option<bool>("--all-reminders")
+        {
+            Description = "With --missing-only, also restore the reminders of grains whose state has changed since the backup.",
+        };
+        var rollback = new GrainRollbackOptions();
         var rate = RateOption("The maximum number of bytes to write per second, such as 20MB. Default: no limit.");
         var connecting = new ConnectOptions(surroundings);
         var command = new Command(
@@ -68,8 +73,8 @@ internal static partial class BackupCommand
             "Restore keyspaces from a backup into a running system. The backup is verified first, and missing keyspaces are created with "
             + "their original settings. If the restore is interrupted, run the same command to resume it.")
         {
-            folder, id, keyspaces, name, missingOnly, prefix, dryRun, overwrite, allowLower, onlyRights, rate, bucket.At, bucket.System,
-            fromSystem, bucket.KeyFiles, bucket.CredentialsFile, workFolder,
+            folder, id, keyspaces, name, missingOnly, prefix, allReminders, rollback.Grain, rollback.Application, dryRun, overwrite,
+            allowLower, onlyRights, rate, bucket.At, bucket.System, fromSystem, bucket.KeyFiles, bucket.CredentialsFile, workFolder,
         };
         return command.Connected(surroundings, connecting, parsed =>
         {
@@ -90,9 +95,20 @@ internal static partial class BackupCommand
                 throw new CommandException(ExitCode.WrongUsage, $"{onlyRights.Name} cannot be combined with --keyspace or --as");
             }
 
-            if (!parsed.GetValue(missingOnly) && (parsed.GetValue(prefix) is not null || parsed.GetValue(dryRun)))
+            var grain = rollback.Parse(parsed, parsed.GetValue(dryRun));
+            if (grain is not null && Array.Find([missingOnly, overwrite, allowLower, onlyRights], one => parsed.GetValue(one)) is { } mode)
+            {
+                throw new CommandException(ExitCode.WrongUsage, $"{rollback.Grain.Name} cannot be combined with {mode.Name}");
+            }
+
+            if (!parsed.GetValue(missingOnly) && (parsed.GetValue(prefix) is not null || (parsed.GetValue(dryRun) && grain is null)))
             {
                 throw new CommandException(ExitCode.WrongUsage, $"{prefix.Name} and {dryRun.Name} require {missingOnly.Name}");
+            }
+
+            if (!parsed.GetValue(missingOnly) && parsed.GetValue(allReminders))
+            {
+                throw new CommandException(ExitCode.WrongUsage, $"{allReminders.Name} requires {missingOnly.Name}");
             }
 
             if (parsed.GetValue(missingOnly) && Array.Find([overwrite, allowLower, onlyRights], one => parsed.GetValue(one)) is { } other)
@@ -119,7 +135,7 @@ internal static partial class BackupCommand
                 using var fetched = new FetchedFolder(
                     parsed.GetValue(workFolder) ?? wanted.CheckpointFolder ?? surroundings.WorkingFolder,
                     $"{address.Address} {string.Join(',', query.Keyspaces ?? [])} {wanted.NewName}");
-                var needsName = wanted.FromSystem is null && (wanted.Overwrite || parsed.GetValue(missingOnly));
+                var needsName = wanted.FromSystem is null && (wanted.Overwrite || parsed.GetValue(missingOnly) || grain is not null);
                 var target = await actions.FindTargetAsync(work.Client, work.Timeout, needsName, cancellationToken)
                     .ConfigureAwait(false);
                 var targeted = query with { Target = target, IsForRights = parsed.GetValue(onlyRights) };
@@ -151,6 +167,14 @@ internal static partial class BackupCommand
                     return await RestoreMissingAsync(backups, options, work, progress, cancellationToken).ConfigureAwait(false);
                 }
 
+                if (grain is not null)
+                {
+                    var result = await AwaitAsync(backups.RollBackGrainAsync(work.Client, options, grain, cancellationToken), progress)
+                        .ConfigureAwait(false);
+                    GrainRollbackOptions.Report(surroundings.Out, connecting.IsJson(parsed), chosenId, grain, result);
+                    return ExitCode.Done;
+                }
+
                 var restoring = parsed.GetValue(onlyRights)
                     ? backups.RestoreRightsAsync(work.Client, options, cancellationToken)
                     : backups.RestoreAsync(work.Client, options, cancellationToken);
@@ -164,7 +188,10 @@ internal static partial class BackupCommand
             {
                 var report = new MissingKeysReport(surroundings.Out, connecting.IsJson(parsed));
                 var isDryRun = parsed.GetValue(dryRun);
-                var request = new MissingKeysRequest(Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? ""), isDryRun ? List : null);
+                var request = new MissingKeysRequest(Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? ""), isDryRun ? List : null)
+                {
+                    AllReminders = parsed.GetValue(allReminders),
+                };
                 var result = await AwaitAsync(backups.RestoreMissingAsync(work.Client, options, request, cancellationToken), progress)
                     .ConfigureAwait(false);
                 report.Summary(options.BackupId!, result, isDryRun);

@@ -35,6 +35,6 @@ internal sealed class MissingKeysReport(TextWriter output, bool json)
             + $"from backup {id}, {Counted.Of(result.Existing, "existing key")} left unchanged"
             + (result.Expired == 0 ? "" : $", {result.Expired} expired")
             + (result.DeletedMeanwhile == 0 ? "" : $", {result.DeletedMeanwhile} deleted during the restore")
-            + (result.Skipped == 0 ? "" : $", {result.Skipped} skipped (locks, claims, streams and unused parts of grain state)"));
+            + (result.Skipped == 0 ? "" : $", {result.Skipped} skipped (locks, claims, streams, finished reminders and unused parts)"));
     }
 }
