@@ -57,11 +57,17 @@ internal static class CommandExamples
         multidc grains on shop shop-eu shop-us
         multidc streams list shop --behind
         multidc streams list shop events:orders:ann
+        multidc streams consumers shop
         multidc streams parked shop
+        multidc streams park shop events:orders:ann --dry-run
         multidc streams retry shop events:orders:ann 1207.0
         multidc streams retry shop --all-streams
         multidc streams discard shop events:orders:ann 1207.0
         multidc streams discard shop events:orders:ann --all --yes
+        multidc streams unsubscribe shop --class audit --dry-run
+        multidc streams unsubscribe shop --cluster shop-blue --yes
+        multidc streams delete shop events:orders:ann
+        multidc streams delete shop --provider legacy --dry-run
         multidc doctor --config silo.json --backups /backup/shop --backup-age 2d
         multidc keyspace create orders --shards 16 --leaders east,west
         multidc keyspace list
@@ -81,6 +87,7 @@ internal static class CommandExamples
         multidc backup restore /backup/shop --keyspace default --as yesterday
         multidc backup restore s3://backups/shop --key-file backup.key --at 10m -k default --as before
         multidc backup restore /backup/shop --prefix order/ --missing-only --dry-run
+        multidc backup restore /backup/shop --application shop --grain cart/ada --dry-run
         multidc backup fetch s3://backups/shop /backup/shop --key-file backup.key --at 2026-12-30T09:00Z
         multidc backup key backup.key
         multidc backup forget s3://backups/shop --keyspace before --yes

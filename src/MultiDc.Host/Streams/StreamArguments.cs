@@ -20,6 +20,17 @@ internal static class StreamArguments
         HelpName = "id",
     };
 
+    public static Option<bool> DryRunOption() => new("--dry-run") { Description = "Show what would happen, and change nothing." };
+
+    public static Option<bool> YesOption() => new("--yes") { Description = "Do not ask for confirmation." };
+
+    /// <summary>An unset variable in a script must not select anything.</summary>
+    public static string? ParseName(ParseResult parsed, Option<string?> option)
+    {
+        var name = parsed.GetValue(option);
+        return name is not null && string.IsNullOrWhiteSpace(name) ? throw WrongUsage($"{option.Name} is empty") : name;
+    }
+
     public static StreamName? ParseStream(string? text)
     {
         if (text is null)

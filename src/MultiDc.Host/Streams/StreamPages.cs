@@ -10,6 +10,14 @@ internal sealed class StreamPages(StreamInspector inspector, int limit)
     /// <summary>A page also ends when the search has read this many streams and subscriptions.</summary>
     public long MaxExamined { get; init; } = long.MaxValue;
 
+    public static ShownParkedEvent Show(ParkedSummary parked)
+    {
+        var one = parked.Header;
+        return new(
+            one.Stream, $"{one.Position}", $"{one.Subscription}", one.Consumer, DateTimeOffset.FromUnixTimeMilliseconds(one.At), one.Error,
+            parked.Type, parked.Content);
+    }
+
     public async Task<StreamPage> ListAsync(StreamName? after, bool onlyBehind)
     {
         var rows = new List<ShownStream>();
@@ -58,13 +66,10 @@ internal sealed class StreamPages(StreamInspector inspector, int limit)
     public async Task<ParkedPage> ListParkedAsync(StreamName? stream, Guid? subscription, string? after)
     {
         var found = await inspector.ListParkedAsync(stream, subscription, after).Take(limit + 1).ToListAsync();
-        return new([.. found.Take(limit).Select(Show)], found.Count > limit ? inspector.KeyOf(found[limit - 1]) : null);
+        return new([.. found.Take(limit).Select(Show)], found.Count > limit ? inspector.KeyOf(found[limit - 1].Header) : null);
     }
 
     private static ShownSubscription Show(SubscriptionSummary one, TimeSpan lag) => new(
         $"{one.Subscriber.Id}", one.Subscriber.Consumer, one.Kind, one.Subscriber.Cluster, one.Record.IsAbsent, one.Backlog,
         lag.TotalSeconds, one.Parked);
-
-    private static ShownParkedEvent Show(ParkedHeader one) =>
-        new(one.Stream, $"{one.Position}", $"{one.Subscription}", one.Consumer, DateTimeOffset.FromUnixTimeMilliseconds(one.At), one.Error);
 }

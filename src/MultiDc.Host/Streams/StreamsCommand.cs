@@ -2,6 +2,7 @@ using System.CommandLine;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;
 using MultiDc.Host.GlobalGrains;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Operations;
 using MultiDc.Web.Console.Data;
@@ -30,16 +31,40 @@ internal sealed class StreamsCommand(Surroundings surroundings)
         }
     }
 
-    public Command Create() => new("streams", "Inspect an application's Orleans streams, and retry or discard parked events.")
+    public Command Create() => new("streams", "Inspect an application's Orleans streams, handle parked events, and clean up.")
     {
         CreateList(),
+        CreateConsumers(),
         CreateParked(),
+        new ParkCommand(surroundings).Create(),
         new UnparkCommand(surroundings).CreateRetry(),
         new UnparkCommand(surroundings).CreateDiscard(),
+        new UnsubscribeCommand(surroundings).Create(),
+        new DeleteStreamsCommand(surroundings).Create(),
     };
 
-    private static CommandException NoStream(StreamName name) =>
+    public static CommandException NoStream(StreamName name) =>
         new(ExitCode.KeyNotFound, $"this application has no stream {Shown.Quoted(name.Text)}");
+
+    public static void WriteParked(TextWriter output, ShownParkedEvent parked, bool isJson)
+    {
+        if (isJson)
+        {
+            JsonLine.Write(output, parked);
+            return;
+        }
+
+        // The first line can be pasted into 'retry' and 'discard'. Only that line is not indented, so no exception can imitate it.
+        output.WriteLine($"{Shown.Argument(parked.Stream)} {parked.Token} --subscription {parked.Subscription}");
+        output.WriteLine($"  parked at {parked.ParkedAt:u} for {Safe(parked.Consumer)}");
+        foreach (var line in parked.Error.ReplaceLineEndings("\n").Split('\n'))
+        {
+            output.WriteLine($"    {Safe(line)}");
+        }
+
+        output.WriteLine($"  type: {Safe(parked.EventType)}");
+        output.WriteLine($"  content: {Safe(parked.Content)}");
+    }
 
     private static Option<int> LimitOption() => NumberOption.Number("--limit", "Print at most this many.", 100, 1, 1_000_000, "count");
 
@@ -82,9 +107,22 @@ internal sealed class StreamsCommand(Surroundings surroundings)
         return command;
     }
 
+    private Command CreateConsumers()
+    {
+        const string Description = "List the grain classes that have implicit subscriptions, and the clusters that run them. Streams "
+            + "keep events for these classes until you remove them with 'multidc streams unsubscribe --class'.";
+        return ApplicationCommand.Create(surroundings, "consumers", Description, _ => async (application, stop) =>
+        {
+            var view = await new ApplicationOrders(application.Keyspace, application.Name).ReadAsync(stop);
+            ShownConsumer[] rows = [.. view.Consumers.Values.GroupBy(static one => one.Type).Select(one => ShownConsumer.Of(one, view))];
+            WritePage(application.IsJson, ["CLASS", "NAMESPACES", "CLUSTERS"], rows, static one => one.ToCells(), next: null);
+            return ExitCode.Done;
+        });
+    }
+
     private Command CreateParked()
     {
-        const string Description = "List the events that were parked because their handler kept failing, each with its exception.";
+        const string Description = "List the parked events, each with its type, its content and the exception of its handler.";
         var stream = StreamArgument();
         var subscription = SubscriptionOption();
         var limit = LimitOption();
@@ -128,7 +166,7 @@ internal sealed class StreamsCommand(Surroundings surroundings)
         var page = await new StreamPages(inspector, limit).ListParkedAsync(stream, subscription, null);
         foreach (var parked in page.Events)
         {
-            WriteParked(parked, application.IsJson);
+            WriteParked(surroundings.Out, parked, application.IsJson);
         }
 
         if (page.Events.Count == 0)
@@ -166,24 +204,6 @@ internal sealed class StreamsCommand(Surroundings surroundings)
         if (next is not null)
         {
             surroundings.Error.WriteLine($"there are more: raise --limit, or continue with --after {Shown.Argument(next)}");
-        }
-    }
-
-    private void WriteParked(ShownParkedEvent parked, bool isJson)
-    {
-        var output = surroundings.Out;
-        if (isJson)
-        {
-            JsonLine.Write(output, parked);
-            return;
-        }
-
-        // The first line can be pasted into 'retry' and 'discard'. Only that line is not indented, so no exception can imitate it.
-        output.WriteLine($"{Shown.Argument(parked.Stream)} {parked.Token} --subscription {parked.Subscription}");
-        output.WriteLine($"  parked at {parked.ParkedAt:u} for {Safe(parked.Consumer)}");
-        foreach (var line in parked.Error.ReplaceLineEndings("\n").Split('\n'))
-        {
-            output.WriteLine($"    {Safe(line)}");
         }
     }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using MultiDc.Client;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
 using MultiDc.CommandLine.Output;
@@ -50,15 +49,9 @@ internal sealed class UnparkCommand(Surroundings surroundings)
 
     private static async Task<UnparkResult> ChangeAsync(ConnectedApplication application, Func<ParkedEvents, Task<UnparkResult>> change)
     {
-        try
-        {
-            return await change(new(application.Keyspace, new(new(application.Name))));
-        }
-        catch (MultiDcException exception) when (exception is not MultiDcRejectedException { IsTransient: false })
-        {
-            throw new CommandException(ExitCode.UnknownOutcome,
-                $"some events may still be parked. It is safe to rerun the command: {ApplicationCommand.Safe(exception.Message)}");
-        }
+        var changing = change(new(application.Keyspace, new(new(application.Name))));
+        await StreamChanges.RunAsync(changing, "some events may still be parked. It is safe to rerun the command");
+        return await changing;
     }
 
     private Command Create(string name, string description, Func<ParseResult, Target, ApplicationWork> prepare)
@@ -129,13 +122,8 @@ internal sealed class UnparkCommand(Surroundings surroundings)
         var events = await SelectAsync(application, target, stop);
         if (mustAsk && events.Count > 0)
         {
-            var question = $"This permanently deletes {Counted.Of(events.Count, "parked event")} of "
-                + $"{Shown.Quoted(target.Stream?.Text ?? application.Name)}. Type yes to continue: ";
-            var answer = await Task.Run(() => Confirmation.Ask(surroundings, question), CancellationToken.None).WaitAsync(stop);
-            if (answer is not ("yes" or "y"))
-            {
-                throw new CommandException(ExitCode.Cancelled, "not confirmed: nothing was deleted");
-            }
+            var what = $"deletes {Counted.Of(events.Count, "parked event")} of {Shown.Quoted(target.Stream?.Text ?? application.Name)}";
+            await StreamChanges.ConfirmAsync(surroundings, what, stop);
         }
 
         var result = await ChangeAsync(application, parked => parked.DiscardAsync(events, stop));
@@ -143,17 +131,8 @@ internal sealed class UnparkCommand(Surroundings surroundings)
         return ExitCode.Done;
     }
 
-    private void Write(ConnectedApplication application, object json, string text)
-    {
-        if (application.IsJson)
-        {
-            JsonLine.Write(surroundings.Out, json);
-        }
-        else
-        {
-            surroundings.Out.WriteLine(text);
-        }
-    }
+    private void Write(ConnectedApplication application, object json, string text) =>
+        StreamChanges.Write(surroundings, application, json, text);
 
     private sealed record Target(StreamName? Stream, Guid? Subscription, Position? Token);
 }

@@ -24,7 +24,9 @@ internal static class StoredStreams
                 new { stream = $"events:orders:{key}", last = At(9, 2), events = 6, deletedEvents = 1, bytes = 600, deletedBytes = 100 });
         }
 
-        all[$"{Prefix("events", "b")}{7:D19}.1.300.1000"] = all[$"{Prefix("events", "b")}{9:D19}.2.600.20000"] = "1:";
+        all[$"{Prefix("events", "b")}{7:D19}.1.300.1000"] = Record(At(5, 0), before: 1, count: 2);
+        all[$"{Prefix("events", "b")}{9:D19}.2.600.20000"] = Record(At(7, 1), before: 3, count: 3);
+        all["post/global/{post}/consumers/cart/0"] = """1:{"type":"cart","bindings":[{"pattern":"namespace:orders"}]}""";
         all[$"{Prefix("heads", "b")}{new Guid(First):N}"] = Json(
             new { subscriber = new { id = First, consumer, cluster = "eu" }, epoch = 1, cursor = At(7, 1), events = 3, isAbsent = true });
         all[$"{Prefix("heads", "b")}{new Guid(Second):N}"] = Json(
@@ -53,6 +55,11 @@ internal static class StoredStreams
         };
         return new($"{Prefix("parked", key)}{new Guid(subscription):N}/{7:D19}.{index:D5}", $"{Json(header)}\n\u0001x\0\0\0");
     }
+
+    // Each event is the string "tea" as Orleans serializes it, without a request context.
+    private static string Record(object previous, int before, int count) =>
+        $"{Json(new { previous, events = before, bytes = 100 * before })}\n"
+        + string.Concat(Enumerable.Repeat("\u0006H\u0005\u0007tea\0\0\0", count));
 
     private static object At(long number, int index) => new { number, index };
 

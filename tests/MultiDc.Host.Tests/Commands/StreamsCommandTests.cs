@@ -72,6 +72,57 @@ public sealed class StreamsCommandTests : IDisposable
         Assert.Equal(Math.Sign(queued), await Keyspace.CountAsync("post/streams/scan"));
     }
 
+    [Theory]
+    [InlineData("unsubscribe post --yes", 2, "select the subscriptions")]
+    [InlineData("unsubscribe post events:orders:b --yes", 2, "select the subscriptions")]
+    [InlineData("unsubscribe post --class  --yes", 2, "--class is empty")]
+    [InlineData("unsubscribe post --absent", 2, "give --yes")]
+    [InlineData("unsubscribe post --cluster eu --yes", 3, "no silo is running")]
+    [InlineData("unsubscribe post --class cart --dry-run", 0, "3 undelivered events\n.*\nwould remove 2 subscriptions and the record")]
+    [InlineData("unsubscribe post --class other --yes", 0, "removed 0 subscriptions")]
+    [InlineData($"unsubscribe post events:orders:b --subscription {Second} --yes", 3, "kept 1 implicit subscription")]
+    [InlineData($"unsubscribe post events:orders:b --subscription {First} --yes", 0, "removed 1 subscription\n", 4)]
+    [InlineData("unsubscribe post --class cart --cluster eu --yes", 0, $"^events:orders:b {First}", 4)]
+    [InlineData("unsubscribe post --absent --yes", 0, $"^events:orders:b {First}", 4)]
+    [InlineData("unsubscribe post --class cart --yes", 0, "removed 2 subscriptions", 3)]
+    [InlineData("consumers post", 0, @"cart +orders +-")]
+    [InlineData("delete post --yes", 2, "exactly one of")]
+    [InlineData("delete post events:orders:b --provider events --yes", 2, "exactly one of")]
+    [InlineData("delete post events:orders:b", 2, "give --yes")]
+    [InlineData("delete post events:orders:x --yes", 1, "no stream")]
+    [InlineData("delete post --provider event --yes", 1, "no streams of provider 'event'")]
+    [InlineData("delete post --provider events --dry-run", 0, "b: 5 events, 2 subscriptions, 3 parked(.|\n)*would delete 4 streams")]
+    [InlineData("delete post events:orders:b --yes", 0, "deleted 1 stream", 2)]
+    [InlineData("delete post --provider events --yes", 0, "deleted 4 streams", 0)]
+    [InlineData("park post events:orders:a", 1, "no such subscription is waiting")]
+    [InlineData($"park post events:orders:b --subscription {Second}", 1, "no such subscription is waiting")]
+    [InlineData("park post events:orders:b --dry-run", 0, $"^events:orders:b 9.0 --subscription {First}(.|\n)*nothing was parked")]
+    public async Task Cleanup_commands_remove_only_what_is_named(string line, int exitCode, string pattern, int heads = 5)
+    {
+        var run = await PrepareAsync(store.Client, "a", "c\u009b");
+
+        var ended = await run.RunAsync(["streams", .. line.Split(' ')]);
+
+        Assert.Matches(pattern, (ended.Out + ended.Error).ReplaceLineEndings("\n"));
+        Assert.DoesNotMatch("[\e\u009b]", ended.Out + ended.Error);
+        Assert.Equal(exitCode, ended.ExitCode);
+        Assert.Equal(heads, await Keyspace.CountAsync("post/streams/heads/"));
+        Assert.Equal(heads == 0, await Keyspace.CountAsync("post/streams/") == 0);
+        Assert.Equal(heads == 3, await Keyspace.CountAsync("post/global/") == 0);
+    }
+
+    [Fact]
+    public async Task Parking_moves_the_subscription_past_one_event_and_shows_its_type_and_content()
+    {
+        var run = await PrepareAsync(store.Client);
+
+        await run.RunAsync("streams", "park", "post", "events:orders:b");
+
+        var parked = await run.RunAsync("streams", "parked", "post", "events:orders:b", "--subscription", First);
+        Assert.Matches(@"(?s)9\.0 .*An operator has parked it.*type: System.String\s+content: .tea", parked.Out);
+        Assert.Matches(@"01 +explicit +yes +2 ", (await run.RunAsync("streams", "list", "post", "events:orders:b")).Out);
+    }
+
     [Fact]
     public async Task A_subscription_is_behind_only_until_its_parked_event_is_discarded()
     {

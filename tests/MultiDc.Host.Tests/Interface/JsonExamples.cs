@@ -226,7 +226,11 @@ internal static class JsonExamples
         using var store = new InMemoryMultiDc();
         var run = await StreamsCommandTests.PrepareAsync(store.Client);
         var members = new List<string>();
-        string[] lines = ["list", "list events:orders:b", "parked", "discard events:orders:b 7.1", "retry --all-streams"];
+        string[] lines =
+        [
+            "list", "list events:orders:b", "consumers", "parked", "discard events:orders:b 7.1", "retry --all-streams",
+            "park events:orders:b", "unsubscribe --absent --yes", "delete events:orders:b --yes",
+        ];
         foreach (var words in lines.Select(static line => line.Split(' ')))
         {
             var ended = await run.RunAsync(["streams", words[0], "post", .. words[1..], "--json"]);

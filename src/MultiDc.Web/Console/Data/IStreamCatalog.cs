@@ -27,4 +27,5 @@ internal sealed record ShownSubscription(
     string Subscription, string Consumer, string Kind, string? Cluster, bool IsAbsent, long Backlog, double LagSeconds, long Parked);
 
 internal sealed record ShownParkedEvent(
-    string Stream, string Token, string Subscription, string Consumer, DateTimeOffset ParkedAt, string Error);
+    string Stream, string Token, string Subscription, string Consumer, DateTimeOffset ParkedAt, string Error,
+    string EventType, string Content);
