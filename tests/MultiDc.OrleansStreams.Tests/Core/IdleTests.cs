@@ -26,5 +26,9 @@ public sealed class IdleTests
         public IReadOnlyList<Subscriber> ImplicitSubscribers => [];
 
         public bool IsClusterRunning(string cluster) => true;
+
+        public bool IsInOwnCluster(Subscriber implicitSubscriber) => true;
+
+        public IReadOnlyList<string> ClustersOf(Subscriber subscriber) => [];
     }
 }

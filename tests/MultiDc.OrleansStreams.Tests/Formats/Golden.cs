@@ -1,3 +1,5 @@
+using MultiDc.OrleansStreams.Core;
+
 namespace MultiDc.OrleansStreams.Tests.Formats;
 
 /// <summary>MULTIDC_REWRITE=1 writes the golden files. If one changes, a format has changed.</summary>
@@ -13,6 +15,9 @@ internal static class Golden
 
         Assert.Equal(File.ReadAllLines(path), lines);
     }
+
+    public static IEnumerable<byte[]> Read(string file) =>
+        File.ReadLines(Repository.PathOf("tests/MultiDc.OrleansStreams.Tests/Formats", file)).Select(StreamName.Unescape);
 
     /// <summary>Keeps printable ASCII, so that a change is readable in a diff.</summary>
     public static string TextOf(ReadOnlyMemory<byte> bytes) =>

@@ -1,8 +1,10 @@
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.OrleansStreams.Core;
+using MultiDc.OrleansStreams.Hosting;
 using MultiDc.OrleansStreams.Provider;
 using MultiDc.OrleansStreams.Storage;
 using MultiDc.OrleansStreams.Tests.Hosting;
+using Orleans.Metadata;
 using static MultiDc.OrleansStreams.Tests.Formats.Examples;
 
 namespace MultiDc.OrleansStreams.Tests.Formats;
@@ -29,7 +31,7 @@ public sealed class StoredFormatTests(UnstartedHosts hosts) : IClassFixture<Unst
         };
         var commit = new Commit(before, 30, new(TimeSpan.Zero, Noon)) { Head = before with { Due = DueMinutes.Of(Noon) } };
         RequestContext.Set("user", "ada");
-        commit.Append([Event, .. Provider.Codec.Encode(["tea"])]);
+        commit.Append([Event, .. Provider.Codec.Encode<object>(["tea"])]);
         commit.Save(subscription);
         commit.Park(new(new(Orders.Text, Id, Cart.Consumer, IsImplicit: true, new(20, 0), Noon, "two\nlines"), Event));
         commit.Seal();
@@ -40,7 +42,7 @@ public sealed class StoredFormatTests(UnstartedHosts hosts) : IClassFixture<Unst
         Golden.Check("stored-1.txt", await hosts.Store.Client.Keyspace("default").ScanAsync("shop/")
             .Select(static entry => $"{StoredValue.KeyOf(entry)}\t{Golden.TextOf(entry.Value)}").ToArrayAsync());
         Assert.Equivalent(new StoredStream(commit.Head, [subscription]), await store.LoadAsync(), strict: true);
-        Assert.Equivalent(commit.Record, (await store.ReadAsync(before.Last, commit.Head, false)).Records.Single(), strict: true);
+        Assert.Equivalent(commit.Record, (await store.ReadAsync(before.Last, commit.Head, 100)).Records.Single(), strict: true);
     }
 
     [Fact]
@@ -65,6 +67,21 @@ public sealed class StoredFormatTests(UnstartedHosts hosts) : IClassFixture<Unst
             .. names.Select(name => keys.Outbox(name, "{cart/ada}") + entry),
             Golden.TextOf(EventValue.Of(new StreamAddress(Orders.Text), [Event])),
         ]);
+    }
+
+    [Fact]
+    public void The_record_of_a_consumer_and_the_later_members_are_those_of_the_golden_file()
+    {
+        var manifest = hosts.Default.GetRequiredService<IClusterManifestProvider>().LocalGrainManifest;
+        var consumer = Assert.Single(ConsumerRecorder.ConsumersOf(manifest), static one => one.Type == "forwarder");
+        var parked = new ParkedHeader(Orders.Text, Id, Cart.Consumer, IsImplicit: true, new(20, 0), Noon, "error") { Content = "{}" };
+
+        Golden.Check(
+            "consumers-1.txt",
+            $"{new ApplicationKeys("shop").Consumer(consumer)}\t{Golden.TextOf(StoredValue.OfJson(consumer))}",
+            Golden.TextOf(StoredValue.OfJson(new SubscriptionRecord(Cart, 9, new(20, 0)) { Home = "blue" })),
+            Golden.TextOf(StoredValue.OfJson(new StreamHead(Orders.Text) { Unsubscribed = [Id] })),
+            Golden.TextOf(StoredValue.OfJson(parked)));
     }
 
     [Fact]

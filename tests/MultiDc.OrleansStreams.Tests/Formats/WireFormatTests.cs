@@ -28,9 +28,16 @@ public sealed class WireFormatTests(UnstartedHosts hosts) : IClassFixture<Unstar
             new StreamReply(ReplyStatus.Full, "detail") { IsPermanent = true, Epoch = 1, Cursor = new(2, 3), Subscribers = [Cart] },
             new Delivery(Orders.Text, Cart, 1, new(2, 3), [new(new(8, 9), Event)]) { LostThrough = new(4, 5), Parked = new(6, 7) },
             new DeliveryReply(DeliveryStatus.Failed, 2, "error"),
+            new StreamReply(ReplyStatus.Full) { IsBacklogged = true },
+            new Delivery(Orders.Text, Cart, 1, new(2, 3), []) { Parked = new(1, 2), ParkedLater = [new(2, 3)] },
+            new DeliveryReply(DeliveryStatus.Failed) { IsUnreadable = true },
         ];
 
-        Golden.Check("messages-1.txt", [.. messages.Select(one => Golden.TextOf(serializer.SerializeToArray(one)))]);
+        Golden.Check("messages-2.txt", [.. messages.Select(one => Golden.TextOf(serializer.SerializeToArray(one)))]);
+
+        // Release 0.5.0 wrote these, without the members that the last three messages set.
+        var released = Golden.Read("messages-1.txt").Select(one => serializer.Deserialize<object>(one));
+        Assert.All(messages[..^3].Zip(released), static pair => Assert.Equivalent(pair.First, pair.Second, strict: true));
         Assert.All(messages, one => Assert.Equivalent(one, serializer.Deserialize<object>(serializer.SerializeToArray(one)), strict: true));
     }
 

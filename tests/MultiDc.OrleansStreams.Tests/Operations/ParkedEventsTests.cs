@@ -22,7 +22,9 @@ public sealed class ParkedEventsTests(World world)
     {
         var other = await Stream.SubscribeAsync((item, _) => world.Journal.AddAsync($"{key}/other", item));
         var events = await ParkAsync("a", "b", "c", "d", "e");
-        Assert.Contains("FormatException: a is not understood", (await inspector.ListParkedAsync(Name, null).FirstAsync()).Error);
+        var first = await inspector.ListParkedAsync(Name, null).FirstAsync();
+        Assert.Contains("FormatException: a is not understood", first.Header.Error);
+        Assert.Equal("System.String \"a\"", $"{first.Type} {first.Content}");
 
         Assert.Equal(new(1, 0), await parked.DiscardAsync([events[1]], default));
         Assert.Equal(new(4, 0), await parked.RetryAsync(Enumerable.Reverse(events), default));

@@ -23,7 +23,14 @@ public class World : IAsyncLifetime
     private readonly ConcurrentDictionary<string, int> gateways = new();
     private readonly ConcurrentDictionary<string, WriteFault> faults = new();
 
-    public InMemoryMultiDc Store { get; } = new();
+    public World()
+        : this(TimeProvider.System)
+    {
+    }
+
+    protected World(TimeProvider storeClock) => Store = new(storeClock);
+
+    public InMemoryMultiDc Store { get; }
 
     public MultiDcKeyspace Keyspace => Store.Client.Keyspace("default");
 
@@ -34,6 +41,8 @@ public class World : IAsyncLifetime
     internal ApplicationOrders Orders => new(Keyspace, "app");
 
     public IServiceProvider this[string host] => hosts[host].Services;
+
+    public bool IsRunning(string host) => hosts.ContainsKey(host);
 
     public static string NewKey(string home = "any") => $"{home}/{Guid.NewGuid():N}";
 
