@@ -35,11 +35,18 @@ internal sealed class SnapshotArrivals(ReplicaPumpSetup setup, RaftNode node, Re
 
     /// <summary>
     /// Only a witness gets a snapshot without a state. The configuration in the snapshot may lack a new witness, because the entry that
-    /// adds it may need its acknowledgement to be committed. Such a witness knows no configuration yet, and holds nothing.
+    /// adds it may need its acknowledgement to be committed. Such a replica has no state to lose: either it holds nothing yet, or it was a
+    /// witness before it was removed.
     /// </summary>
-    public bool TakesWithoutState(SnapshotRequest request, GroupConfiguration configuration, LogIndex last) =>
-        request.Snapshot.Configuration.IsWitness(node.Id)
-        || (configuration.Voters.IsEmpty && last == default && !request.Snapshot.Configuration.Contains(node.Id));
+    public bool TakesWithoutState(SnapshotRequest request, GroupConfiguration configuration, LogIndex last)
+    {
+        if (request.Snapshot.Configuration.Contains(node.Id))
+        {
+            return request.Snapshot.Configuration.IsWitness(node.Id);
+        }
+
+        return configuration.IsWitness(node.Id) || (configuration.Voters.IsEmpty && last == default);
+    }
 
     public void DropWithoutState() =>
         setup.Metrics.MessagesDropped.Add(1, new KeyValuePair<string, object?>("reason", "snapshot_without_state"));
