@@ -43,8 +43,14 @@ internal sealed class UnsubscribeCommand(Surroundings surroundings)
         return command;
     }
 
-    private static string Describe(SubscriptionChoice choice, RemovalPlan plan) => Counted.Of(plan.Subscriptions.Count, "subscription")
-        + (plan.ConsumerKeys is [] ? "" : $" and the record of the implicit consumer {Shown.Quoted(choice.Class!)}");
+    // A class that is still running records itself again.
+    private static string Describe(SubscriptionChoice choice, ApplicationView view, RemovalPlan plan)
+    {
+        var subscriptions = Counted.Of(plan.Subscriptions.Count, "subscription");
+        return plan.ConsumerKeys is not [] && choice.Ends(GrainType.Create(choice.Class!), view)
+            ? $"{subscriptions} and the record of the implicit consumer {Shown.Quoted(choice.Class!)}"
+            : subscriptions;
+    }
 
     private ApplicationWork Prepare(ParseResult parsed)
     {
@@ -84,6 +90,11 @@ internal sealed class UnsubscribeCommand(Surroundings surroundings)
             await StreamsCommand.RequireExistenceAsync(inspector, choice.Stream);
         }
 
+        if (isEmpty && plan.Kept == 0 && choice.Class is not null)
+        {
+            surroundings.Error.WriteLine("no subscription matches. --class takes the grain type, such as cart for the class CartGrain");
+        }
+
         if (choice.RetiresClass && view.ConsumerHostsOf(GrainType.Create(choice.Class!)).Any())
         {
             surroundings.Error.WriteLine("the class is still running, so only its absent implicit subscriptions are removed");
@@ -92,7 +103,7 @@ internal sealed class UnsubscribeCommand(Surroundings surroundings)
         plan.Subscriptions.ForEach(one => Write(application, one));
         if (mustAsk && !isEmpty)
         {
-            await StreamChanges.ConfirmAsync(surroundings, $"removes {Describe(choice, plan)}", stop);
+            await StreamChanges.ConfirmAsync(surroundings, $"removes {Describe(choice, view, plan)}", stop);
         }
 
         if (!isDryRun)
@@ -103,7 +114,8 @@ internal sealed class UnsubscribeCommand(Surroundings surroundings)
         }
 
         var summary = new { Removed = plan.Subscriptions.Count, plan.Kept, DryRun = isDryRun };
-        StreamChanges.Write(surroundings, application, summary, $"{(isDryRun ? "would remove" : "removed")} {Describe(choice, plan)}");
+        var verb = isDryRun ? "would remove" : "removed";
+        StreamChanges.Write(surroundings, application, summary, $"{verb} {Describe(choice, view, plan)}");
         return plan.Kept == 0 ? ExitCode.Done : throw new CommandException(
             ExitCode.Rejected, $"kept {Counted.Of(plan.Kept, "implicit subscription")}, which would come back. Remove the class or its "
                 + "attribute from all silos, and then use --class without other criteria");

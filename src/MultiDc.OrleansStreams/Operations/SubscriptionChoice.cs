@@ -19,6 +19,10 @@ internal sealed record SubscriptionChoice(StreamName? Stream, Guid? Subscription
     /// <summary>True if the class as a whole is chosen, so that it no longer counts as an implicit consumer.</summary>
     public bool RetiresClass => this is { Class: not null, Stream: null, Cluster: null, OnlyAbsent: false };
 
+    /// <summary>True if the choice ends all subscriptions of a class, including the implicit ones that idle streams do not store.</summary>
+    public bool Ends(GrainType type, ApplicationView view) =>
+        RetiresClass && GlobalTypes.NameOf(type) == Class && !view.ConsumerHostsOf(type).Any();
+
     /// <summary>Why the command must not run now. Null if it may.</summary>
     public string? FindObjection(ApplicationView view)
     {

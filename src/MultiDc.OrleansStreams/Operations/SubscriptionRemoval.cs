@@ -58,6 +58,7 @@ internal sealed class SubscriptionRemoval(MultiDcKeyspace keyspace, StreamKeys k
             plan = await PlanAsync(choice, view);
         }
 
+        await DetachParkedEventsAsync(choice, view, plan, stop);
         var options = new ParallelOptions { MaxDegreeOfParallelism = StreamsAtOnce, CancellationToken = stop };
         await Parallel.ForEachAsync(plan.Subscriptions.GroupBy(static one => one.Head.Stream), options, async (stream, token) =>
             await new StreamEditor(fresh, keys, new(stream.Key))
@@ -68,6 +69,27 @@ internal sealed class SubscriptionRemoval(MultiDcKeyspace keyspace, StreamKeys k
         }
 
         return plan;
+    }
+
+    // A retry assumes that an implicit subscription comes back. These do not, so their events must follow the rule for explicit ones.
+    private async Task DetachParkedEventsAsync(SubscriptionChoice choice, ApplicationView view, RemovalPlan plan, CancellationToken stop)
+    {
+        var removed = plan.Subscriptions.Select(static one => one.Subscriber.Id).ToHashSet();
+        await foreach (var parked in inspector.ListParkedAsync(choice.Stream, null).Select(static one => one.Header))
+        {
+            var type = new Subscriber(parked.Subscription, parked.Consumer, Cluster: null).ToGrainId().Type;
+            if (!parked.IsImplicit || !(removed.Contains(parked.Subscription) || choice.Ends(type, view)))
+            {
+                continue;
+            }
+
+            var key = inspector.KeyOf(parked);
+            if (await fresh.GetEntryAsync(key, stop) is { } entry)
+            {
+                var value = EventValue.Of(parked with { IsImplicit = false }, EventValue.EventsOf(entry));
+                await fresh.BatchAsync([Conditions.Unchanged(key, entry)], [Do.PutBytes(key, value)], stop);
+            }
+        }
     }
 
     private async IAsyncEnumerable<StreamSummary> ListAsync(StreamName? stream)

@@ -16,6 +16,10 @@ internal sealed class ConsumerDirectory(GrainBindingsResolver manifest, Applicat
     /// <summary>The running clusters that have a class. This cluster comes first, and drained or unreachable ones last.</summary>
     public IReadOnlyList<string> ClustersOf(GrainType type) => Refresh().Clusters.GetOrAdd(type, FindClusters);
 
+    /// <summary>True if no running silo of any cluster has the class of an implicit subscriber.</summary>
+    public bool IsStopped(GrainType type) =>
+        ClustersOf(type) is [] && watch.View.HasAllReports && !manifest.GetAllBindings().Bindings.ContainsKey(type);
+
     private static GrainBindings BindingsOf(ImplicitConsumer consumer) =>
         new(GrainType.Create(consumer.Type), [.. consumer.Bindings.Select(static one => one.ToImmutableDictionary())]);
 

@@ -79,7 +79,7 @@ public sealed class StreamsCommandTests : IDisposable
     [InlineData("unsubscribe post --absent", 2, "give --yes")]
     [InlineData("unsubscribe post --cluster eu --yes", 3, "no silo is running")]
     [InlineData("unsubscribe post --class cart --dry-run", 0, "3 undelivered events\n.*\nwould remove 2 subscriptions and the record")]
-    [InlineData("unsubscribe post --class other --yes", 0, "removed 0 subscriptions")]
+    [InlineData("unsubscribe post --class other --yes", 0, "removed 0 subscriptions\n.*takes the grain type")]
     [InlineData($"unsubscribe post events:orders:b --subscription {Second} --yes", 3, "kept 1 implicit subscription")]
     [InlineData($"unsubscribe post events:orders:b --subscription {First} --yes", 0, "removed 1 subscription\n", 4)]
     [InlineData("unsubscribe post --class cart --cluster eu --yes", 0, $"^events:orders:b {First}", 4)]
@@ -109,6 +109,19 @@ public sealed class StreamsCommandTests : IDisposable
         Assert.Equal(heads, await Keyspace.CountAsync("post/streams/heads/"));
         Assert.Equal(heads == 0, await Keyspace.CountAsync("post/streams/") == 0);
         Assert.Equal(heads == 3, await Keyspace.CountAsync("post/global/") == 0);
+    }
+
+    [Fact]
+    public async Task The_events_of_a_retired_class_stay_parked_when_they_are_retried()
+    {
+        var run = await PrepareAsync(store.Client);
+        await run.RunAsync("streams", "unsubscribe", "post", "--class", "cart", "--yes");
+
+        var retry = await run.RunAsync("streams", "retry", "post", "--all-streams");
+
+        Assert.Contains("cannot retry 4 events", retry.Error);
+        Assert.Equal(4, await Keyspace.CountAsync("post/streams/parked/"));
+        Assert.Equal(0, await Keyspace.CountAsync("post/streams/outbox/"));
     }
 
     [Fact]

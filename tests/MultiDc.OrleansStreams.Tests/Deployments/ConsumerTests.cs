@@ -23,6 +23,7 @@ public sealed class ConsumerTests(DeploymentWorld world) : IAsyncLifetime
             await stream.UntilStoredAsync(static stored => stored.Head.Due != DueMinutes.Now);
         }
 
+        Assert.Contains("no running silo has the consumer's class", world.Log.Warnings());
         await world.StartWorkerAsync("eu2");
 
         await Task.WhenAll(streams.Select(stream => world.ExpectAtLeastOnceAsync(stream.Key, "item in eu")));

@@ -88,11 +88,16 @@ public sealed class BundleAccessTests(AccessCluster shared)
             var refusal = Assert.IsType<Rejected>(await replica.WriteAsync(question with { SessionProof = null }));
             Assert.Equal(RejectionReason.SessionExpired, refusal.Reason);
 
-            // The write may overtake the question. Its retry has the same outcome.
-            var both = await Leaders.GatheredCluster.UntilAsync(
-                () => Task.WhenAll(replica.WriteAsync(question), replica.WriteAsync(write)),
-                static results => !results.OfType<Unknown>().Any());
+            // The write may overtake the question. A retry is not logged again, so each attempt is a new write.
+            var sequence = 0UL;
+            var both = await Leaders.GatheredCluster.UntilAsync(AskAndWriteAsync, static results => !results.OfType<Unknown>().Any());
             Assert.Equal(Assert.IsType<Applied>(both[1]), both[0]);
+
+            Task<WriteResult[]> AskAndWriteAsync()
+            {
+                var next = write with { Sequence = new(++sequence) };
+                return Task.WhenAll(replica.WriteAsync(question with { Sequence = next.Sequence }), replica.WriteAsync(next));
+            }
         });
     }
 

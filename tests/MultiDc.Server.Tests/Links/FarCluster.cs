@@ -8,6 +8,7 @@ using MultiDc.Server.Diagnostics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Replicas.Placement;
 using MultiDc.Server.Replicas.Suspicion;
+using MultiDc.Server.Ring;
 using Orleans.Configuration;
 using Orleans.Runtime.Hosting;
 
@@ -46,7 +47,7 @@ internal sealed class FarCluster : IAsyncDisposable
                 orleans.Services.AddSingleton<IDatacenterLinks>(new FakeLinks(new(Id)));
                 orleans.Services.AddSingleton<ISiloTopology>(new NoSilos());
                 orleans.Services.AddSingleton<OpenPorts>().AddSingleton(TestGate.Open).AddSingleton<SiloKeyCheck>();
-                orleans.Services.AddSingleton<IBackupIdentityStore, NoBackups>();
+                orleans.Services.AddSingleton<IBackupIdentityStore, NoBackups>().AddSingleton<RingView>();
                 orleans.Services.AddSingleton(new HealthMonitor(new(new(Id), "far", Process: 1, new())));
                 orleans.AddGrainDirectory(SiloLocalGrainDirectory.Name, static (_, _) => new SiloLocalGrainDirectory());
                 orleans.UseDevelopmentClustering(new IPEndPoint(IPAddress.Loopback, ports[0]));
