@@ -236,14 +236,16 @@ public sealed class RemoteLinkTests(RemoteLinkTests.TwoSilos shared) : IClassFix
     [Fact]
     public async Task A_name_is_refused_only_when_all_its_addresses_have_failed()
     {
-        // The first address belongs to another system, and nobody listens at the second.
+        // The first address belongs to another system, and the second never answers.
+        using var second = new TcpListener(IPAddress.Parse("127.0.0.2"), First.Port);
+        second.Start();
         var names = new Names("127.0.0.1", "127.0.0.2");
         var link = OpenWith(new() { ClusterId = "staging", Names = names }, $"gateways.example:{First.Port}");
 
         await UntilAsync(() => link.Trouble is not null);
 
         Assert.Contains("is not used: it belongs to system", log.Lines[0], StringComparison.Ordinal);
-        Assert.DoesNotContain("belongs to system", log.Lines.FirstOrDefault(static line => line.Contains("is down")) ?? "");
+        Assert.True(second.Pending(), "the link gave up before it had tried the second address");
     }
 
     [Fact]
