@@ -19,6 +19,7 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
     private Position suspect;
     private TimeSpan failedFor;
     private TimeSpan? failedAt;
+    private DeliveryStatus failedWith;
     private TimeSpan? parkedUnreadableAt;
     private int eventsPerDelivery = StreamLimits.EventsPerDelivery;
 
@@ -245,8 +246,14 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
             failedAt = null;
         }
 
-        failedFor += now - (failedAt ?? now);
+        // A silo that is just starting can refuse one call. That says nothing about the handler's first failure.
+        if (reply.Status == failedWith)
+        {
+            failedFor += now - (failedAt ?? now);
+        }
+
         failedAt = now;
+        failedWith = reply.Status;
         PauseAfter(failedFor, now);
 
         // A deployment gets one timeout to bring a missing event type, and not one for each event of a backlog.
