@@ -30,6 +30,7 @@ internal static partial class ConnectionString
         ("ClusterId", Text(static (options, value) => options.ClusterId = value)),
         ("Timeout", Seconds(static (options, value) => options.DefaultTimeout = value)),
         ("PingTimeout", Seconds(static (options, value) => options.Links.PingTimeout = value)),
+        ("AllowSystemChange", SetAllowSystemChange),
         ("CaFile", Text(static (options, value) => options.Tls.CaFile = value)),
         ("CertificateFile", Text(static (options, value) => (options.Tls.CertificateFile, options.Tls.KeyFile) = (value, ""))),
         ("KeyFile", Text(static (options, value) => options.Tls.KeyFile = value)),
@@ -111,6 +112,17 @@ internal static partial class ConnectionString
     {
         options.Datacenter = value;
         return Names.IsDatacenter(value) ? null : $"it is not a valid name: {Names.Rule}";
+    }
+
+    private static string? SetAllowSystemChange(MultiDcClientOptions options, string value)
+    {
+        if (!bool.TryParse(value, out var isAllowed))
+        {
+            return "it must be true or false";
+        }
+
+        options.Links.AllowSystemChange = isAllowed;
+        return null;
     }
 
     private static string? SetGateways(MultiDcClientOptions options, string value)

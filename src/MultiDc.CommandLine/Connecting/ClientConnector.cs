@@ -58,6 +58,7 @@ internal static class ClientConnector
             options.Datacenter = topology.Datacenter;
             options.DefaultTimeout = request.Timeout;
             options.Links.PingTimeout = topology.Links.PingTimeout;
+            options.Links.AllowSystemChange = topology.Links.AllowSystemChange;
             topology.Tls.CopyTo(options.Tls);
             foreach (var datacenter in topology.Datacenters)
             {

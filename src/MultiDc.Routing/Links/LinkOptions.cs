@@ -22,6 +22,12 @@ public sealed class LinkOptions
     public int Lanes { get; set; } =
         (int)Math.Clamp(Math.Min(Environment.ProcessorCount / 4, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (512 << 20)), 1, 8);
 
+    /// <summary>
+    /// True lets a running client move to another system, such as a restored one, after its own has stopped answering. Set it only if the
+    /// gateways can never lead to an unrelated system. Silos ignore it. Default: false.
+    /// </summary>
+    public bool AllowSystemChange { get; set; }
+
     internal IEnumerable<string> Problems()
     {
         if (Lanes is < 1 or > 32)

@@ -40,8 +40,8 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
 
     /// <summary>The gateway's system has an acceptable name, but the client already uses another one.</summary>
     public static LinkTrouble SecondSystem(string theirs) => new(
-        $"it belongs to another system (named '{theirs}') than the one that this client has used. Correct the gateways, or restart "
-        + "the client if its system was replaced", true)
+        $"it belongs to another system (named '{theirs}') than the one that this client has used. Correct the gateways. If the "
+        + "system was replaced, restart the client, or set AllowSystemChange", true)
     {
         IsOtherSystem = true,
     };

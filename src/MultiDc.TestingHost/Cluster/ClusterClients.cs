@@ -64,6 +64,9 @@ internal sealed class ClusterClients(MultiDcTestCluster cluster) : IAsyncDisposa
         {
             cluster.ConfigureTopology(options, datacenter);
             options.DefaultTimeout = MultiDcTestCluster.Patience;
+
+            // A test may erase every silo, and its clients can reach no other system.
+            options.Links.AllowSystemChange = true;
             cluster.Certificates?.ConfigureClient(options);
             cluster.Options.ConfigureClient?.Invoke(options);
         });

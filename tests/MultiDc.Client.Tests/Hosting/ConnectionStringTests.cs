@@ -23,13 +23,15 @@ public sealed class ConnectionStringTests
     {
         var options = MultiDcClientOptions.Parse(
             "Key File=k;Gateways=a=h:1;Cluster Id=shop;Timeout=2.5;PingTimeout=3000ms;CaFile='a;b';CertificateFile=C:\\my certs\\c;"
-            + "IssuersFile=i;RevokedFile=r;ServerName={datacenter}.x;OrleansClusterId=oc;OrleansServiceId=os");
+            + "IssuersFile=i;RevokedFile=r;ServerName={datacenter}.x;OrleansClusterId=oc;OrleansServiceId=os;"
+            + "AllowSystemChange=True");
         var (tls, datacenter) = (options.Tls, options.Datacenters[0]);
         Assert.Equal(("shop", 2.5, 3), (options.ClusterId, options.DefaultTimeout.TotalSeconds, options.Links.PingTimeout.TotalSeconds));
         Assert.Equal(
             ("a;b", "C:\\my certs\\c", "k", "i", "r", "{datacenter}.x"),
             (tls.CaFile, tls.CertificateFile, tls.KeyFile, tls.IssuersFile, tls.RevokedFile, tls.ServerName));
         Assert.Equal(("oc", "os"), (datacenter.OrleansClusterId, datacenter.OrleansServiceId));
+        Assert.True(options.Links.AllowSystemChange);
     }
 
     [Theory]

@@ -76,11 +76,7 @@ public sealed class NewSystemTests : IDisposable
             Assert.Contains("default: it has the policy of the backup now: --max-value 1000", told);
             Assert.Contains("2 roles of users restored", told);
             Assert.Contains("eu/", await DoAsync("admin", "access", "list"));
-            await AssertGoesOnAfterRestartAsync(last, stale);
-            await Poll.UntilAsync(
-                "a refusal", async () => $"{await client.PutAsync("default", "after", "wrong system", TimeSpan.FromSeconds(2))}",
-                static result => result.Contains("another system", StringComparison.Ordinal), static result => result,
-                MultiDcTestCluster.Patience);
+            await AssertGoesOnAsync(client, locks, last, stale);
         }
 
         await using (await StartAsync("standby"))
@@ -90,7 +86,8 @@ public sealed class NewSystemTests : IDisposable
             Assert.Matches("accessDenied.*give --allow-lower-revisions", refusal);
             Assert.Contains("so it gets new shards", await RestoreAsync("admin"));
 
-            await AssertGoesOnAfterRestartAsync(last, stale);
+            // The ring of this system is older than the one that the application knows.
+            await AssertGoesOnAsync(client, locks, last, stale);
             await LoadAndCountWithOnePrefixAsync();
         }
     }
@@ -113,11 +110,8 @@ public sealed class NewSystemTests : IDisposable
             new CommandRun(new()) { OtherClient = client, Input = input }.RunAsync("load", "-", "--key", "key", "--timeout", "60");
     }
 
-    // A client stays with its first system, but the application keeps its revisions and fencing tokens.
-    private async Task AssertGoesOnAfterRestartAsync(Revision last, Grains.Guard stale)
+    private static async Task AssertGoesOnAsync(IMultiDcClient client, MultiDcLocks locks, Revision last, Grains.Guard stale)
     {
-        await using var services = NewClient("shop");
-        var (client, locks) = (services.GetRequiredService<IMultiDcClient>(), services.GetRequiredService<MultiDcLocks>());
         var written = await PutAsync(client, "after", "stored");
         Assert.True(written.Value > last.Value, $"violation: revision {written} follows {last}");
         Assert.True(await GetAsync("after") == "stored", "violation: an acknowledged write is not stored");
@@ -154,6 +148,7 @@ public sealed class NewSystemTests : IDisposable
         .AddMultiDcClient(new ConfigurationBuilder().Build(), options =>
         {
             (options.Datacenter, options.DefaultTimeout) = ("dc1", Minute);
+            options.Links.AllowSystemChange = true;
             options.Datacenters.Add(new() { Name = "dc1", Gateways = { $"127.0.0.1:{ports.Gateway}" } });
             (options.Tls.CaFile, options.Tls.CertificateFile) = (PathOf("certs", "ca.pem"), PathOf("certs", $"{user}.pem"));
         })

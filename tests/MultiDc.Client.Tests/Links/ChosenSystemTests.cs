@@ -1,0 +1,42 @@
+using Microsoft.Extensions.Time.Testing;
+using MultiDc.Routing.Links;
+
+namespace MultiDc.Client.Tests.Links;
+
+public sealed class ChosenSystemTests
+{
+    private const ulong First = 7;
+    private const ulong Second = 8;
+
+    private readonly FakeTimeProvider time = new();
+
+    [Fact]
+    public void A_client_keeps_its_system_however_long_that_is_down()
+    {
+        var chosen = new ChosenSystem(new(), time);
+        Assert.True(chosen.Admits(First));
+
+        time.Advance(TimeSpan.FromDays(1));
+
+        Assert.False(chosen.Admits(Second));
+        Assert.True(chosen.Admits(First));
+    }
+
+    [Fact]
+    public void A_client_that_may_change_its_system_still_uses_one_at_a_time()
+    {
+        var options = new LinkOptions { AllowSystemChange = true };
+        var chosen = new ChosenSystem(options, time);
+        for (var ping = 0; ping < 10; ping++)
+        {
+            Assert.True(chosen.Admits(First));
+            time.Advance(options.PingInterval);
+            Assert.False(chosen.Admits(Second));
+        }
+
+        time.Advance(2 * options.PingTimeout);
+
+        Assert.True(chosen.Admits(Second));
+        Assert.False(chosen.Admits(First));
+    }
+}
