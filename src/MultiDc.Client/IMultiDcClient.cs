@@ -356,7 +356,8 @@ public interface IMultiDcClient
     Task<IReadOnlyList<KeyspaceDescriptor>?> ListKeyspacesAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Returns the newest ring that a datacenter returns. Null if none answers. Recent changes may be missing for some seconds.
+    /// Returns the newest ring that a datacenter returns. Null if none answers within the default timeout, or if the system is not ready.
+    /// Recent changes may be missing for some seconds.
     /// </summary>
     /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
     Task<RingSnapshot?> GetRingAsync(CancellationToken cancellationToken = default);

@@ -293,14 +293,18 @@ internal sealed partial class MultiDcClient(
         return isGone(result) && await ring.FindSuccessorAsync(descriptor, cancellationToken).ConfigureAwait(false) is { } successor ? await ask(successor).ConfigureAwait(false) : result;
     }
 
-    public async Task<RingSnapshot?> GetRingAsync(CancellationToken cancellationToken) =>
-        await ring.ConnectedAsync(options.DefaultTimeout, cancellationToken).ConfigureAwait(false) is null
-            ? await ring.RefreshAsync(cancellationToken).ConfigureAwait(false)
-            : null;
+    public Task<RingSnapshot?> GetRingAsync(CancellationToken cancellationToken) =>
+        ring.GetIfReadyAsync(options.DefaultTimeout, cancellationToken);
 
     public async Task<IReadOnlyList<ReplicaStatus>> GetStatusAsync(CancellationToken cancellationToken)
     {
-        var snapshot = await GetRingAsync(cancellationToken).ConfigureAwait(false);
+        // A status reports failures instead of waiting for their end.
+        RingSnapshot? snapshot = null;
+        if (await ring.ConnectedAsync(options.DefaultTimeout, cancellationToken).ConfigureAwait(false) is null)
+        {
+            snapshot = await ring.RefreshAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         if (snapshot is null)
         {
             // The replicas of the ring's own shard tell why. Afterwards the connections are there, so a datacenter may answer in time.

@@ -12,6 +12,7 @@ namespace MultiDc.Client;
 internal sealed partial class RingCache(IDatacenterLinks links, TimeProvider time, ILogger<RingCache> logger, TimeSpan? refreshPeriod = null)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxCallTimeout = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
     private const string NoRing =
         "it is up, but the system is not ready: at its first start the silos of all datacenters must run, later those of most";
@@ -56,29 +57,12 @@ internal sealed partial class RingCache(IDatacenterLinks links, TimeProvider tim
 
     /// <summary>Asks the datacenters until one returns its ring or the time is over.</summary>
     /// <returns>The ring, or why there is none.</returns>
-    public async Task<(RingSnapshot? Ring, Rejected? Problem)> GetAsync(TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        var startedAt = time.GetTimestamp();
-        while (true)
-        {
-            if (await RefreshAsync(cancellationToken).ConfigureAwait(false) is { } newest)
-            {
-                return (newest, null);
-            }
+    public Task<(RingSnapshot? Ring, Rejected? Problem)> GetAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        AskUntilAsync(timeout, waitsForSystem: true, cancellationToken);
 
-            if (DescribeRefusal() is { } refusal)
-            {
-                return (null, refusal);
-            }
-
-            if (time.GetElapsedTime(startedAt) + RetryPause >= WaitTime.Finite(timeout))
-            {
-                return (null, new(RejectionReason.Unavailable, $"no datacenter is ready: {DescribeTroubles()}"));
-            }
-
-            await Task.Delay(RetryPause, time, cancellationToken).ConfigureAwait(false);
-        }
-    }
+    /// <summary>The same, but it returns null at once if the datacenters answer that they have no ring yet.</summary>
+    public async Task<RingSnapshot?> GetIfReadyAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        (await AskUntilAsync(timeout, waitsForSystem: false, cancellationToken).ConfigureAwait(false)).Ring;
 
     /// <summary>Finds the shards that a split has made, or the keyspace that was created under the name of a dropped one.</summary>
     /// <returns>The new keyspace. Null if there is none, or if this client already knew it.</returns>
@@ -130,13 +114,51 @@ internal sealed partial class RingCache(IDatacenterLinks links, TimeProvider tim
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="changedBy">The datacenter that has just changed the ring. It is asked first, because the others may lag.</param>
     /// <exception cref="ObjectDisposedException">The client is disposed of.</exception>
-    public Task<RingSnapshot?> RefreshAsync(CancellationToken cancellationToken, DatacenterId? changedBy = null) =>
-        Disposal.OrEndedAsync(stop => AskAllAsync(changedBy, stop), Ended, cancellationToken);
+    public async Task<RingSnapshot?> RefreshAsync(CancellationToken cancellationToken, DatacenterId? changedBy = null) =>
+        (await Disposal.OrEndedAsync(stop => AskAllAsync(changedBy, CallTimeout, stop), Ended, cancellationToken).ConfigureAwait(false))
+            .Ring;
 
-    private async Task<RingSnapshot?> AskAllAsync(DatacenterId? changedBy, CancellationToken cancellationToken)
+    private async Task<(RingSnapshot? Ring, Rejected? Problem)> AskUntilAsync(
+        TimeSpan timeout, bool waitsForSystem, CancellationToken cancellationToken)
+    {
+        var startedAt = time.GetTimestamp();
+        var callTimeout = CallTimeout;
+        while (true)
+        {
+            var round = await Disposal.OrEndedAsync(stop => AskAllAsync(null, callTimeout, stop), Ended, cancellationToken)
+                .ConfigureAwait(false);
+            if (round.Ring is not null)
+            {
+                return (round.Ring, null);
+            }
+
+            if (DescribeRefusal() is { } refusal)
+            {
+                return (null, refusal);
+            }
+
+            var left = WaitTime.Finite(timeout) - time.GetElapsedTime(startedAt) - RetryPause;
+            if (left <= TimeSpan.Zero || (round.IsWithoutRing && !waitsForSystem))
+            {
+                return (null, new(RejectionReason.Unavailable, $"no datacenter is ready: {DescribeTroubles()}"));
+            }
+
+            // With a fixed timeout, every answer of a slow datacenter would be too late.
+            if (round.TimedOut)
+            {
+                var share = left / links.Datacenters.Count;
+                callTimeout = new(Math.Clamp(Math.Min(2 * callTimeout.Ticks, share.Ticks), CallTimeout.Ticks, MaxCallTimeout.Ticks));
+            }
+
+            await Task.Delay(RetryPause, time, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<Round> AskAllAsync(DatacenterId? changedBy, TimeSpan callTimeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         isWithoutRing = false;
+        var round = default(Round);
         var inOrder = links.Datacenters
             .OrderBy(d => d == changedBy ? 0 : 1)
             .ThenBy(d => links.TryGetLink(d, out var way) && way.IsUp ? 0 : 1)
@@ -150,21 +172,24 @@ internal sealed partial class RingCache(IDatacenterLinks links, TimeProvider tim
 
             try
             {
-                if (await ringGrain.GetSnapshotAsync(default).WaitAsync(CallTimeout, time, cancellationToken).ConfigureAwait(false) is { } told)
+                var told = await ringGrain.GetSnapshotAsync(default).WaitAsync(callTimeout, time, cancellationToken).ConfigureAwait(false);
+                if (told is not null)
                 {
-                    return Newer(told);
+                    return round with { Ring = Newer(told) };
                 }
 
                 isWithoutRing = true;
+                round = round with { IsWithoutRing = true };
             }
             catch (Exception exception)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 LogNotTold(logger, datacenter, exception.Message);
+                round = round with { TimedOut = round.TimedOut || exception is TimeoutException };
             }
         }
 
-        return null;
+        return round;
     }
 
     // Do not wait if the gateways belong to another system, because that will not change.
@@ -244,4 +269,7 @@ internal sealed partial class RingCache(IDatacenterLinks links, TimeProvider tim
 
     [LoggerMessage(4000, LogLevel.Debug, "Datacenter {Datacenter} did not return its ring: {Reason}")]
     private static partial void LogNotTold(ILogger logger, DatacenterId datacenter, string reason);
+
+    /// <summary>The result of asking each datacenter once.</summary>
+    private readonly record struct Round(RingSnapshot? Ring, bool IsWithoutRing, bool TimedOut);
 }

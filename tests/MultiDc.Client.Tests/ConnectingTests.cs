@@ -40,6 +40,34 @@ public sealed class ConnectingTests : IDisposable
     }
 
     [Theory]
+    [InlineData("list")]
+    [InlineData("ring")]
+    public async Task A_ring_that_every_datacenter_returns_late_is_still_an_answer(string call)
+    {
+        DrivenTime.Begin();
+        world.Ring = async _ =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1.5), time);
+            return TheRing;
+        };
+
+        Assert.True((await time.DriveAsync(() => AskAsync(call))).Result);
+    }
+
+    [Theory]
+    [InlineData("list")]
+    [InlineData("ring")]
+    public async Task The_ring_is_requested_again_if_the_only_connected_datacenter_fails(string call)
+    {
+        DrivenTime.Begin();
+        world.NotConnected.UnionWith([B, C]);
+        var calls = 0;
+        world.Ring = _ => ++calls == 1 ? Task.FromException<RingSnapshot?>(new IOException()) : Task.FromResult<RingSnapshot?>(TheRing);
+
+        Assert.True((await time.DriveAsync(() => AskAsync(call))).Result);
+    }
+
+    [Theory]
     [MemberData(nameof(Calls))]
     public async Task And_no_longer_than_its_time_out(string call)
     {

@@ -12,6 +12,7 @@ public sealed class BankTests(SmallSystem system, ITestOutputHelper output)
         var report = await (await system.UseAsync(output)).DrillAsync("bank", "--seconds", "3");
         Assert.Empty(report.GetProperty("problems").EnumerateArray());
         Assert.Equal((1, 1), (report.GetProperty("faults").GetArrayLength(), report.GetProperty("killedProcesses").GetInt32()));
+        Assert.False(report.TryGetProperty("weakness", out var weakness), $"{weakness}".Replace(": ", ":\n", StringComparison.Ordinal));
         Assert.True(report.GetProperty("kept").GetBoolean(), $"{report}");
     }
 }

@@ -16,6 +16,9 @@ internal sealed class BankReport(BankOptions options, IReadOnlyList<BankNote> no
     /// <summary>The sum in each backup. Null if it was not made, or not restored.</summary>
     public required IReadOnlyList<long?> Backups { get; init; }
 
+    /// <summary>Why the first of the failed backups was not made.</summary>
+    public string? BackupFailure { get; init; }
+
     /// <summary>How many backups were made, but could not be restored and read.</summary>
     public int Unrestored { get; init; }
 
@@ -36,7 +39,8 @@ internal sealed class BankReport(BankOptions options, IReadOnlyList<BankNote> no
             ? $"fewer than {LeastOfEachWork} transfers, transactions on lists, plain operations or audits got through"
             : Backups.Count(static sum => sum is not null) < LeastBackups ? $"fewer than {LeastBackups} backups were made and restored"
             : Unrestored > 0 ? $"{Unrestored} backups were made, but not restored"
-            : Backups.Count > 2 && Backups.Skip(1).SkipLast(1).All(static sum => sum is null) ? "no backup was made in a fault"
+            : Backups.Count > 2 && Backups.Skip(1).SkipLast(1).All(static sum => sum is null)
+                ? $"no backup was made in a fault: {BackupFailure}"
             : LastSum is null ? "the accounts could not be read at the end"
             : null;
 

@@ -15,6 +15,7 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
     private readonly List<string?> backups = [];
     private DrillProcess[] parts = [];
     private int kills;
+    private string? backupFailure;
 
     public async Task<DrillReport> PlayAsync()
     {
@@ -53,6 +54,7 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
             Faults = [.. stage.Faults.Select(static fault => fault.What)],
             Kills = kills,
             Backups = sums,
+            BackupFailure = backupFailure,
             Unrestored = backups.Zip(sums).Count(static backup => backup is (not null, null)),
             LastSum = await clerk.AskAsync(new SumOrder(keyspace), stage.Stop),
             Held = held,
@@ -151,7 +153,9 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
     private async Task BackUpAsync(string datacenter)
     {
         var folder = stage.FileOf($"backup-{backups.Count + 1}");
-        backups.Add(await TryAsync(datacenter, "backup", "create", folder, "--keyspace", keyspace) ? folder : null);
+        var failure = await FindFailureAsync(datacenter, ["backup", "create", folder, "--keyspace", keyspace]);
+        backupFailure ??= failure;
+        backups.Add(failure is null ? folder : null);
     }
 
     private async Task<bool> RestoreAsync(string? folder, string copy) =>
@@ -165,18 +169,21 @@ internal sealed class BankRun(BankOptions options, DrillStage stage)
         return sum;
     }
 
+    private async Task<bool> TryAsync(string datacenter, params string[] command) => await FindFailureAsync(datacenter, command) is null;
+
     // A command may fail during a fault, or on a busy machine.
-    private async Task<bool> TryAsync(string datacenter, params string[] command)
+    private async Task<string?> FindFailureAsync(string datacenter, string[] command)
     {
         try
         {
             await stage.System.AskAsync(stage.Stop, ["multidc", datacenter, .. command, "--timeout", "60"]);
-            return true;
+            return null;
         }
         catch (DrillFailedException exception)
         {
-            stage.Tell(exception.Message.ReplaceLineEndings(" "));
-            return false;
+            var failure = exception.Message.ReplaceLineEndings(" ");
+            stage.Tell(failure);
+            return failure;
         }
     }
 }
