@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+
 namespace MultiDc.Routing.Links;
 
 /// <summary>
@@ -5,7 +7,7 @@ namespace MultiDc.Routing.Links;
 /// default. A client that went on to another system would split its data between the two, and trust sessions and locks that it lacks.
 /// With <see cref="LinkOptions.AllowSystemChange"/>, it chooses again after its system has stopped answering.
 /// </summary>
-internal sealed class ChosenSystem(LinkOptions options, TimeProvider time)
+internal sealed partial class ChosenSystem(LinkOptions options, TimeProvider time, ILogger<ChosenSystem> logger)
 {
     private readonly Lock choosing = new();
     private ulong identity;
@@ -21,9 +23,14 @@ internal sealed class ChosenSystem(LinkOptions options, TimeProvider time)
 
         lock (choosing)
         {
-            if (identity != 0 && identity != other && !MayChange())
+            if (identity != 0 && identity != other)
             {
-                return false;
+                if (!MayChange())
+                {
+                    return false;
+                }
+
+                LogChanged(logger);
             }
 
             identity = other;
@@ -34,4 +41,9 @@ internal sealed class ChosenSystem(LinkOptions options, TimeProvider time)
 
     // Every ping identifies its gateway, so this much silence means that all gateways of the system are down.
     private bool MayChange() => options.AllowSystemChange && time.GetElapsedTime(heardAt) > options.PingInterval + options.PingTimeout;
+
+    [LoggerMessage(3014, LogLevel.Warning, "This client now uses another system, because its own has stopped answering and "
+        + "AllowSystemChange is set. Its earlier writes are there only if they were restored. If you did not replace the system, correct "
+        + "the gateways")]
+    private static partial void LogChanged(ILogger logger);
 }

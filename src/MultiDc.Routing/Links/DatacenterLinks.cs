@@ -54,7 +54,8 @@ public sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposable
         Local = new(options.Datacenter);
         known = configured = [.. options.Datacenters.Select(static d => new DatacenterId(d.Name))];
         Witnesses = [.. options.Datacenters.Where(static d => d.Witness).Select(static d => new DatacenterId(d.Name)).Order()];
-        this.surroundings = surroundings with { IsClient = isClient, System = isClient ? new(options.Links, surroundings.Time) : null };
+        ChosenSystem? system = isClient ? new(options.Links, surroundings.Time, surroundings.Loggers.CreateLogger<ChosenSystem>()) : null;
+        this.surroundings = surroundings with { IsClient = isClient, System = system };
         ReportSharedGateways(options, surroundings.Loggers.CreateLogger<DatacenterLinks>());
         var references = grains is null ? null : new GrainReferences(grains);
         ownCluster = isClient && references is not null ? new(references, this.surroundings) : null;

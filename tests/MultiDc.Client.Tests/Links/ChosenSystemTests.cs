@@ -1,5 +1,8 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Routing.Links;
+using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Client.Tests.Links;
 
@@ -13,7 +16,7 @@ public sealed class ChosenSystemTests
     [Fact]
     public void A_client_keeps_its_system_however_long_that_is_down()
     {
-        var chosen = new ChosenSystem(new(), time);
+        var chosen = new ChosenSystem(new(), time, NullLogger<ChosenSystem>.Instance);
         Assert.True(chosen.Admits(First));
 
         time.Advance(TimeSpan.FromDays(1));
@@ -26,7 +29,9 @@ public sealed class ChosenSystemTests
     public void A_client_that_may_change_its_system_still_uses_one_at_a_time()
     {
         var options = new LinkOptions { AllowSystemChange = true };
-        var chosen = new ChosenSystem(options, time);
+        var log = new TestLog();
+        using var loggers = LoggerFactory.Create(logging => log.AddTo(logging, "client"));
+        var chosen = new ChosenSystem(options, time, loggers.CreateLogger<ChosenSystem>());
         for (var ping = 0; ping < 10; ping++)
         {
             Assert.True(chosen.Admits(First));
@@ -38,5 +43,6 @@ public sealed class ChosenSystemTests
 
         Assert.True(chosen.Admits(Second));
         Assert.False(chosen.Admits(First));
+        Assert.Contains("now uses another system", Assert.Single(log.Lines), StringComparison.Ordinal);
     }
 }
