@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansStreams.Core;
 using Orleans.Metadata;
 
 namespace MultiDc.OrleansStreams.Provider;
@@ -16,9 +18,19 @@ internal sealed class ConsumerDirectory(GrainBindingsResolver manifest, Applicat
     /// <summary>The running clusters that have a class. This cluster comes first, and drained or unreachable ones last.</summary>
     public IReadOnlyList<string> ClustersOf(GrainType type) => Refresh().Clusters.GetOrAdd(type, FindClusters);
 
-    /// <summary>True if no running silo of any cluster has the class of an implicit subscriber.</summary>
-    public bool IsStopped(GrainType type) =>
-        ClustersOf(type) is [] && watch.View.HasAllReports && !manifest.GetAllBindings().Bindings.ContainsKey(type);
+    /// <summary>True if no silo has the subscriber's class. A silo of another cluster counts once it has reported its classes.</summary>
+    public bool IsStopped(Subscriber subscriber)
+    {
+        // Only the other cluster's own manifest can tell.
+        if (subscriber.IsClient || (subscriber.Cluster is { } cluster && cluster != silo.ClusterId))
+        {
+            return false;
+        }
+
+        var type = subscriber.ToGrainId().Type;
+        return ClustersOf(type).All(one => one == silo.ClusterId)
+            && !manifest.GetAllBindings().Bindings.ContainsKey(GrainType.Create(GlobalTypes.NameOf(type)));
+    }
 
     private static GrainBindings BindingsOf(ImplicitConsumer consumer) =>
         new(GrainType.Create(consumer.Type), [.. consumer.Bindings.Select(static one => one.ToImmutableDictionary())]);

@@ -75,7 +75,7 @@ internal sealed class StreamHost(StreamName name, Ownership ownership, DurableSt
     public async Task<DeliveryReply> DeliverAsync(Delivery delivery)
     {
         // Orleans would log several errors for each attempt to place the grain.
-        if (delivery.Subscriber.IsImplicit && provider.Consumers.IsStopped(delivery.Subscriber.ToGrainId().Type))
+        if (provider.Consumers.IsStopped(delivery.Subscriber))
         {
             return new(DeliveryStatus.Unreachable, Error: "no running silo has the consumer's class");
         }
