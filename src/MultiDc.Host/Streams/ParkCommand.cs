@@ -50,12 +50,12 @@ internal sealed class ParkCommand(Surroundings surroundings)
             .ParkAsync(stream, subscription ?? FindOnlyOneBehind(summary), isDryRun, stop);
         await StreamChanges.RunAsync(parking, "the event may have been parked. Check 'multidc streams parked' before you retry");
         var parked = await parking ?? throw NotStuck();
-        StreamsCommand.WriteParked(surroundings.Out, StreamPages.Show(ParkedSummary.Of(parked)), application.IsJson);
         if (isDryRun)
         {
-            surroundings.Error.WriteLine("this is a dry run: nothing was parked");
+            surroundings.Error.WriteLine("this is a dry run: nothing was parked. Without --dry-run, the result would be:");
         }
 
+        StreamsCommand.WriteParked(surroundings.Out, StreamPages.Show(ParkedSummary.Of(parked)), application.IsJson);
         return ExitCode.Done;
     }
 }

@@ -16,6 +16,7 @@ internal sealed class UnparkCommand(Surroundings surroundings)
     private readonly Option<string?> subscription = SubscriptionOption();
     private readonly Option<bool> all = new("--all") { Description = "All parked events of the stream." };
     private readonly Option<bool> allStreams = new("--all-streams") { Description = "All parked events of the application." };
+    private readonly Option<bool> dryRun = DryRunOption();
 
     private readonly Argument<string?> token = new("TOKEN")
     {
@@ -56,12 +57,17 @@ internal sealed class UnparkCommand(Surroundings surroundings)
 
     private Command Create(string name, string description, Func<ParseResult, Target, ApplicationWork> prepare)
     {
-        var command = ApplicationCommand.Create(surroundings, name, description, parsed => prepare(parsed, ParseTarget(parsed)));
+        var command = ApplicationCommand.Create(surroundings, name, description, parsed =>
+        {
+            var target = ParseTarget(parsed);
+            return parsed.GetValue(dryRun) ? (application, stop) => CountAsync(application, target, name, stop) : prepare(parsed, target);
+        });
         command.Add(stream);
         command.Add(token);
         command.Add(subscription);
         command.Add(all);
         command.Add(allStreams);
+        command.Add(dryRun);
         return command;
     }
 
@@ -103,6 +109,13 @@ internal sealed class UnparkCommand(Surroundings surroundings)
             : WrongUsage($"event {target.Token} is parked for {found.Count} subscriptions. Choose one with --subscription");
     }
 
+    private async Task<ExitCode> CountAsync(ConnectedApplication application, Target target, string verb, CancellationToken stop)
+    {
+        var events = await SelectAsync(application, target, stop);
+        Write(application, new { Selected = events.Count, DryRun = true }, $"would {verb} {Counted.Of(events.Count, "parked event")}");
+        return ExitCode.Done;
+    }
+
     private async Task<ExitCode> RetryAsync(ConnectedApplication application, Target target, CancellationToken stop)
     {
         var events = await SelectAsync(application, target, stop);
@@ -111,7 +124,7 @@ internal sealed class UnparkCommand(Surroundings surroundings)
         if (result.Unsubscribed > 0)
         {
             throw new CommandException(ExitCode.Rejected, $"cannot retry {Counted.Of(result.Unsubscribed, "event")} whose subscription "
-                + "no longer exists. Use 'multidc streams discard'");
+                + "no longer exists. If the consumer is an implicit one, deploy its class again. Otherwise, use 'multidc streams discard'");
         }
 
         return ExitCode.Done;

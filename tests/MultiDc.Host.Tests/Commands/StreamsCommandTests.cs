@@ -124,6 +124,19 @@ public sealed class StreamsCommandTests : IDisposable
         Assert.Equal(0, await Keyspace.CountAsync("post/streams/outbox/"));
     }
 
+    [Theory]
+    [InlineData("retry")]
+    [InlineData("discard")]
+    public async Task A_dry_run_counts_the_parked_events_and_leaves_them(string verb)
+    {
+        var run = await PrepareAsync(store.Client);
+
+        var ended = await run.RunAsync("streams", verb, "post", "--all-streams", "--dry-run");
+
+        Assert.Contains($"would {verb} 4 parked events", ended.Out);
+        Assert.Equal(4, await Keyspace.CountAsync("post/streams/parked/"));
+    }
+
     [Fact]
     public async Task Parking_moves_the_subscription_past_one_event_and_shows_its_type_and_content()
     {

@@ -8,6 +8,7 @@ using MultiDc.Host.Tests.Backups;
 using MultiDc.Host.Tests.Commands;
 using MultiDc.Host.Tests.Drills;
 using MultiDc.Host.Tests.Running;
+using MultiDc.OrleansProviders.Shared;
 using MultiDc.Ring;
 using MultiDc.Trials.Drills;
 
@@ -209,10 +210,15 @@ internal static class JsonExamples
         await system.CreateKeyspaceAsync("k", 1);
         using var run = new BackupRun(system);
         var members = new List<string>();
-        string[][] commands = [["create"], ["list"], ["verify"], ["restore", "--as", "l"], ["restore", "--missing-only", "--dry-run"]];
+        var state = new ApplicationKeys("shop").State(GrainId.Parse("cart/ada"), "cart");
+        string[][] commands =
+        [
+            ["create"], ["list"], ["verify"], ["restore", "--as", "l"], ["restore", "--missing-only", "--dry-run"],
+            ["restore", "--grain", "cart/ada", "--application", "shop", "--dry-run"],
+        ];
         foreach (var arguments in commands)
         {
-            system.Put("k", "a", arguments[0] == "create" ? "1" : null);
+            system.Put("k", state, arguments[0] == "create" ? "1:{}" : null);
             var (exitCode, output, error) = await run.RunAsync(arguments[0], [.. arguments[1..], "--json"]);
             Assert.True(exitCode == 0, error);
             members.AddRange(JsonShape.Describe($"multidc backup {arguments[0]} --json", output));
@@ -228,8 +234,9 @@ internal static class JsonExamples
         var members = new List<string>();
         string[] lines =
         [
-            "list", "list events:orders:b", "consumers", "parked", "discard events:orders:b 7.1", "retry --all-streams",
-            "park events:orders:b", "unsubscribe --absent --yes", "delete events:orders:b --yes",
+            "list", "list events:orders:b", "consumers", "parked", "discard --all-streams --dry-run", "retry --all-streams --dry-run",
+            "discard events:orders:b 7.1", "retry --all-streams", "park events:orders:b", "unsubscribe --absent --yes",
+            "delete events:orders:b --yes",
         ];
         foreach (var words in lines.Select(static line => line.Split(' ')))
         {
