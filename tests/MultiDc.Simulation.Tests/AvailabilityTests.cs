@@ -36,7 +36,8 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(6000017)] // A degraded follower makes its leader throttle the healthy datacenters.
     [InlineData(6001093)] // A pause near the threshold degrades a silo only the first time.
     [InlineData(7000903)] // With leader leases, followers wait for their whole election timer after the promise.
-    public async Task A_seed_that_once_failed_finds_no_violation(int seed) =>
+    [InlineData(20270105045)] // On slow disks, the leader rejects a light load as an overload.
+    public async Task A_seed_that_once_failed_finds_no_violation(long seed) =>
         Assert.StartsWith("no violation", await world.RunAsync(["run", "--seed", $"{seed}"]), StringComparison.Ordinal);
 
     [Fact]
