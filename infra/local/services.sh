@@ -53,6 +53,7 @@ start_postgres() {
         echo "host all all 10.77.0.0/16 trust" >>"$folder/data/pg_hba.conf"
     fi
 
+    forget_killed_postgres "$dc"
     inside "$dc"
     use_disk "$dc"
     launch "$dc-postgres" "$log" "${prefix[@]}" "${postgres_user[@]}" "$postgres_programs/postgres" -D "$folder/data"
@@ -61,6 +62,17 @@ start_postgres() {
         "${prefix[@]}" psql --no-psqlrc -qh "$address" -p "$port" -U multidc -d postgres -c "CREATE DATABASE multidc" >/dev/null
         "${prefix[@]}" bash "$root/infra/postgres/apply.sh" "host=$address port=$port user=multidc dbname=multidc" >/dev/null
         touch "$folder/prepared"
+    fi
+}
+
+# PostgreSQL refuses to start while its killed predecessor is a zombie process, and the init of a container may be slow to reap it.
+forget_killed_postgres() {
+    local lock_file=$run/$1-postgres/data/postmaster.pid stat
+    [ -f "$lock_file" ] || return 0
+    stat=$(process_stat "$(head -n 1 "$lock_file")") || return 0
+    if [ "${stat%% *}" = Z ]; then
+        remove_shared_memory "$1"
+        rm -f "$lock_file"
     fi
 }
 
