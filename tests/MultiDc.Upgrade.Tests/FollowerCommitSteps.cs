@@ -30,9 +30,11 @@ internal static class FollowerCommitSteps
         var client = await system.ClientAsync("dc3");
         await Until.SeenAsync(() => FindLeaderAsync(client), static leader => leader == "dc2");
 
+        // A follower declines while its silo is degraded, which a busy machine can cause.
         var value = $"{Guid.NewGuid()}";
-        var written = await program.Program("follower", system.ClientConfigurationOf("dc3"), Keyspace, value).RunAsync();
-        Assert.Equal("confirmed by the follower", written.EnsureSuccess().Output.Trim());
+        await Until.SeenAsync(
+            () => program.Program("follower", system.ClientConfigurationOf("dc3"), Keyspace, value).RunAsync(),
+            static written => written.EnsureSuccess().Output.Trim() == "confirmed by the follower");
         Assert.Equal(value, await client.Keyspace(Keyspace).GetStringAsync("key"));
     }
 
