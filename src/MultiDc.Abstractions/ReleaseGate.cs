@@ -69,6 +69,12 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>Earlier silos accept neither a paced connection, nor a frame in pieces.</summary>
     public static ReleaseGate BulkLanes => new(6);
 
+    /// <summary>Earlier silos bootstrap a replica only after a majority of the other replicas has confirmed its store.</summary>
+    public static ReleaseGate LateFounders => new(6);
+
+    /// <summary>Earlier silos choose default datacenters only for registers.</summary>
+    public static ReleaseGate DefaultDatacenters => new(6);
+
     /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
     public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;
 

@@ -85,12 +85,21 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         };
         var wanted = await FitAsync(unlimited, cancellationToken).ConfigureAwait(false);
         var created = await client.CreateKeyspaceAsync(wanted, cancellationToken).ConfigureAwait(false);
-        return created is Applied
-            ? await FindNewAsync(name, null, cancellationToken).ConfigureAwait(false)
-            : throw new BackupException(
+        if (created is not Applied)
+        {
+            throw new BackupException(
                 BackupProblem.ErrorOf(created),
                 $"keyspace {Shown.Quoted(name)} cannot be created with its settings from the backup: {Outcomes.Describe(created)}. You can "
                     + "create it yourself with 'multidc keyspace create', and then restore into it");
+        }
+
+        var found = await FindNewAsync(name, null, cancellationToken).ConfigureAwait(false);
+        if (LateDatacenters.Describe(found.Keyspace, client.Links) is { } late)
+        {
+            work.Progress.Notice($"{name}: {late}");
+        }
+
+        return found;
     }
 
     /// <summary>Sets the limits of sizes of a keyspace that <see cref="CreateAsync"/> has created.</summary>
@@ -371,6 +380,14 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
     {
         var ring = await client.GetRingAsync(cancellationToken).ConfigureAwait(false)
             ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned the list of datacenters");
+        if (ring.MoveToSuccessors(keyspace) is var moved && !ReferenceEquals(moved, keyspace))
+        {
+            work.Progress.Notice(
+                $"{keyspace.Name}: {string.Join(", ", keyspace.Datacenters.Except(moved.Datacenters))} has been replaced, "
+                + $"so the keyspace gets its replicas in {string.Join(", ", moved.Datacenters)}");
+            keyspace = moved;
+        }
+
         var known = ring.Members.Select(static member => member.Datacenter).ToHashSet();
         if (known.IsSupersetOf(keyspace.Datacenters))
         {

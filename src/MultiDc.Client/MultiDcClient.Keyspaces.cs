@@ -21,10 +21,16 @@ internal sealed partial class MultiDcClient
             return notConnected;
         }
 
-        var descriptor = keyspace.Datacenters.IsDefaultOrEmpty
-            ? keyspace with { Datacenters = await AllDatacentersAsync(cancellationToken).ConfigureAwait(false) }
-            : keyspace;
-        return descriptor.DescribeProblem() is { } problem ? new Rejected(RejectionReason.InvalidArgument, problem)
+        var descriptor = keyspace;
+        if (keyspace.Datacenters.IsDefaultOrEmpty)
+        {
+            // Silos choose, because only they see a replacement at once. Those of earlier releases need a list.
+            var known = await ring.RefreshAsync(cancellationToken).ConfigureAwait(false);
+            descriptor = keyspace with { Datacenters = ReleaseGate.DefaultDatacenters.Ask(known).IsYes ? [] : AllDatacenters(known) };
+        }
+
+        return !descriptor.Datacenters.IsEmpty && descriptor.DescribeProblem() is { } problem
+            ? new Rejected(RejectionReason.InvalidArgument, problem)
             : descriptor.HasRegisters ? await CreateRegistersAsync(keyspace, cancellationToken).ConfigureAwait(false)
             : descriptor.HasFollowerCommits ? await ChangeWithoutEarlierSilosAsync(
                 ReleaseGate.FollowerAnswers, keyspace.Name, grain => grain.DefineKeyspaceAsync(descriptor),
@@ -76,7 +82,7 @@ internal sealed partial class MultiDcClient
         known = await ring.RefreshAsync(cancellationToken).ConfigureAwait(false) ?? known;
         if (gate.Ask(known).Earlier is { } earlier && !(known.TryGetKeyspace(keyspace, out var present) && findLack(present) is null))
         {
-            return refuse(EarlierSilos.Describe(earlier));
+            return refuse(EarlierSilos.Describe(earlier, known));
         }
 
         var result = await ChangeRingAsync(change, cancellationToken).ConfigureAwait(false);
@@ -86,11 +92,11 @@ internal sealed partial class MultiDcClient
 
     // Connected datacenters also report datacenters that are missing in this client's options. Silos of release 0.1.0 do not, but then the
     // ring lists them. Otherwise it may also list silos of a datacenter that is not added yet.
-    private async Task<ImmutableArray<DatacenterId>> AllDatacentersAsync(CancellationToken cancellationToken)
+    private ImmutableArray<DatacenterId> AllDatacenters(RingSnapshot? told)
     {
-        var told = await ring.RefreshAsync(cancellationToken).ConfigureAwait(false);
         var listed = told?.Members.Any(static member => member.Protocol == 0) == true ? told.Members : [];
-        return [.. links.Datacenters.Concat(listed.Select(static member => member.Datacenter)).Distinct().Order()];
+        var all = links.Datacenters.Concat(listed.Select(static member => member.Datacenter)).Distinct().Order();
+        return (told ?? RingSnapshot.Empty).WithoutReplaced(all);
     }
 
     public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken)
@@ -113,7 +119,7 @@ internal sealed partial class MultiDcClient
 
         if (isOn && ReleaseGate.FollowerAnswers.Ask(known).Earlier is { } earlier)
         {
-            return EarlierSilos.RefuseFollowerCommits(keyspace, EarlierSilos.Describe(earlier));
+            return EarlierSilos.RefuseFollowerCommits(keyspace, EarlierSilos.Describe(earlier, known));
         }
 
         var result = await SendChangeAsync(keyspace, change, cancellationToken).ConfigureAwait(false);

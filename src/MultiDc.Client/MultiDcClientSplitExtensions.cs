@@ -51,9 +51,10 @@ public static class MultiDcClientSplitExtensions
             return new(new Rejected(RejectionReason.InvalidArgument, $"{client.GetType().Name} has no Links, so it cannot split"));
         }
 
-        if (ReleaseGate.Splits.Ask(await client.GetRingAsync(cancellationToken).ConfigureAwait(false)).Earlier is { } earlier)
+        var ring = await client.GetRingAsync(cancellationToken).ConfigureAwait(false);
+        if (ring is not null && ReleaseGate.Splits.Ask(ring).Earlier is { } earlier)
         {
-            return new(EarlierSilos.RefuseSplit(keyspace, EarlierSilos.Describe(earlier)));
+            return new(EarlierSilos.RefuseSplit(keyspace, EarlierSilos.Describe(earlier, ring)));
         }
 
         WriteResult failure = new Rejected(RejectionReason.Unavailable, "no datacenter is connected");

@@ -26,6 +26,9 @@ internal record GrainRequest<TGrain, TReply>(
     /// <summary>True if the request changes nothing. Then a missing answer leaves nothing unknown.</summary>
     public bool IsRead { get; init; }
 
+    // Only the datacenter itself can serve the request. The others forward it.
+    public bool IsForwarded { get; init; }
+
     /// <summary>False if the request must not be sent again after an unknown outcome, because it could then mean something else.</summary>
     public bool MayRepeat { get; init; } = true;
 
@@ -67,7 +70,8 @@ internal record GrainRequest<TGrain, TReply>(
                 // The text of a time-out or a cancellation says nothing to users.
                 var reason = exception is OperationCanceledException or TimeoutException
                     ? $" within {Outcomes.Describe(Stopwatch.GetElapsedTime(askedAt))}" : $": {exception.Message}";
-                last = Failed(new Unknown($"datacenter {asked} did not answer{reason}"));
+                var role = IsForwarded && asked != Datacenter ? $", which was to forward the request to {Datacenter}," : "";
+                last = Failed(new Unknown($"datacenter {asked}{role} did not answer{reason}"));
             }
 
             // If an earlier attempt at a change may have happened, a later rejection proves nothing. Only a success does.

@@ -1,5 +1,4 @@
 using System.Text;
-using MultiDc.Server.Control;
 
 namespace MultiDc.Registers.Tests;
 
@@ -40,8 +39,6 @@ public sealed class RingTests
         Assert.Contains("linearizable", RefusalOf(() => Created.WithChange("flags", new() { ReadDefault = new(ReadLevelKind.Local) })));
         Assert.Contains("size", RefusalOf(() => Created.WithChange("flags", new() { MaxShardBytes = 9 })));
         Assert.Contains("rebuild", RefusalOf(() => Created.WithReplicas("flags", new Dictionary<DatacenterId, int> { [A] = 2 })));
-        var four = Flags with { Datacenters = [A, B, C, D] };
-        Assert.Contains("no answer from c", KeyspaceAdmission.FindAbsence(four, static one => one != C)!.Detail);
     }
 
     [Fact]

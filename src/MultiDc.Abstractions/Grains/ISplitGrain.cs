@@ -77,6 +77,10 @@ public sealed record SplitReport([property: Id(0)] WriteResult? Failure)
     [Id(5)]
     public string? Obstacle { get; init; }
 
+    /// <summary>In a plan: the datacenters that did not respond, so that their free disk space was not checked.</summary>
+    [Id(6)]
+    public ImmutableArray<DatacenterId> AbsentDatacenters { get => field.IsDefault ? [] : field; init; } = [];
+
     /// <summary>True until the split is done or cancelled.</summary>
     public bool IsUnderWay => Keyspace?.Split is { Phase: not SplitPhase.Retired };
 }

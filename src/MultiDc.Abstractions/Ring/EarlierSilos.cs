@@ -5,7 +5,10 @@ namespace MultiDc.Ring;
 /// </summary>
 internal static class EarlierSilos
 {
-    public static string Describe(RingMember silo) => $"silo {silo.Silo} of datacenter {silo.Datacenter}";
+    /// <summary>The ring lists the silos of a replaced datacenter until it is removed, although nobody can upgrade them.</summary>
+    public static string Describe(RingMember silo, RingSnapshot ring) => ring.FindReplaced(silo.Datacenter) is null
+        ? $"silo {silo.Silo} of datacenter {silo.Datacenter}"
+        : $"silo {silo.Silo} of the replaced datacenter {silo.Datacenter} (remove it with 'multidc datacenter remove {silo.Datacenter}')";
 
     public static Rejected RefuseSplit(string keyspace, string silo) => new(
         RejectionReason.PreconditionFailed,

@@ -85,11 +85,11 @@ public sealed partial record RingSnapshot(
 
     /// <summary>
     /// Orders rings by their versions, and copies of one version by what they know. A copy that a silo of release 0.2.0 or earlier has
-    /// passed on does not say which keyspaces have transactions.
+    /// passed on does not say which keyspaces have transactions. One from release 0.5.0 or earlier has no replaced datacenters.
     /// </summary>
-    internal (ulong Version, int WithTransactions, bool KnowsDropped) Rank => (
+    internal (ulong Version, int WithTransactions, bool KnowsDropped, int Replaced) Rank => (
         Version.Value, Keyspaces.Concat(DroppedKeyspaces.Select(static d => d.Keyspace)).Count(static k => k.HasTransactions),
-        KnowsDropped);
+        KnowsDropped, ReplacedDatacenters.Length);
 
     /// <summary>The ring before its first change.</summary>
     public static readonly RingSnapshot Empty = new(default, [], []);
@@ -323,7 +323,7 @@ public sealed partial record RingSnapshot(
 
         var there = AllGroups.Where(keyspace => keyspace.Datacenters.Contains(datacenter)).Select(static keyspace => $"'{keyspace.Name}'").ToArray();
         return there.Length == 0
-            ? WithNothingDroppedIn(datacenter) with
+            ? WithNothingDroppedIn(datacenter).WithoutReplacementsOf(datacenter) with
             {
                 Version = Next,
                 AddedDatacenters = AddedDatacenters.RemoveAll(added => added == present),
@@ -408,7 +408,8 @@ public sealed partial record RingSnapshot(
     public bool Equals(RingSnapshot? other) =>
         other is not null && Version == other.Version && LastDrop == other.LastDrop && Members.SequenceEqual(other.Members)
         && Keyspaces.SequenceEqual(other.Keyspaces) && Equals(RingShard, other.RingShard)
-        && AddedDatacenters.SequenceEqual(other.AddedDatacenters) && DroppedKeyspaces.SequenceEqual(other.DroppedKeyspaces);
+        && AddedDatacenters.SequenceEqual(other.AddedDatacenters) && DroppedKeyspaces.SequenceEqual(other.DroppedKeyspaces)
+        && ReplacedDatacenters.SequenceEqual(other.ReplacedDatacenters);
 
     /// <inheritdoc/>
     public override int GetHashCode() => Version.GetHashCode();

@@ -13,7 +13,7 @@ namespace MultiDc.Ring;
 /// <c>acceptorGeneration</c>, which marks a keyspace of registers, and <c>nextAcceptors</c>. Format 9 adds <c>transactions</c>.
 /// A ring is written in the lowest format that can hold it.
 /// Members can have a <c>protocol</c> in any format, keyspaces a <c>leaderPolicy</c> and <c>followerCommits</c>, and the ring a
-/// <c>founding</c>. Silos that do not know them leave them out.
+/// <c>founding</c> and <c>replaced</c>. Silos that do not know them leave them out.
 /// </remarks>
 public static class RingSnapshotJson
 {
@@ -58,7 +58,9 @@ public static class RingSnapshotJson
             snapshot.DroppedKeyspaces.IsEmpty ? null : [.. snapshot.DroppedKeyspaces.Select(static d => new StoredDrop(
                 ToStored(d.Keyspace), d.DroppedIn.Value, d.DroppedAt.ToUnixTimeSeconds(), d.HoursLeft))],
             snapshot.DroppedFirstIndex == 0 ? null : snapshot.DroppedFirstIndex,
-            snapshot.Founding == 0 ? null : snapshot.Founding),
+            snapshot.Founding == 0 ? null : snapshot.Founding,
+            snapshot.ReplacedDatacenters.IsEmpty ? null : [.. snapshot.ReplacedDatacenters.Select(static d => new StoredReplacement(
+                d.Name.Value, d.Successor.Value))]),
         StoredJson.Default.Stored);
 
     /// <summary>Reads a snapshot.</summary>
@@ -93,6 +95,7 @@ public static class RingSnapshotJson
             LastDrop = new(stored.LastDrop ?? 0),
             DroppedFirstIndex = stored.DroppedFirstIndex ?? 0,
             Founding = stored.Founding ?? 0,
+            ReplacedDatacenters = [.. (stored.Replaced ?? []).Select(static d => new ReplacedDatacenter(new(d.Name), new(d.Successor)))],
             RingShard = stored.RingShard is { } own ? FromStored(own) : null,
             AddedDatacenters = [.. (stored.Datacenters ?? []).Select(static d => new RingDatacenter(
                 new(d.Name), [.. d.Gateways], d.OrleansClusterId, d.OrleansServiceId))],
@@ -176,6 +179,7 @@ public static class RingSnapshotJson
         && (stored.Datacenters is null || (stored.Format >= FormatWithoutDroppedKeyspaces && AreComplete(stored.Datacenters)))
         && (stored.Dropped is null ? stored.Format != FormatWithoutFirstIndexes
             : stored.Format >= FormatWithoutFirstIndexes && AreComplete(stored.Dropped, stored.LastDrop ?? 0))
+        && (stored.Replaced ?? []).All(static d => d is { Name: not null, Successor: not null })
         && (stored.DroppedFirstIndex is null || stored.Format > FormatWithoutFirstIndexes)
         && !stored.Keyspaces.IsDefault && (stored.RingShard is not null
             ? stored is { Format: >= FormatWithoutDroppedKeyspaces, RingShard: { ShardCount: 1, SplitPoints: null } own }
@@ -224,7 +228,9 @@ public static class RingSnapshotJson
     internal sealed record Stored(
         int Format, ulong Version, ImmutableArray<StoredMember> Members, ImmutableArray<StoredKeyspace> Keyspaces, ulong? LastDrop = null,
         StoredKeyspace? RingShard = null, StoredDatacenter[]? Datacenters = null, StoredDrop[]? Dropped = null,
-        ulong? DroppedFirstIndex = null, ulong? Founding = null);
+        ulong? DroppedFirstIndex = null, ulong? Founding = null, StoredReplacement[]? Replaced = null);
+
+    internal sealed record StoredReplacement(string Name, string Successor);
 
     internal sealed record StoredDrop(StoredKeyspace Keyspace, ulong DroppedIn, long DroppedAt, int HoursLeft);
 

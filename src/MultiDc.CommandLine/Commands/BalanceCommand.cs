@@ -119,7 +119,8 @@ internal static class BalanceCommand
     {
         var datacenters = named.Length > 0 ? named : [.. (work.Links?.Datacenters ?? []).Order()];
         return await Task.WhenAll(datacenters.Select(async datacenter =>
-            (datacenter, await request(datacenter).SendAsync(work, cancellationToken).ConfigureAwait(false)))).ConfigureAwait(false);
+            (datacenter, await (request(datacenter) with { IsForwarded = true }).SendAsync(work, cancellationToken).ConfigureAwait(false))))
+            .ConfigureAwait(false);
     }
 
     // What may have happened says more than what has not.

@@ -73,6 +73,12 @@ internal static class KeyspaceCommand
                     .ConfigureAwait(false),
                 Outcomes.RepeatAdvice);
             work.Results.KeyspaceChanged(keyspace.Name, result);
+            if (result is Applied && await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false) is { } ring
+                && ring.TryGetKeyspace(keyspace.Name, out var created) && LateDatacenters.Describe(created, work.Links) is { } late)
+            {
+                await surroundings.Error.WriteLineAsync($"multidc: {late}").ConfigureAwait(false);
+            }
+
             return Outcomes.ExitCodeOf(result);
         });
     }
@@ -409,7 +415,7 @@ internal static class KeyspaceCommand
     private static Option<(DatacenterId Datacenter, int Count)[]?> ReplicasOption() => new("--replicas")
     {
         Description = "The datacenters that store the keyspace, and the number of replicas per shard in each. Each replica of a shard "
-            + "needs a separate silo. Default: one replica in every datacenter.",
+            + "needs a separate silo. Default: one replica in every datacenter that has not been replaced.",
         HelpName = "dc=n,dc=n...",
         CustomParser = static result =>
         {

@@ -105,6 +105,13 @@ internal static class SplitCommand
                        and 0.2.0 afterwards
               silos    can no longer be downgraded to release 0.3.0
             """);
+        if (!plan.AbsentDatacenters.IsEmpty)
+        {
+            surroundings.Error.WriteLine(
+                $"  down     {string.Join(", ", plan.AbsentDatacenters)}: the free disk space there was not checked. The new shards are "
+                + "copied there after the outage");
+        }
+
         if (!isConfirmed)
         {
             Confirmation.RequirePerson(surroundings, "splits the keyspace");

@@ -313,7 +313,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
     public void DatacenterReplaced(DatacenterId datacenter, DatacenterId successor, OperatorReply reply) => Operated(reply, reply.HasChanged
         ? $"all replicas move from datacenter {datacenter} to {successor}: see 'multidc keyspace list'. When {datacenter} has none, remove "
             + $"it with 'multidc datacenter remove {datacenter}'"
-        : $"datacenter {datacenter} has no replicas, or they move already, so nothing was written");
+        : $"datacenter {datacenter} has no replicas, or they are already moving, so no move was started");
 
     public void DatacenterRemoved(DatacenterId datacenter, OperatorReply reply) =>
         Operated(reply, $"datacenter {datacenter} is removed. Stop its silos, if they still run");
@@ -379,8 +379,8 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
     public void BalanceChanged(DatacenterId datacenter, bool isOn, OperatorReply reply) => Operated(
         reply,
         $"datacenter {datacenter}: "
-        + (isOn ? "replicas are spread evenly over its silos" : "replicas move only away from silos that are drained")
-        + (reply.HasChanged ? "" : ", as before"),
+        + $"balancing is {(isOn ? "on" : "off")}{(reply.HasChanged ? "" : ", as before")}. "
+        + (isOn ? "'multidc balance' shows the progress" : "Replicas move only away from silos that are drained"),
         $"datacenter {datacenter}: ");
 
     public void RightsChanged(string user, OperatorReply reply) => Operated(reply, reply.HasChanged

@@ -17,6 +17,7 @@ internal static class SurvivalChecks
 
     public static IEnumerable<Finding> Of(SystemFacts facts) => facts.Ring is { } ring
         ? OfPresentState(facts, ring).Concat(OfCopies(facts, ring)).Concat(OfReplicas(facts)).Concat(OfAcceptors(facts, ring))
+            .Concat(OfReplaced(facts, ring))
         : OfDown(facts);
 
     /// <summary>True if the shards cannot survive the loss of a datacenter, whatever runs.</summary>
@@ -128,6 +129,26 @@ internal static class SurvivalChecks
         static string Describe(KeyspaceDescriptor[] keyspaces) =>
             $"{(keyspaces.Length == 1 ? "Keyspace" : "Keyspaces")} {Examination.Name([.. keyspaces.Select(static one => one.Name)])} "
             + (keyspaces.Length == 1 ? "has" : "have");
+    }
+
+    private static IEnumerable<Finding> OfReplaced(SystemFacts facts, RingSnapshot ring)
+    {
+        foreach (var keyspace in ring.Keyspaces.Select(static one => one.Changed))
+        {
+            if (ring.FindReplaced(keyspace.Datacenters) is not { } replaced)
+            {
+                continue;
+            }
+
+            var moved = ring.MoveToSuccessors(keyspace);
+            var replicas = $"{replaced.Name}=0,{replaced.Successor}={moved.ReplicasIn(replaced.Successor)}";
+            yield return new(
+                Severity.Warning, Check.Copies,
+                $"Keyspace {keyspace.Name} still counts on datacenter {replaced.Name}, which was replaced by {replaced.Successor}",
+                facts.Command(keyspace.HasRegisters
+                    ? $"keyspace rebuild {keyspace.Name} --datacenters {string.Join(',', moved.Datacenters)}"
+                    : $"keyspace alter {keyspace.Name} --replicas {replicas}"));
+        }
     }
 
     private static int CopiesOf(KeyspaceDescriptor keyspace) => keyspace.FullDatacenters.Sum(keyspace.ReplicasIn);

@@ -37,6 +37,9 @@ internal sealed record ShardDescriptor(KeyRange Range, ImmutableArray<Datacenter
     /// </summary>
     public bool MayBeFounded { get; init; } = true;
 
+    /// <summary>False if the register of homes alone decides which store founds a replica. Not saved.</summary>
+    public bool NeedsIntroductions { get; init; } = true;
+
     /// <summary>The places of the founding replicas.</summary>
     public ImmutableArray<ReplicaPlace> Places => ReplicaPlace.In(Datacenters, Replicas);
 

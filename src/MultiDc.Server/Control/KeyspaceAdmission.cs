@@ -40,28 +40,19 @@ internal static class KeyspaceAdmission
             : null;
     }
 
-    /// <summary>
-    /// Why the shards of a new keyspace would get no leader now. Null if they would. A replica is founded only when a majority of the
-    /// others has confirmed it (<see cref="Replicas.Founding.ReplicaFounder"/>).
-    /// </summary>
-    /// <param name="keyspace">The keyspace.</param>
-    /// <param name="isUp">Whether a datacenter answers.</param>
-    public static Rejected? FindAbsence(KeyspaceDescriptor keyspace, Func<DatacenterId, bool> isUp)
+    /// <summary>Refuses a keyspace that would count on a datacenter that was replaced.</summary>
+    public static Rejected? FindReplaced(RingSnapshot ring, KeyspaceDescriptor keyspace)
     {
-        var down = keyspace.Datacenters.Where(datacenter => !isUp(datacenter)).ToArray();
-        if (keyspace.HasRegisters)
+        if (ring.FindReplaced(keyspace.Datacenters) is not { } replaced)
         {
-            return down.Length == 0 ? null : new(
-                RejectionReason.Unavailable,
-                $"keyspace '{keyspace.Name}' is not created, because there is no answer from {string.Join(", ", down)}: "
-                + "new registers need all their acceptors to begin. Wait, or choose other datacenters for it");
+            return null;
         }
 
-        var all = keyspace.Places.Length;
-        var needed = Math.Min(all, ((all - 1) / 2) + 2);
-        return all - down.Sum(keyspace.ReplicasIn) >= needed ? null : new(
-            RejectionReason.Unavailable,
-            $"keyspace '{keyspace.Name}' is not created, because there is no answer from {string.Join(", ", down)}: "
-            + $"a new shard needs {needed} of its {all} replicas to begin. Wait, or choose other datacenters for it");
+        var places = ring.MoveToSuccessors(keyspace);
+        var replicas = string.Join(',', places.Datacenters.Select(datacenter => $"{datacenter}={places.ReplicasIn(datacenter)}"));
+        return new(
+            RejectionReason.PreconditionFailed,
+            $"keyspace '{keyspace.Name}' is not created, because datacenter {replaced.Name} was replaced by {replaced.Successor}. "
+            + $"Name the other datacenters, as in --replicas {replicas}");
     }
 }

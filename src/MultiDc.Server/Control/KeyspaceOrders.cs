@@ -40,14 +40,20 @@ internal sealed partial class KeyspaceOrders(
     /// <summary>Creates a keyspace. Changes nothing if it exists already.</summary>
     public async Task<WriteResult> CreateAsync(KeyspaceDescriptor keyspace, RingChange change)
     {
-        if (keyspace is { HasRegisters: true, Datacenters.IsDefaultOrEmpty: true })
+        var known = links.Datacenters;
+        if (keyspace.Datacenters.IsDefaultOrEmpty)
         {
-            // Three acceptors survive the loss of one. With fewer, the witnesses stay in, and the refusal says why they cannot.
-            var chosen = links.FullDatacenters.Count >= 3 ? links.FullDatacenters : links.Datacenters;
-            keyspace = keyspace with { Datacenters = [.. chosen.Order()] };
+            var ring = RingSnapshot.Empty;
+            if (await change(now => ring = now) is not Applied and var notRead)
+            {
+                return notRead;
+            }
+
+            known = system.List(ring);
+            keyspace = keyspace with { Datacenters = ChooseDatacenters(keyspace, ring) };
         }
 
-        if (FindProblem(keyspace, links.Datacenters) is { } problem)
+        if (FindProblem(keyspace, known) is { } problem)
         {
             return problem;
         }
@@ -82,6 +88,22 @@ internal sealed partial class KeyspaceOrders(
         }
     }
 
+    // The choice never depends on which datacenters respond.
+    private ImmutableArray<DatacenterId> ChooseDatacenters(KeyspaceDescriptor keyspace, RingSnapshot ring)
+    {
+        var all = system.List(ring);
+        if (ring.TryGetKeyspace(keyspace.Name, out var present) && present.Datacenters.SequenceEqual(all))
+        {
+            // Applications create their keyspaces at every start, also while a replacement moves the replicas.
+            return all;
+        }
+
+        // Three acceptors survive the loss of one. With fewer, the witnesses stay in, and the refusal says why they cannot.
+        var current = ring.WithoutReplaced(all);
+        var withData = current.RemoveAll(links.Witnesses.Contains);
+        return keyspace.HasRegisters && withData.Length >= 3 ? withData : current;
+    }
+
     /// <summary>Adds the keyspaces of this silo's configuration that the ring lacks, as soon as it takes them.</summary>
     public RingSnapshot WithConfigured(RingSnapshot ring)
     {
@@ -89,8 +111,8 @@ internal sealed partial class KeyspaceOrders(
         var isFirst = ring.Keyspaces.IsEmpty && ring.LastDrop == default;
         foreach (var configured in options.Value.Keyspaces.Where(one => !ring.TryGetKeyspace(one.Name, out _)))
         {
-            KeyspaceDescriptor keyspace = new(
-                configured.Name, configured.ShardCount, [.. links.FoundingDatacenters.Order()], links.Witnesses);
+            var keyspace = ring.MoveToSuccessors(
+                new(configured.Name, configured.ShardCount, [.. links.FoundingDatacenters.Order()], links.Witnesses));
             if ((isFirst ? KeyspaceAdmission.FindExcess(ring, keyspace) : FindRefusal(ring, keyspace)) is not { } refusal)
             {
                 ring = WithNew(ring, keyspace);
@@ -112,7 +134,16 @@ internal sealed partial class KeyspaceOrders(
         : keyspace.LeaderPolicy == LeaderPolicy.Spread && FindEarlier(ReleaseGate.LeaderPolicies, ring) is { } other
             ? EarlierSilos.RefuseLeaderPolicy(keyspace.Name, other)
         : FindFollowerCommitsRefusal(ring, keyspace.Name, keyspace.HasFollowerCommits)
-            ?? KeyspaceAdmission.FindExcess(ring, keyspace) ?? KeyspaceAdmission.FindAbsence(keyspace, IsUp);
+            ?? KeyspaceAdmission.FindExcess(ring, keyspace) ?? KeyspaceAdmission.FindReplaced(ring, keyspace)
+            ?? FindAbsence(ring, keyspace);
+
+    private Rejected? FindAbsence(RingSnapshot ring, KeyspaceDescriptor keyspace)
+    {
+        var shortfall = Attendance.FindShortfall(keyspace, ring, links, Attendance.Of(links, topology));
+        return shortfall is null ? null : new(
+            RejectionReason.Unavailable,
+            $"keyspace '{keyspace.Name}' is not created, because {shortfall}. Wait, or choose other datacenters for it");
+    }
 
     private Rejected? FindFollowerCommitsRefusal(RingSnapshot ring, string keyspace, bool turnsOn) =>
         turnsOn && FindEarlier(ReleaseGate.FollowerAnswers, ring) is { } earlier
@@ -122,7 +153,7 @@ internal sealed partial class KeyspaceOrders(
     // Names a silo or datacenter that lacks a feature. At the first start, the ring lists no silos, or not those of the other datacenters.
     // Then the membership table and the links tell.
     private string? FindEarlier(ReleaseGate gate, RingSnapshot ring) => gate.Ask(ring).Earlier is { } earlier
-        ? EarlierSilos.Describe(earlier)
+        ? EarlierSilos.Describe(earlier, ring)
         : links.Datacenters
             .Where(datacenter => topology.SilosOf(datacenter).Any(silo => gate.Admits(silo.Protocol) == false)
                 || (ring.Members.All(member => member.Datacenter != datacenter)
@@ -130,17 +161,13 @@ internal sealed partial class KeyspaceOrders(
             .Select(static datacenter => $"a silo of datacenter {datacenter}")
             .FirstOrDefault();
 
-    // A link within this silo's own Orleans cluster is always up. There the membership table tells.
-    private bool IsUp(DatacenterId datacenter) => datacenter == links.Local || topology.SilosOf(datacenter).Count > 0
-        || (links.TryGetLink(datacenter, out var link) && link is { IsUp: true, Gateways.Count: > 0 });
-
     /// <inheritdoc cref="IKeyspaceResetGrain.ResetKeyspaceAsync"/>
     public Task<WriteResult> ResetAsync(string keyspace, Revision above, RingChange change) => EndAsync(keyspace, "", change, ring =>
         !ring.TryGetKeyspace(keyspace, out var present) ? throw new KeyNotFoundException($"there is no keyspace '{keyspace}'")
         : present.FirstIndex > above.Value ? ring
         : FindEarlier(ReleaseGate.FirstIndex, ring) is { } earlier
             ? throw new ArgumentException($"{earlier} runs an earlier release. Upgrade all silos first")
-        : KeyspaceAdmission.FindAbsence(present.Changed, IsUp) is { } absence ? throw new ArgumentException(absence.Detail)
+        : FindAbsence(ring, present.Changed) is { } absence ? throw new ArgumentException(absence.Detail)
         : WithNew(ring.WithDropped(keyspace, null, time.GetUtcNow()), present.Changed with { FirstIndex = above.Value }));
 
     private RingSnapshot WithNew(RingSnapshot ring, KeyspaceDescriptor keyspace) => keyspace.FirstIndex > FirstNumbers.MaxAbove

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Registers;
 using MultiDc.Server.Ring;
 
@@ -13,8 +14,8 @@ namespace MultiDc.Server.Control;
 /// <see cref="AcceptorHandover"/>.
 /// </summary>
 internal sealed partial class KeyspaceRebuilds(
-    RingShard shard, SystemShards shards, AcceptorLinks acceptors, DroppedReplicaEndings endings, IDatacenterLinks links, TimeProvider time,
-    ILogger<KeyspaceRebuilds> logger) : IDisposable
+    RingShard shard, SystemShards shards, AcceptorLinks acceptors, DroppedReplicaEndings endings, IDatacenterLinks links,
+    ISiloTopology topology, TimeProvider time, ILogger<KeyspaceRebuilds> logger) : IDisposable
 {
     private const int AttemptsOfSwitch = 5;
 
@@ -47,17 +48,19 @@ internal sealed partial class KeyspaceRebuilds(
     public async Task<RebuildReport> BeginAsync(string keyspace, ImmutableArray<DatacenterId> datacenters)
     {
         Rebuild? rebuild = null;
+        Rejected? absence = null;
         var written = await ChangeAsync(ring =>
         {
             var after = ring.WithRebuildBegun(keyspace, datacenters);
             var begun = after.Keyspaces.First(one => one.Name == keyspace);
             RequireDatacenters(ring, begun.NextAcceptors!.Datacenters);
+            absence = FindAbsence(begun with { Datacenters = begun.NextAcceptors.Datacenters });
             rebuild = new(begun, ring.Keyspaces.First(one => one.Name == keyspace).NextAcceptors is not null);
-            return after;
+            return absence is null ? after : ring;
         });
-        if (written is not Applied)
+        if (absence is not null || written is not Applied)
         {
-            return new(written);
+            return new(absence ?? written);
         }
 
         LogBegun(logger, keyspace, rebuild!.Generation, string.Join(", ", rebuild.Keyspace.NextAcceptors!.Datacenters));
@@ -185,8 +188,25 @@ internal sealed partial class KeyspaceRebuilds(
         }
     }
 
+    // The purpose of a rebuild is to restore redundancy, so a majority is not enough.
+    private Rejected? FindAbsence(KeyspaceDescriptor rebuilt)
+    {
+        var absent = Attendance.FindAbsent(rebuilt, Attendance.Of(links, topology));
+        return absent is null ? null : new(
+            RejectionReason.Unavailable,
+            $"keyspace '{rebuilt.Name}' is not rebuilt, because {absent}: a rebuild needs all its new acceptors. "
+            + "Wait, or name other datacenters with --datacenters");
+    }
+
     private void RequireDatacenters(RingSnapshot ring, ImmutableArray<DatacenterId> datacenters)
     {
+        if (ring.FindReplaced(datacenters) is { } replaced)
+        {
+            throw new ArgumentException(
+                $"datacenter {replaced.Name} was replaced by {replaced.Successor}. Name the datacenters of the new acceptors with "
+                + "--datacenters");
+        }
+
         foreach (var datacenter in datacenters)
         {
             var problem = !new SystemDatacenters(links).Has(ring, datacenter) ? $"there is no datacenter '{datacenter}'"

@@ -20,31 +20,38 @@ internal sealed class OperatorGrain(
     ReplicaSetChanger replicaSets, SiloAuthenticator gate, TimeProvider time)
     : Grain, IOperatorGrain
 {
+    // What an order advises if its datacenter is down.
+    private const string StartSuccessor = ". If it had only this one, start the new one first: it takes the replicas over";
+    private const string NotChanged = ", so nothing was changed there. Run the command again when it is back";
+    private const string NotListed = ", so its silos are not listed. Run the command again when it is back";
+
     private static readonly TimeSpan ForwardingPatience = TimeSpan.FromSeconds(8);
 
     public Task<ForgetSiloReply> ForgetSiloAsync(DatacenterId datacenter, string silo) => AnswerAsync(
-        datacenter, () => retirement.ForgetAsync(silo), there => there.ForgetSiloAsync(datacenter, silo),
+        datacenter, StartSuccessor, () => retirement.ForgetAsync(silo), there => there.ForgetSiloAsync(datacenter, silo),
         static failure => new(failure, false, 0));
 
     public Task<ForgetSiloReply> RemoveSiloAsync(DatacenterId datacenter, string silo) => AnswerAsync(
-        datacenter, () => retirement.RemoveAsync(silo), there => there.RemoveSiloAsync(datacenter, silo),
+        datacenter, NotChanged, () => retirement.RemoveAsync(silo), there => there.RemoveSiloAsync(datacenter, silo),
         static failure => new(failure, false, 0));
 
     public Task<OperatorReply> MoveReplicaAsync(string replica, string silo) =>
         ReplicaAddress.TryParse(replica, out var seat) && seat.IsSeat()
-        ? AnswerAsync(seat.Datacenter, () => mover.MoveAsync(seat, silo), there => there.MoveReplicaAsync(replica, silo), Failed)
+        ? AnswerAsync(
+            seat.Datacenter, NotChanged, () => mover.MoveAsync(seat, silo), there => there.MoveReplicaAsync(replica, silo), Failed)
         : Task.FromResult(Failed(new Rejected(RejectionReason.InvalidArgument,
             $"'{replica}' is not a valid replica name, as in orders/3@east")));
 
     public Task<OperatorReply> DrainSiloAsync(DatacenterId datacenter, string silo, bool isLeaving) => AnswerAsync(
-        datacenter, () => balancer.DrainAsync(silo, isLeaving), there => there.DrainSiloAsync(datacenter, silo, isLeaving), Failed);
+        datacenter, NotChanged, () => balancer.DrainAsync(silo, isLeaving), there => there.DrainSiloAsync(datacenter, silo, isLeaving),
+        Failed);
 
     public Task<BalanceReport> GetBalanceAsync(DatacenterId datacenter) => AnswerAsync(
-        datacenter, balancer.DescribeAsync, there => there.GetBalanceAsync(datacenter),
+        datacenter, NotListed, balancer.DescribeAsync, there => there.GetBalanceAsync(datacenter),
         static failure => new(failure, false, 0, [], [], 0, []));
 
     public Task<OperatorReply> AlterBalanceAsync(DatacenterId datacenter, BalanceChange change) => AnswerAsync(
-        datacenter, () => balancer.AlterAsync(change), there => there.AlterBalanceAsync(datacenter, change), Failed);
+        datacenter, NotChanged, () => balancer.AlterAsync(change), there => there.AlterBalanceAsync(datacenter, change), Failed);
 
     public Task<OperatorReply> AlterReplicasAsync(
         string keyspace, ImmutableArray<DatacenterId> datacenters, ImmutableArray<int> replicas) =>
@@ -94,7 +101,8 @@ internal sealed class OperatorGrain(
 
     // Every datacenter changes itself. The others only forward requests to it.
     private async Task<TReply> AnswerAsync<TReply>(
-        DatacenterId datacenter, Func<Task<TReply>> answer, Func<IOperatorGrain, Task<TReply>> forward, Func<WriteResult, TReply> fail)
+        DatacenterId datacenter, string advice, Func<Task<TReply>> answer, Func<IOperatorGrain, Task<TReply>> forward,
+        Func<WriteResult, TReply> fail)
     {
         if (datacenter == links.Local)
         {
@@ -114,10 +122,7 @@ internal sealed class OperatorGrain(
             var isEmpty = link is SameClusterLink && topology.SilosOf(datacenter).Count == 0;
             if (isEmpty || !link.IsUp || !link.TryGetGrain(datacenter.Value, out there))
             {
-                return fail(new Rejected(
-                    RejectionReason.Unavailable,
-                    $"no silo of datacenter {datacenter} answers. If it had only this one, start the new one first: "
-                    + "it takes the replicas over"));
+                return fail(new Rejected(RejectionReason.Unavailable, $"no silo of datacenter {datacenter} answers{advice}"));
             }
         }
         catch (ArgumentException)

@@ -28,7 +28,9 @@ internal sealed class ReplicaOrders(
     /// <param name="replicas">The number of replicas that each shard shall have in a datacenter. The others keep theirs.</param>
     /// <param name="change">Reads and changes the ring.</param>
     public Task<OperatorReply> AlterAsync(string? keyspace, IReadOnlyDictionary<DatacenterId, int> replicas, RingChange change) =>
-        OrderAsync(keyspace, _ => replicas, change);
+        OrderAsync(
+            keyspace, _ => replicas,
+            ring => ring.WithoutReplacementsOf(replicas.Where(static at => at.Value > 0).Select(static at => at.Key)), change);
 
     /// <summary>Begins to move all replicas of a datacenter to another one, which the system must know already.</summary>
     public Task<OperatorReply> ReplaceAsync(DatacenterId datacenter, DatacenterId successor, RingChange change) =>
@@ -40,7 +42,7 @@ internal sealed class ReplicaOrders(
                 $"there is no datacenter '{unknown}'; there are {string.Join(", ", links.Datacenters.Order())}. "
                 + "Add a new one first, with 'multidc datacenter add'")))
             : OrderAsync(
-                null, keyspace => Move(keyspace, datacenter, successor),
+                null, keyspace => Move(keyspace, datacenter, successor), ring => ring.WithReplacement(datacenter, successor),
                 next => change(now => next(now.WithNothingDroppedIn(datacenter).WithNoAcceptorsIn(datacenter, successor))));
 
     private static Dictionary<DatacenterId, int> Move(KeyspaceDescriptor keyspace, DatacenterId datacenter, DatacenterId successor)
@@ -54,7 +56,8 @@ internal sealed class ReplicaOrders(
     }
 
     private async Task<OperatorReply> OrderAsync(
-        string? name, Func<KeyspaceDescriptor, IReadOnlyDictionary<DatacenterId, int>> replicasOf, RingChange change)
+        string? name, Func<KeyspaceDescriptor, IReadOnlyDictionary<DatacenterId, int>> replicasOf,
+        Func<RingSnapshot, RingSnapshot> updateReplacements, RingChange change)
     {
         var begunAt = time.GetTimestamp();
         try
@@ -112,7 +115,7 @@ internal sealed class ReplicaOrders(
                 }
 
                 hasChanged = after.Version != now.Version;
-                return after;
+                return updateReplacements(after);
             });
             return written is Applied ? new(null, hasChanged) : Failed(written);
 

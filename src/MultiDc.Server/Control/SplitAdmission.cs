@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using MultiDc.Grains;
 using MultiDc.Ring;
+using MultiDc.Routing.Links;
 
 namespace MultiDc.Server.Control;
 
@@ -20,23 +21,30 @@ internal static class SplitAdmission
                 ? "it has a single shard, so its applications may rely on one order of all changes, and on batches over any keys. "
                     + "If they do not, give --from-one"
             : null;
-        return ReleaseGate.Splits.Ask(ring).Earlier is { } earlier ? EarlierSilos.RefuseSplit(keyspace.Name, EarlierSilos.Describe(earlier))
+        return ReleaseGate.Splits.Ask(ring).Earlier is { } earlier
+            ? EarlierSilos.RefuseSplit(keyspace.Name, EarlierSilos.Describe(earlier, ring))
             : problem is not null ? Refuse(keyspace.Name, RejectionReason.PreconditionFailed, problem)
             : KeyspaceAdmission.DescribeExcess(ring, children) is { } excess
                 ? Refuse(keyspace.Name, RejectionReason.LimitReached, $"with the old and the new shards, {excess}")
             : null;
     }
 
-    /// <summary>What a datacenter has against it. Default silos: it has not answered.</summary>
-    public static Rejected? FindObstacle(KeyspaceDescriptor keyspace, long bytes, DatacenterId datacenter, ImmutableArray<SiloUsage> silos)
+    /// <summary>Whether too few datacenters answer. An automatic split would add load during an outage, so it needs all of them.</summary>
+    public static Rejected? FindAbsence(
+        RingSnapshot ring, KeyspaceDescriptor keyspace, IDatacenterLinks links, Func<DatacenterId, bool> isUp, bool isAutomatic)
     {
-        if (silos.IsDefaultOrEmpty)
+        var why = Attendance.FindShortfall(keyspace, ring, links, isUp);
+        if (isAutomatic && Attendance.FindAbsent(keyspace, isUp) is { } absent)
         {
-            return Refuse(
-                keyspace.Name, RejectionReason.Unavailable,
-                $"there is no answer from {datacenter}, and new shards need all their datacenters");
+            why = $"{absent}, and an automatic split waits for all datacenters";
         }
 
+        return why is null ? null : Refuse(keyspace.Name, RejectionReason.Unavailable, why);
+    }
+
+    /// <summary>Whether the silos of a datacenter that has answered lack the space for the copy.</summary>
+    public static Rejected? FindObstacle(KeyspaceDescriptor keyspace, long bytes, DatacenterId datacenter, ImmutableArray<SiloUsage> silos)
+    {
         // The shards spread over the silos. PostgreSQL does not tell its space.
         var share = keyspace.FullDatacenters.Contains(datacenter) ? bytes * keyspace.ReplicasIn(datacenter) / silos.Length : 0;
         return silos.FirstOrDefault(silo => silo.DiskSpareBytes < share) is not { } full ? null : Refuse(

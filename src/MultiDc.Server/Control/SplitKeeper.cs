@@ -121,8 +121,7 @@ internal sealed partial class SplitKeeper(
                 continue;
             }
 
-            if ((await orders.BeginAsync(large.Name, new() { ShardCount = 2 * large.ShardCount }, onlyPlans: false))
-                .Failure is not Rejected no)
+            if ((await orders.BeginAutomaticAsync(large)).Failure is not Rejected no)
             {
                 return;
             }

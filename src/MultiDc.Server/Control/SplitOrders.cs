@@ -2,13 +2,14 @@ using System.Collections.Immutable;
 using System.Text;
 using MultiDc.Grains;
 using MultiDc.Ring;
+using MultiDc.Routing.Links;
 using MultiDc.Server.Ring;
 using MultiDc.Server.Splits;
 
 namespace MultiDc.Server.Control;
 
 /// <summary>Plans, begins and cancels splits, and tells how far they are. <see cref="SplitKeeper"/> does the work.</summary>
-internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, TimeProvider time)
+internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, IDatacenterLinks links, TimeProvider time)
 {
     private const string Counting = "the shards are still counting their rows";
 
@@ -22,8 +23,17 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
     private volatile Look? lastLook;
     private volatile Stall? lastStall;
 
-    public Task<SplitReport> BeginAsync(string name, SplitOrder order, bool onlyPlans) => OfAsync(name, async (ring, keyspace) =>
+    public Task<SplitReport> BeginAsync(string name, SplitOrder order, bool onlyPlans) =>
+        OfAsync(name, (ring, keyspace) => BeginAsync(ring, keyspace, order, onlyPlans, isAutomatic: false));
+
+    /// <summary>Doubles the shards of a keyspace that has grown. That adds load, so it waits until no datacenter is down.</summary>
+    public Task<SplitReport> BeginAutomaticAsync(KeyspaceDescriptor large) => OfAsync(large.Name, (ring, keyspace) =>
+        BeginAsync(ring, keyspace, new() { ShardCount = 2 * large.ShardCount }, onlyPlans: false, isAutomatic: true));
+
+    private async Task<SplitReport> BeginAsync(
+        RingSnapshot ring, KeyspaceDescriptor keyspace, SplitOrder order, bool onlyPlans, bool isAutomatic)
     {
+        var name = keyspace.Name;
         KeyspaceDescriptor children;
         try
         {
@@ -48,9 +58,22 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
         }
 
         var refusal = await FindConsulAsync(keyspace) ?? SplitAdmission.FindObstacle(ring, keyspace, children, order!);
-        var parents = refusal is null ? await calls.LookAsync(keyspace) : [];
-        var plan = Report(keyspace) with { ShardCount = children.ShardCount, Bytes = parents.Sum(static one => one?.RowBytes ?? 0) };
-        refusal ??= await FindObstacleAsync(keyspace, plan.Bytes);
+        if (refusal is not null)
+        {
+            return new(refusal);
+        }
+
+        var parents = await calls.LookAsync(keyspace);
+        var usage = await GetUsageAsync(keyspace);
+        var plan = Report(keyspace) with
+        {
+            ShardCount = children.ShardCount,
+            Bytes = parents.Sum(static one => one?.RowBytes ?? 0),
+            AbsentDatacenters = keyspace.Datacenters.RemoveAll(usage.ContainsKey),
+        };
+        refusal = SplitAdmission.FindAbsence(ring, keyspace, links, usage.ContainsKey, isAutomatic)
+            ?? usage.Select(one => SplitAdmission.FindObstacle(keyspace, plan.Bytes, one.Key, one.Value)).OfType<Rejected>()
+                .FirstOrDefault();
         if (refusal is not null)
         {
             return new(refusal);
@@ -80,7 +103,7 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
             ? now.WithSplitBegun(keyspace, children with { FirstIndex = first }) : now);
         return begun?.OtherGroup?.ShardCount == children.ShardCount && refusal is null ? plan with { Keyspace = begun }
             : new(refusal ?? (WriteResult)NotConfirmed);
-    });
+    }
 
     public Task<SplitReport> CancelAsync(string name) => OfAsync(name, async (_, _) =>
         await ChangeAsync(name,
@@ -133,7 +156,7 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
             Bytes = looks[0].Sum(static one => one?.RowBytes ?? 0),
             CopiedBytes = looks[1].Sum(static one => one?.RowBytes ?? 0),
             Obstacle = looks[0].Contains(null) ? "some old shards do not answer. 'multidc status' shows them"
-                : looks[1].Contains(null) ? "some new shards do not answer yet. To begin, they need all their datacenters"
+                : looks[1].Contains(null) ? "some new shards do not answer yet. 'multidc status' shows them"
                 : looks[0].Min(static one => one!.State.Round) > SplitDriver.LateRound
                     ? "the remaining changes cannot be copied within a short write pause (see event 7312 of the silos). Write less for a "
                         + "moment, or cancel"
@@ -156,11 +179,13 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, T
         await calls.ChangeRingAsync(ring => ring.TryGetKeyspace(name, out var now) ? change(ring, now) : ring) is { } after
         && after.TryGetKeyspace(name, out var changed) ? changed : null;
 
-    private async Task<Rejected?> FindObstacleAsync(KeyspaceDescriptor keyspace, long bytes) =>
-        (await Task.WhenAll(keyspace.Datacenters.Select(async datacenter => SplitAdmission.FindObstacle(
-            keyspace, bytes, datacenter,
-            await calls.CallAsync<IUsageGrain, ImmutableArray<SiloUsage>>(datacenter, static grain => grain.GetUsageAsync(), Patience)))))
-        .FirstOrDefault(static refusal => refusal is not null);
+    // Datacenters that do not answer are left out.
+    private async Task<SortedDictionary<DatacenterId, ImmutableArray<SiloUsage>>> GetUsageAsync(KeyspaceDescriptor keyspace)
+    {
+        var answers = await Task.WhenAll(keyspace.Datacenters.Select(datacenter =>
+            calls.CallAsync<IUsageGrain, ImmutableArray<SiloUsage>>(datacenter, static grain => grain.GetUsageAsync(), Patience)));
+        return new(keyspace.Datacenters.Zip(answers).Where(static one => !one.Second.IsDefaultOrEmpty).ToDictionary());
+    }
 
     // Its index is the revision of one log. Sessions alone could also be an application's.
     private async Task<Rejected?> FindConsulAsync(KeyspaceDescriptor keyspace)

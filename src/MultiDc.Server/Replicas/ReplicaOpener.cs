@@ -5,7 +5,8 @@ using MultiDc.Storage;
 namespace MultiDc.Server.Replicas;
 
 /// <summary>Opens the store for an activation of a replica. Tries again as long as that may help.</summary>
-internal sealed class ReplicaOpener(ReplicaActivation activation, ReplicaFounder founder, SharedStore sharedStore, TimeProvider time)
+internal sealed class ReplicaOpener(
+    ReplicaActivation activation, ReplicaFounder founder, SharedStore sharedStore, DroppedReplicas drops, TimeProvider time)
 {
     private static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestStoreRetry = TimeSpan.FromSeconds(5);
@@ -23,6 +24,12 @@ internal sealed class ReplicaOpener(ReplicaActivation activation, ReplicaFounder
         if (result is not Opened)
         {
             founder.StandDown(activation.Address);
+        }
+
+        if (result is Opened { Descriptor.IsChild: true })
+        {
+            // A silo that was down during a split still has the old shards, and nobody has checked that it has room for both.
+            await drops.MakeRoomAsync();
         }
 
         return result;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
@@ -16,6 +17,10 @@ internal sealed class SystemDatacenters(IDatacenterLinks links)
     /// </summary>
     public bool Has(RingSnapshot ring, DatacenterId datacenter) =>
         links.FoundingDatacenters.Contains(datacenter) || ring.AddedDatacenters.Any(added => added.Name == datacenter);
+
+    /// <summary>All datacenters for which <see cref="Has"/> is true, sorted.</summary>
+    public ImmutableArray<DatacenterId> List(RingSnapshot ring) =>
+        [.. links.FoundingDatacenters.Union(ring.AddedDatacenters.Select(static added => added.Name)).Order()];
 
     /// <summary>
     /// True if this silo's datacenter was removed from the system, or is not added yet. Its own configuration cannot tell, for that always

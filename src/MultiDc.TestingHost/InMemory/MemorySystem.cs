@@ -80,10 +80,10 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, ISystemGrain,
     public Task<RingSnapshot?> GetSnapshotAsync(RingVersion newerThan) =>
         Task.FromResult(ring is var now && now.Version.Value > newerThan.Value ? now : null);
 
-    public Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace) => Task.FromResult(Create(keyspace));
+    public Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace) =>
+        Task.FromResult(Create(keyspace.Datacenters.IsEmpty ? keyspace with { Datacenters = [.. Datacenters.Order()] } : keyspace));
 
-    public Task<WriteResult> DefineKeyspaceAsync(KeyspaceDescriptor keyspace) =>
-        CreateKeyspaceAsync(keyspace.Datacenters.IsEmpty ? keyspace with { Datacenters = [.. Datacenters.Order()] } : keyspace);
+    public Task<WriteResult> DefineKeyspaceAsync(KeyspaceDescriptor keyspace) => CreateKeyspaceAsync(keyspace);
 
     public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change) =>
         Task.FromResult(Change(() => ring.WithChange(keyspace, change)));

@@ -122,6 +122,17 @@ public sealed class BalanceCommandTests
     }
 
     [Fact]
+    public async Task A_timeout_of_the_datacenter_that_forwards_a_request_names_both_datacenters()
+    {
+        operators.Answers[East] = static () => new OperatorReply(new Rejected(RejectionReason.Unavailable, "it is starting"), false);
+        operators.Answers[West] = static () => throw new TimeoutException("late");
+
+        var (_, _, error) = await command.RunAsync("balance", "on", "east");
+
+        Assert.Contains("datacenter west, which was to forward the request to east, did not answer", error);
+    }
+
+    [Fact]
     public async Task Balance_is_switched_in_all_datacenters_or_in_those_that_are_named()
     {
         operators.Answers[East] = static () => new OperatorReply(null, true);
@@ -130,8 +141,8 @@ public sealed class BalanceCommandTests
         Assert.Equal(0, exitCode);
         Assert.Equal(
             """
-            datacenter east: replicas are spread evenly over its silos
-            datacenter west: replicas are spread evenly over its silos, as before
+            datacenter east: balancing is on. 'multidc balance' shows the progress
+            datacenter west: balancing is on, as before. 'multidc balance' shows the progress
 
             """.ReplaceLineEndings(),
             output);

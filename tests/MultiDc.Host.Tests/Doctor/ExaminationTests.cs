@@ -81,6 +81,8 @@ public sealed partial class ExaminationTests
             "Warning copies", "Keyspace orders has too few replicas elsewhere", "--replicas east=2,west=2,north=1"),
         ["too many replicas in one datacenter"] = (Of(new("orders", 6, [East, North, West]) { Replicas = [3, 1, 1] }),
             "Warning copies", "Keyspace orders has too few replicas elsewhere", "--replicas east=1,north=1,west=1"),
+        ["replica in a replaced datacenter"] = (Healthy with { Ring = Healthy.Ring!.WithReplacement(West, new("south")) },
+            "Warning copies", "Keyspace orders still counts on datacenter west", "keyspace alter orders --replicas west=0,south=1"),
         ["silo with a problem"] = (
             Healthy.WithReplicas(static one => one.Replica == "orders/0@west" ? one with { Detail = "the disk is full" } : one),
             "Warning replicas", "Silo west/silo-1: the disk is full", "log"),

@@ -140,6 +140,32 @@ public sealed class AddedDatacenterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task New_keyspaces_avoid_a_replaced_datacenter_until_an_operator_puts_replicas_there()
+    {
+        var client = ClientOf(east);
+        west = await StartWestAsync(new('k', 32));
+        await UntilAsync("west is added", async () => (await AddAsync()).Failure, static failure => failure is null);
+        await UntilAsync(
+            "west is replaced", async () => (await Operator.ReplaceDatacenterAsync("west", "east")).Failure,
+            static failure => failure is null);
+
+        Assert.Equal("east", await CreateAsync("without"));
+        await UntilAsync(
+            "west gets replicas", async () => (await Operator.AlterReplicasAsync("without", [West], [1])).Failure,
+            static failure => failure is null);
+        Assert.Equal("east west", await CreateAsync("with"));
+
+        async Task<string> CreateAsync(string name)
+        {
+            await UntilAsync("the keyspace is created", () => client.CreateKeyspaceAsync(name, 1), static result => result is Applied);
+            var created = await UntilAsync(
+                "it is listed", async () => (await client.ListKeyspacesAsync())?.FirstOrDefault(one => one.Name == name),
+                static found => found is not null);
+            return string.Join(' ', created!.Datacenters);
+        }
+    }
+
+    [Fact]
     public async Task A_datacenter_with_another_key_is_not_added()
     {
         west = await StartWestAsync(new('x', 32));

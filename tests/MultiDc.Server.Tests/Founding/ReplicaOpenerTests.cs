@@ -31,7 +31,7 @@ public sealed class ReplicaOpenerTests
             FoundingWorld.Replica("a"), static () => { }, new RingView(Options.Create(new MultiDcOptions { Datacenter = "a" })),
             new DatacenterSiloChooser(silos, silos), silos, silos, silos, links, time, NullLogger<ReplicaActivation>.Instance);
         var opening = new ReplicaOpener(
-            activation, world.Founder(new("a"), store), new SharedStore(store, silos, silos, silos, links), time).OpenAsync();
+            activation, world.Founder(new("a"), store), new SharedStore(store, silos, silos, silos, links), null!, time).OpenAsync();
         while (!opening.IsCompleted)
         {
             time.Advance(TimeSpan.FromSeconds(1));
@@ -41,6 +41,36 @@ public sealed class ReplicaOpenerTests
         Assert.Null(await opening);
         Assert.Equal("it belongs on another silo", activation.Detail);
         Assert.False(rivals.IsStanding);
+    }
+
+    [Fact]
+    public async Task A_silo_that_has_missed_a_split_erases_the_old_shard_before_it_fills_a_new_one()
+    {
+        var (world, silos, time) = (new FoundingWorld(1), new Silos(), new FakeTimeProvider());
+        var (datacenter, store, links) = (world.Datacenters[0], world.Current[new("a")], world.LinksOf("a"));
+        var records = new ReplicaRecords(store);
+        var parents = new KeyspaceDescriptor("orders", 1, [datacenter]);
+        var ring = RingSnapshot.Empty.WithKeyspace(parents);
+        ring = ring.WithSplitBegun(parents, parents.WithShards(new() { ShardCount = 2 }) with { FirstIndex = 100 });
+        ring = ring.WithSwitched(ring.Keyspaces[0]);
+        ring = ring.WithSplitEnded(ring.Keyspaces[0]);
+        var view = new RingView(Options.Create(new MultiDcOptions { Datacenter = "a" }));
+        view.Learn(ring);
+        var parent = new ReplicaAddress(parents.ShardAt(0), datacenter);
+        var child = new ReplicaAddress(ring.Keyspaces[0].ShardAt(0), datacenter);
+        var descriptor = new ShardDescriptor(HashRange.Full, [datacenter], []) { IsChild = true, FirstIndex = 100 };
+        await (await store.OpenAsync(new($"{parent}"), new(descriptor.Members.Configuration)))!.DisposeAsync();
+        await records.SetFoundedAsync(child, descriptor);
+        using var activation = new ReplicaActivation(
+            child, static () => { }, view, new DatacenterSiloChooser(silos, silos), silos, silos, silos, links, time,
+            NullLogger<ReplicaActivation>.Instance);
+        var drops = new DroppedReplicas(store, records, new(store, records), view, NullLogger<DroppedReplicas>.Instance);
+
+        var opened = await new ReplicaOpener(
+            activation, world.Founder(datacenter, store), new SharedStore(store, silos, silos, silos, links), drops, time).OpenAsync();
+
+        await Assert.IsType<Opened>(opened).Storage.DisposeAsync();
+        Assert.True(await records.IsErasedAsync(parent));
     }
 
     /// <summary>Two silos. The replica belongs on the other one.</summary>

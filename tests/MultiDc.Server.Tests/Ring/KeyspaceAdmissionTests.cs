@@ -31,26 +31,6 @@ public sealed class KeyspaceAdmissionTests
         Assert.InRange(RingSnapshotJson.Serialize(ring).Length, 400_000, KeyspaceAdmission.MaxRingBytes);
     }
 
-    // The first datacenter is down.
-    [Theory]
-    [InlineData(false, 1)]
-    [InlineData(false, 1, 1)]
-    [InlineData(false, 1, 1, 1)]
-    [InlineData(true, 1, 1, 1, 1)]
-    [InlineData(true, 1, 2, 2)]
-    [InlineData(false, 2, 2, 1)]
-    [InlineData(true, 2, 2, 2)]
-    public void A_keyspace_is_taken_if_each_replica_that_runs_finds_a_majority_of_the_others(bool isTaken, params int[] replicas)
-    {
-        var keyspace = new KeyspaceDescriptor("new", 1, [.. replicas.Select(static (_, at) => new DatacenterId($"dc{at}"))])
-        {
-            Replicas = [.. replicas],
-        };
-        Assert.Null(KeyspaceAdmission.FindAbsence(keyspace, static _ => true));
-        var refusal = KeyspaceAdmission.FindAbsence(keyspace, static datacenter => datacenter.Value != "dc0");
-        Assert.Equal(isTaken ? null : RejectionReason.Unavailable, refusal?.Reason);
-    }
-
     private static KeyspaceDescriptor New(int shards) => new("new", shards, [East]);
 
     private static RingSnapshot RingOf(int keyspaces, int shards) =>

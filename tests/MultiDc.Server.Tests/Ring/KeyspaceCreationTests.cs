@@ -39,9 +39,45 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
     public void Dispose() => loggers.Dispose();
 
     [Fact]
-    public async Task While_a_datacenter_is_down_no_keyspace_begins_that_needs_it()
+    public async Task While_a_datacenter_is_down_keyspaces_begin_with_all_their_replicas()
     {
-        var before = ring;
+        down = "north";
+        Assert.IsType<Applied>(await orders.CreateAsync(new("new", 1, []), ChangeAsync));
+        Assert.IsType<Applied>(await orders.CreateAsync(KeyspaceDescriptor.OfRegisters("flags"), ChangeAsync));
+        await orders.ResetAsync("old", new(5), ChangeWithoutAnswerAsync);
+        ring = orders.WithConfigured(ring);
+
+        Assert.Equal(["configured", "flags", "new", "old"], ring.Keyspaces.Select(static keyspace => keyspace.Name));
+        Assert.All(ring.Keyspaces, static keyspace => Assert.Equal(Old.Places.ToArray(), keyspace.Places.ToArray()));
+        Assert.True(ring.Keyspaces[^1].FirstIndex > 5);
+    }
+
+    [Fact]
+    public async Task After_a_replacement_no_new_keyspace_counts_on_the_replaced_datacenter()
+    {
+        DatacenterId north = new("north"), south = new("south");
+        ring = ring.WithDatacenter(new(south, ["south:30000"])).WithReplacement(north, south)
+            .WithReplicas("old", new Dictionary<DatacenterId, int> { [north] = 0, [south] = 1 });
+        var moving = ring;
+        var refusal = Assert.IsType<Rejected>(await orders.CreateAsync(Old with { Name = "named" }, ChangeAsync));
+        Assert.EndsWith("north was replaced by south. Name the other datacenters, as in --replicas east=1,south=1,west=1", refusal.Detail);
+        Assert.IsType<Applied>(await orders.CreateAsync(new("old", 1, []), ChangeAsync));
+        Assert.Same(moving, ring);
+
+        ring = ring.WithChanged(ring.Keyspaces[0]);
+        Assert.IsType<Applied>(await orders.CreateAsync(new("old", 1, []), ChangeAsync));
+        Assert.IsType<Applied>(await orders.CreateAsync(new("new", 1, []) { Survives = SurvivalGoal.Datacenter }, ChangeAsync));
+        Assert.IsType<Applied>(await orders.CreateAsync(KeyspaceDescriptor.OfRegisters("flags"), ChangeAsync));
+        ring = orders.WithConfigured(ring);
+
+        Assert.Equal(4, ring.Keyspaces.Length);
+        Assert.All(ring.Keyspaces, static keyspace => Assert.Equal("east south west", string.Join(' ', keyspace.Places)));
+    }
+
+    [Fact]
+    public async Task While_a_datacenter_is_down_beside_an_earlier_silo_no_keyspace_begins_that_needs_it()
+    {
+        var before = ring = ring.WithMembersOf(new("west"), [new("s", new("west"), 1) { Protocol = 5 }]);
         down = "north";
         var refusal = Assert.IsType<Rejected>(await orders.CreateAsync(Old with { Name = "new" }, ChangeAsync));
         Assert.Equal(RejectionReason.Unavailable, refusal.Reason);
@@ -90,12 +126,7 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
         ring = ring.WithMembersOf(north, [new("s", north, 1) { Protocol = SiloTopology.Protocol }]);
         Assert.IsType<Applied>(await orders.AlterAsync("old", turnOn, ChangeAsync));
 
-        // The order would go on to end the former replicas.
-        await orders.ResetAsync("old", new(5), change =>
-        {
-            ring = change(ring);
-            return Task.FromResult<WriteResult>(new Unknown("late"));
-        });
+        await orders.ResetAsync("old", new(5), ChangeWithoutAnswerAsync);
         Assert.True(Assert.Single(ring.Keyspaces) is { FirstIndex: > 5, HasTransactions: true });
     }
 
@@ -107,6 +138,13 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
     {
         ring = change(ring);
         return Task.FromResult<WriteResult>(new Applied(new(1)));
+    }
+
+    // After an answer, a reset would go on to end the former replicas.
+    private Task<WriteResult> ChangeWithoutAnswerAsync(Func<RingSnapshot, RingSnapshot> change)
+    {
+        ring = change(ring);
+        return Task.FromResult<WriteResult>(new Unknown("late"));
     }
 
     private sealed record Link(DatacenterId Datacenter, bool IsUp) : IDatacenterLink

@@ -100,8 +100,8 @@ public sealed class RestoredKeyspaceTests
         Assert.NotEqual(Dropped, Dropped with { DroppedKeyspaces = [] });
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var serializer = services.GetRequiredService<Serializer<RingSnapshot>>();
-        var bytes = serializer.SerializeToArray(Dropped);
-        var received = serializer.Deserialize(bytes);
+        var received = serializer.Deserialize(serializer.SerializeToArray(Dropped));
+        var bytes = WriteAsRelease050(Dropped);
         Assert.Equal((Dropped, true), (received, received!.KnowsDropped));
 
         // Silos of release 0.1.0 do not send the last four fields: eight bytes before the end.
@@ -109,10 +109,17 @@ public sealed class RestoredKeyspaceTests
         Assert.Equal((Dropped.Version, false), (earlier.Version, earlier.KnowsDropped));
 
         // Later releases lack only the last. But they lose the other shards of a split, so nobody may erase by their copy of such a ring.
-        var split = serializer.SerializeToArray(Dropped.WithSplitBegun(Dropped.Keyspaces[0], Dropped.Keyspaces[0] with { ShardCount = 2 }));
+        var split = WriteAsRelease050(Dropped.WithSplitBegun(Dropped.Keyspaces[0], Dropped.Keyspaces[0] with { ShardCount = 2 }));
         Assert.True(serializer.Deserialize([.. bytes[..^3], bytes[^1]])!.KnowsDropped);
         Assert.False(serializer.Deserialize([.. split[..^3], split[^1]])!.KnowsDropped);
         Assert.True(serializer.Deserialize(split)!.KnowsDropped);
+
+        // It lacks the replaced datacenters, which follow the value true of KnowsDropped.
+        byte[] WriteAsRelease050(RingSnapshot ring)
+        {
+            var today = serializer.SerializeToArray(ring);
+            return [.. today[..(today.AsSpan().LastIndexOf<byte>([0x01, 0x03]) + 2)], today[^1]];
+        }
     }
 
     [Fact]

@@ -121,10 +121,9 @@ public sealed class SplitRuleTests
     }
 
     [Fact]
-    public void A_silent_datacenter_a_full_disk_and_an_earlier_silo_are_obstacles()
+    public void A_full_disk_and_an_earlier_silo_are_obstacles()
     {
         var silo = new SiloUsage("east/a", Guid.Empty, default, 0, null, 0) { DiskSpareBytes = 500 };
-        Assert.Equal(RejectionReason.Unavailable, SplitAdmission.FindObstacle(Orders, 0, East, default)?.Reason);
         Assert.Equal(RejectionReason.StoreFull, SplitAdmission.FindObstacle(Orders, 501, East, [silo])?.Reason);
         Assert.Null(SplitAdmission.FindObstacle(Orders, 1000, East, [silo, silo]));
         Assert.Contains("east/a", FindWith(protocol: 3)?.Detail, StringComparison.Ordinal);

@@ -11,12 +11,12 @@ internal sealed class SeatsHaveVoters(SimulatedWorld world)
 {
     private readonly Dictionary<ReplicaId, Guid> stores = [];
 
-    public void Opened(SimulatedReplica replica)
+    public void Opened(SimulatedReplica replica, ReplicaId id)
     {
         var store = replica.Disk.Identity.StoreId;
-        if (!stores.TryAdd(replica.Id, store) && stores[replica.Id] != store)
+        if (!stores.TryAdd(id, store) && stores[id] != store)
         {
-            Report($"{replica} with id {replica.Id} is on store {store}, and was on store {stores[replica.Id]}");
+            Report($"{replica} with id {id} is on store {store}, and was on store {stores[id]}");
         }
     }
 

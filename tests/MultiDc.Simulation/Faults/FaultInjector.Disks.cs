@@ -63,7 +63,7 @@ internal sealed partial class FaultInjector
     private Fault? DiskWiped()
     {
         var replica = AnyReplica();
-        if (!Survival.CanLose(replica, world))
+        if (!(world.Seats?.LateFounders?.TryLose(replica) ?? Survival.CanLose(replica, world)))
         {
             return null;
         }

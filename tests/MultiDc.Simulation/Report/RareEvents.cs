@@ -170,6 +170,21 @@ internal enum RareEvent
 
     /// <summary>A follower knew before its leader that an entry was committed.</summary>
     FollowerCommittedFirst,
+
+    /// <summary>A replica was founded after its group had committed something.</summary>
+    FoundedLate,
+
+    /// <summary>A replica was founded after another one had compacted its log.</summary>
+    FoundedAfterCompaction,
+
+    /// <summary>A replica was founded after another one had moved.</summary>
+    FoundedAfterPeerMoved,
+
+    /// <summary>A datacenter that was down when the group began came back with empty disks.</summary>
+    FounderReturnedWiped,
+
+    /// <summary>Two silos tried to found the same replica at once.</summary>
+    FoundersCompeted,
 }
 
 /// <summary>Counts them.</summary>

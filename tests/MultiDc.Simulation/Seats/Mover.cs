@@ -17,6 +17,7 @@ internal sealed class Mover(SeatedGroup group, MovesPlan plan, RunRandom random)
 
     public void Begin()
     {
+        group.LateFounders?.Begin();
         _ = RepeatAsync(() => random.Around(plan.Pause), MoveAsync);
         foreach (var datacenter in group.Descriptor.Datacenters)
         {
@@ -87,10 +88,37 @@ internal sealed class Mover(SeatedGroup group, MovesPlan plan, RunRandom random)
         foreach (var seat in group.Descriptor.Places.Where(place => place.Datacenter == datacenter)
             .Select(static place => ReplicaAddress.Of(SeatedGroup.Shard, place)))
         {
-            if (await register.GetHomeAsync(seat.ToString()) is { } home)
+            var home = await register.GetHomeAsync(seat.ToString());
+            if (group.LateFounders is not null)
+            {
+                Wake(seat, home);
+            }
+
+            if (home is not null)
             {
                 await LookAfterAsync(register, seat, home);
             }
+        }
+    }
+
+    // Silos start the replicas that the ring lists. If they disagree about the place, two of them try at once.
+    private void Wake(ReplicaAddress seat, ReplicaHome? home)
+    {
+        if (home is { Turn: 0 } && FindSiloOf(home.StoreId) is { } claimed && IsFree(claimed))
+        {
+            group.Occupy(claimed, seat);
+        }
+
+        if (home is not null || FindSilo(seat.Datacenter) is not { } first)
+        {
+            return;
+        }
+
+        group.Occupy(first, seat);
+        if (random.OneIn(3) && FindSilo(seat.Datacenter) is { } second)
+        {
+            world.RareEvents.Hit(RareEvent.FoundersCompeted);
+            group.Occupy(second, seat);
         }
     }
 

@@ -27,6 +27,12 @@ internal sealed class SeatedGroup
         ImmutableArray<DatacenterId> witnesses = [.. shape.Witnesses.Select(founder => DatacenterAt(shape.Datacenters[founder]))];
         Descriptor = new(HashRange.Full, datacenters, witnesses) { Replicas = replicas.All(static count => count == 1) ? [] : replicas };
         Keyspaces = RingSnapshot.Empty.WithKeyspace(new(Shard.Keyspace, 1, datacenters, witnesses) { Replicas = Descriptor.Replicas });
+        if (plan.HasLateFounders)
+        {
+            Keyspaces = WithoutIntroductions(Keyspaces);
+            LateFounders = new(this, world.Random.Branch(70));
+        }
+
         Ring = new(world, world.Random.Branch(6)) { LostOneIn = plan.RingLostOneIn };
         Gate = new("simulation", "", world.Metrics, TimeProvider.System, world.Logger);
         Policies.Learn(Keyspaces);
@@ -41,6 +47,9 @@ internal sealed class SeatedGroup
     public ShardDescriptor Descriptor { get; }
 
     public RingSnapshot Keyspaces { get; }
+
+    /// <summary>Null: the group was founded before the run began.</summary>
+    public LateFounders? LateFounders { get; }
 
     public RingView Policies { get; } = new(Options.Create(new MultiDcOptions()));
 
@@ -70,10 +79,12 @@ internal sealed class SeatedGroup
     public void Seat(SimulatedReplica replica) => replica.SeatedAs = replica.SeatedAs > 0 ? replica.SeatedAs : ++seatings;
 
     /// <summary>A silo begins to run a replica: one that moves there, or whose store was lost.</summary>
-    public void Occupy(SimulatedReplica silo, ReplicaAddress address)
+    public void Occupy(SimulatedReplica silo, ReplicaAddress address) =>
+        Occupy(silo, address, GroupMembers.IdOf(address.Place, silo.Disk.Identity.StoreId));
+
+    public void Occupy(SimulatedReplica silo, ReplicaAddress address, ReplicaId id)
     {
-        var id = GroupMembers.IdOf(address.Place, silo.Disk.Identity.StoreId);
-        if (!World.TryGetReplica(id, out var replica))
+        if (!World.TryGetReplica(id, out var replica) || replica.Disk != silo.Disk)
         {
             replica = new(silo.Number, $"{silos[silo.Number]}({address.Place})", silo.Datacenter)
             {
@@ -148,7 +159,11 @@ internal sealed class SeatedGroup
         foreach (var seat in Descriptor.Places.Select(static place => ReplicaAddress.Of(Shard, place)))
         {
             // The ring answers at once.
-            var home = register.GetHomeAsync(seat.ToString()).GetAwaiter().GetResult()!;
+            if (register.GetHomeAsync(seat.ToString()).GetAwaiter().GetResult() is not { } home)
+            {
+                return $"{seat} has no home";
+            }
+
             if (home.MovesTo is not null)
             {
                 return $"{seat} still moves to store {home.MovesTo}";
@@ -173,7 +188,14 @@ internal sealed class SeatedGroup
             : null;
     }
 
-    // The group was founded before the run begins, and the ring knows it.
+    // The simulated ring never forgets a home, like one with three replicas.
+    private static RingSnapshot WithoutIntroductions(RingSnapshot ring) => ring with
+    {
+        Members = [new("silo", DatacenterAt(0), 1) { Protocol = SiloTopology.Protocol }],
+        RingShard = new(ShardId.Ring.Keyspace, 1, [DatacenterAt(0), DatacenterAt(1), DatacenterAt(2)]),
+    };
+
+    // Without late founders, the group was founded before the run begins, and the ring knows it.
     private void Register()
     {
         var register = new ReplicaHomes(Ring.Now);
@@ -181,7 +203,7 @@ internal sealed class SeatedGroup
         {
             var storeId = replica.Disk.Identity.StoreId;
             register.RegisterAsync(NameOf(replica), storeId, true, static _ => Task.FromResult(true)).GetAwaiter().GetResult();
-            if (!replica.Id.IsNone)
+            if (!replica.Id.IsNone && LateFounders is null)
             {
                 Seat(replica);
                 register.ClaimAsync(replica.Address.ToString(), storeId, true, []).GetAwaiter().GetResult();

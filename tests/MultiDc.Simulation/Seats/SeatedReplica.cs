@@ -75,7 +75,11 @@ internal sealed partial class SeatedReplica
         {
             switch (await founder.TryOpenAsync(Address))
             {
+                case Opened { Replacement: null } when replica.Id != GroupMembers.IdOf(Address.Place):
+                    group.LateFounders!.Founded(replica);
+                    return null;
                 case Opened found:
+                    group.World.Checks.Seats.Opened(replica, replica.Id);
                     opened = found;
                     return (SimulatedStorage)found.Storage;
                 case TakenOver taken:

@@ -87,6 +87,9 @@ internal sealed record RunPlan
     /// </summary>
     public const ulong LastSeedWithoutColdDisks = 90_000;
 
+    /// <summary>In the 100,000,000,000 seeds after this one, the group is founded during the run. These runs are shorter.</summary>
+    public const ulong LastSeedWithoutLateFounders = 500_000_000_000;
+
     /// <summary>
     /// Most seeds after this one compact, apply and send snapshots as silos do. After <see cref="LastSeedOfTests"/>, only odd ones do.
     /// </summary>
@@ -102,6 +105,12 @@ internal sealed record RunPlan
 
     /// <summary>How long faults last; the run goes on a little after.</summary>
     public required TimeSpan SafetyPhase { get; init; }
+
+    /// <summary>The faults go on until so many operations have been answered.</summary>
+    public int LeastOperations { get; init; } = WorkloadPlan.LeastOperations;
+
+    /// <summary>And until so many faults have begun.</summary>
+    public int LeastFaults { get; init; } = FaultPlan.LeastFaults;
 
     public static RunPlan Draw(ulong seed)
     {
@@ -191,6 +200,11 @@ internal sealed record RunPlan
         plan = plan with { Disk = plan.Disk with { IsCold = isCold } };
         var hasSiloOptions = (seed is > LastSeedWithoutSiloOptions and <= LastSeedOfTests || combinesAll) && !random.Branch(60).OneIn(4);
         plan = hasSiloOptions ? plan.WithSiloOptions(random.Branch(61)) : plan;
+        if (seed is > LastSeedWithoutLateFounders and <= LastSeedWithoutLateFounders + 100_000_000_000)
+        {
+            return plan.WithLateFounders(MovesPlan.Draw(random.Branch(9)));
+        }
+
         var hasMoves = seed is > LastSeedWithoutMoves and <= LastSeedOfMoves || (seed > LastSeedOfTests && random.Branch(10).OneIn(3));
         return hasMoves ? plan.WithMoves(MovesPlan.Draw(random.Branch(9))) : plan;
     }
@@ -244,6 +258,15 @@ internal sealed record RunPlan
 
         // While replicas move, leaders live shorter. See WithoutJam.
         Node = Node with { MaxUncommittedBytes = Node.MaxAppendBytes == 1 ? 1_500 : Node.MaxUncommittedBytes },
+    };
+
+    // Only the beginning of a group differs from the other runs with moves.
+    private RunPlan WithLateFounders(MovesPlan moves) => WithMoves(moves with { HasLateFounders = true }) with
+    {
+        SafetyPhase = LateFounders.LongestAbsence + TimeSpan.FromSeconds(10),
+        Workload = Workload with { Operations = Workload.Operations / 5 },
+        LeastOperations = LeastOperations / 5,
+        LeastFaults = LeastFaults / 5,
     };
 
     // The bound that the product is told is on the difference of two clocks, which is what it is when one runs fast and the other slow.

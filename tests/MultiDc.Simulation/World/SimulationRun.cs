@@ -95,8 +95,8 @@ internal sealed class SimulationRun(ulong seed, TextWriter? conversation = null)
 
         // Long faults may have kept the clients from their work: then the run goes on until it has shown what it must.
         while (world.Events.Now < world.Plan.SafetyPhase
-            || world.Answered < WorkloadPlan.LeastOperations
-            || world.Faults.Total < FaultPlan.LeastFaults)
+            || world.Answered < world.Plan.LeastOperations
+            || world.Faults.Total < world.Plan.LeastFaults)
         {
             if (world.Answered > answered)
             {

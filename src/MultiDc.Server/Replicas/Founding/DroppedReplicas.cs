@@ -14,6 +14,9 @@ internal sealed partial class DroppedReplicas(
     IReplicaStore store, ReplicaRecords records, ErasedReplicas erasures, RingView policies, ILogger<DroppedReplicas> logger)
 {
     private readonly ConcurrentDictionary<ReplicaAddress, Lazy<Task<bool>>> ending = [];
+    private readonly Lock sweeping = new();
+    private RingVersion sweptFor;
+    private Task sweep = Task.CompletedTask;
 
     /// <summary>Ends one replica. Concurrent callers share the work.</summary>
     /// <returns>
@@ -94,6 +97,37 @@ internal sealed partial class DroppedReplicas(
 
         return isDone;
     }
+
+    /// <summary>Tries once after each drop to erase what it has left behind. Concurrent callers share the work.</summary>
+    public Task MakeRoomAsync()
+    {
+        lock (sweeping)
+        {
+            var lastDrop = policies.Ring.LastDrop;
+            if (lastDrop != sweptFor)
+            {
+                sweptFor = lastDrop;
+                sweep = TrySweepAsync();
+            }
+
+            return sweep;
+        }
+    }
+
+    private async Task TrySweepAsync()
+    {
+        try
+        {
+            await SweepAsync(CancellationToken.None);
+        }
+        catch (Exception exception)
+        {
+            LogNotSwept(logger, exception.Message);
+        }
+    }
+
+    [LoggerMessage(1048, LogLevel.Debug, "Old shards are not erased before the new ones are filled: {Reason}")]
+    private static partial void LogNotSwept(ILogger logger, string reason);
 
     [LoggerMessage(1043, LogLevel.Information, "Replica {Replica}: its keyspace was dropped; its data is erased")]
     private static partial void LogErased(ILogger logger, ReplicaAddress replica);

@@ -9,18 +9,20 @@ namespace MultiDc.Server.Replicas.Founding;
 
 /// <summary>
 /// Opens replicas, and decides which store may found one. A replica that votes, forgets its vote and votes again breaks Raft. A grain that
-/// is activated over an empty store has forgotten everything. So each replica has one store as its home. Before a replica is founded, it
-/// introduces its store to the other replicas of its group. Each of them durably and permanently remembers the first store that it hears
-/// of (<see cref="Introductions"/>). The replica is founded when a majority of <em>the others</em> remember this store. Any two such
-/// majorities have a member in common, and that remembers only one store. So a wiped or different store in the same datacenter is refused,
-/// and the group continues without it. For a group of three, and always for the ring's own shard, all others must be up when it is founded,
-/// but never again.
+/// is activated over an empty store has forgotten everything. So each replica has one store as its home, and only the first home uses the
+/// founder's Raft id. For a keyspace, the register in the ring's shard grants it, once for the whole system. The home of one replica of a
+/// shard cannot become the home of another one in the same datacenter.
 /// <para>
-/// This works as long as each member has one memory. But a datacenter may have several silos, and the stores that are not the home have
-/// heard nothing. If all homes were down, these stores could found the group again, empty. So a replica's home is also registered in the
-/// ring's shard, once for the whole system. The home of one replica of a shard cannot become the home of another one in the same
-/// datacenter. For the ring's own shard there is no register yet. There, a store that has seen a ring founds nothing, unless it had begun
-/// before. If the shard has only one replica, it founds nothing even then.
+/// A keyspace's replica is founded as soon as its store is the first home, whether or not the other replicas run. Its configuration
+/// contains all of them, so to Raft a late founder is a member that was partitioned from the beginning. It reads the same configuration
+/// from the ring as the others did, because a change of replicas begins only while all replicas that stay are running.
+/// </para>
+/// <para>
+/// The ring's own shard has no register yet. Before one of its replicas is founded, it introduces its store to all the others, each of
+/// which permanently remembers the first store that it hears of (<see cref="Introductions"/>). So a wiped or different store is refused.
+/// A store that has seen a ring founds nothing, unless it had begun before. If the shard has only one replica, it founds nothing even then.
+/// Where <see cref="FoundingRule"/> says so, a keyspace's replica also introduces itself, to a majority of <em>the others</em>. Any two
+/// such majorities have a member in common, which remembers only one store.
 /// </para>
 /// <para>
 /// Replicas must also agree on which datacenters are witnesses, because replicas with different initial configurations are not one group.
@@ -254,6 +256,11 @@ internal sealed partial class ReplicaFounder(
 
     private async Task<OpenResult?> FoundAsync(ReplicaAddress replica, ShardDescriptor found)
     {
+        if (!found.NeedsIntroductions)
+        {
+            return null;
+        }
+
         var isOnlyOne = replica.Shard == ShardId.Ring && found.Places.Length == 1;
         if (isOnlyOne && await records.HasSeenRingAsync())
         {
@@ -378,6 +385,7 @@ internal sealed partial class ReplicaFounder(
                 FirstIndex = keyspace.FirstIndex,
                 IsChild = !keyspace.Ancestors.IsEmpty,
                 MayBeFounded = !keyspace.IsChangingReplicas && shard != ShardId.Ring,
+                NeedsIntroductions = shard == ShardId.Ring || FoundingRule.FindReasonForIntroductions(ring, links) is not null,
             }, null!);
     }
 

@@ -69,7 +69,8 @@ internal sealed partial class ReplicaSetChanger(
             }
         }
 
-        // A shard that is not founded yet would never be. If a change is under way, this was seen when it began.
+        // A shard that is not founded yet would never be, and a replica that is founded late would read other members from the ring than
+        // its group began with. If a change is under way, this was checked when it began.
         return present.IsChangingReplicas ? null
             : await FindWithoutLeaderAsync(present) is { } shard ? Refuse(await DescribeWithoutLeaderAsync(present, shard))
             : await FindSilentAsync(present, [.. present.Places.Intersect(after.Places)]) is { } silent

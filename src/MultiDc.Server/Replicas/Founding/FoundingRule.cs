@@ -1,0 +1,43 @@
+using MultiDc.Ring;
+using MultiDc.Routing.Links;
+
+namespace MultiDc.Server.Replicas.Founding;
+
+/// <summary>
+/// Decides whether the register of homes alone lets a store found a keyspace's replica, or whether it also needs
+/// <see cref="Introductions"/>. Pure. Both ways are safe, so silos may disagree.
+/// </summary>
+internal static class FoundingRule
+{
+    // With fewer, one store that is rolled back can make the register forget a home.
+    private const int FewestRingReplicas = 3;
+
+    /// <summary>Returns why new replicas need introductions, or null if they do not.</summary>
+    public static string? FindReasonForIntroductions(RingSnapshot ring, IDatacenterLinks links)
+    {
+        if (CountRingReplicas(ring, links) < FewestRingReplicas)
+        {
+            return $"the ring has fewer than {FewestRingReplicas} replicas";
+        }
+
+        var gate = ReleaseGate.LateFounders.Ask(ring);
+        if (gate.Earlier is { } earlier)
+        {
+            return $"{EarlierSilos.Describe(earlier, ring)} runs an earlier release";
+        }
+
+        return gate.IsYes ? null : "the ring lists no silos yet";
+    }
+
+    private static int CountRingReplicas(RingSnapshot ring, IDatacenterLinks links)
+    {
+        if (ring.RingShard is not { } own)
+        {
+            return links.FoundingDatacenters.Except(ring.AddedDatacenters.Select(static added => added.Name)).Count();
+        }
+
+        // A ring that is growing to three replicas may still have one. In a replacement, some replicas leave as others come.
+        var isOnlyGrowing = own.IsChangingReplicas && own.Places.Length == own.Changed.Places.Length;
+        return isOnlyGrowing ? 1 : own.Changed.Places.Length;
+    }
+}
