@@ -56,8 +56,9 @@ internal sealed partial class SiloUpkeep(
         {
             LogClasses(logger, global);
         }
-        else if (!services.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value.IsOnlyForStreams)
+        else if (services.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value.StreamProviders.Count == 0)
         {
+            // An application that only uses streams also calls UseMultiDcGlobalGrains, to configure the lease and the relay.
             LogNoClasses(logger);
         }
 

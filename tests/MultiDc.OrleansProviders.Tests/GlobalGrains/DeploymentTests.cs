@@ -88,6 +88,19 @@ public sealed class DeploymentTests(World world) : WorldTests(world), IAsyncLife
     }
 
     [Fact]
+    public async Task A_silo_that_has_only_streams_is_not_warned_that_no_class_is_global()
+    {
+        await StartAsync("east", static silo =>
+        {
+            World.KeepClasses(silo);
+            silo.Configure<MultiDcGlobalGrainOptions>(static options => options.StreamProviders.Add("events"));
+        });
+
+        Assert.Empty(World["east"].Log.Of(6361));
+        Assert.False(World["east"].Log.Has(6362));
+    }
+
+    [Fact]
     public async Task Clusters_that_disagree_on_a_class_warn_and_cannot_be_turned_on_until_they_agree()
     {
         var type = ShopGrains.Define("Shop", Key);
