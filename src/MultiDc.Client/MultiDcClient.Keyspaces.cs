@@ -22,16 +22,26 @@ internal sealed partial class MultiDcClient
         }
 
         var descriptor = keyspace;
+        RingSnapshot? known = null;
         if (keyspace.Datacenters.IsDefaultOrEmpty)
         {
-            // Silos choose, because only they see a replacement at once. Those of earlier releases need a list.
-            var known = await ring.RefreshAsync(cancellationToken).ConfigureAwait(false);
-            descriptor = keyspace with { Datacenters = ReleaseGate.DefaultDatacenters.Ask(known).IsYes ? [] : AllDatacenters(known) };
+            known = await ring.RefreshAsync(cancellationToken).ConfigureAwait(false);
+            var chosen = (known ?? RingSnapshot.Empty).ChooseDatacenters(keyspace.Name, AllDatacenters(known));
+            descriptor = keyspace with { Datacenters = chosen };
         }
 
-        return !descriptor.Datacenters.IsEmpty && descriptor.DescribeProblem() is { } problem
-            ? new Rejected(RejectionReason.InvalidArgument, problem)
-            : descriptor.HasRegisters ? await CreateRegistersAsync(keyspace, cancellationToken).ConfigureAwait(false)
+        if (descriptor.DescribeProblem() is { } problem)
+        {
+            return new Rejected(RejectionReason.InvalidArgument, problem);
+        }
+
+        if (ReleaseGate.DefaultDatacenters.Ask(known).IsYes)
+        {
+            // Silos choose, because only they see a replacement at once. Those of earlier releases need the list.
+            descriptor = keyspace with { Datacenters = [] };
+        }
+
+        return descriptor.HasRegisters ? await CreateRegistersAsync(keyspace, cancellationToken).ConfigureAwait(false)
             : descriptor.HasFollowerCommits ? await ChangeWithoutEarlierSilosAsync(
                 ReleaseGate.FollowerAnswers, keyspace.Name, grain => grain.DefineKeyspaceAsync(descriptor),
                 earlier => EarlierSilos.RefuseFollowerCommits(keyspace.Name, earlier),
@@ -95,8 +105,7 @@ internal sealed partial class MultiDcClient
     private ImmutableArray<DatacenterId> AllDatacenters(RingSnapshot? told)
     {
         var listed = told?.Members.Any(static member => member.Protocol == 0) == true ? told.Members : [];
-        var all = links.Datacenters.Concat(listed.Select(static member => member.Datacenter)).Distinct().Order();
-        return (told ?? RingSnapshot.Empty).WithoutReplaced(all);
+        return [.. links.Datacenters.Concat(listed.Select(static member => member.Datacenter)).Distinct().Order()];
     }
 
     public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken)

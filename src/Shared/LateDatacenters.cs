@@ -24,13 +24,17 @@ internal static class LateDatacenters
             }
         }
 
-        var late = keyspace.Datacenters.Except(views.SelectMany(static view => view.Reached)).ToArray();
+        var places = keyspace.Changed.Places;
+        var reached = views.SelectMany(static view => view.Reached).ToHashSet();
+        var late = places.Select(static place => place.Datacenter).Except(reached).ToArray();
         if (views.Count == 0 || late.Length == 0)
         {
             return null;
         }
 
-        return $"there is no answer from {string.Join(", ", late)}. The keyspace works now, and its replicas there will catch up after "
-            + "the outage";
+        var hasMajority = places.Count(place => reached.Contains(place.Datacenter)) > places.Length / 2;
+        return $"there is no answer from {string.Join(", ", late)}. " + (hasMajority
+            ? "The keyspace works now, and its replicas there will catch up after the outage"
+            : "The keyspace is unavailable until a majority of its replicas is back");
     }
 }

@@ -42,8 +42,17 @@ public sealed partial record RingSnapshot
     internal ReplacedDatacenter? FindReplaced(params IEnumerable<DatacenterId> datacenters) =>
         ReplacedDatacenters.FirstOrDefault(replaced => datacenters.Contains(replaced.Name));
 
-    internal ImmutableArray<DatacenterId> WithoutReplaced(IEnumerable<DatacenterId> datacenters) =>
-        [.. datacenters.Where(datacenter => FindReplaced(datacenter) is null)];
+    /// <summary>The datacenters of a keyspace whose creator has named none.</summary>
+    /// <param name="keyspace">Its name.</param>
+    /// <param name="all">The datacenters of the system, sorted.</param>
+    internal ImmutableArray<DatacenterId> ChooseDatacenters(string keyspace, ImmutableArray<DatacenterId> all)
+    {
+        // Applications create their keyspaces at every start, also while a replacement moves the replicas.
+        var current = WithoutReplaced(all);
+        var isAsChosenBefore = TryGetKeyspace(keyspace, out var present)
+            && (present.Datacenters.SequenceEqual(all) || present.Changed.Datacenters.SequenceEqual(current));
+        return isAsChosenBefore ? present!.Datacenters : current;
+    }
 
     /// <summary>Records a replacement. Datacenters that this one had replaced get the same successor.</summary>
     internal RingSnapshot WithReplacement(DatacenterId datacenter, DatacenterId successor) => WithReplacements(ReplacedDatacenters
@@ -60,6 +69,18 @@ public sealed partial record RingSnapshot
         ImmutableArray<ReplacedDatacenter> sorted = [.. replacements.OrderBy(static replaced => replaced.Name)];
         return sorted.SequenceEqual(ReplacedDatacenters) ? this : this with { Version = Next, ReplacedDatacenters = sorted };
     }
+
+    /// <summary>Returns the same snapshot unless new keyspaces use this datacenter in place of another one.</summary>
+    /// <exception cref="ArgumentException">They do.</exception>
+    private RingSnapshot WithNoPredecessorOf(DatacenterId datacenter) =>
+        ReplacedDatacenters.FirstOrDefault(replaced => replaced.Successor == datacenter) is not { } predecessor
+            ? this
+            : throw new ArgumentException(
+                $"datacenter '{datacenter}' has replaced '{predecessor.Name}'. Remove '{predecessor.Name}' first, or name another "
+                + $"successor with 'multidc datacenter replace {datacenter} SUCCESSOR'");
+
+    private ImmutableArray<DatacenterId> WithoutReplaced(IEnumerable<DatacenterId> datacenters) =>
+        [.. datacenters.Where(datacenter => FindReplaced(datacenter) is null)];
 
     private DatacenterId SuccessorOrSelf(DatacenterId datacenter) => FindReplaced(datacenter)?.Successor ?? datacenter;
 }

@@ -323,7 +323,7 @@ public sealed partial record RingSnapshot(
 
         var there = AllGroups.Where(keyspace => keyspace.Datacenters.Contains(datacenter)).Select(static keyspace => $"'{keyspace.Name}'").ToArray();
         return there.Length == 0
-            ? WithNothingDroppedIn(datacenter).WithoutReplacementsOf(datacenter) with
+            ? WithNothingDroppedIn(datacenter).WithNoPredecessorOf(datacenter).WithoutReplacementsOf(datacenter) with
             {
                 Version = Next,
                 AddedDatacenters = AddedDatacenters.RemoveAll(added => added == present),

@@ -313,7 +313,8 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
     public void DatacenterReplaced(DatacenterId datacenter, DatacenterId successor, OperatorReply reply) => Operated(reply, reply.HasChanged
         ? $"all replicas move from datacenter {datacenter} to {successor}: see 'multidc keyspace list'. When {datacenter} has none, remove "
             + $"it with 'multidc datacenter remove {datacenter}'"
-        : $"datacenter {datacenter} has no replicas, or they are already moving, so no move was started");
+        : $"datacenter {datacenter} has no replicas, or they are already moving, so no move was started. It counts as replaced, so new "
+            + "keyspaces get no replicas there");
 
     public void DatacenterRemoved(DatacenterId datacenter, OperatorReply reply) =>
         Operated(reply, $"datacenter {datacenter} is removed. Stop its silos, if they still run");

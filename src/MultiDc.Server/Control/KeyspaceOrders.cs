@@ -91,15 +91,8 @@ internal sealed partial class KeyspaceOrders(
     // The choice never depends on which datacenters respond.
     private ImmutableArray<DatacenterId> ChooseDatacenters(KeyspaceDescriptor keyspace, RingSnapshot ring)
     {
-        var all = system.List(ring);
-        if (ring.TryGetKeyspace(keyspace.Name, out var present) && present.Datacenters.SequenceEqual(all))
-        {
-            // Applications create their keyspaces at every start, also while a replacement moves the replicas.
-            return all;
-        }
-
         // Three acceptors survive the loss of one. With fewer, the witnesses stay in, and the refusal says why they cannot.
-        var current = ring.WithoutReplaced(all);
+        var current = ring.ChooseDatacenters(keyspace.Name, system.List(ring));
         var withData = current.RemoveAll(links.Witnesses.Contains);
         return keyspace.HasRegisters && withData.Length >= 3 ? withData : current;
     }

@@ -42,8 +42,12 @@ internal sealed class ReplicaOrders(
                 $"there is no datacenter '{unknown}'; there are {string.Join(", ", links.Datacenters.Order())}. "
                 + "Add a new one first, with 'multidc datacenter add'")))
             : OrderAsync(
-                null, keyspace => Move(keyspace, datacenter, successor), ring => ring.WithReplacement(datacenter, successor),
+                null, keyspace => Move(keyspace, datacenter, successor), ring => RecordReplacement(ring, datacenter, successor),
                 next => change(now => next(now.WithNothingDroppedIn(datacenter).WithNoAcceptorsIn(datacenter, successor))));
+
+    // The first successor has got the replicas, so a repeated order with a mistyped one must not redirect new keyspaces.
+    private static RingSnapshot RecordReplacement(RingSnapshot ring, DatacenterId datacenter, DatacenterId successor) =>
+        ring.FindReplaced(datacenter) is null ? ring.WithReplacement(datacenter, successor) : ring;
 
     private static Dictionary<DatacenterId, int> Move(KeyspaceDescriptor keyspace, DatacenterId datacenter, DatacenterId successor)
     {

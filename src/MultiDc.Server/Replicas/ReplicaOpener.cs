@@ -26,10 +26,12 @@ internal sealed class ReplicaOpener(
             founder.StandDown(activation.Address);
         }
 
-        if (result is Opened { Descriptor.IsChild: true })
+        if (result is Opened { Descriptor.IsChild: true, Storage.Recovered: { Entries.Count: 0 } stored } opened
+            && stored.Snapshot.LastIncluded.Index.Value <= opened.Descriptor.FirstIndex)
         {
             // A silo that was down during a split still has the old shards, and nobody has checked that it has room for both.
-            await drops.MakeRoomAsync();
+            await drops.MakeRoomAsync().WaitAsync(activation.Closing)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 
         return result;

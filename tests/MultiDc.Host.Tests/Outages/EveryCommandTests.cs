@@ -37,7 +37,7 @@ public sealed class EveryCommandTests
         new("bench put --clients 1 --keys 4 --warm-up 0 --seconds 1"),
         new("whoami", Says: "admin"),
         new("status", Says: "not safe"),
-        new("doctor", 1, "dc3"),
+        new("doctor", 8, "dc3"),
         new("keyspace create consul --shards 1", Says: "its replicas there will catch up"),
         new("services"),
         new("keyspace create flags --registers"),
@@ -108,6 +108,7 @@ public sealed class EveryCommandTests
 
     [Fact]
     [Trait("Tier", "system")]
+    [Trait("Group", "operations")]
     public async Task Every_command_works_while_a_datacenter_is_down_or_says_why_it_needs_it()
     {
         await using var system = new OutageSystem(usesPostgres: false);
@@ -121,8 +122,8 @@ public sealed class EveryCommandTests
         foreach (var one in Cases)
         {
             var line = one.Line.Replace("{dc4}", system.GatewayOf("dc4")).Replace("{token}", token);
-            var result = await RunAsync(system, new Case(line).Arguments);
-            if (result.ExitCode != one.ExitCode || !(result.Out + result.Error).Contains(one.Says))
+            var result = await RunAsync(system, one with { Line = line });
+            if (!one.Matches(result))
             {
                 wrong.Add($"multidc {one.Line}: {result}");
             }
@@ -136,15 +137,17 @@ public sealed class EveryCommandTests
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
     }
 
-    private static async Task<CommandResult> RunAsync(OutageSystem system, string[] arguments)
+    private static async Task<CommandResult> RunAsync(OutageSystem system, Case one)
     {
+        var arguments = one.Arguments;
         if (arguments is ["datacenter", "add" or "replace", ..] or [.., "dc1,dc2,dc4"])
         {
             // These are refused until the new datacenter has started and joined.
             return await system.RunUntilDoneAsync(arguments);
         }
 
-        var result = system.TryAsync(arguments);
+        // An election can make a command fail at first.
+        var result = system.RunUntilAsync(ended => ended.ExitCode != OutageSystem.Unavailable || one.Matches(ended), arguments);
         while (arguments[0] == "watch" && !result.IsCompleted)
         {
             await system.RunAsync("put", "ticker", "tick");
@@ -176,5 +179,7 @@ public sealed class EveryCommandTests
     private sealed record Case(string Line, int ExitCode = 0, string Says = "")
     {
         public string[] Arguments => Line.Split(Line.Contains('|') ? '|' : ' ');
+
+        public bool Matches(CommandResult result) => result.ExitCode == ExitCode && (result.Out + result.Error).Contains(Says);
     }
 }

@@ -9,6 +9,7 @@ namespace MultiDc.Host.Tests.Outages;
 internal sealed class OutageSystem(bool usesPostgres) : IAsyncDisposable
 {
     public const string Newcomer = "dc4";
+    public const int Unavailable = 5;
 
     private const string Key = "0123456789abcdef0123456789abcdef";
 
@@ -54,13 +55,12 @@ internal sealed class OutageSystem(bool usesPostgres) : IAsyncDisposable
         running[datacenter] = new TestProcess(TestProcess.Dotnet, arguments) { Folder = folder.Path, Limit = 5 * Limit }.Start();
     }
 
-    /// <summary>Kills a datacenter, and waits until the others have noticed and have elected leaders.</summary>
+    /// <summary>Kills a datacenter, and waits until the others have noticed.</summary>
     public async Task KillAsync(string datacenter)
     {
         running.Remove(datacenter, out var silo);
         await silo!.DisposeAsync();
         await RunUntilAsync(result => result.Error.Contains($"no silo of datacenter {datacenter} answers"), "balance", datacenter);
-        await RunUntilDoneAsync("status", "--wait", "leaders");
     }
 
     /// <summary>Runs a command as the administrator, who knows the gateways of the first three datacenters.</summary>
@@ -78,9 +78,10 @@ internal sealed class OutageSystem(bool usesPostgres) : IAsyncDisposable
         return new(exitCode, output, error);
     }
 
+    /// <summary>Retries while nothing has happened because the system is unavailable, as it is during an election.</summary>
     public async Task<CommandResult> RunAsync(params string[] command)
     {
-        var result = await TryAsync(command);
+        var result = await RunUntilAsync(static result => result.ExitCode != Unavailable, command);
         Assert.True(result.ExitCode == 0, $"'multidc {string.Join(' ', command)}' failed: {result}\n{Logs()}");
         return result;
     }

@@ -28,6 +28,10 @@ internal sealed class LateFounderOperator(LateFounderWorld world, Random random)
         {
             Create();
         }
+        else if (keyspace.IsChangingReplicas && random.Next(4) == 0)
+        {
+            await OrderAsync(keyspace.Datacenters.ToDictionary(static datacenter => datacenter, static _ => 1));
+        }
         else if (keyspace.IsChangingReplicas)
         {
             await FinishChangeAsync(keyspace);
@@ -76,9 +80,19 @@ internal sealed class LateFounderOperator(LateFounderWorld world, Random random)
             replicas[keyspace.Datacenters[random.Next(keyspace.Datacenters.Length)]] = 0;
         }
 
-        var changer = new ReplicaSetChanger(null!, Links, TestGate.Open, new FakeTimeProvider(), NullLogger<ReplicaSetChanger>.Instance);
-        var isLargeEnough = keyspace.Datacenters.Length + replicas.Sum(static at => at.Value == 0 ? -1 : 1) >= 3;
-        if (isLargeEnough && await changer.FindObstacleAsync(world.Ring, Name, replicas) is null)
+        if (keyspace.Datacenters.Length + replicas.Sum(static at => at.Value == 0 ? -1 : 1) >= 3)
+        {
+            await OrderAsync(replicas);
+        }
+    }
+
+    private async Task OrderAsync(Dictionary<DatacenterId, int> replicas)
+    {
+        var changer = new ReplicaSetChanger(null!, Links, TestGate.Open, new FakeTimeProvider(), NullLogger<ReplicaSetChanger>.Instance)
+        {
+            Register = new(world.Records),
+        };
+        if (await changer.FindObstacleAsync(world.Ring, Name, replicas) is null)
         {
             world.Write(world.Ring.WithReplicas(Name, replicas));
         }

@@ -36,11 +36,13 @@ public sealed class AttendanceTests
         var keyspace = KeyspaceOf([1, 1, 1]);
         var today = RingOf(SiloTopology.Protocol);
         var small = new KeyspaceDescriptor(ShardId.Ring.Keyspace, 1, [Three[1]]);
+        var grown = today.WithDatacenter(new(Three[0], ["dc0:30000"])).WithDatacenter(new(Three[2], ["dc2:30000"]));
         var growing = small.WithReplicas(Three.ToDictionary(static datacenter => datacenter, static _ => 1));
 
         Assert.Equal(Beginning + "silo s of datacenter dc0 runs an earlier release", Find(keyspace, RingOf(protocol: 5)));
         Assert.Equal(Beginning + "the ring has fewer than 3 replicas", Find(keyspace, today with { RingShard = small }));
-        Assert.Equal(Beginning + "the ring has fewer than 3 replicas", Find(keyspace, today with { RingShard = growing }));
+        Assert.Equal(Beginning + "the ring has fewer than 3 replicas", Find(keyspace, grown with { RingShard = growing }));
+        Assert.Null(Find(keyspace, today with { RingShard = growing }));
         Assert.Contains("'multidc datacenter remove dc0'", Find(keyspace, RingOf(protocol: 5).WithReplacement(Three[0], new("dc3"))));
     }
 

@@ -42,6 +42,11 @@ public sealed class ReplacementRingTests
         Assert.Empty(Replaced.WithDatacenter(new(C, ["c:30000"])).WithoutDatacenter(C).ReplacedDatacenters);
 
     [Fact]
+    public void A_successor_cannot_be_removed_while_new_keyspaces_would_go_there() => Assert.Contains(
+        "'d' has replaced 'c'",
+        Assert.Throws<ArgumentException>(static () => Replaced.WithDatacenter(new(D, ["d:30000"])).WithoutDatacenter(D)).Message);
+
+    [Fact]
     public void The_replicas_and_leaders_of_a_backup_move_to_the_successor()
     {
         var saved = new KeyspaceDescriptor("orders", 1, [A, B, C]) { Replicas = [2, 1, 2], PreferredLeaders = [C, A] };

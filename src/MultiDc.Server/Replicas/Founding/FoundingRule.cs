@@ -31,13 +31,14 @@ internal static class FoundingRule
 
     private static int CountRingReplicas(RingSnapshot ring, IDatacenterLinks links)
     {
+        var founding = links.FoundingDatacenters.Except(ring.AddedDatacenters.Select(static added => added.Name)).ToArray();
         if (ring.RingShard is not { } own)
         {
-            return links.FoundingDatacenters.Except(ring.AddedDatacenters.Select(static added => added.Name)).Count();
+            return founding.Length;
         }
 
-        // A ring that is growing to three replicas may still have one. In a replacement, some replicas leave as others come.
+        // While the ring only grows, it does not say which replicas have a vote yet. Those with which the system began usually do.
         var isOnlyGrowing = own.IsChangingReplicas && own.Places.Length == own.Changed.Places.Length;
-        return isOnlyGrowing ? 1 : own.Changed.Places.Length;
+        return isOnlyGrowing ? own.Datacenters.Intersect(founding).Count() : own.Changed.Places.Length;
     }
 }

@@ -20,6 +20,9 @@ internal sealed partial class ReplicaSetChanger(
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan StepPatience = TimeSpan.FromSeconds(8);
 
+    /// <summary>The register of homes.</summary>
+    public ReplicaHomes Register { get => field ?? shards.GetRegister(Patience); init; }
+
     /// <summary>Describes why a keyspace cannot get other replicas now. Null if it can.</summary>
     /// <param name="ring">The ring, as its shard has it.</param>
     /// <param name="name">The keyspace.</param>
@@ -70,9 +73,13 @@ internal sealed partial class ReplicaSetChanger(
         }
 
         // A shard that is not founded yet would never be, and a replica that is founded late would read other members from the ring than
-        // its group began with. If a change is under way, this was checked when it began.
-        return present.IsChangingReplicas ? null
-            : await FindWithoutLeaderAsync(present) is { } shard ? Refuse(await DescribeWithoutLeaderAsync(present, shard))
+        // its group began with. If a change is under way, this was checked when it began, except for the replicas that were to leave.
+        if (present.IsChangingReplicas)
+        {
+            return await FindHomelessAsync(present, [.. present.Places.Except(present.Changed.Places).Intersect(after.Places)]);
+        }
+
+        return await FindWithoutLeaderAsync(present) is { } shard ? Refuse(await DescribeWithoutLeaderAsync(present, shard))
             : await FindSilentAsync(present, [.. present.Places.Intersect(after.Places)]) is { } silent
                 ? Refuse($"replica {silent} does not run. All replicas that the keyspace keeps must run when the others begin to change")
             : null;
@@ -188,7 +195,7 @@ internal sealed partial class ReplicaSetChanger(
                 {
                     if (!reply.Missing.IsDefaultOrEmpty)
                     {
-                        await shards.GetRegister(Patience).LetJoinAgainAsync(reply.Missing);
+                        await Register.LetJoinAgainAsync(reply.Missing);
                     }
 
                     return (shard, reply.Outcome == JoinOutcome.Settled ? null : reply.Detail);
@@ -218,6 +225,30 @@ internal sealed partial class ReplicaSetChanger(
         }
 
         return true;
+    }
+
+    private async Task<Rejected?> FindHomelessAsync(KeyspaceDescriptor keyspace, ImmutableArray<ReplicaPlace> places)
+    {
+        var replicas = from number in Enumerable.Range(0, keyspace.ShardCount)
+                       from place in places
+                       select ReplicaAddress.Of(keyspace.ShardAt(number), place);
+        try
+        {
+            foreach (var some in replicas.Chunk(AtOnce))
+            {
+                var homes = await Task.WhenAll(some.Select(replica => Register.GetHomeAsync(replica.ToString())));
+                if (Array.IndexOf(homes, null) is >= 0 and var at)
+                {
+                    return Refuse($"replica {some[at]} has never started, so it cannot be kept. Let the current change finish first");
+                }
+            }
+
+            return null;
+        }
+        catch (RingUnavailableException exception)
+        {
+            return new(RejectionReason.Unavailable, exception.Message);
+        }
     }
 
     private async Task<ShardId?> FindWithoutLeaderAsync(KeyspaceDescriptor keyspace)
