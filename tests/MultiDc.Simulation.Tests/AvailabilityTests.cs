@@ -36,7 +36,11 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(6000017)] // A degraded follower makes its leader throttle the healthy datacenters.
     [InlineData(6001093)] // A pause near the threshold degrades a silo only the first time.
     [InlineData(7000903)] // With leader leases, followers wait for their whole election timer after the promise.
+    [InlineData(20270104109)] // A witness leaves a lossy leader, although the only successor is behind.
+    [InlineData(20270104155)] // TCP's backoff turns a flapping link into one long silence.
     [InlineData(20270105045)] // On slow disks, the leader rejects a light load as an overload.
+    [InlineData(20270105413)] // The stalls of a relay's link overlap, and count as one.
+    [InlineData(20270105444)] // A recovering silo writes nothing while its disk hangs again.
     public async Task A_seed_that_once_failed_finds_no_violation(long seed) =>
         Assert.StartsWith("no violation", await world.RunAsync(["run", "--seed", $"{seed}"]), StringComparison.Ordinal);
 

@@ -10,33 +10,47 @@ internal sealed class LinkStalls
 {
     public static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long a link must answer again after a single long silence.</summary>
+    public static readonly TimeSpan Probation = TimeSpan.FromSeconds(5);
+
     // TCP waits at least 200 ms before it retransmits.
     private static readonly TimeSpan Stall = TimeSpan.FromMilliseconds(180);
 
+    // TCP doubles that wait each time, which can turn many short cuts into one silence.
+    private static readonly TimeSpan LongSilence = TimeSpan.FromSeconds(1);
+
     private TimeSpan? lastAt;
-    private long frequentUntilTicks = long.MinValue;
+    private long unsteadyUntilTicks = long.MinValue;
 
     /// <summary>Lets callers skip the clock for a link that has always been steady.</summary>
-    public bool WereEverFrequent => Volatile.Read(ref frequentUntilTicks) != long.MinValue;
+    public bool WasEverUnsteady => Volatile.Read(ref unsteadyUntilTicks) != long.MinValue;
 
-    /// <summary>True if the link has stalled twice recently. A single outage or restart does not count.</summary>
-    public bool AreFrequent(TimeSpan now) => now.Ticks < Volatile.Read(ref frequentUntilTicks);
+    /// <summary>True if the link has stalled twice recently, or has just come back from a long silence.</summary>
+    public bool IsUnsteady(TimeSpan now) => now.Ticks < Volatile.Read(ref unsteadyUntilTicks);
 
     /// <param name="silence">How long the link was silent after a ping.</param>
     /// <param name="usual">Its usual round trip. Within one site, a stall comes from a busy process, which no other route avoids.</param>
     /// <param name="now">The time.</param>
     public void NoteAnswer(TimeSpan silence, TimeSpan? usual, TimeSpan now)
     {
+        // Several pings may have waited for the same stall, so only the time since its end counts.
+        if (now - lastAt is { } sinceLast && sinceLast < silence)
+        {
+            silence = sinceLast;
+        }
+
         if (usual is null || BulkLimits.IsNear(usual) || silence < usual + Stall)
         {
             return;
         }
 
-        // Several pings may have waited for the same stall.
-        var begunAt = now - silence;
-        if (begunAt >= lastAt && begunAt - lastAt < Memory)
+        if (now - silence - lastAt < Memory)
         {
-            Volatile.Write(ref frequentUntilTicks, (now + Memory).Ticks);
+            Volatile.Write(ref unsteadyUntilTicks, (now + Memory).Ticks);
+        }
+        else if (silence >= LongSilence)
+        {
+            Volatile.Write(ref unsteadyUntilTicks, (now + Probation).Ticks);
         }
 
         lastAt = now;

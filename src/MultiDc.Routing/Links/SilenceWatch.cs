@@ -23,7 +23,7 @@ internal sealed class SilenceWatch(TimeProvider time)
     }
 
     /// <inheritdoc cref="IDatacenterLink.IsSteady"/>
-    public bool IsSteady => !stalls.WereEverFrequent || !stalls.AreFrequent(Now);
+    public bool IsSteady => !stalls.WasEverUnsteady || !stalls.IsUnsteady(Now);
 
     private TimeSpan Now => time.GetElapsedTime(startedAt);
 

@@ -24,6 +24,10 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     private int pauseTimeouts;
     private long ticksSinceAttempt;
     private int ticksUnderDegradedLeader;
+    private bool wasLastLeader;
+
+    // The leader's commit index when it last sent entries.
+    private LogIndex? appendedCommit;
 
     /// <summary>The number of ticks that bring nothing to do here.</summary>
     public int UneventfulTicks =>
@@ -34,6 +38,27 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     private bool IsRetry => pauseTimeouts > 0 && TimeoutsSinceAttempt < 2 * LongestPauseTimeouts;
 
     private bool MayAttempt => TimeoutsSinceAttempt >= pauseTimeouts;
+
+    private bool HasOneSuccessor => node.Configuration.Voters.Length - node.Configuration.Witnesses.Length == 2;
+
+    // A witness is sent uncommitted entries only while it stands in for a full voter, and then refuses to elect that voter. Leaving the
+    // leader would stop both the writes and the catching up, so only a handover can help.
+    private bool IsOnlySuccessorBehind =>
+        HasOneSuccessor
+        && (node.Configuration.IsWitness(node.Id) ? node.LastEntry.Index > appendedCommit : node.LastEntry.Index < appendedCommit);
+
+    /// <summary>Call this for every message, before <see cref="Ignores"/>.</summary>
+    public void Hear(RaftMessage message)
+    {
+        if (message is AppendRequest { Entries.IsEmpty: false } append && append.Term >= node.Term)
+        {
+            appendedCommit = append.Commit;
+            if (ignoredTicksLeft > 0 && IsOnlySuccessorBehind)
+            {
+                ignoredTicksLeft = 0;
+            }
+        }
+    }
 
     /// <summary>
     /// True if the message must be dropped. With leader leases, each answered heartbeat renews the follower's promise not to vote, so the
@@ -50,7 +75,10 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         }
 
         var own = suspicions.Fitness;
-        node.CampaignsLast = own != Fitness.Healthy;
+        wasLastLeader = node.Leader.IsNone ? wasLastLeader : node.Leader == node.Id;
+
+        // A leader steps down only after an election timeout. If its only successor has not won by the next one, it is probably behind.
+        node.CampaignsLast = own != Fitness.Healthy && !(wasLastLeader && HasOneSuccessor);
         ticksSinceAttempt += ticks;
         ignoredTicksLeft = Math.Max(0, ignoredTicksLeft - ticks);
         lagging.CountTicks(ticks);
@@ -96,12 +124,13 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
 
         var isLeaderDegraded = members.Of(node.Leader) == Fitness.Degraded && !suspicions.IsDegraded;
         ticksUnderDegradedLeader = isLeaderDegraded ? ticksUnderDegradedLeader + ticks : 0;
+        var isLeaderSlow = ticksUnderDegradedLeader > setup.Node.ElectionTimeoutTicks || suspicions.IsCongested(datacenter);
         if (node.TicksUntilLeaderIsLate == 0 && (isLeaderDegraded || suspicions.IsSuspected(datacenter)))
         {
             PumpLog.Suspected(setup.Logger, setup.Sender.Address, datacenter);
             node.ForgetLeader();
         }
-        else if (MayAttempt && (ticksUnderDegradedLeader > setup.Node.ElectionTimeoutTicks || suspicions.IsCongested(datacenter)))
+        else if (isLeaderSlow && MayAttempt && !IsOnlySuccessorBehind)
         {
             // The handover has failed, or it would wait in the same queue as everything else.
             LeaveSlowLeader(datacenter);

@@ -104,6 +104,7 @@ internal sealed partial class PumpLoop
     private void TakeMessage(RaftMessage message)
     {
         ObserveTime();
+        suspicion.Hear(message);
         if (suspicion.Ignores(message) || (message is SnapshotRequest snapshot && !Arrivals.TakeWithoutState(snapshot)))
         {
             return;

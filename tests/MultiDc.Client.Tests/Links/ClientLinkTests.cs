@@ -63,8 +63,29 @@ public sealed class ClientLinkTests
         var later = TimeSpan.FromSeconds(1 + secondsBetween);
         stalls.NoteAnswer(silence, TimeSpan.FromMilliseconds(usualMs), TimeSpan.FromSeconds(1));
         stalls.NoteAnswer(silence, TimeSpan.FromMilliseconds(usualMs), later);
-        Assert.Equal(isSteady, !stalls.AreFrequent(later));
-        Assert.False(stalls.AreFrequent(later + LinkStalls.Memory));
+        Assert.Equal(isSteady, !stalls.IsUnsteady(later));
+        Assert.False(stalls.IsUnsteady(later + LinkStalls.Memory));
+    }
+
+    [Fact]
+    public void A_second_stall_counts_although_its_ping_was_sent_during_the_first()
+    {
+        var stalls = new LinkStalls();
+        stalls.NoteAnswer(TimeSpan.FromMilliseconds(500), TimeSpan.FromMilliseconds(30), TimeSpan.FromSeconds(1));
+        stalls.NoteAnswer(TimeSpan.FromMilliseconds(600), TimeSpan.FromMilliseconds(30), TimeSpan.FromSeconds(1.5));
+        Assert.True(stalls.IsUnsteady(TimeSpan.FromSeconds(30)));
+    }
+
+    [Theory]
+    [InlineData(900, false)]
+    [InlineData(1000, true)]
+    public void A_single_long_silence_makes_a_link_unsteady_for_a_short_time(int silenceMs, bool isUnsteady)
+    {
+        var stalls = new LinkStalls();
+        var now = TimeSpan.FromSeconds(10);
+        stalls.NoteAnswer(TimeSpan.FromMilliseconds(silenceMs), TimeSpan.FromMilliseconds(30), now);
+        Assert.Equal(isUnsteady, stalls.IsUnsteady(now + TimeSpan.FromSeconds(4)));
+        Assert.False(stalls.IsUnsteady(now + LinkStalls.Probation));
     }
 
     private IDatacenterLink Link(IDatacenterLink? way) =>

@@ -262,6 +262,36 @@ public sealed class HealthMonitorTests
     }
 
     [Fact]
+    public void A_recovering_silo_probes_its_idle_store_until_its_probation_ends()
+    {
+        var silos = new MonitoredSilos();
+        silos["a"].FlushMs = 600;
+        silos.Run(3);
+        silos["a"].FlushMs = 2;
+        Assert.NotEqual(0, CountProbesAfter(20));
+        Assert.Equal(0, CountProbesAfter(20));
+
+        int CountProbesAfter(int seconds)
+        {
+            silos.Run(seconds);
+            silos["a"].Probes = 0;
+            silos.Run(1);
+            return silos["a"].Probes;
+        }
+    }
+
+    [Theory]
+    [InlineData("b1", false)]
+    [InlineData("b1 b2", true)]
+    public void The_link_to_a_datacenter_is_unsteady_while_all_its_silos_are_silent(string silent, bool isUnsteady)
+    {
+        var silos = new MonitoredSilos("a b1 b2 c") { Delay = (_, to) => silent.Contains(to) ? null : 0 };
+        silos.Run(1.5);
+        Assert.Equal(isUnsteady, silos["a"].Monitor.IsUnsteady(new("b")));
+        Assert.False(silos["a"].Monitor.IsUnsteady(new("c")));
+    }
+
+    [Fact]
     public void With_the_actions_turned_off_the_verdict_is_only_reported()
     {
         var silos = new MonitoredSilos(avoids: false);

@@ -9,6 +9,7 @@ public sealed class LeaderSuspicionTests
 {
     private const int Timeout = 30;
     private static readonly RaftNodeOptions Node = PumpGroup.PlainNode with { ElectionTimeoutTicks = Timeout };
+    private static readonly RaftNodeOptions LeasingNode = Node with { Lease = new() { TickNanoseconds = 50_000_000 } };
 
     [Theory]
     [InlineData(true)]
@@ -138,12 +139,58 @@ public sealed class LeaderSuspicionTests
         Assert.Equal(isDegraded, write.IsCompleted);
     }
 
+    [Fact]
+    public void A_witness_that_stands_in_for_the_only_successor_keeps_following_a_degraded_leader()
+    {
+        using var group = new PumpGroup(nodeOptions: LeasingNode, witnesses: 1, hasSuspicions: true);
+        var leader = group.ElectLeader();
+        var term = leader.Pump!.Status.Term;
+        CommitWithoutSuccessor(group);
+        leader.Suspicions.Fitness = Fitness.Degraded;
+        group.Tick(6 * Timeout);
+        Assert.Equal((term, leader.Address.Place), (leader.Pump.Status.Term, leader.Pump.Status.Leader));
+    }
+
+    [Fact]
+    public void The_only_successor_stops_ignoring_a_slow_leader_when_it_lacks_committed_entries()
+    {
+        using var group = new PumpGroup(nodeOptions: LeasingNode, witnesses: 1, hasSuspicions: true);
+        var leader = group.ElectLeader();
+        var session = group.OpenSession(leader);
+        var successor = group.Followers[0];
+        successor.Suspicions.Congested.Add(leader.Address.Datacenter);
+        group.Tick(Timeout + 5);
+        group.Put(leader, session, 1, "k", "v");
+        group.Put(leader, session, 2, "k", "v");
+        group.Tick(Timeout / 2);
+        Assert.Equal(leader.Pump!.Status.Last, successor.Pump!.Status.Last);
+    }
+
+    [Fact]
+    public void A_degraded_leader_that_has_stepped_down_does_not_wait_longer_for_its_only_successor()
+    {
+        using var group = new PumpGroup(nodeOptions: Node, witnesses: 1, hasSuspicions: true);
+        var leader = group.ElectLeader();
+        CommitWithoutSuccessor(group);
+        leader.Suspicions.Fitness = Fitness.Degraded;
+        group.Network.CutOff.Add(leader.Address.Datacenter);
+        for (var i = 0; i < 3 * Timeout && leader.Pump!.Status.Leader is not null; i++)
+        {
+            group.Tick(1);
+        }
+
+        Assert.Null(leader.Pump!.Status.Leader);
+        group.Network.CutOff.Remove(leader.Address.Datacenter);
+        group.Tick((2 * Timeout) - 1);
+        Assert.Equal(leader.Address.Place, leader.Pump.Status.Leader);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void Followers_replace_a_leader_behind_a_congested_network_without_its_help(bool hasLeases)
     {
-        using var group = NewGroup(hasLeases ? Node with { Lease = new() { TickNanoseconds = 50_000_000 } } : Node);
+        using var group = NewGroup(hasLeases ? LeasingNode : Node);
         var leader = group.ElectLeader();
         var followers = group.Followers;
         Array.ForEach(followers, follower => follower.Suspicions.Congested.Add(leader.Address.Datacenter));
@@ -160,7 +207,7 @@ public sealed class LeaderSuspicionTests
     [Fact]
     public void Followers_that_give_leases_keep_their_promise()
     {
-        using var group = NewGroup(Node with { Lease = new() { TickNanoseconds = 50_000_000 } });
+        using var group = NewGroup(LeasingNode);
         var leader = group.ElectLeader();
         Suspect(group.Followers, leader);
         group.Network.CutOff.Add(leader.Address.Datacenter);
@@ -216,6 +263,15 @@ public sealed class LeaderSuspicionTests
 
     private static PumpGroup NewGroup(RaftNodeOptions node, ReplicaPumpOptions? options = null) =>
         new(nodeOptions: node, options: options, hasSuspicions: true);
+
+    private static void CommitWithoutSuccessor(PumpGroup group)
+    {
+        var leader = group.Leader;
+        var session = group.OpenSession(leader);
+        group.Network.CutOff.Add(group.Followers[0].Address.Datacenter);
+        group.Tick(2 * Timeout);
+        Assert.IsType<Applied>(group.Put(leader, session, 1, "k", "v"));
+    }
 
     private static void Suspect(Replica[] by, Replica suspected) =>
         Array.ForEach(by, replica => replica.Suspicions.Suspected.Add(suspected.Address.Datacenter));

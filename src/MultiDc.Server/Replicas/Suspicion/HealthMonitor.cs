@@ -57,12 +57,15 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
 
     public bool IsCongested(DatacenterId datacenter) => congested.Contains(datacenter);
 
-    /// <summary>True if the link to a silo of another datacenter has stalled repeatedly.</summary>
+    /// <summary>True if the link to a silo of another datacenter has stalled recently, or if none of its silos answers now.</summary>
     public bool IsUnsteady(DatacenterId datacenter)
     {
         lock (gate)
         {
-            return peers.Exists(watch => watch.Peer.Datacenter == datacenter && watch.Stalls.AreFrequent(tickedAt!.Value));
+            var now = tickedAt.GetValueOrDefault();
+            var silos = peers.FindAll(watch => watch.Peer.Datacenter == datacenter);
+            var isSilent = silos.Count > 0 && silos.TrueForAll(silo => silo.HasFallenSilent(now));
+            return isSilent || silos.Exists(silo => silo.Stalls.IsUnsteady(now));
         }
     }
 
@@ -90,7 +93,9 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
             var wasOverloaded = state.IsOverloaded;
             var answering = peers.FindAll(peer => peer.HasAnsweredRecently(now));
             Judge(answering, store, now);
-            var isComparing = answering.Exists(peer => report.IsSlow || peer.Report is { IsSlow: true });
+
+            // A recovering silo has no leaders and so writes little. Without probes, it could miss a relapse.
+            var isComparing = answering.Exists(peer => report.IsSlow || state.Verdict is not null || peer.Report is { IsSlow: true });
             var hasChanged = before?.IsRecovering != state.Verdict?.IsRecovering && state.Verdict is not { IsRecovering: true };
             hasChanged |= wasOverloaded && !state.IsOverloaded;
             return new(pings, isComparing && store.Idle >= ProbeAfterIdle, hasChanged && settings.Options.AvoidDegradedSilos, newlyLate);
