@@ -40,6 +40,9 @@ internal sealed class CatchUpPace(double harshSeconds = 600)
     // On a narrow link, a follower falls behind in a burst and catches up afterwards. A limit would only halve the burst's throughput.
     private const double FarBehindSeconds = 120;
 
+    // Half of a lower speed is not enough for a few small writes a second, so a limit would cause an outage over a small backlog.
+    private const double TrickleBytesPerSecond = 8_000;
+
     // A follower of this speed is sound. After an absence it gets its limit, however much the writers want.
     private const double SoundBytesPerSecond = 1_000_000;
 
@@ -173,7 +176,7 @@ internal sealed class CatchUpPace(double harshSeconds = 600)
     private double? LimitForLog(double fullness, double roomBytes)
     {
         var isNear = last.LogBytes <= CaughtUpBytes;
-        var isFar = last.LogBytes >= Math.Min(FarBehindBytes, FarBehindSeconds * speed);
+        var isFar = last.LogBytes >= FarBehindBytes || (speed >= TrickleBytesPerSecond && last.LogBytes >= FarBehindSeconds * speed);
         var isLosing = !isNear && speed > 0 && writeRate > MostShareWhileGaining * speed;
         settledSeconds = isNear ? settledSeconds + last.Seconds : 0;
         losingSeconds = isLosing ? losingSeconds + last.Seconds : Math.Max(0, losingSeconds - last.Seconds);

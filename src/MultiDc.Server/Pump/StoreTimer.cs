@@ -24,7 +24,7 @@ internal sealed class StoreTimer(TimeProvider time)
     private readonly Dictionary<object, TimeSpan> blockedSince = [];
     private TimeSpan lastEnd;
     private long sampleAtTicks;
-    private volatile Task lastSkipped = Task.CompletedTask;
+    private Task? lastSkipped;
 
     private TimeSpan Now => time.GetElapsedTime(startedAt);
 
@@ -34,11 +34,14 @@ internal sealed class StoreTimer(TimeProvider time)
         var now = Now;
         if (now.Ticks < Volatile.Read(ref sampleAtTicks))
         {
-            lastSkipped = write;
+            Volatile.Write(ref lastSkipped, write);
             return;
         }
 
         Volatile.Write(ref sampleAtTicks, (now + SampleEvery).Ticks);
+
+        // This write may wait for the flush of a skipped one, and would then be charged for both.
+        SampleSkipped(now);
         Sample(write, now);
     }
 
@@ -67,9 +70,9 @@ internal sealed class StoreTimer(TimeProvider time)
             var now = Now;
 
             // If a write outside the sample hangs, its replica begins no other that could be timed.
-            if (open.Count == 0 && lastSkipped is { IsCompleted: false } skipped)
+            if (open.Count == 0)
             {
-                Sample(skipped, now);
+                SampleSkipped(now);
             }
 
             var waitingSince = open.Count == 0 ? now : Later(open[0].BegunAt, lastEnd);
@@ -79,6 +82,14 @@ internal sealed class StoreTimer(TimeProvider time)
     }
 
     private static TimeSpan Later(TimeSpan left, TimeSpan right) => left > right ? left : right;
+
+    private void SampleSkipped(TimeSpan now)
+    {
+        if (Interlocked.Exchange(ref lastSkipped, null) is { IsCompleted: false } skipped)
+        {
+            Sample(skipped, now);
+        }
+    }
 
     private void Sample(Task write, TimeSpan now)
     {

@@ -38,6 +38,15 @@ public sealed class CatchUpPaceTests
         Assert.Equal(isLimited, pace.Limit is not null);
     }
 
+    [Theory]
+    [InlineData(1_500, false)]
+    [InlineData(15_000, true)]
+    public void A_follower_that_is_minutes_behind_slows_writers_only_if_that_leaves_them_a_usable_rate(int speed, bool isSlowed)
+    {
+        var shard = new Shard(2.5 * speed, speed) { Log = 100 * speed };
+        Assert.Equal(isSlowed, shard.Run(3_600) > 0);
+    }
+
     private static void RunSeeds(IEnumerable<int> seeds)
     {
         foreach (var seed in seeds)

@@ -25,6 +25,22 @@ public sealed class StoreTimerTests
     }
 
     [Fact]
+    public void The_wait_for_a_flush_outside_the_sample_is_not_counted()
+    {
+        var first = Begin();
+        Pass(10);
+        var skipped = Begin();
+        Pass(590);
+        first.SetResult();
+        Pass(10);
+        var third = Begin();
+        Pass(590);
+        End(skipped);
+        Pass(600);
+        Assert.Equal(600, End(third).Flush.TotalMilliseconds);
+    }
+
+    [Fact]
     public void A_write_outside_the_sample_is_noticed_when_it_hangs()
     {
         End(Begin());
