@@ -121,7 +121,7 @@ public sealed class LeaderSuspicionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_witness_stands_in_only_for_a_degraded_follower_that_lags_by_an_election_timeout(bool isDegraded)
+    public void A_witness_stands_in_after_one_election_timeout_only_for_a_degraded_follower(bool isDegraded)
     {
         using var group = new PumpGroup(nodeOptions: Node, witnesses: 1, hasSuspicions: true);
         var leader = group.ElectLeader();
@@ -137,6 +137,23 @@ public sealed class LeaderSuspicionTests
         Assert.False(write.IsCompleted, "violation: a write that is in only one datacenter was acknowledged");
         group.Tick(6);
         Assert.Equal(isDegraded, write.IsCompleted);
+    }
+
+    [Theory]
+    [InlineData(1_000, true)]
+    [InlineData(100_000, false)]
+    public void A_witness_stands_in_for_a_healthy_follower_only_if_a_small_backlog_waits_for_three_timeouts(int bytes, bool standsIn)
+    {
+        using var group = new PumpGroup(nodeOptions: Node, witnesses: 1, hasSuspicions: true);
+        var leader = group.ElectLeader();
+        var session = group.OpenSession(leader);
+        var slow = group.Followers[0].Id;
+        group.Network.Rule = parcel => parcel.Message is AppendAccepted accepted && accepted.From == slow ? Fate.Drop : Fate.Deliver;
+        var write = PumpGroup.Propose(leader, Writes.Put(session, 1, "k", new('v', bytes)));
+        group.Tick((3 * Timeout) - 2);
+        Assert.False(write.IsCompleted, "violation: a write that is in only one datacenter was acknowledged");
+        group.Tick(Timeout);
+        Assert.Equal(standsIn, write.IsCompleted);
     }
 
     [Fact]
