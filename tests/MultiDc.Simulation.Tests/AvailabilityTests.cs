@@ -44,6 +44,7 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(20270194186)] // A follower behind a very narrow link makes its leader throttle a light load.
     [InlineData(20270194248)] // A write that waits for an untimed flush makes a disk look twice as slow.
     [InlineData(20270204167)] // Beside a witness, only the link between the two full replicas is congested.
+    [InlineData(20270205244)] // A pause just above the threshold is usually measured just below it.
     public async Task A_seed_that_once_failed_finds_no_violation(long seed) =>
         Assert.StartsWith("no violation", await world.RunAsync(["run", "--seed", $"{seed}"]), StringComparison.Ordinal);
 

@@ -193,8 +193,8 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     {
         var links = MeasureLinks(now, out var network);
 
-        // Pauses are measured in ticks. Without a margin, one that has degraded the silo could recur unnoticed during its probation.
-        var pause = pauses.Read(now, margin: state.Verdict is null ? TimeSpan.Zero : 2 * settings.Tick);
+        // A pause is measured up to a tick too short. Without the second tick, one that has degraded the silo could recur unnoticed.
+        var pause = pauses.Read(now, margin: state.Verdict is null ? settings.Tick : 2 * settings.Tick);
         var own = new SiloDelays(store.Flush, store.Unfinished, pause, network);
 
         // Silos up to release 0.5.0 report nothing. They may be as slow as this one, but they are probably neither hung nor cut off.
