@@ -7,6 +7,7 @@ using MultiDc.Host.Tests.Shell;
 namespace MultiDc.Host.Tests.Outages;
 
 /// <summary>While dc3 is down, every command works, or says at once why it needs that datacenter.</summary>
+[Trait("Tier", "quick")]
 public sealed class EveryCommandTests
 {
     private const string Stream = "events:orders:b";
@@ -91,7 +92,6 @@ public sealed class EveryCommandTests
     ];
 
     [Fact]
-    [Trait("Tier", "quick")]
     [Trait("Check", "true")]
     public void Every_command_of_the_reference_has_a_case_or_contacts_no_system()
     {
