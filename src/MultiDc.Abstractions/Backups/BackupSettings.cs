@@ -46,6 +46,9 @@ public sealed class BackupSettings
     /// </summary>
     public string MaxRate { get; set => field = value ?? ""; } = "";
 
-    /// <summary>The keyspace of the lock that elects the silo that writes backups. Default: <c>default</c>.</summary>
+    /// <summary>
+    /// The keyspace of the lock that elects the silo that writes backups. Default: <c>default</c>. A system without that keyspace creates
+    /// <c>backup-lock</c> instead.
+    /// </summary>
     public string LockKeyspace { get; set => field = string.IsNullOrEmpty(value) ? "default" : value; } = "default";
 }

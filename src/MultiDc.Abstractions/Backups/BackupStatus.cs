@@ -83,4 +83,7 @@ public interface IBackupSilo
 
     /// <summary>The free space there, above the store's reserve. Null if it is not known.</summary>
     long? SpareBytes { get; }
+
+    /// <summary>True if the silo's configuration lists this keyspace, so that it exists or will be created soon.</summary>
+    bool Declares(string keyspace) => true;
 }

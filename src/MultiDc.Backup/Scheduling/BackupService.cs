@@ -55,12 +55,15 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, lifetime.ApplicationStopping);
         using var started = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token, lifetime.ApplicationStarted);
         await Task.Delay(Timeout.Infinite, started.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var place = new LockPlace(services.GetRequiredService<IMultiDcClient>(), plan.LockKeyspace, silo.Declares(plan.LockKeyspace));
         while (!stopping.IsCancellationRequested)
         {
             var pause = plan.PointEvery / 2;
+            var keyspace = plan.LockKeyspace;
             try
             {
-                await ServeAsync(plan, monitor, stopping.Token).ConfigureAwait(false);
+                keyspace = await place.FindAsync(stopping.Token).ConfigureAwait(false);
+                await ServeAsync(plan, monitor, place, keyspace, stopping.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (stopping.IsCancellationRequested)
             {
@@ -73,7 +76,7 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
             }
             catch (Exception exception) when (exception is MultiDcException or MultiDcUnavailableException)
             {
-                monitor.OnProblem(this, $"their lock in keyspace {plan.LockKeyspace} (MultiDc:Backup:LockKeyspace): {exception.Message}");
+                monitor.OnProblem(this, $"their lock in keyspace {keyspace} (MultiDc:Backup:LockKeyspace): {exception.Message}");
             }
             catch (Exception exception)
             {
@@ -85,9 +88,9 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
         }
     }
 
-    private async Task ServeAsync(BackupPlan plan, BackupMonitor monitor, CancellationToken stopping)
+    private async Task ServeAsync(BackupPlan plan, BackupMonitor monitor, LockPlace place, string keyspace, CancellationToken stopping)
     {
-        var locks = services.GetRequiredService<IMultiDcLocks>().With(new() { Keyspace = plan.LockKeyspace, TimeToLive = LockLife });
+        var locks = services.GetRequiredService<IMultiDcLocks>().With(new() { Keyspace = keyspace, TimeToLive = LockLife });
         await locks.GetHolderAsync(LockName, stopping).ConfigureAwait(false);
         monitor.OnProblem(this, null);
 
@@ -96,6 +99,13 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
         await bucket.RequireFormatAsync(mayBegin: true, stopping).ConfigureAwait(false);
         monitor.OnProblem(plan, null);
         await using var held = await locks.AcquireAsync(LockName, stopping).ConfigureAwait(false);
+
+        // The lock may have moved while this silo waited for it.
+        if (await place.FindAsync(stopping).ConfigureAwait(false) != keyspace)
+        {
+            return;
+        }
+
         await bucket.ListAsync("", stopping).ConfigureAwait(false);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         using var spool = new Spool(() => silo.SpoolFolder, () => silo.SpareBytes);
@@ -104,7 +114,7 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
             new(null, text => LogNotice(logger, text), time), time, new());
         using var work = new ChainWork(source, bucket, spool, silo.ClusterId)
         {
-            PointEvery = plan.PointEvery, LeadKeyspace = plan.LockKeyspace, Observer = monitor,
+            PointEvery = plan.PointEvery, LeadKeyspace = keyspace, Observer = monitor,
             ReadBackRate = new(plan.ReadBackBytesPerSecond, time),
         };
         LogWrites(logger, plan.Address);
@@ -112,7 +122,7 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
         {
             monitor.Work = work;
             var writer = new BackupWriter(work, plan, services.GetRequiredService<IBackupIdentityStore>());
-            Task[] both = [writer.RunAsync(ending.Token), HoldAsync(locks, held, work, ending.Token)];
+            Task[] both = [writer.RunAsync(ending.Token), HoldAsync(locks, held, work, HasMoved, ending.Token)];
             await Task.WhenAny(both).ConfigureAwait(false);
             await ending.CancelAsync().ConfigureAwait(false);
             await Task.WhenAll(both).ConfigureAwait(false);
@@ -125,17 +135,20 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
         {
             monitor.Work = null;
         }
+
+        bool HasMoved() => work.View.Keyspaces.Count > 0 && place.Choose(work.View.Keyspaces) != keyspace;
     }
 
-    // Returns when another silo has the lock, and nothing waits here for the bucket.
-    private async Task HoldAsync(IMultiDcLocks locks, IHeldLock first, ChainWork work, CancellationToken cancellationToken)
+    // Returns when another silo has the lock or the lock has moved, and nothing waits here for the bucket.
+    private async Task HoldAsync(
+        IMultiDcLocks locks, IHeldLock first, ChainWork work, Func<bool> hasMoved, CancellationToken cancellationToken)
     {
         for (var next = first; next is not null;)
         {
             await using (var held = next)
             {
                 // If only this silo cannot write any more, another one must go on.
-                for (var (stuck, removed) = (0, 0L); held.IsHeld && stuck < PeriodsUntilStuck; removed = work.Spool.Removed)
+                for (var (stuck, removed) = (0, 0L); held.IsHeld && stuck < PeriodsUntilStuck && !hasMoved(); removed = work.Spool.Removed)
                 {
                     await Task.Delay(work.PointEvery, time, cancellationToken).ConfigureAwait(false);
                     stuck = work.Spool.Bytes > 0 && work.Spool.Removed == removed ? stuck + 1 : 0;
@@ -145,6 +158,11 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
             while (work.Spool.Bytes > 0)
             {
                 await Task.Delay(work.PointEvery / 10, time, cancellationToken).ConfigureAwait(false);
+            }
+
+            if (hasMoved())
+            {
+                return;
             }
 
             next = await locks.TryAcquireAsync(LockName, TimeSpan.Zero, cancellationToken).ConfigureAwait(false);

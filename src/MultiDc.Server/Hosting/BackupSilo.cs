@@ -18,6 +18,8 @@ internal sealed class BackupSilo(IOptions<MultiDcOptions> options, IServiceProvi
 
     private IReplicaStore Store => services.GetRequiredService<IReplicaStore>();
 
+    public bool Declares(string keyspace) => options.Value.Keyspaces.Any(declared => declared.Name == keyspace);
+
     public static BackupSettings? SettingsOf(MultiDcOptions silo) =>
         string.IsNullOrEmpty(silo.Backup.To) || silo.Datacenters.Any(one => one.Name == silo.Datacenter && one.Witness) ? null
             : silo.Backup;

@@ -57,6 +57,53 @@ public sealed class BackupServiceTests
         await Task.WhenAll(first.StopAsync(), second.StopAsync());
     }
 
+    [Fact]
+    public async Task Backups_are_written_without_the_keyspace_default_and_the_lock_moves_there_when_it_is_created()
+    {
+        using var memory = new InMemoryMultiDc();
+        await memory.Client.CreateKeyspaceAsync("backup-lock", 1);
+        var system = new BusySystem(TimeProvider.System);
+        await system.CreateKeyspaceAsync("orders", 1);
+        var bench = new ChainBench();
+        bench.UseKeys();
+        var locks = memory.Locks.WithoutGuards();
+        using var silo = await new Silo(bench, new MemoryIdentityStore()).StartAsync(system, locks);
+        await UntilAsync(
+            "a point of orders", () => StatusOf(silo).Keyspaces.Any(static one => one is { Keyspace: "orders", HasPoint: true }));
+        Assert.NotNull(await locks.With(new() { Keyspace = "backup-lock" }).GetHolderAsync("multidc/backup"));
+        Assert.Null(await locks.GetHolderAsync("multidc/backup"));
+
+        await system.CreateKeyspaceAsync("default", 1);
+        await Poll.UntilAsync(
+            "the lock in default", () => locks.GetHolderAsync("multidc/backup"), static holder => holder is not null,
+            static _ => "no holder", TimeSpan.FromMinutes(1));
+        await silo.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_silo_of_an_earlier_release_that_holds_the_lock_in_default_excludes_the_writer()
+    {
+        using var memory = new InMemoryMultiDc();
+        await memory.Client.CreateKeyspaceAsync("backup-lock", 1);
+        var system = new BusySystem(TimeProvider.System);
+        await system.CreateKeyspaceAsync("backup-lock", 1);
+        await system.CreateKeyspaceAsync("default", 1);
+        var bench = new ChainBench();
+        bench.UseKeys();
+        var locks = memory.Locks.WithoutGuards();
+        var earlier = await locks.With(new() { Keyspace = "default" }).AcquireAsync("multidc/backup");
+        using var silo = await new Silo(bench, new MemoryIdentityStore()).StartAsync(system, locks);
+
+        // A silo checks the bucket just before it asks for the lock.
+        await UntilAsync("the bucket's format", () => bench.Objects.ContainsKey(Bucket.FormatName));
+        Assert.False(StatusOf(silo).IsWriter);
+        await earlier.DisposeAsync();
+        await UntilAsync("a writer", () => StatusOf(silo).IsWriter);
+        Assert.NotNull(await locks.With(new() { Keyspace = "default" }).GetHolderAsync("multidc/backup"));
+        Assert.Null(await locks.With(new() { Keyspace = "backup-lock" }).GetHolderAsync("multidc/backup"));
+        await silo.StopAsync();
+    }
+
     private static BackupStatus StatusOf(IHost host) => host.Services.GetRequiredService<IBackupReporter>().Status!;
 
     private static async Task<SortedDictionary<string, string>> FetchNewestAsync(Bucket bucket)
@@ -96,6 +143,8 @@ public sealed class BackupServiceTests
         public long? SpareBytes => null;
 
         public string Scheme => "s3";
+
+        public bool Declares(string keyspace) => false;
 
         public async Task<IHost> StartAsync(IMultiDcClient client, IMultiDcLocks locks)
         {
