@@ -10,6 +10,7 @@ using MultiDc.Host.Backups;
 using MultiDc.Host.Consul;
 using MultiDc.Host.Doctor;
 using MultiDc.Host.GlobalGrains;
+using MultiDc.Host.HelmTest;
 using MultiDc.Host.Locking;
 using MultiDc.Host.Playground;
 using MultiDc.Host.Running;
@@ -120,7 +121,7 @@ internal static class MultiDcCommand
         LoadCommand.Create(surroundings),
         ExportCommand.Create(surroundings),
         BenchCommand.Create(surroundings),
-        StatusCommand.Create(surroundings),
+        FeatureTestCommand.CreateIfRequested(surroundings) ?? StatusCommand.Create(surroundings),
         ServicesCommand.Create(surroundings),
         new GrainsCommand(surroundings).Create(),
         new StreamsCommand(surroundings).Create(),
