@@ -67,5 +67,5 @@ END
     until_true "the API server is ready" test -s "$run/certs/apiserver.crt"
     until_true "the API server is ready" kubectl get --raw /readyz
     launch kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false \
-        --controllers statefulset,disruption,persistentvolume-binder
+        --controllers statefulset,disruption,persistentvolume-binder,pvc-protection,job,garbagecollector,clusterrole-aggregation
 }

@@ -27,7 +27,7 @@ require_safe() {
     local log seconds
     # The test has its own timeout. Helm's is for a test that cannot start.
     seconds=$(helm get values "$release" "${helm_place[@]}" --all | sed -n '/^test:/,/timeoutSeconds/s/^  timeoutSeconds: //p')
-    log=$(helm test "$release" "${helm_place[@]}" --timeout "$((seconds + 120))s" 2>&1) && return
+    log=$(helm test "$release" "${helm_place[@]}" --filter "name=$release-test" --timeout "$((seconds + 120))s" 2>&1) && return
     say "$log"
     kubectl "${kubectl_place[@]}" logs "$release-test" --tail 5 >&2 || say "the test has no log. Can its image be pulled?"
     die $not_finished "the system is not safe, so no further silo was stopped. If a silo is down because of a value that you have" \
@@ -54,11 +54,12 @@ list_pods() { kubectl "${kubectl_place[@]}" get pods --selector "$selector" --ou
 
 list_sets() { kubectl "${kubectl_place[@]}" get statefulsets --selector "$selector" --output 'jsonpath={.items[*].metadata.name}'; }
 
-# Permission to remove silos is not kept for later upgrades.
+# Permission to remove silos is not kept for later upgrades. This script does the work of the chart's rollout hook, across all clusters.
 apply_values() {
     local sets set
-    helm upgrade "$release" "$here/chart" "${helm_place[@]}" --reset-then-reuse-values --hide-notes --set allowScaleDown= \
+    helm upgrade "$release" "$here/chart" "${helm_place[@]}" --reset-then-reuse-values --hide-notes --no-hooks --set allowScaleDown= \
         ${options[@]+"${options[@]}"}
+    helm get notes "$release" "${helm_place[@]}" | sed -n '/^WARNING/p' >&2
     sets=$(list_sets)
     for set in $sets; do replace_stuck_silos "$set"; done
 }

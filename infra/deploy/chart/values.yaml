@@ -1,5 +1,8 @@
 # See docs/operate/kubernetes.md for examples.
 
+# The chart ignores this value. A parent chart can use it as the condition of its dependency.
+enabled: true
+
 image:
   # Required: your build of infra/deploy/Containerfile.
   repository: ""
@@ -19,6 +22,7 @@ clusterId: ""
 #   redisSecret  A secret whose key "redis" has the address and options of the datacenter's own Redis. Required for several silos.
 #   tlsSecret    A secret with the keys tls.crt, tls.key and ca.crt, to use instead of the certificates in existingSecret.
 #   witness      True if the datacenter votes but holds no data.
+#   settingsSecret  Like the value settingsSecret below, for this datacenter only. Its keys take precedence.
 datacenters: []
 
 # The one datacenter to install in this Kubernetes cluster. Default: all of them, each in its zone.
@@ -27,6 +31,26 @@ zoneLabel: topology.kubernetes.io/zone
 
 # The one datacenter from which an upgrade may remove silos. Drain them first.
 allowScaleDown: ""
+
+# Whether a ValidatingAdmissionPolicy refuses changes that remove silos or do not fit their volumes. It needs Kubernetes 1.30 and
+# cluster-wide permissions. "auto" includes it only in the output of "helm template", because nothing else can guard "kubectl apply".
+admissionPolicy: auto
+
+# A Job that replaces the outdated silos one at a time after each upgrade, rollback or sync.
+rollout:
+  # An image with bash and kubectl. Default: no Job, so only upgrade.sh replaces silos.
+  image: ""
+  # How long all silos must be ready before the next one is evicted.
+  pauseSeconds: 30
+  # Helm's own --timeout must also be long enough for the whole rollout.
+  timeoutSeconds: 3600
+
+# A ConfigMap or Secret with the CAs that the silos trust, such as the target of a trust-manager Bundle. It can hold several CAs, and is
+# reloaded without a restart. Default: the CA in the secret with the silo's certificate.
+trustBundle:
+  configMap: ""
+  secret: ""
+  key: ca.crt
 
 # A secret with the key silo-key. Unless you use cert-manager or tlsSecret, it also needs ca.pem, and NAME.pem for each local datacenter.
 existingSecret: multidc
@@ -83,6 +107,7 @@ monitoring:
   tlsSecret: ""
   # The content of infra/monitoring/alerts.yml, as set by --set-file. Setting it creates a PrometheusRule.
   alerts: ""
+  # The labels by which your Prometheus selects monitors and rules. For kube-prometheus-stack, use { release: NAME-OF-ITS-RELEASE }.
   labels: {}
 
 console:
@@ -103,6 +128,11 @@ dns:
 
 # Any other settings of docs/reference/configuration.md, such as { MultiDc: { Backup: { Keep: 30d } } }.
 settings: {}
+# A secret with settings that contain passwords. Write "__" instead of ":" in its keys, such as Silo__Postgres.
+settingsSecret: ""
+
+# Replaces the user and group 1654 in the security context of the pods. For OpenShift, which assigns them, use { runAsNonRoot: true }.
+podSecurityContext: {}
 
 nodeSelector: {}
 tolerations: []
@@ -112,5 +142,5 @@ priorityClassName: ""
 serviceAccountName: ""
 
 test:
-  # How long "helm test" waits for the system to be safe. Helm's own --timeout must be longer.
+  # How long "helm test" waits for the system to be safe, and then for its features. Helm's own --timeout must be longer.
   timeoutSeconds: 280

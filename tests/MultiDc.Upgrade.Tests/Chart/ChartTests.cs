@@ -6,7 +6,7 @@ namespace MultiDc.Upgrade.Tests.Chart;
 
 /// <summary>What Helm and the control plane make of the chart. No silo runs here.</summary>
 [Trait("Group", "operations")]
-public sealed class ChartTests(ControlPlane plane) : IClassFixture<ControlPlane>
+public sealed partial class ChartTests(ControlPlane plane) : IClassFixture<ControlPlane>
 {
     [Fact]
     public async Task In_three_zones_each_silo_is_scheduled_into_its_own_and_only_one_can_be_evicted()
@@ -130,6 +130,10 @@ public sealed class ChartTests(ControlPlane plane) : IClassFixture<ControlPlane>
     [InlineData("backup.to=s3://a/b,backup.existingClaim=c", "backup.existingClaim")]
     [InlineData("monitoring.alerts=alerts.yml", "monitoring.alerts")]
     [InlineData("settings.Silo.gatewayPort=1", "settings.Silo.gatewayPort")]
+    [InlineData("settings.MultiDc.Access.Mode=Off,settings.MultiDc.access.mode=Report", "settings.MultiDc.Access.Mode is set twice")]
+    [InlineData("settings.MultiDc.Access.Mode=false", "set settings.Web.Open")]
+    [InlineData("settings.MultiDc.Access.Mode=Report,settings.Web.Open=true,consul.enabled=true", "consul.enabled needs Enforce")]
+    [InlineData("trustBundle.configMap=a,trustBundle.secret=b", "trustBundle.configMap and trustBundle.secret")]
     public async Task A_wrong_value_is_refused_by_name(string values, string name)
     {
         var result = await plane.Tool("helm", "template", ControlPlane.ChartFolder, "--values", plane.ZoneValues, "--set", values)

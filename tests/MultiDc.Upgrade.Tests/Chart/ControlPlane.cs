@@ -13,7 +13,7 @@ public sealed class ControlPlane : IAsyncLifetime, IDisposable
     internal static readonly string ChartFolder = Repository.PathOf("infra", "deploy", "chart");
 
     private const string Ready = "the tools are in ";
-    private const int VolumesPerZone = 12;
+    private const int VolumesPerZone = 30;
 
     private readonly TemporaryFolder folder = new();
     private RunningProcess process = null!;
@@ -67,10 +67,18 @@ public sealed class ControlPlane : IAsyncLifetime, IDisposable
     internal async Task<string> RunAsync(string program, params string[] arguments) =>
         (await Tool(program, arguments).RunAsync()).EnsureSuccess().Output;
 
-    internal async Task<string> InstallAsync(string space, string values, params string[] options)
+    /// <summary>A path in a folder that lasts as long as the control plane.</summary>
+    internal string PathOf(string name) => folder.File(name);
+
+    internal Task CreateNamespaceAsync(string space)
     {
         var labels = new Dictionary<string, string> { ["pod-security.kubernetes.io/enforce"] = "restricted" };
-        await Api.CoreV1.CreateNamespaceAsync(new() { Metadata = new() { Name = space, Labels = labels } });
+        return Api.CoreV1.CreateNamespaceAsync(new() { Metadata = new() { Name = space, Labels = labels } });
+    }
+
+    internal async Task<string> InstallAsync(string space, string values, params string[] options)
+    {
+        await CreateNamespaceAsync(space);
         return await RunAsync("helm", ["install", "multidc", ChartFolder, "--namespace", space, "--values", values, .. options]);
     }
 

@@ -40,5 +40,15 @@ multidc/datacenter: {{ .dc.name | quote }}
 
 {{/* The DNS name in a datacenter's certificate. Takes "root" and "dc". */}}
 {{- define "multidc.serverName" -}}
-{{- dig "MultiDc" "Tls" "ServerName" "{datacenter}.dc.multidc" .root.Values.settings | replace "{datacenter}" .dc.name -}}
+{{- $settings := include "multidc.userSettings" .root | fromJson -}}
+{{- dig "MultiDc" "Tls" "ServerName" "{datacenter}.dc.multidc" $settings | replace "{datacenter}" .dc.name -}}
+{{- end -}}
+
+{{/* The DNS name in the certificate of the web port. Takes "root" and "dc". */}}
+{{- define "multidc.webServerName" -}}
+{{- if .root.Values.console.tlsSecret -}}
+{{- required "console.hostName is required to scrape a console with its own certificate" .root.Values.console.hostName -}}
+{{- else -}}
+{{- include "multidc.serverName" . -}}
+{{- end -}}
 {{- end -}}

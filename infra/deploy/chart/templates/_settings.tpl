@@ -50,7 +50,54 @@
 {{- $_ := set $settings "Dns" (dict "Address" $dnsAddress "User" $values.dns.user) -}}
 {{- end -}}
 
-{{- mergeOverwrite $settings (deepCopy $values.settings) | toPrettyJson -}}
+{{- mergeOverwrite $settings (include "multidc.userSettings" .root | fromJson) | toPrettyJson -}}
+{{- end -}}
+
+{{/*
+The value "settings" as JSON. A silo ignores the case of keys and reads "Access:Mode" as a path, but Helm does neither. So the keys that the
+chart also sets or reads get the chart's spelling.
+*/}}
+{{- define "multidc.userSettings" -}}
+{{- $known := dict
+  "MultiDc" (dict
+    "Keyspaces" dict
+    "Access" (dict "Mode" dict "Administrators" dict)
+    "Tls" (dict "CaFile" dict "CertificateFile" dict "KeyFile" dict "ServerName" dict)
+    "Backup" (dict "To" dict "KeyFiles" dict "CredentialsFile" dict))
+  "Web" (dict "Open" dict "CertificateFile" dict "KeyFile" dict)
+  "ConsulApi" (dict "CertificateFile" dict "KeyFile" dict)
+  "Dns" (dict "User" dict "Domain" dict) -}}
+{{- $settings := dict -}}
+{{- include "multidc.respell" (dict "from" (deepCopy .Values.settings) "to" $settings "known" $known "path" "settings") -}}
+
+{{- /* YAML reads an unquoted Off as false. */ -}}
+{{- if eq (dig "MultiDc" "Access" "Mode" "" $settings | toString) "false" -}}
+{{- $_ := set $settings.MultiDc.Access "Mode" "Off" -}}
+{{- end -}}
+{{- toJson $settings -}}
+{{- end -}}
+
+{{/* Copies the map "from" into the map "to", with the spelling of the keys in "known". */}}
+{{- define "multidc.respell" -}}
+{{- range $key, $value := .from -}}
+  {{- range $name, $children := $.known -}}
+    {{- if eq (lower $key) (lower $name) -}}
+      {{- $key = $name -}}
+    {{- else if and $children (hasPrefix (lower (print $name ":")) (lower $key)) -}}
+      {{- $value = dict (splitn ":" 2 $key)._1 $value -}}
+      {{- $key = $name -}}
+    {{- end -}}
+  {{- end -}}
+  {{- $path := printf "%s.%s" $.path $key -}}
+  {{- if and (get $.known $key) (kindIs "map" $value) -}}
+    {{- $_ := set $.to $key (default dict (get $.to $key)) -}}
+    {{- include "multidc.respell" (dict "from" $value "to" (get $.to $key) "known" (get $.known $key) "path" $path) -}}
+  {{- else if hasKey $.to $key -}}
+    {{- fail (printf "%s is set twice, in different spellings" $path) -}}
+  {{- else -}}
+    {{- $_ := set $.to $key $value -}}
+  {{- end -}}
+{{- end -}}
 {{- end -}}
 
 {{- define "multidc.hasBackupCredentials" -}}

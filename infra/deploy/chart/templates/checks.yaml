@@ -51,27 +51,11 @@
 {{- if and .Values.backup.to .Values.backup.existingClaim -}}
   {{- fail "backup.to and backup.existingClaim: set only one of them" -}}
 {{- end -}}
+{{- if and (.Values.trustBundle).configMap (.Values.trustBundle).secret -}}
+  {{- fail "trustBundle.configMap and trustBundle.secret: set only one of them" -}}
+{{- end -}}
 {{- if and .Values.monitoring.alerts (not (fromYaml .Values.monitoring.alerts).groups) -}}
   {{- fail "monitoring.alerts must be the content of a rule file: use --set-file monitoring.alerts=infra/monitoring/alerts.yml" -}}
-{{- end -}}
-
-{{- /* Kubernetes would delete the pods of a smaller or missing StatefulSet at once, regardless of the disruption budget. */ -}}
-{{- $wanted := dict -}}
-{{- range include "multidc.local" . | fromJsonArray -}}
-  {{- $_ := set $wanted .name . -}}
-{{- end -}}
-{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
-  {{- $name := dig "metadata" "labels" "multidc/datacenter" "" . -}}
-  {{- if and $name (eq .metadata.name (printf "%s-%s" $.Release.Name $name)) -}}
-    {{- $dc := default dict (get $wanted $name) -}}
-    {{- if and (or (not $dc) (lt (int (default 1 $dc.silos)) (int .spec.replicas))) (ne $name $.Values.allowScaleDown) -}}
-      {{- fail (printf "datacenters or only: these values remove silos of %s. If they are drained, set allowScaleDown=%s" $name $name) -}}
-    {{- end -}}
-    {{- $clusterId := (get .spec.template.metadata.annotations "multidc/settings" | fromJson).MultiDc.ClusterId -}}
-    {{- if ne $clusterId $.Values.clusterId -}}
-      {{- fail (printf "clusterId cannot change from %s, because the stores belong to that system" $clusterId) -}}
-    {{- end -}}
-  {{- end -}}
 {{- end -}}
 
 {{- /* The pods, Services and secrets depend on these settings. */ -}}
@@ -83,5 +67,17 @@
     {{- if has (lower (printf "%s:%s" $section $key)) $owned -}}
       {{- fail (printf "settings.%s.%s is set by the chart. See values.yaml" $section $key) -}}
     {{- end -}}
+  {{- end -}}
+{{- end -}}
+
+{{- /* A silo refuses to serve these ports to the network without permissions. */ -}}
+{{- $settings := include "multidc.userSettings" . | fromJson -}}
+{{- $mode := dig "MultiDc" "Access" "Mode" "Enforce" $settings | toString -}}
+{{- if has (lower $mode) (list "off" "report") -}}
+  {{- if .Values.consul.enabled -}}
+    {{- fail (printf "settings.MultiDc.Access.Mode is %s, but consul.enabled needs Enforce" $mode) -}}
+  {{- end -}}
+  {{- if ne (dig "Web" "Open" false $settings | toString | lower) "true" -}}
+    {{- fail (printf "settings.MultiDc.Access.Mode is %s, which opens the console to all. To allow that, set settings.Web.Open" $mode) -}}
   {{- end -}}
 {{- end -}}

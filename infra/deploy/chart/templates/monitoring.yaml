@@ -16,12 +16,13 @@ spec:
       scheme: https
       interval: 15s
       tlsConfig:
-        {{- if $.Values.console.tlsSecret }}
-        serverName: {{ required "console.hostName is required to scrape a console with its own certificate" $.Values.console.hostName }}
+        serverName: {{ include "multidc.webServerName" $context | quote }}
+        {{- if include "multidc.prometheusUsesBundle" $ }}
+        {{- $bundle := include "multidc.bundle" $ | fromJson }}
+        ca: { {{ $bundle.kind }}: { name: {{ quote $bundle.name }}, key: {{ quote $bundle.key }} } }
         {{- else }}
-        serverName: {{ include "multidc.serverName" $context | quote }}
-        {{- end }}
         ca: { secret: { name: {{ quote $secret }}, key: ca.crt } }
+        {{- end }}
         cert: { secret: { name: {{ quote $secret }}, key: tls.crt } }
         keySecret: { name: {{ quote $secret }}, key: tls.key }
       # The alerts and dashboards rely on these labels.

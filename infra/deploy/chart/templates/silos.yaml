@@ -1,4 +1,5 @@
 {{- $values := .Values }}
+{{- $layout := include "multidc.layoutNumber" . }}
 {{- range $dc := include "multidc.local" . | fromJsonArray }}
 {{- $context := dict "root" $ "dc" $dc }}
 {{- $labels := include "multidc.datacenterLabels" $context | fromYaml }}
@@ -8,12 +9,24 @@ kind: StatefulSet
 metadata:
   name: {{ $dc.fullName }}
   labels: {{ toJson $labels }}
+  annotations:
+    # For admission-policy.yaml and guards.yaml.
+    {{- range $key, $value := include "multidc.volumeValues" $context | fromJson }}
+    multidc/{{ $key }}: {{ quote $value }}
+    {{- end }}
+    multidc/layout: {{ quote $layout }}
+    {{- if eq $dc.name $values.allowScaleDown }}
+    multidc/allow-scale-down-to: {{ default 1 $dc.silos | quote }}
+    {{- end }}
+    # A datacenter that disappears from the values must not be pruned automatically.
+    argocd.argoproj.io/sync-options: Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   serviceName: {{ $dc.fullName }}
   replicas: {{ default 1 $dc.silos }}
   # All pods start at once, because a silo needs the others to become ready.
   podManagementPolicy: Parallel
-  # RollingUpdate would stop all datacenters at once. upgrade.sh replaces one silo at a time.
+  # RollingUpdate would stop all datacenters at once. upgrade.sh or the rollout Job replaces one silo at a time.
   updateStrategy: { type: OnDelete }
   selector:
     matchLabels: {{ toJson $labels }}
@@ -56,6 +69,12 @@ spec:
             - name: MULTIDC_Silo__Redis
               valueFrom: { secretKeyRef: { name: {{ quote . }}, key: redis } }
             {{- end }}
+          {{- with compact (list $values.settingsSecret $dc.settingsSecret) }}
+          envFrom:
+            {{- range . }}
+            - { prefix: MULTIDC_, secretRef: { name: {{ quote . }} } }
+            {{- end }}
+          {{- end }}
           ports:
             - { name: gateway, containerPort: 30000 }
             - { name: silo, containerPort: 11111 }

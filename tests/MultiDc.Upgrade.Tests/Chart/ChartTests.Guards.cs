@@ -1,0 +1,224 @@
+using k8s;
+using k8s.Models;
+
+namespace MultiDc.Upgrade.Tests.Chart;
+
+// Changes that do not go through upgrade.sh.
+public sealed partial class ChartTests
+{
+    private const string AsEditor = "--kube-as-user=editor";
+    private const string Redis = "datacenters[0].redisSecret=a,datacenters[1].redisSecret=b,datacenters[2].redisSecret=c";
+    private const string SixSilos = $"{Redis},datacenters[0].silos=2,datacenters[1].silos=2,datacenters[2].silos=2";
+    private const string FiveSilos = $"{SixSilos},datacenters[0].silos=1";
+
+    private static readonly (string Values, string Refusal)[] ChangesThatDoNotFitTheVolumes =
+    [
+        ("clusterId=other", "clusterId cannot change"),
+        ("datacenters[0].zone=elsewhere", "zone cannot change"),
+        ("datacenters[2].witness=true", "witness cannot change"),
+        ("settings.Silo.store=Postgres", "settings.Silo.Store cannot change"),
+    ];
+
+    [Fact]
+    public async Task A_rollback_removes_no_silo_and_no_datacenter()
+    {
+        const string Space = "rollback";
+        await plane.InstallAsync(Space, plane.ZoneValues, "--set", Redis);
+        await HelmAsync(Space, "upgrade", SixSilos);
+        AssertRefused("multidc-east-1-drain-before-removing", await RollBackAsync(Space));
+        Assert.Equal("2 2 2", await ReplicasAsync(Space));
+
+        // The manual's remedy for the pending rollback. The permission to remove silos then works, but a rollback does not reuse it.
+        (await RollBackAsync(Space)).EnsureSuccess();
+        await HelmAsync(Space, "upgrade", $"{FiveSilos},allowScaleDown=east");
+        Assert.Equal("1 2 2", await ReplicasAsync(Space));
+        await HelmAsync(Space, "upgrade", SixSilos);
+        AssertRefused("multidc-east-1-drain-before-removing", await RollBackAsync(Space));
+        (await RollBackAsync(Space)).EnsureSuccess();
+
+        await HelmAsync(Space, "upgrade", $"{SixSilos},datacenters[3].name=south,datacenters[3].zone=eu-central-1d");
+        AssertRefused("cannot-be-rolled-back", await RollBackAsync(Space));
+        Assert.Equal("2 2 1 2", await ReplicasAsync(Space));
+    }
+
+    [Fact]
+    public async Task Rendered_manifests_remove_no_silo_and_change_nothing_that_the_volumes_depend_on()
+    {
+        const string Space = "rendered";
+        await plane.CreateNamespaceAsync(Space);
+        (await ApplyAsync(Space, "")).EnsureSuccess();
+
+        // The API server needs a moment to load a new policy.
+        await Until.SeenAsync(
+            () => ApplyAsync(Space, SixSilos, "--dry-run=server"), static result => result.Error.Contains("several silos need Redis"));
+        (await ApplyAsync(Space, Redis)).EnsureSuccess();
+        (await ApplyAsync(Space, SixSilos)).EnsureSuccess();
+        AssertRefused("set allowScaleDown=west", await ApplyAsync(Space, Redis));
+        Assert.Equal("2 2 2", await ReplicasAsync(Space));
+        foreach (var (values, refusal) in ChangesThatDoNotFitTheVolumes)
+        {
+            AssertRefused(refusal, await ApplyAsync(Space, $"{SixSilos},{values}", "--dry-run=server"));
+        }
+
+        (await ApplyAsync(Space, $"{FiveSilos},allowScaleDown=east")).EnsureSuccess();
+        Assert.Equal("1 2 2", await ReplicasAsync(Space));
+    }
+
+    [Fact]
+    public async Task A_sync_with_namespace_permissions_stops_before_it_removes_a_silo()
+    {
+        const string Space = "synced";
+        await CreateNamespaceOfEditorAsync(Space);
+        (await SyncAsync(Space, Redis)).EnsureSuccess();
+        (await SyncAsync(Space, SixSilos)).EnsureSuccess();
+        AssertRefused("multidc-east-1-drain-before-removing", await SyncAsync(Space, Redis));
+        AssertRefused("multidc-east-volumes", await SyncAsync(Space, $"{SixSilos},datacenters[0].zone=elsewhere"));
+        Assert.Equal("2 2 2", await ReplicasAsync(Space));
+        Assert.DoesNotContain("elsewhere", await plane.RunAsync("kubectl", "get", "statefulsets", "-n", Space, "--output", "yaml"));
+
+        (await SyncAsync(Space, $"{FiveSilos},allowScaleDown=east")).EnsureSuccess();
+        Assert.Equal("1 2 2", await ReplicasAsync(Space));
+    }
+
+    [Fact]
+    public async Task An_upgrade_or_reinstall_must_fit_the_volumes()
+    {
+        const string Space = "kept";
+        await plane.InstallAsync(Space, plane.ZoneValues, "--set", SixSilos);
+        await ScheduledAsync(Space, 6);
+        foreach (var (values, refusal) in ChangesThatDoNotFitTheVolumes)
+        {
+            AssertRefused(refusal, await Helm(Space, "upgrade", $"{SixSilos},{values}").RunAsync());
+        }
+
+        await plane.RunAsync("helm", "uninstall", "multidc", "--namespace", Space);
+        AssertRefused("clusterId cannot change from shop", await Helm(Space, "install", "clusterId=other").RunAsync());
+        AssertRefused("kept volume data-multidc-east-1", await Helm(Space, "install", Redis).RunAsync());
+        await HelmAsync(Space, "install", SixSilos);
+
+        // The manual's procedure for a deliberate change.
+        await plane.RunAsync(
+            "kubectl", "delete", "statefulset/multidc-east", "configmap/multidc-east-volumes", "--cascade=orphan", "--namespace", Space);
+        await HelmAsync(Space, "upgrade", $"{SixSilos},datacenters[0].zone=elsewhere");
+    }
+
+    [Fact]
+    public async Task A_wrong_zone_can_be_corrected_before_a_volume_exists()
+    {
+        await plane.InstallAsync("typo", plane.ZoneValues, "--set", "datacenters[0].zone=misspelled");
+        await HelmAsync("typo", "upgrade", "");
+        var record = await plane.Api.CoreV1.ReadNamespacedConfigMapAsync("multidc-east-volumes", "typo");
+        Assert.Equal(ControlPlane.ZoneOf("east"), record.Data["zone"]);
+    }
+
+    [Fact]
+    public async Task An_outdated_values_file_causes_a_warning_about_the_downgrade()
+    {
+        await plane.InstallAsync("downgrade", plane.ZoneValues, "--set", "image.tag=0.9.0");
+        Assert.DoesNotContain("WARNING", await HelmAsync("downgrade", "upgrade", "image.tag=0.10.0"));
+        await using var upgrade = plane.Tool(
+            Repository.PathOf("infra", "deploy", "upgrade.sh"), "multidc", "--namespace", "downgrade", "--set", "image.tag=0.9.0").Start();
+        await upgrade.WaitForLineAsync("waiting until the system is safe");
+        Assert.Contains("WARNING: this is a downgrade from 0.10.0 to 0.9.0", upgrade.All);
+    }
+
+    [EarlierReleaseFact]
+    public async Task A_release_of_chart_0_5_0_upgrades_with_its_values_and_namespace_permissions()
+    {
+        const string Space = "earlier";
+        const string Values = $"{SixSilos},image.tag=0.5.0,consul.enabled=true,backup.to=s3://a/b,settings.MultiDc.Backup.Keep=3d";
+        await CreateNamespaceOfEditorAsync(Space);
+        await plane.RunAsync(
+            "helm", "install", "multidc", await EarlierChartAsync(), "-n", Space, "-f", plane.ZoneValues, "--set", Values, AsEditor);
+        await ScheduledAsync(Space, 6);
+        var before = await TemplatesAsync();
+
+        // With --reuse-values, Helm does not even add the defaults of the new values.
+        foreach (var reuse in new[] { "--reuse-values", "--reset-then-reuse-values" })
+        {
+            await plane.RunAsync("helm", "upgrade", "multidc", ControlPlane.ChartFolder, "--namespace", Space, reuse, AsEditor);
+            Assert.Equal(before, await TemplatesAsync());
+        }
+
+        await plane.RunAsync("helm", "rollback", "multidc", "1", "--namespace", Space, AsEditor);
+        Assert.Equal(before, await TemplatesAsync());
+
+        Task<string> TemplatesAsync() =>
+            plane.RunAsync("kubectl", "get", "statefulsets", "-n", Space, "--output", "jsonpath={..spec.replicas} {..spec.template}");
+    }
+
+    [EarlierReleaseFact]
+    public async Task The_admission_policy_also_guards_a_rollback_to_chart_0_5_0()
+    {
+        const string Space = "policy";
+        await plane.CreateNamespaceAsync(Space);
+        await plane.RunAsync("helm", "install", "multidc", await EarlierChartAsync(), "-n", Space, "-f", plane.ZoneValues, "--set", Redis);
+        await HelmAsync(Space, "upgrade", $"{SixSilos},admissionPolicy=true");
+        await Until.SeenAsync(() => ApplyAsync(Space, Redis, "--dry-run=server"), static result => result.Error.Contains("allowScaleDown"));
+        AssertRefused("set allowScaleDown=east", await RollBackAsync(Space));
+        Assert.Equal("2 2 2", await ReplicasAsync(Space));
+    }
+
+    private static void AssertRefused(string reason, ProcessResult result)
+    {
+        Assert.True(result.ExitCode != 0, $"{result}");
+        Assert.Contains(reason, result.Error);
+    }
+
+    private TestProcess Helm(string space, string command, string values, params string[] options) => plane.Tool(
+        "helm", [command, "multidc", ControlPlane.ChartFolder, "-n", space, "--values", plane.ZoneValues, "--set", values, .. options]);
+
+    private async Task<string> HelmAsync(string space, string command, string values, params string[] options) =>
+        (await Helm(space, command, values, options).RunAsync()).EnsureSuccess().Output;
+
+    private Task<ProcessResult> RollBackAsync(string space) => plane.Tool("helm", "rollback", "multidc", "--namespace", space).RunAsync();
+
+    private async Task<ProcessResult> ApplyAsync(string space, string values, params string[] options) =>
+        await KubectlAsync("apply", space, [await HelmAsync(space, "template", values, "--skip-tests")], options);
+
+    private Task<ProcessResult> KubectlAsync(string command, string space, IEnumerable<string> objects, params string[] options) =>
+        plane.Tool("kubectl", [command, "--namespace", space, "--filename", "-", .. options]).RunAsync(string.Join("\n---\n", objects));
+
+    /// <summary>Follows the order of Argo CD: PreSync hooks, then each sync wave, and no further step after a failure.</summary>
+    private async Task<ProcessResult> SyncAsync(string space, string values)
+    {
+        var objects = (await HelmAsync(space, "template", values, "--skip-tests", "--api-versions", "apps/v1/StatefulSet")).Split("---\n");
+        string[] hooks = [.. objects.Where(static one => one.Contains("argocd.argoproj.io/hook: PreSync"))];
+        var waves = objects.Where(static one => !one.Contains("helm.sh/hook")).ToLookup(static one => one.Contains("sync-wave: \"-1\""));
+        (string Command, string[] Objects)[] steps =
+            [("apply", hooks), ("delete", hooks), ("apply", [.. waves[true]]), ("apply", [.. waves[false]])];
+        ProcessResult? result = null;
+        foreach (var step in steps)
+        {
+            result = await KubectlAsync(step.Command, space, step.Objects, "--as=editor");
+            if (result.ExitCode != 0)
+            {
+                break;
+            }
+        }
+
+        return result!;
+    }
+
+    private Task<string> ReplicasAsync(string space) =>
+        plane.RunAsync("kubectl", "get", "statefulsets", "--namespace", space, "--output", "jsonpath={.items[*].spec.replicas}");
+
+    private async Task CreateNamespaceOfEditorAsync(string space)
+    {
+        await plane.CreateNamespaceAsync(space);
+        await plane.RunAsync("kubectl", "create", "rolebinding", "editor", "--clusterrole=edit", "--user=editor", "--namespace", space);
+        await Until.SeenAsync(
+            () => plane.Tool("kubectl", "auth", "can-i", "create", "statefulsets", "--as=editor", "--namespace", space).RunAsync(),
+            static answer => answer.ExitCode == 0);
+    }
+
+    private async Task<string> EarlierChartAsync()
+    {
+        var commit = Release.All.Single(static release => release.Version == "0.5.0").Commit;
+        var archive = plane.PathOf("multidc-0.5.0.tgz");
+        await plane.RunAsync(
+            "git", "-c", "safe.directory=*", "-C", Repository.PathOf(), "archive", "--prefix=multidc/", "--output", archive,
+            $"{commit}:infra/deploy/chart");
+        return archive;
+    }
+}
