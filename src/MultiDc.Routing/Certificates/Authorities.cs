@@ -30,7 +30,10 @@ internal sealed class Authorities
     public CertificateBans Bans { get; init; } = CertificateBans.None;
 
     /// <summary>Their names, for messages.</summary>
-    public string Names => ForeignText.List(roots.Concat(intermediates).Select(static one => one.Subject));
+    public string Names => AuthorityNames.List(All);
+
+    /// <summary>The roots, and then the intermediate CAs.</summary>
+    public IReadOnlyList<X509Certificate2> All => [.. roots, .. intermediates];
 
     /// <summary>Those that others have issued. They may be missing in the file of a certificate.</summary>
     public X509Certificate2Collection Intermediates => intermediates;

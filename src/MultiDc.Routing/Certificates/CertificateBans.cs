@@ -9,11 +9,17 @@ namespace MultiDc.Routing.Certificates;
 /// <param name="IssuerKey">The public key of that CA. Names prove nothing: a CA can create another one with any name.</param>
 internal sealed record CertificateOrigin(string SerialNumber, string Issuer, string IssuerKey)
 {
+    /// <summary>The name of that CA with its fingerprint.</summary>
+    public string IdentifiedIssuer { get; private init; } = ForeignText.Quoted(Issuer);
+
     /// <param name="chain">A chain that was built without a fault.</param>
     public static CertificateOrigin Of(X509Chain chain)
     {
         var issuer = chain.ChainElements[Math.Min(1, chain.ChainElements.Count - 1)].Certificate;
-        return new(CertificateBans.SerialNumberOf(chain.ChainElements[0].Certificate), issuer.Subject, KeyOf(issuer));
+        return new(CertificateBans.SerialNumberOf(chain.ChainElements[0].Certificate), issuer.Subject, KeyOf(issuer))
+        {
+            IdentifiedIssuer = AuthorityNames.Identify(issuer),
+        };
     }
 
     public static string KeyOf(X509Certificate2 authority) => Convert.ToHexString(authority.PublicKey.ExportSubjectPublicKeyInfo());
@@ -56,9 +62,12 @@ internal sealed class CertificateBans
         : issuerKeys.Count > 0 && !issuerKeys.Contains(origin.IssuerKey)
             ? new(
                 CertificateFault.UnknownAuthority,
-                $"was issued by {ForeignText.Quoted(origin.Issuer)}, whose key is that of none of the CAs in Tls:IssuersFile: "
-                    + ForeignText.List(Issuers.Select(static one => one.Subject)))
+                $"was issued by {NameIssuerOf(origin)}, whose key is that of none of the CAs in Tls:IssuersFile: "
+                    + AuthorityNames.List([.. Issuers], beside: origin.Issuer))
         : null;
+
+    private string NameIssuerOf(CertificateOrigin origin) =>
+        Issuers.Any(one => one.Subject == origin.Issuer) ? origin.IdentifiedIssuer : ForeignText.Quoted(origin.Issuer);
 
     // A line that is not understood stops the reading. Otherwise somebody would believe that a certificate is revoked.
     private static IEnumerable<string> ReadSerialNumbers(string path, string text)

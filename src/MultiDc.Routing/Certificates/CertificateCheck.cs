@@ -6,6 +6,9 @@ namespace MultiDc.Routing.Certificates;
 /// <summary>Finds out whether a certificate may be used, and if not, why.</summary>
 internal static class CertificateCheck
 {
+    private const X509ChainStatusFlags Unknown =
+        X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid;
+
     /// <summary>Checks dates, CA, bans, usage and name.</summary>
     /// <param name="certificate">The certificate.</param>
     /// <param name="intermediates">Certificates of CAs that came with it.</param>
@@ -24,7 +27,7 @@ internal static class CertificateCheck
     {
         using var chain = new X509Chain { ChainPolicy = authorities.CreatePolicy(usage, now) };
         chain.ChainPolicy.ExtraStore.AddRange(intermediates ?? []);
-        return chain.Build(certificate)
+        return Build(chain, certificate)
             ? authorities.Bans.Find(CertificateOrigin.Of(chain)) ?? FindInName(certificate, names)
             : Describe(chain, certificate, authorities, usage, now);
     }
@@ -46,12 +49,57 @@ internal static class CertificateCheck
     {
         using var chain = new X509Chain { ChainPolicy = authorities.CreatePolicy(usage, now) };
         chain.ChainPolicy.ExtraStore.AddRange(intermediates);
-        return chain.Build(certificate)
+        return Build(chain, certificate)
             ? chain.ChainElements.Skip(1).Select(static element => EndOf(element.Certificate)).DefaultIfEmpty(EndOf(certificate)).Min()
             : null;
     }
 
+    /// <summary>Where a certificate comes from. Null if it has no valid chain to a trusted CA.</summary>
+    public static CertificateOrigin? FindOrigin(
+        X509Certificate2 certificate, X509Certificate2Collection intermediates, Authorities authorities, CertificateUsage usage,
+        DateTimeOffset now)
+    {
+        using var chain = new X509Chain { ChainPolicy = authorities.CreatePolicy(usage, now) };
+        chain.ChainPolicy.ExtraStore.AddRange(intermediates);
+        return Build(chain, certificate) ? CertificateOrigin.Of(chain) : null;
+    }
+
     public static DateTimeOffset EndOf(X509Certificate2 certificate) => new DateTimeOffset(certificate.NotAfter).ToUniversalTime();
+
+    // If a certificate does not name its issuer's key, OpenSSL tries only the first root with the issuer's name.
+    private static bool Build(X509Chain chain, X509Certificate2 certificate)
+    {
+        if (chain.Build(certificate))
+        {
+            return true;
+        }
+
+        var roots = chain.ChainPolicy.CustomTrustStore;
+        var issuer = chain.ChainElements is [.., var last] ? last.Certificate.Issuer : certificate.Issuer;
+        X509Certificate2[] namesakes = [.. roots.Where(root => root.Subject == issuer)];
+        if (namesakes.Length < 2)
+        {
+            return false;
+        }
+
+        foreach (var root in namesakes)
+        {
+            roots.Clear();
+            roots.Add(root);
+            if (chain.Build(certificate))
+            {
+                return true;
+            }
+
+            // This is its issuer, so the chain now shows what else is wrong.
+            if (!chain.ChainStatus.Any(static one => (one.Status & Unknown) != 0))
+            {
+                return false;
+            }
+        }
+
+        return false;
+    }
 
     // Dates come first, because waiting or a new certificate cures them. A chain can have several faults.
     private static CertificateProblem Describe(
@@ -74,13 +122,11 @@ internal static class CertificateCheck
             }
         }
 
-        const X509ChainStatusFlags Unknown =
-            X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid;
         return (faults & Unknown) != 0
                 ? new(
                     CertificateFault.UnknownAuthority,
-                    $"was issued by {ForeignText.Quoted(certificate.Issuer)}, which is not one of the CAs that are trusted here: "
-                        + authorities.Names)
+                    $"was issued by {AuthorityNames.OfIssuer(certificate, authorities.All)}, which is not one of the CAs that are trusted "
+                        + $"here: {AuthorityNames.List(authorities.All, beside: certificate.Issuer)}")
             : faults.HasFlag(X509ChainStatusFlags.NotValidForUsage)
                 ? new(
                     CertificateFault.WrongUsage,

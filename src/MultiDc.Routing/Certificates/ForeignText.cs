@@ -18,9 +18,12 @@ internal static class ForeignText
     public static string Quoted(string text) => text.Length <= MaxQuoted ? $"'{Plain(text)}'" : $"'{Plain(text[..MaxQuoted])}...'";
 
     /// <summary>The first of several texts, in quotes.</summary>
-    public static string List(IEnumerable<string> texts)
+    public static string List(IEnumerable<string> texts) => Join(texts.Select(Quoted));
+
+    /// <summary>The first of several texts that are already safe to show.</summary>
+    public static string Join(IEnumerable<string> shown)
     {
-        string[] first = [.. texts.Take(MaxListed + 1).Select(Quoted)];
+        string[] first = [.. shown.Take(MaxListed + 1)];
         return string.Join(", ", first.Take(MaxListed)) + (first.Length > MaxListed ? " and others" : "");
     }
 

@@ -92,6 +92,28 @@ internal sealed class Handshake(CertificateSet certificates, CertificateUsage ot
         }
     }
 
+    /// <summary>Encrypts a connection as the caller, without Orleans. Look at <see cref="Problem"/> before you use the result.</summary>
+    public async Task<SslStream> DialAsync(Stream plain, CancellationToken cancellationToken)
+    {
+        var options = new SslClientAuthenticationOptions
+        {
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+                certificate is X509Certificate2 shown && Check(shown, chain, errors),
+        };
+        Configure(options);
+        var encrypted = new SslStream(plain);
+        try
+        {
+            await encrypted.AuthenticateAsClientAsync(options, cancellationToken).ConfigureAwait(false);
+            return encrypted;
+        }
+        catch
+        {
+            await encrypted.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
     // Nobody returns to an earlier session: every connection is checked in full.
     private void Configure(SslServerAuthenticationOptions options)
     {
@@ -113,10 +135,16 @@ internal sealed class Handshake(CertificateSet certificates, CertificateUsage ot
     // The answer does not decide anything: see the summary of the class.
     private bool Check(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        // .NET has already built the chain to a trusted CA, for this usage. It is built once more only to find out what is wrong.
+        // .NET has already built the chain to a trusted CA, for this usage. If that has failed, it is built once more, to try
+        // other CAs with the same name and to find out what is wrong.
         Subject = $" {ForeignText.Quoted(certificate.Subject)}";
         var faults = errors & ~SslPolicyErrors.RemoteCertificateNameMismatch;
         Origin = faults == SslPolicyErrors.None && chain is not null ? CertificateOrigin.Of(chain) : null;
+        if (faults == SslPolicyErrors.RemoteCertificateChainErrors)
+        {
+            Origin = CertificateCheck.FindOrigin(certificate, chain?.ChainPolicy.ExtraStore ?? [], certificates.Authorities, other, now);
+        }
+
         Problem = (Origin is not null ? certificates.Authorities.Bans.Find(Origin)
                 : Find(other) ?? new(CertificateFault.Other, $"is refused by .NET: {faults}"))
             ?? CertificateCheck.FindInName(certificate, demand.Names)
