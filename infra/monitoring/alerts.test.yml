@@ -277,6 +277,22 @@ tests:
               summary: a certificate of east (own) expires in 10d 0h 0m 0s
               runbook: docs/alerts.md#multidccertificateends
 
+  - name: new connections fail because of a certificate, and briefly because of the network
+    interval: 1m
+    input_series:
+      - { series: 'multidc_link_at_risk{location="east", instance="east-1", cause="certificate"}', values: '0 2x5 0x5' }
+      - { series: 'multidc_link_at_risk{location="east", instance="east-1", cause="network"}', values: '0 0 0 1 0x8' }
+    alert_rule_test:
+      - { alertname: MultiDcLinkAtRisk, eval_time: 2m, exp_alerts: [] }
+      - alertname: MultiDcLinkAtRisk
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: warning, location: east, cause: certificate }
+            exp_annotations:
+              summary: 'a silo of east could not reconnect after a restart (cause: certificate)'
+              runbook: docs/alerts.md#multidclinkatrisk
+      - { alertname: MultiDcLinkAtRisk, eval_time: 8m, exp_alerts: [] }
+
   - name: the last point gets too old, and then nobody writes backups
     interval: 1m
     input_series:

@@ -152,6 +152,14 @@ groups:
           summary: 'a certificate of {{ $labels.location }} ({{ $labels.certificate }}) expires in {{ $value | humanizeDuration }}'
           runbook: docs/alerts.md#multidccertificateends
 
+      - alert: MultiDcLinkAtRisk
+        expr: max by (system, location, cause) (multidc_link_at_risk) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'a silo of {{ $labels.location }} could not reconnect after a restart (cause: {{ $labels.cause }})'
+          runbook: docs/alerts.md#multidclinkatrisk
+
       # A silo that has just taken over may know an old point at first.
       - alert: MultiDcBackupPointTooOld
         expr: max by (system, keyspace) (multidc_backup_point_age_seconds > multidc_backup_point_age_limit_seconds)

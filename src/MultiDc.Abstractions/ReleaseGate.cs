@@ -42,6 +42,9 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>Earlier silos do not know the calls that ask for history.</summary>
     public static ReleaseGate History => new(3);
 
+    /// <summary>Earlier silos may log an error for a connection that is closed before its first message.</summary>
+    public static ReleaseGate QuietPorts => new(3);
+
     /// <summary>Earlier silos neither count where requests come from, nor keep a keyspace's policy for leaders.</summary>
     public static ReleaseGate LeaderPolicies => new(4);
 
@@ -74,6 +77,9 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
 
     /// <summary>Earlier silos choose default datacenters only for registers.</summary>
     public static ReleaseGate DefaultDatacenters => new(6);
+
+    /// <summary>Earlier silos take a link probe for a damaged Orleans connection, and log it.</summary>
+    public static ReleaseGate LinkProbes => new(6);
 
     /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
     public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;

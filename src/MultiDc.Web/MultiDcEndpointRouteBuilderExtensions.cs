@@ -20,7 +20,8 @@ public static class MultiDcEndpointRouteBuilderExtensions
     /// <summary>
     /// Adds <c>/health/live</c>, which checks only this process, and <c>/health/ready</c>. A silo is ready when it can serve its shards,
     /// and no more as soon as it is told to stop. A client application is ready when it can read and write. A silo also gets
-    /// <c>/health/safe</c>, which says whether one silo of its datacenter may be stopped now. Everybody may ask.
+    /// <c>/health/safe</c>, which says whether one silo of its datacenter may be stopped now. With <c>?links</c>, that route also
+    /// fails if a link between silos would not survive a restart. Everybody may ask.
     /// </summary>
     /// <param name="endpoints">The application, with a silo or with a client of MultiDc.</param>
     /// <param name="prefix">The first part of all paths.</param>

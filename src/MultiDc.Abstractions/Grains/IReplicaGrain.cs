@@ -407,7 +407,7 @@ public sealed record ReplicaStatus(
     /// <summary>The place of the leader, as far as the replica knows.</summary>
     public ReplicaPlace? LeaderPlace => Leader is { } leader ? new(leader, Math.Max(1, LeaderOrdinal)) : null;
 
-    /// <summary>Null if its silo knows of no slow silo, and up to release 0.5.0.</summary>
+    /// <summary>Null if its silo knows of no slow silo and no link at risk, and up to release 0.5.0.</summary>
     [Id(15)]
     internal SiloHealth? Health { get; init; }
 }

@@ -64,6 +64,10 @@ public sealed record SystemDescription(
     /// <summary>The <see cref="Ring.RingSnapshot.Founding"/>. Zero until the silo knows its ring, and up to release 0.5.0.</summary>
     [Id(16)]
     internal ulong Identity { get; init; }
+
+    /// <summary>True if every gateway of the silo's cluster answers link probes. False up to release 0.5.0.</summary>
+    [Id(17)]
+    internal bool AnswersProbes { get; init; }
 }
 
 /// <summary>How a silo protects the system. Silos should not differ in it, except while an operator changes it.</summary>

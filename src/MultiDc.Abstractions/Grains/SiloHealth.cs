@@ -19,4 +19,8 @@ internal sealed record SiloHealth(
     /// <summary>How long this silo's flushes take, if that is at least <see cref="LeastSlowFlush"/>. Otherwise null.</summary>
     [Id(3)]
     public TimeSpan? SlowFlush { get; init; }
+
+    /// <summary>The links of this silo that would not survive a restart. Null if there are none.</summary>
+    [Id(4)]
+    public LinkProblem[]? LinkProblems { get; init; }
 }

@@ -44,6 +44,6 @@ internal static class SlowSilos
 
     private static TimeSpan? SlowFlushOf(ReplicaStatus replica) => replica.Health?.SlowFlush;
 
-    private static DatacenterId DatacenterOf(ReplicaStatus replica) =>
+    public static DatacenterId DatacenterOf(ReplicaStatus replica) =>
         ReplicaAddress.TryParse(replica.Replica, out var address) ? address.Datacenter : default;
 }

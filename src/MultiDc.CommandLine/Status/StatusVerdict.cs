@@ -5,8 +5,8 @@ using MultiDc.Ring;
 namespace MultiDc.CommandLine.Status;
 
 /// <summary>
-/// Whether the next silo may be stopped: every replica runs, follows the one leader of its shard, and has caught up. Then each shard
-/// survives as much as its replicas allow. What does not answer counts as missing. Pure.
+/// Whether the next silo may be stopped: every replica runs, follows the one leader of its shard, and has caught up, and every link
+/// could be opened again. Then each shard survives as much as its replicas allow. What does not answer counts as missing. Pure.
 /// </summary>
 /// <param name="Reasons">Why it is not safe, in sentences for operators. Empty if it is.</param>
 /// <param name="Weak">The keyspaces that stop without one of their datacenters, even if all replicas run.</param>
@@ -38,7 +38,7 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
         string[] wrong =
         [
             .. SlowSilos.DescribeHung(replicas), .. DescribeMissing(ring, replicas), .. DescribeAcceptors(ring, replicas),
-            .. DescribeLeaders(shards),
+            .. DescribeLeaders(shards), .. LinkProblem.Describe(LinksAtRisk.Find(replicas)),
         ];
         string[] late = [.. Describe(behind.Union(FindLeftOut(shards)), "has not caught up", "have not caught up")];
         string[] reasons = [.. wrong, .. late];

@@ -4,7 +4,7 @@ namespace MultiDc.Host.Doctor;
 internal static class CauseChecks
 {
     public static IEnumerable<Finding> Of(SystemFacts facts, IReadOnlyList<Finding> symptoms) =>
-        OfKeys(facts).Concat(OfStarvation(facts, symptoms)).Concat(HealthChecks.Of(facts));
+        OfKeys(facts).Concat(LinkChecks.Of(facts)).Concat(OfStarvation(facts, symptoms)).Concat(HealthChecks.Of(facts));
 
     private static IEnumerable<Finding> OfKeys(SystemFacts facts)
     {

@@ -5,6 +5,9 @@ namespace MultiDc.Host.Doctor;
 /// <summary>What the configuration names, and the services around the silos: gateways, Redis, backups.</summary>
 internal static class ConfigurationChecks
 {
+    public const string RemedyForRefusal =
+        "Correct the certificate, CA file or setting that the message names: docs/reference/security.md#tls-error-messages";
+
     public static IEnumerable<Finding> Of(SystemFacts facts) =>
         OfConnection(facts).Concat(OfRedis(facts.Redis)).Concat(facts.Backups is { } backups ? OfBackups(facts, backups) : []);
 
@@ -33,11 +36,20 @@ internal static class ConfigurationChecks
                 "Correct MultiDc:Datacenters, or the name servers");
         }
 
+        foreach (var refused in facts.SilentGateways.Where(static one => one.Refusal is not null))
+        {
+            yield return new(
+                Severity.Warning, Check.Gateways,
+                $"The gateway {refused.Gateway} of {refused.Datacenter} is running, but this command cannot use it: {refused.Refusal}",
+                RemedyForRefusal);
+        }
+
         // If a whole datacenter is silent, another finding says so.
         string[] addresses =
         [
             .. facts.SilentGateways
-                .Where(silent => silent.NameProblem is null && facts.Datacenters.Any(one => one.Name == silent.Datacenter && one.IsUp))
+                .Where(static silent => silent is { NameProblem: null, Refusal: null })
+                .Where(silent => facts.Datacenters.Any(one => one.Name == silent.Datacenter && one.IsUp))
                 .Select(static silent => $"{silent.Gateway} ({silent.Datacenter})"),
         ];
         if (addresses.Length > 0)

@@ -16,6 +16,7 @@ using MultiDc.Routing;
 using MultiDc.Routing.Certificates;
 using MultiDc.Routing.Links;
 using MultiDc.Routing.Settings;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 
 namespace MultiDc.Host.Doctor;
@@ -54,12 +55,12 @@ internal sealed class FactFinder(
     /// <param name="cancellationToken">Gives up.</param>
     public async Task<SystemFacts> FindAsync(string? config, string? backups, TimeSpan backupAge, CancellationToken cancellationToken)
     {
-        var (redis, wrong) = ReadSilo(config);
+        var (redis, wrong, credential) = ReadSilo(config);
         var askedRedis = redis is null ? Task.FromResult<RedisFacts?>(null)
             : TryAsync(Check.Redis, () => RedisLook.ReadAsync(redis, topology.Datacenter, limit), cancellationToken);
         var askedBackups = backups is null ? Task.FromResult<BackupFacts?>(null)
             : TryAsync(Check.Backups, () => Task.Run(() => ReadBackups(backups, backupAge)), cancellationToken);
-        var facts = await FindSystemAsync(cancellationToken).ConfigureAwait(false);
+        var facts = await FindSystemAsync(credential, cancellationToken).ConfigureAwait(false);
         if (backups is null && facts.Silos.All(static silo => silo.Usage.Backups is null))
         {
             unknown.Enqueue(new(Check.Backups, "specify the backup folder with --backups"));
@@ -76,24 +77,27 @@ internal sealed class FactFinder(
         };
     }
 
-    /// <summary>Reads the configuration of a silo: the address of its Redis, and what is wrong.</summary>
-    private (string? Redis, IReadOnlyList<string> Wrong) ReadSilo(string? config)
+    /// <summary>Reads the configuration of a silo: the address of its Redis, what is wrong, and the credential of its key.</summary>
+    private (string? Redis, IReadOnlyList<string> Wrong, SiloCredential? Credential) ReadSilo(string? config)
     {
         const string advice = "run this with the --config of a silo, once in each datacenter";
         var file = config is null ? null : ConfigurationFile.Read(config);
         if (file is null || (!file.GetSection("Silo").Exists() && Settings.Count == 0))
         {
             unknown.Enqueue(new(Check.Redis, advice));
-            return (null, file is null ? [] : FindIdleSecurity(file));
+            return (null, file is null ? [] : FindIdleSecurity(file), null);
         }
 
         try
         {
             // Passwords are often in the environment.
-            var (_, silo) = SiloConfiguration.Read(RunConfiguration.Override(new ConfigurationBuilder().AddConfiguration(file), Settings));
+            var overridden = RunConfiguration.Override(new ConfigurationBuilder().AddConfiguration(file), Settings);
+            var (options, silo) = SiloConfiguration.Read(overridden);
+            SiloCredential? credential =
+                options.SiloKey.Length > 0 ? SiloAuthenticator.CredentialOf(options.ClusterId, options.SiloKey) : null;
             if (silo.Clustering != SiloClustering.Redis)
             {
-                return (null, []);
+                return (null, [], credential);
             }
 
             if (topology.Datacenters.Any(one => one.Name != topology.Datacenter && one.Gateways.Count > 0))
@@ -101,11 +105,11 @@ internal sealed class FactFinder(
                 unknown.Enqueue(new($"{Check.Redis} of other datacenters", advice));
             }
 
-            return (silo.Redis, []);
+            return (silo.Redis, [], credential);
         }
         catch (OptionsValidationException exception)
         {
-            return (null, [.. exception.Failures]);
+            return (null, [.. exception.Failures], null);
         }
     }
 
@@ -136,7 +140,7 @@ internal sealed class FactFinder(
         }
     }
 
-    private async Task<SystemFacts> FindSystemAsync(CancellationToken cancellationToken)
+    private async Task<SystemFacts> FindSystemAsync(SiloCredential? credential, CancellationToken cancellationToken)
     {
         ClientConnection connection;
         try
@@ -189,9 +193,34 @@ internal sealed class FactFinder(
             Replicas = replicas,
             Datacenters = [.. asked.Select(static one => one.Datacenter)],
             Silos = [.. asked.SelectMany(static one => one.Silos)],
-            SilentGateways = silentGateways,
+            SilentGateways = [.. silentGateways.Select(one => one with { Refusal = FindRefusal(links, one) })],
+            HasChangedKey = credential is { } next && await IsChangedKeyAsync(links, next, cancellationToken).ConfigureAwait(false),
         };
     }
+
+    // A silo reads its key only when it starts, so it cannot notice itself that its configuration now has another one.
+    private async Task<bool> IsChangedKeyAsync(IDatacenterLinks? links, SiloCredential configured, CancellationToken cancellationToken)
+    {
+        var own = new DatacenterId(topology.Datacenter);
+        if (links is null || !links.TryGetLink(own, out var link) || link.Direct is not RemoteClusterLink { IsUp: true } remote)
+        {
+            return false;
+        }
+
+        var challenge = Guid.NewGuid();
+        var proof = await TryAsync(
+            $"{Check.Links} (the configured SiloKey)",
+            async () => remote.TryGetGrain<IHomeRegisterGrain>(own.Value, out var silo)
+                ? (await silo.ProveAsync(challenge).ConfigureAwait(false)).ToArray()
+                : throw new InvalidOperationException("this machine cannot reach any gateway there"),
+            cancellationToken).ConfigureAwait(false);
+        return proof is not null && !SiloAuthenticator.ProofOf(configured, own, challenge).Span.SequenceEqual(proof);
+    }
+
+    private static string? FindRefusal(IDatacenterLinks? links, SilentGateway silent) =>
+        links is not null && links.TryGetLink(silent.Datacenter, out var link) && link.Direct is RemoteClusterLink remote
+            ? remote.Clients.FirstOrDefault(client => client.Gateway == silent.Gateway)?.Refusal
+            : null;
 
     private Task<IReadOnlyList<ReplicaStatus>?> AskReplicasAsync(ClientWork work, CancellationToken cancellationToken) => TryAsync(
         $"{Check.Survival}, {Check.Replicas} and {Check.Leaders}",

@@ -44,6 +44,7 @@ internal static class Check
     public const string Connection = "connection";
     public const string Settings = "settings";
     public const string Gateways = "gateways";
+    public const string Links = "links";
     public const string Survival = "survival";
     public const string Copies = "copies";
     public const string Replicas = "replicas";

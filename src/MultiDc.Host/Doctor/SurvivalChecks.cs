@@ -44,6 +44,12 @@ internal static class SurvivalChecks
             return $"Fix the degraded silo first: {HealthChecks.Guide}";
         }
 
+        var refusing = facts.SilentGateways.Where(static one => one.Refusal is not null).Select(static one => one.Datacenter.Value);
+        if (down.Length > 0 && !down.Except(refusing).Any())
+        {
+            return ConfigurationChecks.RemedyForRefusal;
+        }
+
         return down.Length > 0
             ? $"Start the silos of {string.Join(" and ", down)}, or repair the network. Then wait until "
                 + $"'{facts.Command("status")}' shows all replicas"

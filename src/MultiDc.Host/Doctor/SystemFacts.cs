@@ -15,6 +15,9 @@ internal sealed record SystemFacts
     /// <summary>What is wrong with the configuration of a silo.</summary>
     public IReadOnlyList<string> WrongSettings { get; init; } = [];
 
+    /// <summary>True if the configuration of a silo has another <c>SiloKey</c> than the running silos of its datacenter.</summary>
+    public bool HasChangedKey { get; init; }
+
     /// <summary>The gateways of the configuration that do not answer.</summary>
     public IReadOnlyList<SilentGateway> SilentGateways { get; init; } = [];
 
@@ -57,7 +60,11 @@ internal sealed record SystemFacts
 /// <param name="Datacenter">Its datacenter.</param>
 /// <param name="Gateway">As in the configuration.</param>
 /// <param name="NameProblem">Why its name has no address. Null if it has one.</param>
-internal sealed record SilentGateway(DatacenterId Datacenter, string Gateway, string? NameProblem);
+internal sealed record SilentGateway(DatacenterId Datacenter, string Gateway, string? NameProblem)
+{
+    /// <summary>Why it cannot be used although it accepts connections, such as a certificate. Null if that is not the cause.</summary>
+    public string? Refusal { get; init; }
+}
 
 /// <summary>A datacenter.</summary>
 /// <param name="Name">Its name.</param>

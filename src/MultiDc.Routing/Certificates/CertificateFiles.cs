@@ -31,6 +31,7 @@ internal sealed partial class CertificateFiles : IDisposable
     private (CertificateTexts? Texts, CertificateFault Fault)? told;
     private DateTimeOffset warnedAt;
     private volatile CertificateSet current;
+    private volatile string? problem;
 
     /// <param name="paths">The files.</param>
     /// <param name="demand">What the certificate must be good for.</param>
@@ -49,6 +50,9 @@ internal sealed partial class CertificateFiles : IDisposable
 
     /// <summary>What to use for a new connection.</summary>
     public CertificateSet Current => current;
+
+    /// <summary>Why the files, as they were last read, cannot be used. The process would not start with them. Null if they can.</summary>
+    public string? Problem => problem;
 
     /// <summary>The certificates of others, in open connections.</summary>
     public CertificatesInUse InUse { get; } = new();
@@ -87,6 +91,7 @@ internal sealed partial class CertificateFiles : IDisposable
             if (texts == used)
             {
                 (next, told) = (null, null);
+                problem = null;
                 return false;
             }
 
@@ -99,10 +104,13 @@ internal sealed partial class CertificateFiles : IDisposable
 
             current = CertificateSet.Create(paths, texts, demand, time.GetUtcNow());
             (used, next, told) = (texts, null, null);
+            problem = null;
             return true;
         }
         catch (CertificateFileException exception)
         {
+            problem = exception.Message;
+
             // The files are tried again: a certificate may become valid, or the second file of a pair may arrive.
             if (told != (next, exception.Fault))
             {

@@ -180,6 +180,7 @@ internal sealed partial class GatewayClient
         address.Works();
         clientLoggers.TakeTrouble();
         lastTrouble = null;
+        refusal = null;
         report(null);
     }
 }

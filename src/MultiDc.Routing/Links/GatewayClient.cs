@@ -60,6 +60,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private LinkTrouble? lastTrouble;
     private volatile GrainReferences? references;
     private volatile bool isUp;
+    private volatile string? refusal;
     private readonly LeastRoundTrip leastRoundTrip = new();
     private long roundTripTicks;
     private long answeredAt;
@@ -138,6 +139,9 @@ internal sealed partial class GatewayClient : IAsyncDisposable
 
     /// <summary>Whether the last ping was answered before the connection fell silent.</summary>
     public bool IsUp => isUp;
+
+    /// <summary>Why the gateway cannot be used, if waiting does not help. Otherwise null.</summary>
+    public string? Refusal => isUp ? null : refusal;
 
     /// <inheritdoc cref="IDatacenterLink.IsSteady"/>
     public bool IsSteady => silence.IsSteady;
@@ -302,6 +306,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     // While other addresses are left, callers must not give up. But somebody has to correct a mistake, even if another gateway works.
     private void Report(LinkTrouble trouble)
     {
+        refusal = trouble.IsMistake ? trouble.Text : null;
         var isHidden = !address.HaveAllFailed || (isClient && trouble.IsOtherSystem);
         if (trouble.IsMistake && isHidden && trouble != lastMistake)
         {

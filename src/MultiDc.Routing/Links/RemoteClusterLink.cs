@@ -45,6 +45,9 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
 
     public DatacenterId Datacenter { get; }
 
+    /// <summary>The datacenter, as it is configured.</summary>
+    public DatacenterOptions Options => options;
+
     public bool IsUp => Choose().IsUp;
 
     public bool IsSteady => Array.TrueForAll(gateways, static gateway => gateway.IsSteady);

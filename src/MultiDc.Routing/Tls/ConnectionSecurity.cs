@@ -29,6 +29,9 @@ internal sealed class ConnectionSecurity : IDisposable
     /// <summary>The certificates. Null if TLS is off.</summary>
     public CertificateFiles? Files => files;
 
+    /// <summary>True if this process opens its connections with TLS.</summary>
+    public bool Dials => files is not null && settings.Dials;
+
     /// <summary>Secures the connections of a client.</summary>
     /// <param name="options">A valid topology.</param>
     /// <param name="time">The clock.</param>
@@ -88,6 +91,36 @@ internal sealed class ConnectionSecurity : IDisposable
 
         var names = ServerNames.InClusterOf(options, datacenter ?? ServerNames.LocalIn(options));
         return new Handshake(files.Current, CertificateUsage.Server, new([CertificateUsage.Server], names), time.GetUtcNow()).Dial(plain);
+    }
+
+    /// <summary>Encrypts a connection that does not belong to Orleans. Returns it unchanged if TLS is not used.</summary>
+    /// <param name="plain">The connection.</param>
+    /// <param name="datacenter">Whose silo it is. Null: it is in this process's own Orleans cluster.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="TlsException">The silo's certificate is refused.</exception>
+    public async Task<Stream> EncryptAsync(Stream plain, DatacenterOptions? datacenter, CancellationToken cancellationToken)
+    {
+        if (!Dials)
+        {
+            return plain;
+        }
+
+        var names = ServerNames.InClusterOf(options, datacenter ?? ServerNames.LocalIn(options));
+        var handshake = new Handshake(files!.Current, CertificateUsage.Server, new([CertificateUsage.Server], names), time.GetUtcNow());
+        var encrypted = await handshake.DialAsync(plain, cancellationToken).ConfigureAwait(false);
+        if (handshake.Problem is not { } problem)
+        {
+            return encrypted;
+        }
+
+        await using (encrypted.ConfigureAwait(false))
+        {
+            // The silo logs the reason if it still listens. It may have refused this end too, and closed the connection.
+            var telling = encrypted.WriteAsync(RefusalNotice.Encode($"your certificate {problem.Text}"), cancellationToken).AsTask();
+            await telling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        throw new TlsException($"its certificate {problem.Text}", isMistake: true);
     }
 
     private async Task OpenAsync(

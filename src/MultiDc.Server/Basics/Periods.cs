@@ -16,6 +16,9 @@ internal sealed record Periods
 
         // Tests put leaders where they need them.
         LeaderCheck = null,
+
+        // Tests count connections, and choose where they lead.
+        LinkProbe = null,
     };
 
     /// <summary>Of jobs that only compare numbers in memory while nothing has changed.</summary>
@@ -38,6 +41,9 @@ internal sealed record Periods
 
     /// <summary>Between two looks at where leaders and their callers are. Null: never.</summary>
     public TimeSpan? LeaderCheck { get; init; } = TimeSpan.FromSeconds(15);
+
+    /// <summary>Between two tests of a healthy link with a new connection. Null: never.</summary>
+    public TimeSpan? LinkProbe { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>Before another attempt to erase the replicas of dropped keyspaces.</summary>
     public TimeSpan DropSweepRetry { get; init; } = TimeSpan.FromSeconds(5);

@@ -25,7 +25,7 @@ internal sealed partial class SiloAuthenticator
     public SiloAuthenticator(string clusterId, string siloKey, ReplicaMetrics metrics, TimeProvider time, ILogger<SiloAuthenticator> logger)
     {
         HasKey = siloKey.Length > 0;
-        Own = new(HMACSHA256.HashData(Encoding.UTF8.GetBytes(siloKey), Encoding.UTF8.GetBytes($"multidc silo credential 1\n{clusterId}")));
+        Own = CredentialOf(clusterId, siloKey);
         this.metrics = metrics;
         this.time = time;
         this.logger = logger;
@@ -39,6 +39,14 @@ internal sealed partial class SiloAuthenticator
     /// anybody can compute its credential.
     /// </summary>
     public bool HasKey { get; }
+
+    /// <summary>The credential of silos with these settings.</summary>
+    public static SiloCredential CredentialOf(string clusterId, string siloKey) =>
+        new(HMACSHA256.HashData(Encoding.UTF8.GetBytes(siloKey), Encoding.UTF8.GetBytes($"multidc silo credential 1\n{clusterId}")));
+
+    /// <summary>The result of <see cref="Prove"/> in a silo with this credential.</summary>
+    public static ReadOnlyMemory<byte> ProofOf(SiloCredential credential, DatacenterId datacenter, Guid challenge) =>
+        HMACSHA256.HashData(credential.Proof.Span, Encoding.UTF8.GetBytes($"multidc datacenter 1\n{datacenter}\n{challenge}"));
 
     /// <summary>True if the credential proves that the caller is a silo of this system.</summary>
     public bool IsProof(SiloCredential shown) => HasKey && CryptographicOperations.FixedTimeEquals(shown.Proof.Span, Own.Proof.Span);
@@ -60,8 +68,7 @@ internal sealed partial class SiloAuthenticator
     /// Proves to a silo that this one has the same key, without showing the credential. A proof is worth nothing for another datacenter or
     /// challenge.
     /// </summary>
-    public ReadOnlyMemory<byte> Prove(DatacenterId own, Guid challenge) =>
-        HMACSHA256.HashData(Own.Proof.Span, Encoding.UTF8.GetBytes($"multidc datacenter 1\n{own}\n{challenge}"));
+    public ReadOnlyMemory<byte> Prove(DatacenterId own, Guid challenge) => ProofOf(Own, own, challenge);
 
     /// <summary>True if a silo of this datacenter with the same key has made the proof.</summary>
     public bool IsProof(ReadOnlyMemory<byte> proof, DatacenterId datacenter, Guid challenge) =>

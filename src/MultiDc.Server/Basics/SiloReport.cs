@@ -93,6 +93,10 @@ internal sealed record SiloReport(
     [Id(9)]
     public bool RefusesLeaders { get; init; }
 
+    /// <summary>Its links that would not survive a restart. Null if there are none, and up to release 0.5.0.</summary>
+    [Id(10)]
+    public Grains.LinkProblem[]? LinkProblems { get; init; }
+
     /// <summary>True if it is degraded, and the leaders of its shards know that.</summary>
     /// <param name="datacenter">Its datacenter.</param>
     public bool IsAvoided(DatacenterId datacenter) =>

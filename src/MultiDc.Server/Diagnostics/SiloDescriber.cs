@@ -10,7 +10,7 @@ namespace MultiDc.Server.Diagnostics;
 /// <summary>Tells consoles about this silo's process. It never waits for the disk.</summary>
 internal sealed class SiloDescriber(
     ILocalSiloDetails silo, IReplicaStore store, ConnectionSecurity security, SplitFailures splits, TimeProvider time,
-    DistanceMeter distances, HealthMonitor health, IBackupReporter? backups = null)
+    DistanceMeter distances, HealthMonitor health, LinkProblems links, IBackupReporter? backups = null)
 {
     private readonly long startedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -30,6 +30,8 @@ internal sealed class SiloDescriber(
     public Degradation[] Verdicts => health.Verdicts;
 
     public bool RefusesLeaders => health.RefusesLeaders;
+
+    public LinkProblem[]? LinkProblems => links.Current;
 
     public long? DiskSpareBytes => store.SpareBytes;
 

@@ -36,6 +36,21 @@ internal sealed class StopSafety(SiloReadiness readiness, SystemWatch watch, IDa
     }
 
     /// <summary>
+    /// The same, and every link of the system must survive a restart. That is not for readiness probes, because one bad certificate would
+    /// make all pods unready.
+    /// </summary>
+    public async Task<string?> FindObstacleOrLinkAtRiskAsync(CancellationToken cancellationToken)
+    {
+        if (await FindObstacleAsync(cancellationToken) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        // The look above has just renewed the picture.
+        return watch.Current?.Picture.LinksAtRisk.ToArray() is [_, ..] reasons ? string.Join("; ", reasons) : null;
+    }
+
+    /// <summary>
     /// Each shard with a replica in the datacenter must go on without it. Some shards never do, such as one with a single replica. For them
     /// it is enough that all their replicas run, because waiting would not help.
     /// </summary>

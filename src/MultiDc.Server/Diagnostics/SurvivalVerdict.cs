@@ -24,9 +24,10 @@ internal sealed record SurvivalVerdict(bool Survives, ImmutableArray<string> Rea
             .. picture.Datacenters.Select(static datacenter => datacenter.Name)
                 .Where(lost => picture.Table.StoppedWithout(lost) == 0),
         ];
+        ImmutableArray<string> linksAtRisk = [.. picture.LinksAtRisk];
         return losable.Length == picture.Datacenters.Length && losable.Length > 1
-            ? new(true, [], losable)
-            : new(false, [.. Explain(picture, losable)], losable);
+            ? new(linksAtRisk.IsEmpty, linksAtRisk, losable)
+            : new(false, [.. Explain(picture, losable), .. linksAtRisk], losable);
     }
 
     private static IEnumerable<string> Explain(SystemPicture picture, ImmutableArray<DatacenterId> losable)

@@ -31,6 +31,8 @@ internal sealed class SystemGrain(
         Identity = ring.Ring.Founding,
         TakesBundles = !options.Value.ShowCallsToFilters
             && links.Datacenters.SelectMany(topology.SilosOf).All(static silo => ReleaseGate.Bundles.Admits(silo.Protocol) == true),
+        AnswersProbes = links.Datacenters.SelectMany(topology.SilosOf)
+            .All(static silo => ReleaseGate.LinkProbes.Admits(silo.Protocol) == true),
         PreferredLeaders = [.. options.Value.PreferredLeaderDatacenters.Select(static name => new DatacenterId(name))],
         Unsteady = [.. links.Datacenters.Where(health.IsUnsteady)],
         RefusesForeignRestores = options.Value.RefuseForeignRestores,

@@ -26,7 +26,7 @@ internal sealed record SystemOverview(
     private const int MaxCatchUps = 200;
     private const int MaxConsoles = 50;
 
-    /// <summary>The state of the worst shard.</summary>
+    /// <summary>The state of the worst shard. It is not safe while a link would not survive a restart.</summary>
     public ServiceState State { get; init; }
 
     /// <summary>True if the system has no reserve although nothing has failed, as with one datacenter.</summary>
@@ -55,6 +55,7 @@ internal sealed record SystemOverview(
         Func<DatacenterId, long?> findLastHeard)
     {
         var verdict = SurvivalVerdict.Of(now);
+        var hasLinksAtRisk = now.LinksAtRisk.Any();
         var time = before is null ? TimeSpan.Zero : now.At - before.At;
         return new(
             now.At, system, self.Value, verdict.Survives, verdict.Reasons,
@@ -70,8 +71,8 @@ internal sealed record SystemOverview(
             [.. story.ListEvents(MaxEvents).Select(static one => new SystemEvent(
                 DateTimeOffset.FromUnixTimeMilliseconds(one.At), one.Text, one.IsLoss))])
         {
-            State = now.State,
-            IsAsBuilt = now.State == ServiceState.NoReserve && now.Table.IsWhole && now.Cuts.Count == 0
+            State = hasLinksAtRisk && now.State == ServiceState.Safe ? ServiceState.NoReserve : now.State,
+            IsAsBuilt = now.State == ServiceState.NoReserve && now.Table.IsWhole && now.Cuts.Count == 0 && !hasLinksAtRisk
                 && now.Datacenters.All(static datacenter => datacenter.Report is not null),
             Shards = now.Shards.Count,
             UnavailableShards = now.Table.Down,

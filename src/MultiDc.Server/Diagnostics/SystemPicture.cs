@@ -20,6 +20,10 @@ internal sealed record SystemPicture(DateTimeOffset At, RingSnapshot Ring, Immut
     public IReadOnlyList<Degradation> Verdicts =>
         field ??= Degradation.Merge(Silos.Select(static at => (at.Datacenter, at.Silo.Name, at.Silo.Verdicts)));
 
+    /// <summary>The links that work now but would not survive a restart, in sentences for operators.</summary>
+    public IEnumerable<string> LinksAtRisk => Grains.LinkProblem.Describe(
+        Silos.SelectMany(static at => at.Silo.LinkProblems ?? [], static (at, problem) => (at.Silo.Name, problem)));
+
     /// <summary>The shards.</summary>
     public ShardTable Table { get => field ??= new(this, null); private init; }
 

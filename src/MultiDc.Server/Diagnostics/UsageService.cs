@@ -54,6 +54,7 @@ internal sealed class UsageService(
             LeastRoundTrips = describer.ReadDistances(),
             Verdicts = describer.Verdicts,
             RefusesLeaders = describer.RefusesLeaders,
+            LinkProblems = describer.LinkProblems,
             Backups = describer.Backups,
         });
 

@@ -36,10 +36,12 @@ internal static class SiloConnections
 
         // PostConfigure lets the application's own middleware run first and refuse the caller, even if it is added after UseMultiDc.
         RenewalConnections.AddServices(services);
+        services.AddSingleton<ProbeConnections>();
         services.PostConfigure<SiloConnectionOptions>(static connections =>
         {
             connections.ConfigureSiloInboundConnection(RenewalConnections.Divert);
             connections.ConfigureGatewayInboundConnection(RenewalConnections.Divert);
+            connections.ConfigureGatewayInboundConnection(ProbeConnections.Divert);
             connections.ConfigureGatewayInboundConnection(AcceptPacing);
         });
 

@@ -15,6 +15,7 @@ using MultiDc.Server.Basics;
 using MultiDc.Server.Control;
 using MultiDc.Server.Control.Balancing;
 using MultiDc.Server.Diagnostics;
+using MultiDc.Server.Diagnostics.Reconnecting;
 using MultiDc.Server.OrleansInternals;
 using MultiDc.Server.Pump;
 using MultiDc.Server.Registers;
@@ -254,6 +255,11 @@ internal static class SiloServices
         .AddSingleton<ReplicaStartup>()
         .AddSingleton<SiloKeyCheck>()
         .AddSingleton<IBackgroundJob>(static provider => provider.Get<SiloKeyCheck>())
+        .AddSingleton<LinkProblems>()
+        .AddSingleton(static provider => provider.Create<ProbeDialer>(
+            provider.Get<IOptions<MultiDcOptions>>().Value.ClusterId, MachineNameResolver.Instance))
+        .AddSingleton<ProbeTargets>()
+        .AddSingleton<IBackgroundJob, LinkProber>()
         .AddSingleton<SiloReadiness>()
         .AddSingleton<StopSafety>()
         .AddSingleton<DistanceMeter>()

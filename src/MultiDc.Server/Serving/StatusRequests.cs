@@ -8,7 +8,7 @@ namespace MultiDc.Server.Serving;
 
 /// <summary>Tells callers how a replica is.</summary>
 internal sealed class StatusRequests(
-    ReplicaLifecycle lifecycle, ILocalSiloDetails silo, MembershipTableRepair membership, HealthMonitor health)
+    ReplicaLifecycle lifecycle, ILocalSiloDetails silo, MembershipTableRepair membership, HealthMonitor health, LinkProblems links)
 {
     public ReplicaStatus GetStatus()
     {
@@ -41,7 +41,8 @@ internal sealed class StatusRequests(
         var described = new SiloHealth(health.Verdicts, health.RefusesLeaders, health.IsStoreHung)
         {
             SlowFlush = flush >= SiloHealth.LeastSlowFlush ? flush : null,
+            LinkProblems = links.Current,
         };
-        return described is { Verdicts: [], IsStoreHung: false, SlowFlush: null } ? null : described;
+        return described is { Verdicts: [], IsStoreHung: false, SlowFlush: null, LinkProblems: null } ? null : described;
     }
 }

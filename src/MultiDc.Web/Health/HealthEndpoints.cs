@@ -26,11 +26,17 @@ internal static class HealthEndpoints
         if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(StopSafety)) == true)
         {
             group.MapMethods("/safe", Methods, async context => await AnswerAsync(
-                context, "safe", await services.GetRequiredService<StopSafety>().FindObstacleAsync(context.RequestAborted)));
+                context, "safe", await FindReasonNotToStopAsync(services.GetRequiredService<StopSafety>(), context)));
         }
 
         return group;
     }
+
+    // Kubernetes uses the plain route as its readiness probe, so links count only for those who ask.
+    private static Task<string?> FindReasonNotToStopAsync(StopSafety safety, HttpContext context) =>
+        context.Request.Query.ContainsKey("links")
+            ? safety.FindObstacleOrLinkAtRiskAsync(context.RequestAborted)
+            : safety.FindObstacleAsync(context.RequestAborted);
 
     // Supervisors restart a process that is not live. So only what a restart can mend counts.
     private static string? FindReasonToRestart(IServiceProvider services) =>

@@ -133,7 +133,11 @@ public sealed class SlowSiloTests
     public void Health_is_sent_as_in_the_golden_file()
     {
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
-        var health = new SiloHealth([Recovering with { IsLasting = true }], true, true) { SlowFlush = TimeSpan.FromSeconds(1) };
+        var health = new SiloHealth([Recovering with { IsLasting = true }], true, true)
+        {
+            SlowFlush = TimeSpan.FromSeconds(1),
+            LinkProblems = [new(LinkFault.Conflict, "x")],
+        };
         var sent = Convert.ToHexString(services.GetRequiredService<Serializer>().SerializeToArray(health));
         var file = Repository.PathOf("tests", "MultiDc.Host.Tests", "Doctor", "silo-health.txt");
         if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")
