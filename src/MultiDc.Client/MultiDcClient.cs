@@ -347,6 +347,12 @@ internal sealed partial class MultiDcClient(
                     await Task.Delay(ConnectPollPeriod, time, cancellationToken).ConfigureAwait(false);
                 }
 
+                if (link.System?.WithoutSilos?.Contains(replica.Datacenter) == true)
+                {
+                    // The gateway would retry the placement of each replica, and log an error every time.
+                    return Unreachable(replica, "its datacenter has no running silo");
+                }
+
                 return await grain.GetStatusAsync().WaitAsync(StatusTimeout, time, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception exception)

@@ -68,6 +68,10 @@ public sealed record SystemDescription(
     /// <summary>True if every gateway of the silo's cluster answers link probes. False up to release 0.5.0.</summary>
     [Id(17)]
     internal bool AnswersProbes { get; init; }
+
+    /// <summary>The datacenters of a stretched cluster that have no silo now. Null up to release 0.5.0.</summary>
+    [Id(18)]
+    internal DatacenterId[]? WithoutSilos { get; init; }
 }
 
 /// <summary>How a silo protects the system. Silos should not differ in it, except while an operator changes it.</summary>

@@ -25,7 +25,7 @@ internal sealed class SystemGrain(
     public Task<SystemDescription> DescribeAsync() => Task.FromResult(new SystemDescription(
         options.Value.ClusterId,
         [.. links.Datacenters],
-        [.. links.Datacenters.Where(d => links.TryGetLink(d, out var link) && link.IsUp && !health.IsSilent(d))])
+        [.. links.Datacenters.Where(d => links.TryGetLink(d, out var link) && link.IsUp && !health.IsSilent(d) && !HasNoSilo(d))])
     {
         Protocol = SiloTopology.Protocol,
         Identity = ring.Ring.Founding,
@@ -35,10 +35,14 @@ internal sealed class SystemGrain(
             .All(static silo => ReleaseGate.LinkProbes.Admits(silo.Protocol) == true),
         PreferredLeaders = [.. options.Value.PreferredLeaderDatacenters.Select(static name => new DatacenterId(name))],
         Unsteady = [.. links.Datacenters.Where(health.IsUnsteady)],
+        WithoutSilos = [.. links.Datacenters.Where(HasNoSilo)],
         RefusesForeignRestores = options.Value.RefuseForeignRestores,
         Open = ports.Describe(),
         WithOtherKey = keys.WithOtherKey,
         Starvation = CpuPressure.OfProcess.DescribeStarvation(),
         Silos = [.. topology.SilosOf(links.Local).Select(static silo => silo.Security).OfType<SiloSecurity>()],
     });
+
+    private bool HasNoSilo(DatacenterId datacenter) =>
+        links.TryGetLink(datacenter, out var link) && link is SameClusterLink shared && !shared.MayHaveSilo();
 }

@@ -49,6 +49,21 @@ public sealed class SiloLossTests(ITestOutputHelper output)
         output.WriteLine($"{writes.Count} acknowledged writes are all there");
     }
 
+    // Each such call would make the gateway log several placement errors.
+    [Fact]
+    public async Task Status_does_not_call_the_replicas_of_a_datacenter_that_has_no_silo()
+    {
+        await using var cluster = await BriefCluster.StartAsync();
+        await cluster.WaitUntilAllRunAsync();
+
+        await cluster.Silo("dc3/silo-1").CrashAsync();
+
+        await cluster.WaitForReplicasAsync(
+            "only the replicas of dc3 are reported without a call",
+            static all => all.Any(static one => one.State == "running") && all.All(static one =>
+                one.Replica.EndsWith("@dc3", StringComparison.Ordinal) == (one.Detail == "its datacenter has no running silo")));
+    }
+
     [Fact]
     public async Task With_a_store_in_each_silo_a_dead_silos_replicas_are_refused_elsewhere_and_run_again_when_it_returns()
     {
