@@ -25,7 +25,9 @@ public sealed class ReconnectingTests(ITestOutputHelper output) : IAsyncLifetime
 
         BalancedSilos.Install(certificates.OfClient("admin"), silos.CertificateOf("admin"));
         InstallCaFile([.. BalancedSilos.Datacenters, "admin"]);
-        return silos.StartAllAsync();
+
+        // Each test starts the silos itself, because xunit does not call DisposeAsync after a failure here.
+        return Task.CompletedTask;
     }
 
     public async Task DisposeAsync()
@@ -39,6 +41,7 @@ public sealed class ReconnectingTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task A_CA_that_is_renewed_in_one_datacenter_is_reported_everywhere_until_a_bundle_has_both()
     {
+        await silos.StartAllAsync();
         using var renewed = new TestCertificates("shop-ca");
         BalancedSilos.Install(renewed.OfSilos("east"), silos.CertificateOf("east"));
         BalancedSilos.Install(renewed.CaFile, silos.CaFileOf("east"));
@@ -66,6 +69,7 @@ public sealed class ReconnectingTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task A_changed_key_and_a_gateway_that_is_closed_or_leads_to_a_second_silo_are_reported()
     {
+        await silos.StartAllAsync();
         await UntilDoctorAsync(SiloProcesses.Key, static said => said.Contains("one machine") && !said.Contains("SiloKey"));
         await UntilDoctorAsync(new('x', 32), static said => said.Contains("This configuration has a different MultiDc:SiloKey"));
 
