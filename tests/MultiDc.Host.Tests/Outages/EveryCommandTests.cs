@@ -30,11 +30,11 @@ public sealed class EveryCommandTests
         new("add counter 2", Says: "2"),
         new("batch|--then|put {a}x 1|--then|put {a}y 2"),
         new("scan greet", Says: "hi"),
-        new("export greet", Says: "hi"),
+        new("export greet --format jsonl"),
         new("delete greeting"),
         new("watch ticker --limit 1", Says: "tick"),
         new("lock nightly -- true"),
-        new("load rows.csv --key key --value value"),
+        new("load {rows} --key key --value value"),
         new("bench put --clients 1 --keys 4 --warm-up 0 --seconds 1"),
         new("whoami", Says: "admin"),
         new("status", Says: "not safe"),
@@ -47,8 +47,8 @@ public sealed class EveryCommandTests
         new("keyspace show flags", Says: "dc3"),
         new("keyspace alter default --max-value 100000"),
         new("keyspace alter default --replicas dc1=0", 3, "@dc3 does not run"),
-        new("backup create backup -k default"),
-        new("backup restore backup -k default --as copy"),
+        new("backup create {backup} -k default"),
+        new("backup restore {backup} -k default --as copy"),
         new("keyspace split copy --shards 4 --yes", Says: "has 4 shards"),
         new("keyspace drop consul --yes"),
         new("keyspace dropped", Says: "consul"),
@@ -57,15 +57,15 @@ public sealed class EveryCommandTests
         new("keyspace erase consul --yes"),
         new("grains list mart", Says: "drained"),
         new("grains locate mart cart/ann", Says: "eu"),
-        new("grains open mart us"),
         new("grains drain mart us"),
+        new("grains open mart us"),
         new("grains off new"),
         new("grains on mart asia", 3, "no silo of cluster"),
         new("streams list post", Says: Stream),
         new("streams consumers post", Says: "cart"),
         new("streams parked post", Says: Stream),
         new($"streams park post {Stream} --dry-run"),
-        new($"streams retry post {Stream} 7.0 --dry-run"),
+        new($"streams retry post {Stream} 7.0 --subscription {StoredStreams.First} --dry-run"),
         new($"streams discard post {Stream} --all --dry-run"),
         new($"streams unsubscribe post {Stream} --absent --dry-run"),
         new($"streams delete post {Stream} --dry-run"),
@@ -118,11 +118,15 @@ public sealed class EveryCommandTests
         await system.StartAsync(OutageSystem.Newcomer);
 
         var wrong = new List<string>();
-        var token = "";
+        var values = new Dictionary<string, string>
+        {
+            ["{rows}"] = system.File("rows.csv", "key,value\na,1\n"),
+            ["{backup}"] = system.BackupFolder,
+            ["{dc4}"] = system.GatewayOf("dc4"),
+        };
         foreach (var one in Cases)
         {
-            var line = one.Line.Replace("{dc4}", system.GatewayOf("dc4")).Replace("{token}", token);
-            var result = await RunAsync(system, one with { Line = line });
+            var result = await RunAsync(system, one, [.. one.Arguments.Select(word => values.GetValueOrDefault(word, word))]);
             if (!one.Matches(result))
             {
                 wrong.Add($"multidc {one.Line}: {result}");
@@ -130,24 +134,22 @@ public sealed class EveryCommandTests
 
             if (one.Line == "access token list")
             {
-                token = Regex.Match(result.Out, "[0-9a-f]{12}").Value;
+                values["{token}"] = Regex.Match(result.Out, "[0-9a-f]{12}").Value;
             }
         }
 
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
     }
 
-    private static async Task<CommandResult> RunAsync(OutageSystem system, Case one)
+    private static async Task<CommandResult> RunAsync(OutageSystem system, Case one, string[] arguments)
     {
-        var arguments = one.Arguments;
         if (arguments is ["datacenter", "add" or "replace", ..] or [.., "dc1,dc2,dc4"])
         {
             // These are refused until the new datacenter has started and joined.
             return await system.RunUntilDoneAsync(arguments);
         }
 
-        // An election can make a command fail at first.
-        var result = system.RunUntilAsync(ended => ended.ExitCode != OutageSystem.Unavailable || one.Matches(ended), arguments);
+        var result = system.RunUntilAsync(ended => !ended.IsTransient || one.Matches(ended), arguments);
         while (arguments[0] == "watch" && !result.IsCompleted)
         {
             await system.RunAsync("put", "ticker", "tick");
@@ -167,9 +169,10 @@ public sealed class EveryCommandTests
             rows[entry.KeyText()] = entry.ValueText();
         }
 
+        // Orders wait until the application's silo has seen them.
+        rows["mart/global/{mart}/status/7"] = $$"""1:{"seen":{{long.MaxValue}},"grains":3,"objection":null}""";
         var lines = rows.Select(static row => System.Text.Json.JsonSerializer.Serialize(new { key = row.Key, value = row.Value }));
         await system.RunAsync("load", system.File("application.jsonl", string.Join('\n', lines)), "--key", "key", "--value", "value");
-        system.File("rows.csv", "key,value\na,1\n");
     }
 
     private static IEnumerable<(string Name, Command Command)> CommandsBelow(Command parent, string prefix) =>

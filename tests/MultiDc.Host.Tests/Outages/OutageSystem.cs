@@ -9,7 +9,6 @@ namespace MultiDc.Host.Tests.Outages;
 internal sealed class OutageSystem(bool usesPostgres) : IAsyncDisposable
 {
     public const string Newcomer = "dc4";
-    public const int Unavailable = 5;
 
     private const string Key = "0123456789abcdef0123456789abcdef";
 
@@ -26,6 +25,8 @@ internal sealed class OutageSystem(bool usesPostgres) : IAsyncDisposable
     private string Admin => field ??= certificates.OfClient("admin");
 
     public string GatewayOf(string datacenter) => $"127.0.0.1:{ports[datacenter].Gateway}";
+
+    public string BackupFolder => folder.File("backup");
 
     public string File(string name, string text) => folder.File(name, text);
 
@@ -72,16 +73,23 @@ internal sealed class OutageSystem(bool usesPostgres) : IAsyncDisposable
             .. All[..3].SelectMany(name => new[] { "--gateway", $"{name}={GatewayOf(name)}" }),
             "--datacenter", running.Keys.First(), "--ca", certificates.CaFile, "--identity", Admin, "--timeout", "1h",
         ];
-        var ended = RealCommand.RunAsync(folder.Path, [.. command[..at], .. connection, .. command[at..]]);
+        string[] arguments = [.. command[..at], .. connection, .. command[at..]];
+        if (command[0] == "lock")
+        {
+            // It reaps all children of its process, which here would include the silos.
+            var locked = await new TestProcess(TestProcess.Dotnet, [RealCommand.Assembly, .. arguments]) { Limit = Limit }.RunAsync();
+            return new(locked.ExitCode, locked.Output, locked.Error);
+        }
+
+        var ended = RealCommand.RunAsync(folder.Path, arguments);
         Assert.True(await Task.WhenAny(ended, Task.Delay(Limit)) == ended, $"'multidc {string.Join(' ', command)}' hangs\n{Logs()}");
         var (exitCode, output, error) = await ended;
         return new(exitCode, output, error);
     }
 
-    /// <summary>Retries while nothing has happened because the system is unavailable, as it is during an election.</summary>
     public async Task<CommandResult> RunAsync(params string[] command)
     {
-        var result = await RunUntilAsync(static result => result.ExitCode != Unavailable, command);
+        var result = await RunUntilAsync(static result => !result.IsTransient, command);
         Assert.True(result.ExitCode == 0, $"'multidc {string.Join(' ', command)}' failed: {result}\n{Logs()}");
         return result;
     }
@@ -118,4 +126,8 @@ internal sealed class OutageSystem(bool usesPostgres) : IAsyncDisposable
     }
 }
 
-internal sealed record CommandResult(int ExitCode, string Out, string Error);
+internal sealed record CommandResult(int ExitCode, string Out, string Error)
+{
+    /// <summary>True if nothing has happened because of an election, or because a datacenter does not know a new keyspace yet.</summary>
+    public bool IsTransient => ExitCode == 5 || Error.Contains("there is no keyspace");
+}

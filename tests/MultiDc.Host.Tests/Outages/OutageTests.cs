@@ -19,7 +19,7 @@ public sealed class OutageTests
         var rows = string.Concat(Enumerable.Range(0, Keys).Select(static i => $"key-{i:D4},value-{i}\n"));
         await system.RunAsync("keyspace", "create", "orders", "--shards", "2", "--leaders", "dc2");
         await system.RunAsync("load", system.File("rows.csv", $"key,value\n{rows}"), "-k", "orders", "--key", "key", "--value", "value");
-        await system.RunAsync("backup", "create", "backup", "-k", "orders");
+        await system.RunAsync("backup", "create", system.BackupFolder, "-k", "orders");
         var exported = (await system.RunAsync("scan", "", "-k", "orders")).Out;
         Assert.Equal(Keys, exported.Count(static letter => letter == '\n'));
 
@@ -47,7 +47,8 @@ public sealed class OutageTests
         await system.RunAsync("put", "key", "early", "-k", "fresh");
         await system.RunAsync("keyspace", "create", "flags", "--registers");
         await system.RunAsync("put", "key", "early", "-k", "flags");
-        Assert.Contains("will catch up", (await system.RunAsync("backup", "restore", "backup", "-k", "orders", "--as", "copy")).Error);
+        var restored = await system.RunAsync("backup", "restore", system.BackupFolder, "-k", "orders", "--as", "copy");
+        Assert.Contains("will catch up", restored.Error);
         var split = await system.RunAsync("keyspace", "split", "orders", "--shards", "4", "--yes");
         Assert.Contains("dc3: the free disk space there was not checked", split.Error);
         await RequireDatacentersAsync(system, "dc1 dc2 dc3", "fresh", "flags", "copy", "orders");
@@ -62,7 +63,7 @@ public sealed class OutageTests
 
         await system.RunAsync("keyspace", "create", "after", "--shards", "2", "--survives", "datacenter");
         await system.RunAsync("keyspace", "create", "flags2", "--registers");
-        var restored = await system.RunAsync("backup", "restore", "backup", "-k", "orders", "--as", "copy2");
+        var restored = await system.RunAsync("backup", "restore", system.BackupFolder, "-k", "orders", "--as", "copy2");
         Assert.Contains("dc1 has been replaced", restored.Error);
         await RequireDatacentersAsync(system, "dc2 dc3 dc4", "after", "flags2", "copy2");
         var named = await system.TryAsync("keyspace", "create", "named", "--replicas", "dc1=1,dc2=1,dc3=1");
