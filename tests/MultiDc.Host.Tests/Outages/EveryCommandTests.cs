@@ -58,7 +58,7 @@ public sealed class EveryCommandTests
         new("grains list mart", Says: "drained"),
         new("grains locate mart cart/ann", Says: "eu"),
         new("grains drain mart us"),
-        new("grains open mart us"),
+        new("grains open mart asia", 3, "no silo of cluster"),
         new("grains off new"),
         new("grains on mart asia", 3, "no silo of cluster"),
         new("streams list post", Says: Stream),
@@ -169,8 +169,6 @@ public sealed class EveryCommandTests
             rows[entry.KeyText()] = entry.ValueText();
         }
 
-        // Orders wait until the application's silo has seen them.
-        rows["mart/global/{mart}/status/7"] = $$"""1:{"seen":{{long.MaxValue}},"grains":3,"objection":null}""";
         var lines = rows.Select(static row => System.Text.Json.JsonSerializer.Serialize(new { key = row.Key, value = row.Value }));
         await system.RunAsync("load", system.File("application.jsonl", string.Join('\n', lines)), "--key", "key", "--value", "value");
     }
