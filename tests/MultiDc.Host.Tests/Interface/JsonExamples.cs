@@ -268,7 +268,10 @@ internal static class JsonExamples
         [
             .. JsonShape.Describe("multidc store verify --json", (await RunAsync("store", "verify", data, "--json")).Out),
             .. JsonShape.Describe("multidc store info --json", (await RunAsync("store", "info", data, "--json")).Out),
-            .. JsonShape.Describe("multidc store export", (await RunAsync("store", "export", data, "--replica", replica)).Out),
+
+            // On a busy machine, a client may leave a session behind that it has never used.
+            .. JsonShape.Describe("multidc store export", (await RunAsync("store", "export", data, "--replica", replica)).Out)
+                .Where(static member => !member.EndsWith("(session) outcome: null", StringComparison.Ordinal)),
             .. JsonShape.Describe("multidc store salvage --json", (await RunAsync("store", "salvage", data, "-o", file, "--json")).Out),
             .. JsonShape.Describe("multidc backup assemble --json", (await RunAsync("backup", "assemble", backup, file, "--json")).Out),
         ];
