@@ -20,7 +20,7 @@ public sealed class ReleaseGateTests
     [InlineData(0, "")]
     [InlineData(1, "Growth")]
     [InlineData(2, "Growth KeptDrops")]
-    [InlineData(3, "Bundles FirstIndex Growth History KeptDrops Owners Registers ShardClocks Transactions")]
+    [InlineData(3, "Bundles FirstIndex Growth History KeptDrops Owners QuietPorts Registers ShardClocks Transactions")]
     public void A_protocol_has_its_features(int protocol, string features) => Assert.Equal(
         features,
         string.Join(' ', Gates.Keys.Where(name => Gates[name].Admits(protocol) == true).Order(StringComparer.Ordinal)));

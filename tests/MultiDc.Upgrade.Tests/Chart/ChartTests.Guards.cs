@@ -17,6 +17,7 @@ public sealed partial class ChartTests
         ("datacenters[0].zone=elsewhere", "zone cannot change"),
         ("datacenters[2].witness=true", "witness cannot change"),
         ("settings.Silo.store=Postgres", "settings.Silo.Store cannot change"),
+        ("settings.silo.store=Postgres", "settings.Silo.Store cannot change"),
     ];
 
     [Fact]
@@ -78,6 +79,12 @@ public sealed partial class ChartTests
 
         (await SyncAsync(Space, $"{FiveSilos},allowScaleDown=east")).EnsureSuccess();
         Assert.Equal("1 2 2", await ReplicasAsync(Space));
+
+        // Argo CD prunes the marker only if nothing else has its name.
+        const string Marker = "multidc-east-1-drain-before-removing";
+        Assert.DoesNotContain(Marker, await HelmAsync(Space, "template", $"{FiveSilos},allowScaleDown=east"));
+        await plane.RunAsync("kubectl", "delete", "configmap", Marker, "--namespace", Space);
+        (await SyncAsync(Space, FiveSilos)).EnsureSuccess();
     }
 
     [Fact]

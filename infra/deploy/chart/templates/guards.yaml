@@ -64,7 +64,10 @@ data: {{ include "multidc.volumeValues" $context }}
 {{- range untilStep 1 $silos 1 }}
 {{- include "multidc.marker" (dict "root" $ "name" (printf $name .)) }}
 {{- end }}
+{{- /* Argo CD does not prune a marker while a skipped hook has its name. */}}
+{{- if or $canLookUp (ne $dc.name $.Values.allowScaleDown) }}
 {{- include "multidc.markerProbe" (dict "root" $ "name" (printf $name $silos) "stopsSync" (ne $dc.name $.Values.allowScaleDown)) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
