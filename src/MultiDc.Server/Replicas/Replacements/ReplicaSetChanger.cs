@@ -265,15 +265,16 @@ internal sealed partial class ReplicaSetChanger(
         return null;
     }
 
-    // A datacenter can be lost between the creation of a keyspace and the founding of its shards. Waiting does not mend that.
+    // A majority can be lost between the creation of a keyspace and the first election of its shards. Waiting does not mend that.
     private async Task<string> DescribeWithoutLeaderAsync(KeyspaceDescriptor keyspace, ShardId shard)
     {
         var places = keyspace.Places;
         var states = await Task.WhenAll(places.Select(place => GetStateAsync(ReplicaAddress.Of(shard, place))));
         var silent = places.Where((_, i) => states[i] is null).ToArray();
-        return silent.Length == 0 || silent.Length == places.Length || states.Any(static state => state is not (null or "founding"))
+        var hasStarted = states.Any(static state => state is not (null or "founding" or "presenting"));
+        return silent.Length == 0 || silent.Length == places.Length || hasStarted
             ? $"shard {shard} has no leader now"
-            : $"shard {shard} has no leader, because it is still being bootstrapped and waits for {string.Join(", ", silent)}. If that is "
+            : $"shard {shard} has no leader, because it is still starting and waits for {string.Join(", ", silent)}. If that is "
                 + $"lost, and the keyspace has never been usable, run 'multidc keyspace drop {keyspace.Name} --now', and try again";
     }
 
