@@ -167,8 +167,8 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
         await RequireRefusalAsync("there is no keyspace 'other'", [Dc3], [0], "other");
         await RequireRefusalAsync("each datacenter needs one number", [Dc3], []);
 
-        // It is not founded before dc3 is lost, because that has too few silos for it.
-        var half = new KeyspaceDescriptor("half", 1, [Dc1, Dc3]) { Replicas = [1, 2] };
+        // It gets no majority before dc3 is lost, because that has too few silos for it.
+        var half = new KeyspaceDescriptor("half", 1, [Dc1, Dc3]) { Replicas = [1, 3] };
         Assert.IsType<Applied>(await cluster.SettledAsync(() => cluster.Client.CreateKeyspaceAsync(half)));
         await cluster.Silo("dc3/silo-1").CrashAsync();
         await cluster.WaitAsync(
