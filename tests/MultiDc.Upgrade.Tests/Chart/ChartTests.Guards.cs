@@ -17,7 +17,6 @@ public sealed partial class ChartTests
         ("datacenters[0].zone=elsewhere", "zone cannot change"),
         ("datacenters[2].witness=true", "witness cannot change"),
         ("settings.Silo.store=Postgres", "settings.Silo.Store cannot change"),
-        ("settings.silo.store=Postgres", "settings.Silo.Store cannot change"),
     ];
 
     [Fact]

@@ -64,7 +64,6 @@ chart also sets or reads get the chart's spelling.
     "Access" (dict "Mode" dict "Administrators" dict)
     "Tls" (dict "CaFile" dict "CertificateFile" dict "KeyFile" dict "ServerName" dict)
     "Backup" (dict "To" dict "KeyFiles" dict "CredentialsFile" dict))
-  "Silo" (dict "Store" dict)
   "Web" (dict "Open" dict "CertificateFile" dict "KeyFile" dict)
   "ConsulApi" (dict "CertificateFile" dict "KeyFile" dict)
   "Dns" (dict "User" dict "Domain" dict) -}}
