@@ -27,7 +27,7 @@ public sealed partial class RaftNode
 
     private void TickLeader(Leadership leading)
     {
-        leading.Followers.Tick();
+        leading.Followers.Tick(Configuration.Witnesses.IsEmpty ? 1 : WitnessDelayTimeouts);
         if (!leading.Followers.IsQuorumPresent())
         {
             // Check-quorum (§6.2): another leader may have been elected, and clients here would wait for ever.

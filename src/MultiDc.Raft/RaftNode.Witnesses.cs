@@ -9,6 +9,20 @@ namespace MultiDc.Raft;
 public sealed partial class RaftNode
 {
     /// <summary>
+    /// For how many election timeouts a full voter must be silent before a witness stands in for it. The default is 1. Raise it while this
+    /// replica's own links may be the cause, because the voter cannot be elected once the witness knows entries that it lacks.
+    /// </summary>
+    public int WitnessDelayTimeouts
+    {
+        get;
+        set
+        {
+            ArgumentOutOfRangeException.ThrowIfNegativeOrZero(value);
+            field = value;
+        }
+    } = 1;
+
+    /// <summary>
     /// The host has reason to believe that a follower's process is gone, as for <see cref="ForgetLeader"/>. In a group with witnesses,
     /// commits no longer wait for it, as if it had been silent for an election timeout. They wait again when it was heard and has caught
     /// up. If the host is wrong, that is soon. Until then the follower may lack entries that a witness knows, and could not be elected if

@@ -32,6 +32,8 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(793)] // The leader plan moves leaders a second time.
     [InlineData(1245)] // A follower's slow flush looks like a lost append.
     [InlineData(1612)] // Calls keep using a gateway that stutters.
+    [InlineData(30009)] // A leader with lossy links commits with the witness alone, so that its successor cannot be elected.
+    [InlineData(740158)] // The same happens before the leader's silo is known to be slow.
     [InlineData(5000464)] // With leader leases, four followers begin to ignore their leader at different times.
     [InlineData(6000017)] // A degraded follower makes its leader throttle the healthy datacenters.
     [InlineData(6001093)] // A pause near the threshold degrades a silo only the first time.

@@ -70,11 +70,11 @@ internal sealed class Followers
     }
 
     /// <summary>One unit of time has passed.</summary>
-    public void Tick()
+    public void Tick(int leaveOutAfterTimeouts)
     {
         foreach (var (_, follower) in this)
         {
-            follower.Tick();
+            follower.Tick(leaveOutAfterTimeouts * options.ElectionTimeoutTicks);
         }
     }
 

@@ -107,14 +107,15 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
     /// <summary>Whether its last round of catching up was short, and the one under way still can be: see <see cref="CatchUp"/>.</summary>
     public bool KeepsUp => lastRoundWasShort && catchUpTicks < options.ElectionTimeoutTicks;
 
-    public void Tick()
+    /// <param name="leaveOutAfterTicks">How long it may be silent until commits no longer wait for it.</param>
+    public void Tick(int leaveOutAfterTicks)
     {
         // No more are counted than matter. Otherwise a number could overflow after years, and the follower would seem to be present.
-        TicksSinceHeard = Math.Min(TicksSinceHeard + 1, options.ElectionTimeoutTicks);
+        TicksSinceHeard = Math.Min(TicksSinceHeard + 1, leaveOutAfterTicks);
         catchUpTicks = Math.Min(catchUpTicks + 1, options.ElectionTimeoutTicks);
         lateAnswerTicksLeft = Math.Max(0, lateAnswerTicksLeft - 1);
         ticksUnanswered = AwaitsAnswer ? Math.Min(ticksUnanswered + 1, options.ElectionTimeoutTicks) : 0;
-        if (TicksSinceHeard >= options.ElectionTimeoutTicks)
+        if (TicksSinceHeard >= leaveOutAfterTicks)
         {
             LeaveOut();
         }

@@ -38,7 +38,8 @@ internal sealed class LaggingFollowers(RaftNode node, MemberFitness members, int
                 lag.Explain();
             }
 
-            if (lag.IsUnexplained || (lag.IsLong && members.Of(voter) == Fitness.Degraded))
+            var isUnexplained = lag.IsUnexplainedFor(Math.Max(UnexplainedTimeouts, node.WitnessDelayTimeouts));
+            if (isUnexplained || (lag.IsLong && members.Of(voter) == Fitness.Degraded))
             {
                 node.ReportGone(voter);
             }
@@ -56,9 +57,9 @@ internal sealed class LaggingFollowers(RaftNode node, MemberFitness members, int
         /// <summary>True if the follower is behind, and its oldest missing entry or its last confirmed one took the limit.</summary>
         public bool IsLong { get; private set; }
 
-        /// <summary>True if its oldest missing entry has waited for several times the limit since the last explanation.</summary>
-        public bool IsUnexplained =>
-            unconfirmed.TryPeek(out var oldest) && now - Math.Max(oldest.At, explainedAt) >= UnexplainedTimeouts * limitTicks;
+        /// <summary>True if its oldest missing entry has waited for this many times the limit since the last explanation.</summary>
+        public bool IsUnexplainedFor(int timeouts) =>
+            unconfirmed.TryPeek(out var oldest) && now - Math.Max(oldest.At, explainedAt) >= timeouts * limitTicks;
 
         public void Explain() => explainedAt = now;
 

@@ -19,6 +19,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     private const int IgnoredTimeouts = 4;
 
     private readonly LaggingFollowers lagging = new(node, members, setup.Node.ElectionTimeoutTicks);
+    private readonly WitnessDelay witnessDelay = new(node, setup.Node);
     private Term ignoredTerm;
     private int ignoredTicksLeft;
     private int pauseTimeouts;
@@ -50,6 +51,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     /// <summary>Call this for every message, before <see cref="Ignores"/>.</summary>
     public void Hear(RaftMessage message)
     {
+        witnessDelay.Hear(message);
         if (message is AppendRequest { Entries.IsEmpty: false } append && append.Term >= node.Term)
         {
             appendedCommit = append.Commit;
@@ -81,6 +83,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         node.CampaignsLast = own != Fitness.Healthy && !(wasLastLeader && HasOneSuccessor);
         ticksSinceAttempt += ticks;
         ignoredTicksLeft = Math.Max(0, ignoredTicksLeft - ticks);
+        witnessDelay.CountTicks(ticks, own);
         lagging.CountTicks(ticks);
         if (node.Role != RaftRole.Leader)
         {

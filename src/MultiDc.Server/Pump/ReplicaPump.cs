@@ -255,6 +255,12 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
         var node = loop.Node;
         if (LeadsWithWitnesses(node.Role, node.Configuration))
         {
+            // A slow silo also loses its connections to healthy datacenters. See WitnessDelay.
+            if (setup.Suspicions is { Fitness: not Fitness.Healthy })
+            {
+                return;
+            }
+
             foreach (var gone in node.Configuration.Members.Where(member => setup.Members.DatacenterOf(member) == datacenter))
             {
                 PumpLog.LeftOut(setup.Logger, setup.Sender.Address, datacenter);

@@ -25,12 +25,12 @@ public sealed class FollowersTests
     {
         for (var tick = 1; tick < T; tick++)
         {
-            followers.Tick();
+            followers.Tick(1);
             Assert.Equal((true, tick < T - 1), (followers.IsQuorumPresent(), followers.StaysQuorumPresent()));
         }
 
         followers[Id(2)].Heard();
-        followers.Tick();
+        followers.Tick(1);
         Assert.Equal((true, false), (followers.IsQuorumPresent(), followers.IsAway(Id(2))));
         Assert.True(followers.IsAway(Id(3)));
         Assert.False(followers.IsAway(Id(1)));

@@ -60,6 +60,21 @@ public sealed class WitnessTests
     }
 
     [Fact]
+    public void The_host_can_delay_a_witness_from_standing_in_for_a_silent_voter()
+    {
+        var leader = Leader();
+        leader.Node.WitnessDelayTimeouts = 3;
+        leader.Node.Propose(new byte[1]);
+        for (var tick = 1; tick <= 3 * T; tick++)
+        {
+            leader.Step(leader.Accepted(3, 1));
+            leader.Tick();
+            var isWitnessTold = leader.Messages().Any(message => message is AppendRequest { To.Value: 3, Entries.Length: > 0 });
+            Assert.Equal(tick == 3 * T, isWitnessTold);
+        }
+    }
+
+    [Fact]
     public void What_a_full_voter_had_said_before_it_was_gone_does_not_bring_it_back()
     {
         var leader = Leader();

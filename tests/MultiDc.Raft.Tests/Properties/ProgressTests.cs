@@ -155,7 +155,7 @@ public sealed class ProgressTests
         {
             for (var i = 0; i < options.HeartbeatTicks; i++)
             {
-                progress.Tick();
+                progress.Tick(options.ElectionTimeoutTicks);
             }
 
             network.Add(new Beat(++round));

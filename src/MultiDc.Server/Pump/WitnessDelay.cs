@@ -1,0 +1,48 @@
+using MultiDc.Server.Basics;
+
+namespace MultiDc.Server.Pump;
+
+/// <summary>
+/// Makes a leader wait longer for a silent follower when the fault is probably its own: its silo is slow, or the witness answers late too.
+/// If the witness stood in, it would refuse to elect that follower until the follower had caught up over the leader's bad link.
+/// Only the pump's own turns use this class.
+/// </summary>
+internal sealed class WitnessDelay(RaftNode node, RaftNodeOptions options)
+{
+    // Long enough for the verdict on this silo and for a handover.
+    private const int LongTimeouts = 8;
+    private const int UnsteadyTimeouts = 2;
+
+    private int ticksSinceWitnessAnswered;
+    private int unsteadyTicksLeft;
+
+    public void Hear(RaftMessage message)
+    {
+        if (node.Configuration.IsWitness(message.From))
+        {
+            ticksSinceWitnessAnswered = 0;
+        }
+    }
+
+    public void CountTicks(int ticks, Fitness own)
+    {
+        if (node.Role != RaftRole.Leader || node.Configuration.Witnesses.IsEmpty)
+        {
+            ticksSinceWitnessAnswered = 0;
+            unsteadyTicksLeft = 0;
+            return;
+        }
+
+        // One retransmission of TCP delays an answer by about this much.
+        var lateTicks = (2 * options.HeartbeatTicks) + 1;
+        ticksSinceWitnessAnswered = Math.Min(ticksSinceWitnessAnswered + ticks, lateTicks);
+        unsteadyTicksLeft = Math.Max(0, unsteadyTicksLeft - ticks);
+        if (ticksSinceWitnessAnswered == lateTicks)
+        {
+            unsteadyTicksLeft = UnsteadyTimeouts * options.ElectionTimeoutTicks;
+        }
+
+        var doubtsOwnLinks = own != Fitness.Healthy || unsteadyTicksLeft > 0;
+        node.WitnessDelayTimeouts = doubtsOwnLinks ? LongTimeouts : 1;
+    }
+}
