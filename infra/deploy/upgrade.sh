@@ -32,7 +32,7 @@ require_safe() {
     kubectl "${kubectl_place[@]}" logs "$release-test" --tail 5 >&2 || say "the test has no log. Can its image be pulled?"
     die $not_finished "the system is not safe, so no further silo was stopped. If a silo is down because of a value that you have" \
         "now corrected, replace it with 'kubectl delete pod', and run this again. If only a link is at risk and the new values fix" \
-        "it, run chart/files/replace-silos.sh instead, which does not check links"
+        "it, run 'chart/files/replace-silos.sh $release --ignore-links' instead"
 }
 
 # A silo that cannot start would block the upgrade that fixes it. It is down already, so deleting it takes nothing away.

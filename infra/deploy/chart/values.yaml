@@ -44,6 +44,8 @@ rollout:
   pauseSeconds: 30
   # Helm's own --timeout must also be long enough for the whole rollout.
   timeoutSeconds: 3600
+  # Replace silos although they might not reconnect. Set this only for the upgrade that fixes their links.
+  ignoreLinks: false
 
 # A ConfigMap or Secret with the CAs that the silos trust, such as the target of a trust-manager Bundle. It can hold several CAs, and is
 # reloaded without a restart. Default: the CA in the secret with the silo's certificate.

@@ -165,6 +165,20 @@ public sealed partial class ChartTests
         Assert.Equal("2 2 2", await ReplicasAsync(Space));
     }
 
+    [Fact]
+    public async Task A_rollback_without_hooks_cannot_reuse_an_earlier_permission_to_scale_down()
+    {
+        const string Space = "permit-once";
+        await plane.InstallAsync(Space, plane.ZoneValues, "--set", $"{SixSilos},admissionPolicy=true");
+        await Until.SeenAsync(() => ApplyAsync(Space, Redis, "--dry-run=server"), static result => result.Error.Contains("allowScaleDown"));
+        await HelmAsync(Space, "upgrade", $"{SixSilos},admissionPolicy=true,datacenters[0].silos=1,allowScaleDown=east");
+        Assert.Equal("1 2 2", await ReplicasAsync(Space));
+        await HelmAsync(Space, "upgrade", $"{SixSilos},admissionPolicy=true");
+
+        AssertRefused("set allowScaleDown=east", await plane.Tool("helm", "rollback", "multidc", "--no-hooks", "-n", Space).RunAsync());
+        Assert.Equal("2 2 2", await ReplicasAsync(Space));
+    }
+
     private static void AssertRefused(string reason, ProcessResult result)
     {
         Assert.True(result.ExitCode != 0, $"{result}");

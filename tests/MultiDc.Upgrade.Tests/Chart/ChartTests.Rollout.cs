@@ -49,7 +49,9 @@ public sealed partial class ChartTests
 
         var rendered = await HelmAsync(Space, "template", $"{WithJob},image.tag=new", "--skip-tests", Unchecked);
         (await KubectlAsync("apply", Space, [rendered])).EnsureSuccess();
-        (await (await ScriptOfAsync(await JobPodAsync(Space, null))).RunAsync()).EnsureSuccess();
+        var log = (await (await ScriptOfAsync(await JobPodAsync(Space, null))).RunAsync()).EnsureSuccess().Output;
+        Assert.Contains("the links of multidc-east-0 cannot be checked", log);
+        Assert.DoesNotContain("Forbidden", log);
         await pods.UntilImagesAsync("new", "new", "new");
         Assert.Equal((3, 1), (pods.Deleted.Count, pods.MostDown));
     }
@@ -75,6 +77,37 @@ public sealed partial class ChartTests
         File.Move($"{clock}.next", clock, overwrite: true);
         (await job.WaitForExitAsync()).EnsureSuccess();
         await pods.UntilImagesAsync("new");
+    }
+
+    [Fact]
+    public async Task No_silo_is_evicted_while_a_link_is_at_risk_unless_the_values_say_so()
+    {
+        const string Space = "links";
+        await plane.CreateNamespaceAsync(Space);
+        (await ApplyAsync(Space, "image.tag=old")).EnsureSuccess();
+        await using var pods = new SimulatedPods(plane, Space);
+        await pods.UntilImagesAsync("old", "old", "old");
+
+        // Simulated pods have no web port. PodTests checks this answer with real silos.
+        const string AtRisk = "BASH_FUNC_kubectl%%=() { if [[ $* == */proxy/health/safe?links* ]]; then "
+            + $"echo '{PodTests.RefusalThroughProxy}' >&2; return 1; fi; command kubectl \"$@\"; }}";
+        var first = await StartJobAsync("image.tag=new", null);
+        await using (var job = (await ScriptOfAsync(first, AtRisk)).Start())
+        {
+            await job.WaitForLineAsync("a link is at risk");
+        }
+
+        Assert.Empty(pods.Deleted);
+        var second = await StartJobAsync("image.tag=new,rollout.ignoreLinks=true", first);
+        (await (await ScriptOfAsync(second, AtRisk)).RunAsync()).EnsureSuccess();
+        await pods.UntilImagesAsync("new", "new", "new");
+
+        async Task<V1Pod> StartJobAsync(string values, V1Pod? former)
+        {
+            var rendered = await HelmAsync(Space, "template", $"{WithJob},{values}", "--skip-tests", Unchecked);
+            (await KubectlAsync("apply", Space, [rendered])).EnsureSuccess();
+            return await JobPodAsync(Space, former);
+        }
     }
 
     private async Task<V1Pod> JobPodAsync(string space, V1Pod? former)

@@ -9,6 +9,10 @@ namespace MultiDc.Upgrade.Tests.Chart;
 [Trait("Tier", "long")]
 public sealed class PodTests(ControlPlane plane, ITestOutputHelper output) : IClassFixture<ControlPlane>, IDisposable
 {
+    /// <summary>What kubectl prints if a silo answers the API server's proxy with status 503.</summary>
+    internal const string RefusalThroughProxy =
+        "Error from server (ServiceUnavailable): the server is currently unable to handle the request";
+
     private const string WithRedis =
         "datacenters[0].redisSecret=redis-east,datacenters[1].redisSecret=redis-west,datacenters[2].redisSecret=redis-north";
 
@@ -52,8 +56,10 @@ public sealed class PodTests(ControlPlane plane, ITestOutputHelper output) : ICl
         await InspectAsync(kubelet);
 
         var east = kubelet.Serving.Single(static pod => pod.Pod.Name() == "multidc-east-0");
+        await Until.SeenAsync(AskForLinksAsync, static answer => answer.Output.Trim() == "safe");
         await Until.SeenAsync(() => plane.TryEvictAsync(space, "multidc-east-0"), static isEvicted => isEvicted);
         Assert.False(await plane.TryEvictAsync(space, "multidc-west-0"));
+        await Until.SeenAsync(AskForLinksAsync, static answer => answer.Error.Contains(RefusalThroughProxy));
         await ReplacedAsync(kubelet, [east]);
         await writes.WaitForMoreAsync();
         Assert.Equal(1, kubelet.MostDown);
@@ -115,6 +121,10 @@ public sealed class PodTests(ControlPlane plane, ITestOutputHelper output) : ICl
         await Until.SeenAsync(() => Task.FromResult(kubelet.Serving.Except(former).Count()), static count => count == 3);
         await TestAsync();
     }
+
+    // As the rollout Job does.
+    private Task<ProcessResult> AskForLinksAsync() => plane.Tool(
+        "kubectl", "get", "--raw", $"/api/v1/namespaces/{space}/pods/https:multidc-west-0:8090/proxy/health/safe?links").RunAsync();
 
     private Task<string> TestAsync() => plane.RunAsync("helm", "test", "multidc", "--namespace", space);
 

@@ -4,20 +4,21 @@ set -euo pipefail
 
 readonly wrong_usage=64 not_finished=75
 
-# A turn covers the window for evictions, the 40 s that a silo may need to stop, and a readiness probe in the other clusters.
+# A turn covers the window for evictions, a check of the links, the 40 s that a silo may need to stop, and a readiness probe elsewhere.
 readonly turn_seconds=90 window_seconds=20
 
 usage() {
     cat <<'END'
-usage: replace-silos.sh RELEASE [--timeout SECONDS] [--pause SECONDS] [--turn INDEX/COUNT] [OPTION OF KUBECTL...]
+usage: replace-silos.sh RELEASE [--timeout SECONDS] [--pause SECONDS] [--turn INDEX/COUNT] [--ignore-links] [OPTION OF KUBECTL...]
 
-Run it after the chart's manifests have been applied. It evicts one outdated silo at a time, and only while all silos are ready. It needs
-no Helm release. You can interrupt it and run it again.
+Run it after the chart's manifests have been applied. It evicts one outdated silo at a time, and only while all silos are ready and
+could reconnect after a restart. It needs no Helm release. You can interrupt it and run it again.
 
-  --timeout    gives up after this time. Default: 3600
-  --pause      how long all silos must be ready before the next eviction. Default: 30
-  --turn       for COUNT Kubernetes clusters that may upgrade at once: the number of this one, from 0. They take turns by the clock
-  the rest     goes to kubectl, such as --context east --namespace shop
+  --timeout       gives up after this time. Default: 3600
+  --pause         how long all silos must be ready before the next eviction. Default: 30
+  --turn          for COUNT Kubernetes clusters that may upgrade at once: the number of this one, from 0. They take turns by the clock
+  --ignore-links  continues although a link is at risk. Use it if the new values fix that link
+  the rest        goes to kubectl, such as --context east --namespace shop
 
 exit codes: 0 done; 1 kubectl failed; 64 wrong usage; 75 not finished in time.
 END
@@ -39,6 +40,18 @@ END
         *TooManyRequests* | *Conflict* | *NotFound*) state="$pod cannot be evicted yet: $answer" ;;
         *) echo "replace-silos.sh: $answer" >&2 && exit 1 ;;
     esac
+}
+
+# Readiness leaves out links that work only until a restart. Not every API server can reach pods, so only the silo's own refusal counts.
+has_link_at_risk() {
+    local answer route="/api/v1/namespaces/$namespace/pods/https:$1:8090/proxy/health/safe?links"
+    if $ignores_links || answer=$("${kubectl[@]}" get --raw "$route" --request-timeout 15s 2>&1); then
+        return 1
+    fi
+    if [[ $answer != *"currently unable to handle the request"* ]]; then
+        echo "warning: the links of $1 cannot be checked: $answer"
+        return 1
+    fi
 }
 
 # Each cluster has its own disruption budget, so nothing else keeps two of them from evicting a silo at the same moment.
@@ -97,10 +110,12 @@ take_step() {
     elif [ -z "$next" ]; then
         echo "all silos are up to date and ready"
         exit
-    elif is_our_turn; then
-        evict "${next% *}" "${next#* }"
-    else
+    elif ! is_our_turn; then
         state="waiting for the turn of this cluster"
+    elif has_link_at_risk "${next% *}"; then
+        state="a link is at risk, which \"multidc status\" explains. If the new values fix it, use --ignore-links or rollout.ignoreLinks"
+    else
+        evict "${next% *}" "${next#* }"
     fi
 }
 
@@ -108,7 +123,7 @@ case ${1:-} in
     help | --help | -h) usage && exit ;;
     "" | -*) refuse_usage ;;
 esac
-release=$1 timeout=3600 pause=30 turn=0 turns=1 kubectl=(kubectl)
+release=$1 timeout=3600 pause=30 turn=0 turns=1 ignores_links=false kubectl=(kubectl)
 shift
 while [ $# -gt 0 ]; do
     case $1 in
@@ -119,6 +134,7 @@ while [ $# -gt 0 ]; do
             turn=${2%/*} turns=${2#*/} && shift
             [ "$turn" -lt "$turns" ] || refuse_usage
             ;;
+        --ignore-links) ignores_links=true ;;
         *) kubectl+=("$1") ;;
     esac
     shift

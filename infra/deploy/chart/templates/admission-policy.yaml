@@ -26,10 +26,12 @@ spec:
     - { name: before, expression: "oldObject.metadata.?annotations.orValue({})" }
     - { name: after, expression: "object.metadata.?annotations.orValue({})" }
     - { name: datacenter, expression: "oldObject.metadata.labels['multidc/datacenter']" }
+    - { name: generation, expression: "string(oldObject.metadata.generation)" }
   validations:
     - expression: >-
         object.spec.replicas >= oldObject.spec.replicas
-        || variables.after[?'multidc/allow-scale-down-to'].orValue('') == string(object.spec.replicas)
+        || (variables.after[?'multidc/allow-scale-down-to'].orValue('') == string(object.spec.replicas)
+        && variables.after[?'multidc/allow-scale-down-from-generation'].orValue(variables.generation) == variables.generation)
       messageExpression: >-
         'this change removes silos of ' + variables.datacenter + '. If they are drained, set allowScaleDown=' + variables.datacenter
     - expression: object.spec.replicas <= 1 || oldObject.spec.template.metadata.labels[?'multidc/clustering'].orValue('') != 'single'

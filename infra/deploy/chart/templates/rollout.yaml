@@ -16,14 +16,17 @@ metadata:
   name: {{ $name }}
   labels: {{ toJson $labels }}
 {{- $pods := list }}
+{{- $webPorts := list }}
 {{- range $dc := include "multidc.local" . | fromJsonArray }}
 {{- range until (int (default 1 $dc.silos)) }}{{ $pods = append $pods (printf "%s-%d" $dc.fullName .) }}{{ end }}
 {{- end }}
+{{- range $pods }}{{ $webPorts = append $webPorts (printf "https:%s:8090" .) }}{{ end }}
 rules:
   - { apiGroups: [apps], resources: [statefulsets], verbs: [list] }
   - { apiGroups: [""], resources: [pods], verbs: [list] }
   - { apiGroups: [""], resources: [pods], verbs: [delete], resourceNames: {{ toJson $pods }} }
   - { apiGroups: [""], resources: [pods/eviction], verbs: [create], resourceNames: {{ toJson $pods }} }
+  - { apiGroups: [""], resources: [pods/proxy], verbs: [get], resourceNames: {{ toJson $webPorts }} }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -92,6 +95,9 @@ spec:
             - {{ int $rollout.pauseSeconds | quote }}
             - --timeout
             - {{ int $rollout.timeoutSeconds | quote }}
+            {{- if $rollout.ignoreLinks }}
+            - --ignore-links
+            {{- end }}
             {{- range $i, $dc := .Values.datacenters }}
             {{- if eq $dc.name $.Values.only }}
             - --turn

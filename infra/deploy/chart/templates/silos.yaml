@@ -17,6 +17,10 @@ metadata:
     multidc/layout: {{ quote $layout }}
     {{- if eq $dc.name $values.allowScaleDown }}
     multidc/allow-scale-down-to: {{ default 1 $dc.silos | quote }}
+    {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace $dc.fullName }}
+    # A rollback to this revision must not use the permission again.
+    multidc/allow-scale-down-from-generation: {{ int .metadata.generation | quote }}
+    {{- end }}
     {{- end }}
     # A datacenter that disappears from the values must not be pruned automatically.
     argocd.argoproj.io/sync-options: Prune=false
