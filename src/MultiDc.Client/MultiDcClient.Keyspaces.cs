@@ -8,6 +8,7 @@ namespace MultiDc.Client;
 internal sealed partial class MultiDcClient
 {
     private static readonly TimeSpan ChangePause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LongestChangePause = TimeSpan.FromSeconds(1);
 
     public Task<WriteResult> CreateKeyspaceAsync(string keyspace, int shardCount, CancellationToken cancellationToken) =>
         CreateKeyspaceAsync(new KeyspaceDescriptor(keyspace, shardCount, default), cancellationToken);
@@ -183,6 +184,7 @@ internal sealed partial class MultiDcClient
         Func<IRingGrain, Task<WriteResult>> change, bool mayRepeat, CancellationToken cancellationToken)
     {
         var deadline = new Deadline(time, options.DefaultTimeout);
+        var pause = ChangePause;
         while (true)
         {
             if (await ring.ConnectedAsync(deadline.Remaining, cancellationToken).ConfigureAwait(false) is { } notConnected)
@@ -191,12 +193,14 @@ internal sealed partial class MultiDcClient
             }
 
             var outcome = await TryChangeRingAsync(change, mayRepeat, cancellationToken).ConfigureAwait(false);
-            if (outcome is not Rejected { Reason: RejectionReason.Unavailable } || deadline.Remaining <= ChangePause)
+            if (outcome is not Rejected { Reason: RejectionReason.Unavailable } || deadline.Remaining <= pause)
             {
                 return outcome;
             }
 
-            await Task.Delay(ChangePause, time, cancellationToken).ConfigureAwait(false);
+            // Silos write every attempt to their audit log.
+            await Task.Delay(pause, time, cancellationToken).ConfigureAwait(false);
+            pause = 2 * pause < LongestChangePause ? 2 * pause : LongestChangePause;
         }
     }
 

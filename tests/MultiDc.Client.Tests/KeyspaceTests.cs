@@ -54,6 +54,27 @@ public sealed class KeyspaceTests : IDisposable
     }
 
     [Fact]
+    public async Task A_creation_that_stays_unavailable_is_retried_ever_less_often()
+    {
+        var attempts = 0;
+        world.CreateKeyspace = (at, _) =>
+        {
+            Interlocked.Add(ref attempts, at == A ? 1 : 0);
+            return Task.FromResult<WriteResult>(new Rejected(RejectionReason.Unavailable, "a datacenter is down"));
+        };
+
+        var creation = client.CreateKeyspaceAsync("new", 1);
+        while (!creation.IsCompleted)
+        {
+            time.Advance(TimeSpan.FromMilliseconds(50));
+            await Task.Delay(1);
+        }
+
+        Assert.IsType<Rejected>(await creation);
+        Assert.InRange(attempts, 1, 14);
+    }
+
+    [Fact]
     public async Task Writes_and_reads_go_to_the_shard_that_has_the_key()
     {
         await client.PutAsync("ranges", "h", "v");

@@ -252,7 +252,9 @@ internal sealed class FactFinder(
             {
                 if (!link.TryGetGrain<IUsageGrain>(name.Value, out var grain))
                 {
-                    throw new InvalidOperationException("this machine cannot reach any gateway there");
+                    throw new InvalidOperationException(topology.Datacenters.Any(one => one.Name == name.Value)
+                        ? "this machine cannot reach any gateway there"
+                        : $"this command knows no gateway of {name}. Add one to --config, or with --gateway {name}=host:port");
                 }
 
                 var askedAt = Time.GetUtcNow();

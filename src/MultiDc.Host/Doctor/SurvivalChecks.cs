@@ -26,18 +26,29 @@ internal static class SurvivalChecks
     /// <summary>The datacenters that do not answer, without what follows from it.</summary>
     private static IEnumerable<Finding> OfDown(SystemFacts facts)
     {
+        var down = facts.Datacenters.Where(static one => !one.IsUp).ToLookup(one => IsReplaced(facts, one.Name));
         string[] troubles =
-        [
-            .. facts.Datacenters.Where(static one => !one.IsUp)
-                .Select(static one => $"{one.Name} does not answer{(one.Trouble is { } trouble ? $": {trouble}" : "")}"),
-        ];
-        return troubles.Length == 0 ? []
-            : [new(Severity.Critical, Check.Survival, $"Datacenter {string.Join("; ", troubles)}", RemedyFor(facts))];
+            [.. down[false].Select(static one => $"{one.Name} does not answer{(one.Trouble is { } trouble ? $": {trouble}" : "")}")];
+        if (troubles.Length > 0)
+        {
+            yield return new(Severity.Critical, Check.Survival, $"Datacenter {string.Join("; ", troubles)}", RemedyFor(facts));
+        }
+
+        foreach (var replaced in down[true])
+        {
+            yield return new(
+                Severity.Warning, Check.Survival, $"Datacenter {replaced.Name} has been replaced, but is still part of the system",
+                "Remove it from the silos' configuration, restart them one at a time, and run "
+                + $"'{facts.Command($"datacenter remove {replaced.Name}")}'");
+        }
     }
+
+    private static bool IsReplaced(SystemFacts facts, DatacenterId datacenter) => facts.Ring?.FindReplaced(datacenter) is not null;
 
     private static string RemedyFor(SystemFacts facts)
     {
-        string[] down = [.. facts.Datacenters.Where(static one => !one.IsUp).Select(static one => one.Name.Value)];
+        string[] down =
+            [.. facts.Datacenters.Where(one => !one.IsUp && !IsReplaced(facts, one.Name)).Select(static one => one.Name.Value)];
         var degraded = SlowSilos.Find(facts.Replicas).Where(static one => !one.IsRecovering).Select(static one => one.Datacenter.Value);
         if (degraded.ToArray() is [_, ..] slow && !down.Except(slow).Any())
         {

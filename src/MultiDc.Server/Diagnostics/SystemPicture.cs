@@ -22,7 +22,7 @@ internal sealed record SystemPicture(DateTimeOffset At, RingSnapshot Ring, Immut
 
     /// <summary>The links that work now but would not survive a restart, in sentences for operators.</summary>
     public IEnumerable<string> LinksAtRisk => Grains.LinkProblem.Describe(
-        Silos.SelectMany(static at => at.Silo.LinkProblems ?? [], static (at, problem) => (at.Silo.Name, problem)));
+        Silos.SelectMany(static at => at.Silo.LinkProblems ?? [], static (at, problem) => (FullNameOf(at), problem)));
 
     /// <summary>The shards.</summary>
     public ShardTable Table { get => field ??= new(this, null); private init; }
@@ -82,6 +82,10 @@ internal sealed record SystemPicture(DateTimeOffset At, RingSnapshot Ring, Immut
 
     private static (DatacenterId, ImmutableArray<ReplicaReport>, string?, bool) Describe((DatacenterId Datacenter, SiloReport Silo) at) =>
         (at.Datacenter, at.Silo.Replicas, at.Silo.Problem, at.Silo.IsAvoided(at.Datacenter));
+
+    // The silos of different datacenters often have the same name.
+    private static string FullNameOf((DatacenterId Datacenter, SiloReport Silo) at) =>
+        at.Silo.Name.StartsWith($"{at.Datacenter}/", StringComparison.Ordinal) ? at.Silo.Name : $"{at.Datacenter}/{at.Silo.Name}";
 }
 
 /// <summary>A silo that does not answer.</summary>

@@ -28,6 +28,22 @@ public sealed class LinkTests
         Assert.Contains("check the firewall", finding.Remedy);
     }
 
+    [Fact]
+    public void Nobody_is_told_to_start_a_datacenter_that_has_been_replaced()
+    {
+        var gone = new DatacenterId("south");
+        var facts = Healthy with
+        {
+            Ring = Healthy.Ring!.WithReplacement(gone, West),
+            Datacenters = [.. Healthy.Datacenters, new(gone, IsUp: false)],
+        };
+
+        var finding = Assert.Single(Examination.Of(facts).Findings);
+        Assert.Equal(Severity.Warning, finding.Severity);
+        Assert.StartsWith("Datacenter south has been replaced", finding.Text);
+        Assert.Contains("multidc datacenter remove south", finding.Remedy);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -103,7 +103,7 @@ internal sealed class BalancedSilos : IAsyncDisposable
             $"MultiDc:Datacenter={datacenter}", $"MultiDc:SiloKey={SiloProcesses.Key}", "MultiDc:FoundingDelay=00:00:00",
             "MultiDc:TickInterval=00:00:00.100", "MultiDc:Access:Mode=Enforce", "MultiDc:Access:Administrators:0=admin",
             $"MultiDc:Tls:CaFile={CaFileOf(datacenter)}", $"MultiDc:Tls:CertificateFile={CertificateOf(datacenter)}",
-            "Silo:Clustering=Single", $"Silo:Name={datacenter}/silo-1", $"Web:Address=127.0.0.1:{web}",
+            "Silo:Clustering=Single", "Silo:Name=silo-1", $"Web:Address=127.0.0.1:{web}",
             "Logging:LogLevel:MultiDc.Routing.Certificates=Information",
         ];
         string[] arguments = [RealCommand.Assembly, "run", .. RunningSilo.Settings(ports, folder.File($"data-{ports.Silo}"), settings)];
