@@ -157,6 +157,8 @@
     href: reference/performance.md
   - name: Drills
     href: reference/drills.md
+  - name: Releases 0.1.0 to 0.3.0
+    href: reference/older-releases.md
   - name: Changelog
     href: ../CHANGELOG.md
 - name: Internals and contributing
@@ -167,6 +169,8 @@
     href: internals/throttling.md
   - name: Keyspace internals
     href: internals/keyspaces.md
+  - name: Storage and wire formats
+    href: internals/formats.md
   - name: Contributing
     href: ../CONTRIBUTING.md
   - name: Tour of the code
