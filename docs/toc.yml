@@ -103,10 +103,10 @@
       href: operate/splitting.md
   - name: Back up and recover
     items:
-    - name: Backup and restore
-      href: operate/backup.md
-    - name: Continuous backups
+    - name: Set up backups
       href: operate/buckets.md
+    - name: Restore from a backup
+      href: operate/backup.md
     - name: Troubleshooting
       href: operate/troubleshooting.md
     - name: Alerts

@@ -9,7 +9,7 @@ using MultiDc.Host.Tests.Running;
 
 namespace MultiDc.Host.Tests.Backups;
 
-/// <summary>Runs the commands of docs/operate/backup.md with a real silo, in another folder than the page names.</summary>
+/// <summary>Runs the commands of docs/operate/buckets.md and backup.md with a real silo, in another folder than they name.</summary>
 [Collection(Alone.Name)]
 [Trait("Tier", "cluster")]
 public sealed partial class BackupPageTests : IDisposable
@@ -21,8 +21,8 @@ public sealed partial class BackupPageTests : IDisposable
     [Fact]
     public async Task Every_command_of_the_page_does_what_it_says()
     {
-        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "operate", "backup.md"));
-        var commands = Markdown.Blocks(page, "").SelectMany(static block => block.Split('\n'))
+        var pages = Repository.Read("docs/operate/buckets.md") + Repository.Read("docs/operate/backup.md");
+        var commands = Markdown.Blocks(pages, "").SelectMany(static block => block.Split('\n'))
             .Where(static line => line.StartsWith("multidc ", StringComparison.Ordinal))
             .Select(static line => Comment().Replace(line, "")["multidc ".Length..])
             .ToArray();
