@@ -125,8 +125,6 @@
     href: reference/multidc.md
   - name: Commands
     href: reference/commands.md
-  - name: Shells and scripts
-    href: reference/shell.md
   - name: Orleans providers
     href: reference/orleans-providers.md
   - name: Grain state serialization

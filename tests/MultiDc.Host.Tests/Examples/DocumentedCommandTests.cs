@@ -35,7 +35,8 @@ public sealed partial class DocumentedCommandTests : IDisposable
             ["< logo.png"] = Picture,
         };
 
-        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "reference", "multidc.md"));
+        // The sections from this heading on are about shells, and their examples need other programs.
+        var page = Repository.Read("docs/reference/multidc.md").Split("\n## Select a system\n")[0];
         var lines = Markdown.Blocks(page, "")
             .SelectMany(static block => block.Split('\n'))
             .Select(static line => Comment().Replace(line, "").Trim())
