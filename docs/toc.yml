@@ -13,8 +13,6 @@
     href: tutorials/first-global-grain.md
   - name: Three datacenters on one machine
     href: tutorials/three-datacenters.md
-  - name: The demo
-    href: tutorials/demo.md
 - name: Concepts
   items:
   - name: Choosing MultiDc
