@@ -60,7 +60,7 @@ public sealed class LateWriteTests : IAsyncLifetime, IDisposable
         Assert.Equal("settled", await Roles.GetStringAsync("primary"));
     }
 
-    // CodeBlockTests of MultiDc.Server.Tests compares the region with docs/concepts/registers.md.
+    // CodeBlockTests of MultiDc.Server.Tests compares the region with docs/develop/keys.md.
     private static async Task<string> PromoteAsync(MultiDcKeyspace roles)
     {
         #region settle
