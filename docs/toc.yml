@@ -141,6 +141,8 @@
     href: reference/backup.md
   - name: Security
     href: reference/security.md
+  - name: Security policy
+    href: reference/security-policy.md
   - name: Metrics
     href: reference/metrics.md
   - name: Limits
