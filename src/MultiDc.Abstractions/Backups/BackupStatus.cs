@@ -9,6 +9,7 @@ namespace MultiDc;
 /// <param name="Problem">What fails now. Null if nothing does.</param>
 /// <param name="Keyspaces">The age of each keyspace's backup.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.BackupStatus")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupStatus(
     [property: Id(0)] string To, [property: Id(1)] bool IsWriter, [property: Id(2)] string? Problem,
     [property: Id(3)] ImmutableArray<BackupAge> Keyspaces)
@@ -36,6 +37,7 @@ public sealed record BackupStatus(
 /// <param name="Keyspace">The keyspace.</param>
 /// <param name="Detail">Names the object that is missing or changed.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.BackupDamageReport")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupDamageReport([property: Id(0)] string Keyspace, [property: Id(1)] string Detail);
 
 /// <summary>How much of a keyspace a restore could lack.</summary>
@@ -44,6 +46,7 @@ public sealed record BackupDamageReport([property: Id(0)] string Keyspace, [prop
 /// <param name="Age">All writes that are older are in the backup. Without a point: how long the silo has tried.</param>
 /// <param name="Limit">A greater age shows a fault.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.BackupAge")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupAge(
     [property: Id(0)] string Keyspace, [property: Id(1)] bool HasPoint, [property: Id(2)] TimeSpan Age, [property: Id(3)] TimeSpan Limit)
 {

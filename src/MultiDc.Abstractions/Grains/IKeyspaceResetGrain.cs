@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Concurrency;
 using Orleans.Metadata;
 
@@ -8,6 +9,7 @@ namespace MultiDc.Grains;
 /// does this, with the same key. Silos of release 0.2.0 and earlier cannot.
 /// </summary>
 [Alias("MultiDc.IKeyspaceResetGrain"), DefaultGrainType("ring")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IKeyspaceResetGrain : IGrainWithStringKey
 {
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Orleans.Concurrency;
 using Orleans.Metadata;
 
@@ -9,6 +10,7 @@ namespace MultiDc.Grains;
 /// and earlier cannot.
 /// </summary>
 [Alias("MultiDc.IRebuildGrain"), DefaultGrainType("ring")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRebuildGrain : IGrainWithStringKey
 {
     /// <summary>
@@ -30,6 +32,7 @@ public interface IRebuildGrain : IGrainWithStringKey
 /// <summary>How far a rebuild is.</summary>
 /// <param name="Failure">Why nothing else is known. Otherwise null.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.RebuildReport")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RebuildReport([property: Id(0)] WriteResult? Failure)
 {
     /// <summary>The datacenter that runs it.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace MultiDc.Grains;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace MultiDc.Grains;
 /// <see cref="IAccessGrain"/>. Silos of release 0.2.0 do not have this grain.
 /// </summary>
 [Alias("MultiDc.IRegisterGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRegisterGrain : IGrainWithStringKey
 {
     /// <summary>Reads a register, linearizably.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace MultiDc.Grains;
 
 /// <summary>
@@ -7,4 +9,5 @@ namespace MultiDc.Grains;
 /// <see cref="ISystemGrain"/> have this grain.
 /// </summary>
 [Alias("MultiDc.IReplicaRelayGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReplicaRelayGrain : IReplicaGrain;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using MultiDc.Ring;
 using Orleans.Concurrency;
 
@@ -8,6 +9,7 @@ namespace MultiDc.Grains;
 /// the loss of any datacenter. Changes return the same results as writes. If one is <see cref="Unknown"/>, it is safe to repeat it.
 /// </summary>
 [Alias("MultiDc.IRingGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRingGrain : IGrainWithStringKey
 {
     /// <summary>

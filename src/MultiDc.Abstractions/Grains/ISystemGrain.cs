@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace MultiDc.Grains;
 
@@ -6,6 +7,7 @@ namespace MultiDc.Grains;
 /// Reports which system a gateway belongs to, from the silo that a call reaches first. Silos of release 0.1.0 do not have this grain.
 /// </summary>
 [Alias("MultiDc.ISystemGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISystemGrain : IGrainWithStringKey
 {
     /// <summary>Returns immediately.</summary>
@@ -20,6 +22,7 @@ public interface ISystemGrain : IGrainWithStringKey
 /// The datacenters that the silo reaches now, including its own. Calls to their replicas can go through <see cref="IReplicaRelayGrain"/>.
 /// </param>
 [GenerateSerializer, Immutable, Alias("MultiDc.SystemDescription")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SystemDescription(
     [property: Id(0)] string ClusterId,
     [property: Id(1)] ImmutableArray<DatacenterId> Datacenters,
@@ -79,4 +82,5 @@ public sealed record SystemDescription(
 /// <param name="Access">Its <c>MultiDc:Access:Mode</c>.</param>
 /// <param name="Tls">Its <c>MultiDc:Tls:Mode</c>, or <c>Off</c>.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.SiloSecurity")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SiloSecurity([property: Id(0)] string Silo, [property: Id(1)] string Access, [property: Id(2)] string Tls);

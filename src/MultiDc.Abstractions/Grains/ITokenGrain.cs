@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace MultiDc.Grains;
 
@@ -8,6 +9,7 @@ namespace MultiDc.Grains;
 /// </summary>
 /// <remarks>A token proves who a user is, as his certificate does. Silos never see it: they get the SHA-256 of its UTF-8 text.</remarks>
 [Alias("MultiDc.ITokenGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ITokenGrain : IGrainWithStringKey
 {
     /// <summary>Says who a visitor is. The silo answers from its memory, also while it is cut off from the others.</summary>
@@ -40,6 +42,7 @@ public interface ITokenGrain : IGrainWithStringKey
 /// <param name="TokenHash">The SHA-256 of the token's UTF-8 text.</param>
 /// <param name="Certificate">A TLS client certificate in DER. The caller must have seen the proof that the visitor has its key.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.VisitorProof")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record VisitorProof([property: Id(0)] ReadOnlyMemory<byte> TokenHash, [property: Id(1)] ReadOnlyMemory<byte> Certificate);
 
 /// <summary>What is not secret about a token.</summary>
@@ -47,6 +50,7 @@ public sealed record VisitorProof([property: Id(0)] ReadOnlyMemory<byte> TokenHa
 /// <param name="User">The user whom it proves.</param>
 /// <param name="CreatedAt">When it was created.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.TokenInfo")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TokenInfo([property: Id(0)] string Id, [property: Id(1)] string User, [property: Id(2)] DateTimeOffset CreatedAt)
 {
     /// <summary>The number of characters of an id.</summary>
@@ -60,4 +64,5 @@ public sealed record TokenInfo([property: Id(0)] string Id, [property: Id(1)] st
 /// <param name="Failure">Why nothing else is known. Otherwise null.</param>
 /// <param name="Tokens">The tokens, the oldest first.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.TokenReport")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TokenReport([property: Id(0)] WriteResult? Failure, [property: Id(1)] ImmutableArray<TokenInfo> Tokens);

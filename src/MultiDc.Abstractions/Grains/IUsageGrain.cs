@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace MultiDc.Grains;
 
@@ -7,6 +8,7 @@ namespace MultiDc.Grains;
 /// between them.
 /// </summary>
 [Alias("MultiDc.IUsageGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IUsageGrain : IGrainWithStringKey
 {
     /// <summary>One entry for each silo of the datacenter that answers, ordered by name.</summary>
@@ -27,6 +29,7 @@ public interface IUsageGrain : IGrainWithStringKey
 /// </param>
 /// <param name="Flushes">How often the store has waited for its disk or database, to commit the log or applied state.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.SiloUsage")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SiloUsage(
     [property: Id(0)] string Silo,
     [property: Id(1)] Guid Process,
