@@ -28,8 +28,23 @@ public static class MultiDcAspNetCoreExtensions
     /// Registers <see cref="IDistributedCache"/> and <see cref="IBufferDistributedCache"/>, which sessions and HybridCache use. It replaces
     /// a cache that was registered before.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>. The keyspace must exist.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>, or else <c>default</c>. Reads are
+    /// linearizable, unless you set <see cref="MultiDcCacheOptions.MaxStaleness"/>.
+    /// </para>
+    /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="configure">Sets the options.</param>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddMultiDcCache(options => options.Application = "shop");
+    /// builder.Services.AddSession();
+    /// </code>
+    /// </example>
     public static IServiceCollection AddMultiDcCache(this IServiceCollection services, Action<MultiDcCacheOptions>? configure = null)
     {
         AddOptions(services, Options.DefaultName, configure);
@@ -48,12 +63,23 @@ public static class MultiDcAspNetCoreExtensions
     /// encrypted, unless you also call one of the methods <c>ProtectKeysWith</c>.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// Outside development, the application needs a name (<see cref="MultiDcApplicationOptions.Application"/>). It is also the default of
-    /// <see cref="DataProtectionBuilderExtensions.SetApplicationName"/>. What was protected under ASP.NET Core's default, the
-    /// application's folder, is still read.
+    /// <see cref="DataProtectionBuilderExtensions.SetApplicationName"/>. What was protected under ASP.NET Core's default, the application's
+    /// folder, is still read.
+    /// </para>
+    /// <para>
+    /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>. The keyspace must exist.
+    /// </para>
+    /// <para>Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>.</para>
     /// </remarks>
     /// <param name="builder">The result of <c>AddDataProtection</c>.</param>
     /// <param name="configure">Sets the options.</param>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddDataProtection().PersistKeysToMultiDc(options => options.Application = "shop");
+    /// </code>
+    /// </example>
     public static IDataProtectionBuilder PersistKeysToMultiDc(
         this IDataProtectionBuilder builder, Action<MultiDcDataProtectionOptions>? configure = null)
     {
@@ -76,14 +102,30 @@ public static class MultiDcAspNetCoreExtensions
     /// loses the place, and another process then starts it.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// Each start creates a new <typeparamref name="TService"/> in a new scope. If its constructor takes a
     /// <see cref="Client.Locks.IHeldLock"/>, it gets the lock that holds the place, for writes that a paused process must not make.
+    /// </para>
+    /// <para>
+    /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>. The keyspace must exist.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>, or else <c>default</c>. If the
+    /// process that runs the service fails, another one takes over after about 10 seconds
+    /// (<see cref="MultiDcSingletonOptions.TimeToLive"/>).
+    /// </para>
     /// </remarks>
     /// <typeparam name="TService">The service, usually a <see cref="BackgroundService"/>.</typeparam>
     /// <param name="services">The application's services.</param>
     /// <param name="name">The service's name. Of all services with this name, one runs.</param>
     /// <param name="configure">Sets the options.</param>
     /// <exception cref="ArgumentException">The name is empty, or another service of this host has it.</exception>
+    /// <example>
+    /// <code>
+    /// // Mailer is a BackgroundService of your application.
+    /// builder.Services.AddMultiDcSingletonService&lt;Mailer>("mail");
+    /// </code>
+    /// </example>
     public static IServiceCollection AddMultiDcSingletonService<TService>(
         this IServiceCollection services, string name, Action<MultiDcSingletonOptions>? configure = null)
         where TService : class, IHostedService
@@ -111,13 +153,28 @@ public static class MultiDcAspNetCoreExtensions
     /// while the host runs. The settings that one batch changes are reloaded together.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// The host's services do not exist yet. So this call connects by itself, with the configuration that was added before it. The running
     /// host uses its own client.
+    /// </para>
+    /// <para>
+    /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>. The keyspace must exist.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>, or else <c>default</c>. The call
+    /// waits up to 30 seconds for the settings, and then throws, unless you set <see cref="MultiDcConfigurationOptions.Optional"/>.
+    /// </para>
     /// </remarks>
     /// <param name="builder">The host's builder.</param>
     /// <param name="configure">Sets the options.</param>
     /// <exception cref="InvalidOperationException">The settings cannot be read, and are not optional.</exception>
     /// <exception cref="FormatException">A setting is not text, or two differ only in case.</exception>
+    /// <example>
+    /// <code>
+    /// builder.AddMultiDcConfiguration(options => options.Application = "shop");
+    /// var host = builder.Configuration["Mail:Host"];   // the key shop/{config}/Mail:Host
+    /// </code>
+    /// </example>
     public static IHostApplicationBuilder AddMultiDcConfiguration(
         this IHostApplicationBuilder builder, Action<MultiDcConfigurationOptions>? configure = null)
     {
@@ -136,10 +193,22 @@ public static class MultiDcAspNetCoreExtensions
     /// Adds the same settings as <see cref="AddMultiDcConfiguration"/>, for a program without a host. They are reloaded until the
     /// configuration is disposed of.
     /// </summary>
+    /// <remarks>
+    /// <para>Prerequisites: a client, for example from <c>MultiDcConnection.ConnectAsync</c>. The keyspace must exist.</para>
+    /// <para>
+    /// Defaults: the keyspace and the application name are both <c>default</c>. <c>Build</c> waits up to 30 seconds for the settings, and
+    /// then throws, unless you set <see cref="MultiDcConfigurationOptions.Optional"/>.
+    /// </para>
+    /// </remarks>
     /// <param name="builder">The configuration's builder.</param>
     /// <param name="client">The client. The caller disposes of it, after the configuration.</param>
     /// <param name="configure">Sets the options. It has no configuration to take the application's name from.</param>
     /// <param name="logger">Is told why settings cannot be reloaded.</param>
+    /// <example>
+    /// <code>
+    /// var configuration = new ConfigurationBuilder().AddMultiDc(client, options => options.Application = "shop").Build();
+    /// </code>
+    /// </example>
     public static IConfigurationBuilder AddMultiDc(
         this IConfigurationBuilder builder, IMultiDcClient client, Action<MultiDcConfigurationOptions>? configure = null,
         ILogger? logger = null)

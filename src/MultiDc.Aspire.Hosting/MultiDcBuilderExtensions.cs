@@ -11,11 +11,27 @@ public static class MultiDcBuilderExtensions
     private const int PortsOfSilo = 3;
 
     /// <summary>Runs MultiDc on the loopback address, with a health check and a link to its console. It is not published.</summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: the <c>multidc</c> tool must be on the PATH, or be named by <paramref name="command"/>. No container runtime is
+    /// needed.
+    /// </para>
+    /// <para>
+    /// Defaults: one datacenter, <c>dc1</c>, on free ports, with the keyspace <c>default</c>. Projects that reference the resource get the
+    /// connection string <c>multidc</c>.
+    /// </para>
+    /// </remarks>
     /// <param name="builder">The app host.</param>
     /// <param name="name">The name of the resource and of its connection string. Clients look for <c>multidc</c> by themselves.</param>
     /// <param name="datacenters">1 or 3, with one silo each.</param>
     /// <param name="dataFolder">It outlasts restarts. Default: <c>obj/NAME-DATACENTERS</c> in the app host's folder.</param>
     /// <param name="command">The tool <c>multidc</c>, if it is not on the PATH.</param>
+    /// <example>
+    /// <code>
+    /// var multidc = builder.AddMultiDc(datacenters: 3);
+    /// builder.AddProject("shop", "../Shop/Shop.csproj").WithReference(multidc).WaitFor(multidc);
+    /// </code>
+    /// </example>
     public static IResourceBuilder<MultiDcResource> AddMultiDc(
         this IDistributedApplicationBuilder builder, [ResourceName] string name = "multidc", int datacenters = 1, string? dataFolder = null,
         string command = "multidc")

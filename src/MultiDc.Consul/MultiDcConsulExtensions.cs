@@ -19,9 +19,24 @@ public static class MultiDcConsulExtensions
     /// Serves Consul's HTTP API under <c>/v1</c>. Without enforced rights it serves only this machine. The host's client needs the right to
     /// write the whole keyspace, and creates it if it may.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: call <c>AddMultiDcClient</c> or <c>UseMultiDc</c> first. If your datacenters run on more than one machine, set
+    /// <see cref="MultiDcConsulOptions.HostAddress"/>.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace is <c>consul</c>. If it does not exist, it is created with the single shard that it needs. Calls to MultiDc
+    /// time out after 3 seconds. HTTP and TCP checks are refused until you set <see cref="MultiDcConsulOptions.CheckNetworks"/>.
+    /// </para>
+    /// </remarks>
     /// <param name="endpoints">The application. It must have a MultiDc client.</param>
     /// <param name="configure">Changes the options.</param>
     /// <exception cref="OptionsValidationException">The options are not valid.</exception>
+    /// <example>
+    /// <code>
+    /// app.MapMultiDcConsul(options => options.HostAddress = "10.1.0.5");
+    /// </code>
+    /// </example>
     public static IEndpointConventionBuilder MapMultiDcConsul(
         this IEndpointRouteBuilder endpoints, Action<MultiDcConsulOptions>? configure = null)
     {
@@ -44,9 +59,25 @@ public static class MultiDcConsulExtensions
     /// Lets <c>Microsoft.Extensions.ServiceDiscovery</c> find the healthy instances of a service: those of the local datacenter, or else
     /// the others. Names with a dot, and names that are not registered, are left to the configuration and to DNS.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>. If permissions are enforced,
+    /// the application needs <c>read</c> on the prefix <c>service/NAME/</c> of each service that it calls.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace is <c>consul</c>, and calls to MultiDc time out after 3 seconds. An HTTP client uses discovery only if you
+    /// call <c>AddServiceDiscovery</c> on it.
+    /// </para>
+    /// </remarks>
     /// <param name="services">The application's services. If they have no MultiDc client, one is made from the configuration.</param>
     /// <param name="configure">Changes the options.</param>
     /// <exception cref="OptionsValidationException">The options are not valid.</exception>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddMultiDcServiceDiscovery();
+    /// builder.Services.AddHttpClient("orders", http => http.BaseAddress = new("http://orders")).AddServiceDiscovery();
+    /// </code>
+    /// </example>
     public static IServiceCollection AddMultiDcServiceDiscovery(
         this IServiceCollection services, Action<MultiDcRegistryOptions>? configure = null)
     {
@@ -63,10 +94,26 @@ public static class MultiDcConsulExtensions
     /// Registers the application as an instance of a service while it runs. Its status is that of its health checks, and without any it is
     /// healthy. It deregisters before its server stops.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>. If permissions are enforced,
+    /// the application needs <c>write</c> on the prefix <c>service/NAME/</c>.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace is <c>consul</c>. If it does not exist, it is created with the single shard that it needs. The instance
+    /// registers the address and port on which its server listens, or the machine name if it listens on all addresses. It becomes critical
+    /// 10 seconds after its process fails.
+    /// </para>
+    /// </remarks>
     /// <param name="services">The application's services. If they have no MultiDc client, one is made from the configuration.</param>
     /// <param name="name">The name of the service.</param>
     /// <param name="configure">Changes the options.</param>
     /// <exception cref="OptionsValidationException">The options are not valid.</exception>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddMultiDcService("orders", options => options.Tags.Add("v2"));
+    /// </code>
+    /// </example>
     public static IServiceCollection AddMultiDcService(
         this IServiceCollection services, string name, Action<MultiDcServiceOptions>? configure = null)
     {

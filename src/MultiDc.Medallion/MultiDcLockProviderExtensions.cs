@@ -15,8 +15,22 @@ public static class MultiDcLockProviderExtensions
     /// Registers <see cref="IDistributedLockProvider"/>. Its locks leave nothing behind, so there may be one for each order. It uses the
     /// host's client. If the host has none, it gets one from its configuration.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>. The keyspace must exist.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>, or else <c>default</c>. A lock is
+    /// released about 10 seconds after its process fails (<see cref="MultiDcLockProviderOptions.TimeToLive"/>).
+    /// </para>
+    /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="configure">Sets the options.</param>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddMultiDcLockProvider(options => options.Application = "shop");
+    /// </code>
+    /// </example>
     public static IServiceCollection AddMultiDcLockProvider(
         this IServiceCollection services, Action<MultiDcLockProviderOptions>? configure = null)
     {

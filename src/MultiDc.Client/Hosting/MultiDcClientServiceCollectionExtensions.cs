@@ -16,6 +16,16 @@ public static class MultiDcClientServiceCollectionExtensions
     /// if that one fails, and returns to it later. If this process is a silo with MultiDc, it already has a client. That client then uses
     /// these options, and the silo's connections.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: outside development, the configuration must list the gateways of at least one datacenter. They do not have to be
+    /// reachable at startup.
+    /// </para>
+    /// <para>
+    /// Defaults: without any settings, the client connects to a running <c>multidc playground</c>, or else to <c>127.0.0.1:30000</c>. Calls
+    /// time out after 10 seconds. This overload adds no health check.
+    /// </para>
+    /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="configuration">
     /// The configuration with the section <c>MultiDc</c>, or else <c>ConnectionStrings:multidc</c>. Without either, and without datacenters
@@ -23,6 +33,12 @@ public static class MultiDcClientServiceCollectionExtensions
     /// </param>
     /// <param name="configure">Overrides the section.</param>
     /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
+    /// <example>
+    /// <code>
+    /// // "ConnectionStrings": { "multidc": "Gateways=dc1=10.0.1.5:30000,dc2=10.0.2.5:30000;Datacenter=dc1" }
+    /// builder.Services.AddMultiDcClient(builder.Configuration);
+    /// </code>
+    /// </example>
     public static IServiceCollection AddMultiDcClient(this IServiceCollection services, IConfiguration configuration, Action<MultiDcClientOptions>? configure = null)
     {
         if (services.HostsMultiDc())
@@ -44,11 +60,21 @@ public static class MultiDcClientServiceCollectionExtensions
     /// Adds a further client: <see cref="IMultiDcClient"/>, <see cref="IMultiDcLocks"/> and <see cref="MultiDcLocks"/> as keyed services,
     /// and a health check that is called <c>multidc_</c> and the key. It shares nothing with other clients.
     /// </summary>
+    /// <remarks>
+    /// <para>Prerequisites: each client needs its own key, and the gateways of at least one datacenter.</para>
+    /// <para>Defaults: the client prefers the first datacenter in the connection string. Calls time out after 10 seconds.</para>
+    /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="serviceKey">The key.</param>
     /// <param name="connectionString">See <see cref="MultiDcClientOptions.Parse"/>.</param>
     /// <param name="configure">Overrides the connection string.</param>
     /// <exception cref="OptionsValidationException">The options are not valid, or the key is in use.</exception>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddKeyedMultiDcClient("archive", "Gateways=vault=vault.example:30000");
+    /// var archive = builder.Build().Services.GetRequiredKeyedService&lt;IMultiDcClient>("archive");
+    /// </code>
+    /// </example>
     public static IServiceCollection AddKeyedMultiDcClient(
         this IServiceCollection services, object serviceKey, string connectionString, Action<MultiDcClientOptions>? configure = null)
     {

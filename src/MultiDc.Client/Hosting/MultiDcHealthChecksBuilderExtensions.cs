@@ -15,13 +15,25 @@ public static class MultiDcHealthChecksBuilderExtensions
     /// and writes nothing.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// Healthy: every datacenter answers, and every checked shard has a leader. Degraded: everything can be used, but something is missing,
     /// such as a datacenter. Unhealthy: no datacenter answers, no checked shard has a leader, or the silo's store has failed permanently.
+    /// </para>
+    /// <para>
+    /// Prerequisites: the host needs a client, from <c>AddMultiDcClient</c>, <c>UseMultiDc</c> or a provider. Do not use this check as a
+    /// liveness probe, because every process fails it while a majority of datacenters is down.
+    /// </para>
+    /// <para>Defaults: the check is named <c>multidc</c>, has no tags, and reports a failure as unhealthy.</para>
     /// </remarks>
     /// <param name="builder">The application's health checks.</param>
     /// <param name="name">The name of the check.</param>
     /// <param name="failureStatus">The status that is reported instead of unhealthy. Null: unhealthy.</param>
     /// <param name="tags">Tags, to select checks.</param>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddHealthChecks().AddMultiDc(tags: ["ready"]);
+    /// </code>
+    /// </example>
     public static IHealthChecksBuilder AddMultiDc(
         this IHealthChecksBuilder builder, string name = "multidc", HealthStatus? failureStatus = null, IEnumerable<string>? tags = null)
     {

@@ -21,6 +21,19 @@ public static class MultiDcProviderExtensions
     /// Makes sure that <see cref="GetMultiDcClient"/> works. If the application adds no client, before or after this call, one is made from
     /// the host's configuration when it is first needed. The call can be repeated.
     /// </summary>
+    /// <remarks>
+    /// <para>Prerequisites: none. This method is for libraries; applications call <c>AddMultiDcClient</c>.</para>
+    /// <para>
+    /// Defaults: a client that this method creates reads the section <c>MultiDc</c>, or else <c>ConnectionStrings:multidc</c>. Without
+    /// either, it connects to the local silo.
+    /// </para>
+    /// </remarks>
+    /// <example>
+    /// <code>
+    /// services.TryAddMultiDcClient();
+    /// services.AddSingleton(provider => provider.GetMultiDcClient().Keyspace("orders"));
+    /// </code>
+    /// </example>
     public static IServiceCollection TryAddMultiDcClient(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);

@@ -13,6 +13,23 @@ namespace Orleans.Hosting;
 public static class MultiDcClusteringExtensions
 {
     /// <summary>Keeps the cluster's membership table in MultiDc. Other silos must host MultiDc, not those of this cluster.</summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>, and an application name in
+    /// <c>MultiDc:Application</c>. Create a separate keyspace for membership with <c>multidc keyspace create</c>, and never restore it from
+    /// a backup, because an outdated membership table can shut down running silos.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace <c>default</c>, which grain state uses too, so set <see cref="MultiDcProviderOptions.Keyspace"/>. A starting
+    /// silo keeps trying to reach MultiDc for one minute.
+    /// </para>
+    /// </remarks>
+    /// <example>
+    /// <code>
+    /// // First run: multidc keyspace create shop-cluster
+    /// builder.UseOrleans(silo => silo.UseMultiDcClustering(options => options.Keyspace = "shop-cluster"));
+    /// </code>
+    /// </example>
     public static ISiloBuilder UseMultiDcClustering(this ISiloBuilder builder) =>
         builder.UseMultiDcClustering(static (MultiDcClusteringOptions _) => { });
 
@@ -30,6 +47,21 @@ public static class MultiDcClusteringExtensions
         });
 
     /// <summary>Finds the cluster's gateways in its membership table in MultiDc.</summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>. The keyspace, the
+    /// application name and Orleans' <c>ClusterId</c> must be the same as in the silos.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>. A starting client keeps trying to
+    /// reach MultiDc for one minute.
+    /// </para>
+    /// </remarks>
+    /// <example>
+    /// <code>
+    /// builder.UseOrleansClient(client => client.UseMultiDcClustering(options => options.Keyspace = "shop-cluster"));
+    /// </code>
+    /// </example>
     public static IClientBuilder UseMultiDcClustering(this IClientBuilder builder) =>
         builder.UseMultiDcClustering(static (MultiDcClusteringOptions _) => { });
 

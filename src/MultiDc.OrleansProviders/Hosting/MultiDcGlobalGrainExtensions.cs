@@ -22,6 +22,27 @@ public static class MultiDcGlobalGrainExtensions
     private static readonly TimeSpan TransactionPingPeriod = TimeSpan.FromSeconds(2);
 
     /// <summary>Lets this silo run and call the classes with <see cref="GlobalGrainAttribute"/>.</summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: call this method in every silo and Orleans client of the application, and keep the state and reminders of global
+    /// grains in MultiDc. Give all clusters the same <c>MultiDc:Application</c>, and each its own Orleans <c>ClusterId</c>. Silos of
+    /// different clusters must reach each other's relay port, so set <see cref="MultiDcGlobalGrainOptions.RelayEndpoint"/> if there is a
+    /// firewall between them.
+    /// </para>
+    /// <para>
+    /// Defaults: no grain is global until you mark its class with <see cref="GlobalGrainAttribute"/> or set
+    /// <see cref="MultiDcGlobalGrainOptions.AllApplicationGrains"/>. The application name, keyspace and connection are those of the default
+    /// grain storage. The relay listens on a free port, and a failed silo keeps its grains for 5 seconds.
+    /// </para>
+    /// </remarks>
+    /// <example>
+    /// <code>
+    /// builder.UseOrleans(silo => silo
+    ///     .UseMultiDcClustering(options => options.Keyspace = "shop-cluster")   // or any other clustering provider
+    ///     .AddMultiDcGrainStorageAsDefault()
+    ///     .UseMultiDcGlobalGrains(options => options.AllApplicationGrains = true));
+    /// </code>
+    /// </example>
     public static ISiloBuilder UseMultiDcGlobalGrains(this ISiloBuilder builder) => builder.UseMultiDcGlobalGrains(static _ => { });
 
     /// <inheritdoc cref="UseMultiDcGlobalGrains(ISiloBuilder)"/>
@@ -81,6 +102,15 @@ public static class MultiDcGlobalGrainExtensions
     }
 
     /// <summary>Lets this client call global grains in any cluster, through the silos of its own. It needs no access to MultiDc.</summary>
+    /// <remarks>
+    /// <para>Prerequisites: the silos must call <c>UseMultiDcGlobalGrains</c> too.</para>
+    /// <para>Defaults: the client has no options. The silos decide which grains are global.</para>
+    /// </remarks>
+    /// <example>
+    /// <code>
+    /// builder.UseOrleansClient(client => client.UseLocalhostClustering().UseMultiDcGlobalGrains());
+    /// </code>
+    /// </example>
     public static IClientBuilder UseMultiDcGlobalGrains(this IClientBuilder builder)
     {
         TryAddRelay<ClientMessagingOptions>(builder.Services);

@@ -15,6 +15,22 @@ namespace Orleans.Hosting;
 public static class MultiDcGrainStorageExtensions
 {
     /// <summary>Keeps the state of grains in MultiDc, unless they name another storage.</summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: the silo must host MultiDc with <c>UseMultiDc</c>, or have a connection to MultiDc, such as the connection string
+    /// <c>ConnectionStrings:multidc</c>. The keyspace must exist. Outside development, set <c>MultiDc:Application</c> to the same name in
+    /// all clusters.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace <c>default</c>, and the host's MultiDc client. State is stored as JSON, and a write is refused if data would
+    /// be lost when the state is read back.
+    /// </para>
+    /// </remarks>
+    /// <example>
+    /// <code>
+    /// builder.UseOrleans(silo => silo.UseLocalhostClustering().UseMultiDc().AddMultiDcGrainStorageAsDefault());
+    /// </code>
+    /// </example>
     public static ISiloBuilder AddMultiDcGrainStorageAsDefault(this ISiloBuilder builder) =>
         builder.AddMultiDcGrainStorageAsDefault(static (MultiDcStorageOptions _) => { });
 
@@ -28,6 +44,23 @@ public static class MultiDcGrainStorageExtensions
         builder.AddMultiDcGrainStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, configureOptions);
 
     /// <summary>Adds a grain storage in MultiDc. Streams keep their subscriptions in the one named <c>PubSubStore</c>.</summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: the silo must host MultiDc with <c>UseMultiDc</c>, or have a connection to MultiDc, such as the connection string
+    /// <c>ConnectionStrings:multidc</c>. The keyspace must exist. Outside development, set <c>MultiDc:Application</c> to the same name in
+    /// all clusters.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace <c>default</c>, and the host's MultiDc client. State is stored as JSON, and a write is refused if data would
+    /// be lost when the state is read back.
+    /// </para>
+    /// </remarks>
+    /// <example>
+    /// <code>
+    /// // For state with [PersistentState("cart", "carts")]. First run: multidc keyspace create shop-state
+    /// builder.UseOrleans(silo => silo.AddMultiDcGrainStorage("carts", options => options.Keyspace = "shop-state"));
+    /// </code>
+    /// </example>
     public static ISiloBuilder AddMultiDcGrainStorage(this ISiloBuilder builder, string name) =>
         builder.AddMultiDcGrainStorage(name, static (MultiDcStorageOptions _) => { });
 
@@ -41,30 +74,30 @@ public static class MultiDcGrainStorageExtensions
         this ISiloBuilder builder, string name, Action<OptionsBuilder<MultiDcStorageOptions>> configureOptions) =>
         builder.ConfigureServices(services => services.AddMultiDcGrainStorage(name, configureOptions));
 
-    /// <summary>Keeps the state of grains in MultiDc, unless they name another storage.</summary>
+    /// <inheritdoc cref="AddMultiDcGrainStorageAsDefault(ISiloBuilder)"/>
     public static IServiceCollection AddMultiDcGrainStorageAsDefault(this IServiceCollection services) =>
         services.AddMultiDcGrainStorageAsDefault(static (MultiDcStorageOptions _) => { });
 
-    /// <inheritdoc cref="AddMultiDcGrainStorageAsDefault(IServiceCollection)"/>
+    /// <inheritdoc cref="AddMultiDcGrainStorageAsDefault(ISiloBuilder)"/>
     public static IServiceCollection AddMultiDcGrainStorageAsDefault(
         this IServiceCollection services, Action<MultiDcStorageOptions> configureOptions) =>
         services.AddMultiDcGrainStorageAsDefault(options => options.Configure(configureOptions));
 
-    /// <inheritdoc cref="AddMultiDcGrainStorageAsDefault(IServiceCollection)"/>
+    /// <inheritdoc cref="AddMultiDcGrainStorageAsDefault(ISiloBuilder)"/>
     public static IServiceCollection AddMultiDcGrainStorageAsDefault(
         this IServiceCollection services, Action<OptionsBuilder<MultiDcStorageOptions>> configureOptions) =>
         services.AddMultiDcGrainStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, configureOptions);
 
-    /// <summary>Adds a grain storage in MultiDc. Streams keep their subscriptions in the one named <c>PubSubStore</c>.</summary>
+    /// <inheritdoc cref="AddMultiDcGrainStorage(ISiloBuilder, string)"/>
     public static IServiceCollection AddMultiDcGrainStorage(this IServiceCollection services, string name) =>
         services.AddMultiDcGrainStorage(name, static (MultiDcStorageOptions _) => { });
 
-    /// <inheritdoc cref="AddMultiDcGrainStorage(IServiceCollection, string)"/>
+    /// <inheritdoc cref="AddMultiDcGrainStorage(ISiloBuilder, string)"/>
     public static IServiceCollection AddMultiDcGrainStorage(
         this IServiceCollection services, string name, Action<MultiDcStorageOptions> configureOptions) =>
         services.AddMultiDcGrainStorage(name, options => options.Configure(configureOptions));
 
-    /// <inheritdoc cref="AddMultiDcGrainStorage(IServiceCollection, string)"/>
+    /// <inheritdoc cref="AddMultiDcGrainStorage(ISiloBuilder, string)"/>
     public static IServiceCollection AddMultiDcGrainStorage(
         this IServiceCollection services, string name, Action<OptionsBuilder<MultiDcStorageOptions>> configureOptions)
     {

@@ -19,6 +19,22 @@ public static class MultiDcReminderExtensions
     private static readonly TimeSpan RefreshPeriod = TimeSpan.FromSeconds(30);
 
     /// <summary>Keeps reminders in MultiDc. If several clusters share them, only one of them fires each tick.</summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: the silo must host MultiDc with <c>UseMultiDc</c>, or have a connection to MultiDc, such as the connection string
+    /// <c>ConnectionStrings:multidc</c>. The keyspace must exist. Outside development, set <c>MultiDc:Application</c> to the same name in
+    /// all clusters.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace <c>default</c>, and the host's MultiDc client. Silos read the reminder table every 30 seconds, and claim each
+    /// tick with a write. An application with only one cluster can turn off <see cref="MultiDcReminderTableOptions.ClaimTicks"/>.
+    /// </para>
+    /// </remarks>
+    /// <example>
+    /// <code>
+    /// builder.UseOrleans(silo => silo.AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService());
+    /// </code>
+    /// </example>
     public static ISiloBuilder UseMultiDcReminderService(this ISiloBuilder builder) =>
         builder.UseMultiDcReminderService(static (MultiDcReminderTableOptions _) => { });
 
@@ -31,16 +47,16 @@ public static class MultiDcReminderExtensions
         this ISiloBuilder builder, Action<OptionsBuilder<MultiDcReminderTableOptions>> configureOptions) =>
         builder.ConfigureServices(services => services.UseMultiDcReminderService(configureOptions));
 
-    /// <summary>Keeps reminders in MultiDc. If several clusters share them, only one of them fires each tick.</summary>
+    /// <inheritdoc cref="UseMultiDcReminderService(ISiloBuilder)"/>
     public static IServiceCollection UseMultiDcReminderService(this IServiceCollection services) =>
         services.UseMultiDcReminderService(static (MultiDcReminderTableOptions _) => { });
 
-    /// <inheritdoc cref="UseMultiDcReminderService(IServiceCollection)"/>
+    /// <inheritdoc cref="UseMultiDcReminderService(ISiloBuilder)"/>
     public static IServiceCollection UseMultiDcReminderService(
         this IServiceCollection services, Action<MultiDcReminderTableOptions> configureOptions) =>
         services.UseMultiDcReminderService(options => options.Configure(configureOptions));
 
-    /// <inheritdoc cref="UseMultiDcReminderService(IServiceCollection)"/>
+    /// <inheritdoc cref="UseMultiDcReminderService(ISiloBuilder)"/>
     public static IServiceCollection UseMultiDcReminderService(
         this IServiceCollection services, Action<OptionsBuilder<MultiDcReminderTableOptions>> configureOptions)
     {

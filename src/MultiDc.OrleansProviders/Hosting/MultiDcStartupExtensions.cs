@@ -14,7 +14,23 @@ public static class MultiDcStartupExtensions
     /// Hosted services that are added later wait too. The silo and its replicas run meanwhile. Only <c>HostOptions.StartupTimeout</c>
     /// limits the wait. Tasks of a stage before <see cref="ServiceLifecycleStage.Active"/> do not wait.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: an earlier call of <c>UseMultiDc</c>, or a connection to MultiDc, such as the connection string
+    /// <c>ConnectionStrings:multidc</c>.
+    /// </para>
+    /// <para>Defaults: the wait has no timeout. After a total outage, it lasts until a majority of datacenters is back.</para>
+    /// </remarks>
     /// <param name="builder">The silo. If it hosts MultiDc, call <c>UseMultiDc</c> first.</param>
+    /// <example>
+    /// <code>
+    /// builder.UseOrleans(silo => silo
+    ///     .UseLocalhostClustering()
+    ///     .UseMultiDc()
+    ///     .AddMultiDcGrainStorageAsDefault()
+    ///     .WaitForMultiDc());
+    /// </code>
+    /// </example>
     public static ISiloBuilder WaitForMultiDc(this ISiloBuilder builder) => builder.ConfigureServices(static services =>
     {
         OrleansCheck.Run(services);

@@ -24,6 +24,27 @@ namespace Orleans.Hosting;
 public static class MultiDcStreamExtensions
 {
     /// <summary>Adds a stream provider that stores its events and subscriptions in MultiDc. It needs no <c>PubSubStore</c>.</summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: the silo must host MultiDc with <c>UseMultiDc</c>, or have a connection to MultiDc, such as the connection string
+    /// <c>ConnectionStrings:multidc</c>. The keyspace must exist. Outside development, set <c>MultiDc:Application</c> to the same name in
+    /// all clusters. Use the same provider name and options in every silo. Silos of different clusters must reach each other's relay port,
+    /// as for global grains. If you take backups, enable transactions on the keyspace, so that a backup captures streams and their
+    /// consumers at the same moment.
+    /// </para>
+    /// <para>
+    /// Defaults: the application name, keyspace and connection of global grains, which default to those of the default grain storage.
+    /// Events can be replayed for one hour. Producers wait when a subscriber is 64 MiB behind, and an event whose handler keeps throwing is
+    /// parked after one minute. This call does not make your own grains global.
+    /// </para>
+    /// </remarks>
+    /// <example>
+    /// <code>
+    /// builder.UseOrleans(silo => silo
+    ///     .AddMultiDcGrainStorageAsDefault()
+    ///     .AddMultiDcStreams("events", options => options.Retention = TimeSpan.FromHours(6)));
+    /// </code>
+    /// </example>
     public static ISiloBuilder AddMultiDcStreams(this ISiloBuilder builder, string name) =>
         builder.AddMultiDcStreams(name, static (MultiDcStreamOptions _) => { });
 
@@ -73,6 +94,15 @@ public static class MultiDcStreamExtensions
     }
 
     /// <summary>Lets this client use the silos' stream provider with this name. The client needs no access to MultiDc.</summary>
+    /// <remarks>
+    /// <para>Prerequisites: the silos must call <c>AddMultiDcStreams</c> with the same name.</para>
+    /// <para>Defaults: the client has no options. This call includes <c>UseMultiDcGlobalGrains</c>.</para>
+    /// </remarks>
+    /// <example>
+    /// <code>
+    /// builder.UseOrleansClient(client => client.UseLocalhostClustering().AddMultiDcStreams("events"));
+    /// </code>
+    /// </example>
     public static IClientBuilder AddMultiDcStreams(this IClientBuilder builder, string name)
     {
         var services = builder.AddStreaming().UseMultiDcGlobalGrains().Services;

@@ -26,14 +26,57 @@ public static class MultiDcSiloBuilderExtensions
     /// <c>data/dc1</c>, unless code names another <see cref="MultiDcOptions.DataFolder"/>. That works only on the loopback address.
     /// </para>
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: an Orleans clustering provider other than <c>UseMultiDcClustering</c>. Outside development, set <c>Datacenter</c>,
+    /// <c>Datacenters</c> and <c>DataFolder</c>. With several datacenters, all silos also need the same
+    /// <see cref="MultiDcOptions.SiloKey"/>.
+    /// </para>
+    /// <para>
+    /// Defaults: the silo uses the embedded store, and creates the keyspace <c>default</c> with 8 shards. TLS, permissions and backups are
+    /// off.
+    /// </para>
+    /// </remarks>
     /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
+    /// <example>
+    /// <code>
+    /// builder.UseOrleans(silo => silo.UseLocalhostClustering().UseMultiDc());
+    /// </code>
+    /// </example>
     public static ISiloBuilder UseMultiDc(this ISiloBuilder builder) => builder.UseMultiDc(static _ => { });
 
     /// <summary>
     /// Adds MultiDc like <see cref="UseMultiDc(ISiloBuilder)"/>. Options that <paramref name="configure"/> sets override the configuration
     /// section.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: an Orleans clustering provider other than <c>UseMultiDcClustering</c>. Outside development, set <c>Datacenter</c>,
+    /// <c>Datacenters</c> and <c>DataFolder</c>. With several datacenters, all silos also need the same
+    /// <see cref="MultiDcOptions.SiloKey"/>.
+    /// </para>
+    /// <para>
+    /// Defaults: the silo uses the embedded store, and creates the keyspace <c>default</c> with 8 shards. TLS, permissions and backups are
+    /// off.
+    /// </para>
+    /// </remarks>
     /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
+    /// <example>
+    /// <code>
+    /// builder.UseOrleans(silo => silo
+    ///     .UseLocalhostClustering()   // in production, the clustering provider of this datacenter
+    ///     .UseMultiDc(options =>
+    ///     {
+    ///         // Set SiloKey with the environment variable MultiDc__SiloKey.
+    ///         options.ClusterId = "shop";
+    ///         options.Datacenter = "east";
+    ///         options.DataFolder = "/var/lib/shop/multidc";
+    ///         options.Datacenters.Add(new() { Name = "east", Gateways = { "10.1.0.5:30000" } });
+    ///         options.Datacenters.Add(new() { Name = "west", Gateways = { "10.2.0.5:30000" } });
+    ///         options.Datacenters.Add(new() { Name = "north", Gateways = { "10.3.0.5:30000" } });
+    ///     }));
+    /// </code>
+    /// </example>
     public static ISiloBuilder UseMultiDc(this ISiloBuilder builder, Action<MultiDcOptions> configure)
     {
         OrleansCheck.Run(builder.Services);
