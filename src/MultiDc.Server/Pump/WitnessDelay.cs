@@ -9,8 +9,8 @@ namespace MultiDc.Server.Pump;
 /// </summary>
 internal sealed class WitnessDelay(RaftNode node, RaftNodeOptions options)
 {
-    // Long enough for the verdict on this silo and for a handover.
-    private const int LongTimeouts = 8;
+    // If the follower is really dead, writes pause for this long, which the leases of global grains must outlast.
+    private const int LongTimeouts = 4;
     private const int UnsteadyTimeouts = 2;
 
     private int ticksSinceWitnessAnswered;
