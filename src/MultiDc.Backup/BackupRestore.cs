@@ -50,7 +50,8 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         throw BackupProblem.Of(name, RejectionReason.Unavailable, "it was created, but the datacenter does not list it yet");
     }
 
-    private async Task<KeyspaceDescriptor?> ListAsync(string name, CancellationToken cancellationToken) =>
+    /// <summary>Null if there is no such keyspace.</summary>
+    public async Task<KeyspaceDescriptor?> ListAsync(string name, CancellationToken cancellationToken) =>
         (await client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false)
             ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces"))
         .FirstOrDefault(keyspace => keyspace.Name == name);

@@ -53,6 +53,9 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
         return new(KindOf(parts, value.StartsWith("1:"u8), value.StartsWith("1:{"u8)), parts[0], GrainOf(text));
     }
 
+    public static bool IsMembershipTable(in BackupEntry entry) =>
+        entry.Key.Span.EndsWith("}/table"u8) && entry.Key.Span.IndexOf("/clusters/{"u8) > 0 && Of(entry).Kind == OrleansKeyKind.Owned;
+
     /// <summary>The part of a key between its first braces.</summary>
     public static string GrainOf(string key) => key.Split('{', '}') is [_, var grain, _, ..] ? grain : "";
 

@@ -30,8 +30,16 @@ internal sealed class RestoreRun
     {
         await using var clients = new ClientChanges(work);
         var unwritten = new List<KeyspaceBackup>();
+        var membership = new MembershipRestore(restore, progress);
+        var ofMembership = new HashSet<string>();
         foreach (var (keyspace, newName) in chosen)
         {
+            if (await membership.AppliesToAsync(keyspace, newName, cancellationToken).ConfigureAwait(false))
+            {
+                ofMembership.Add(newName);
+                continue;
+            }
+
             var found = await restore.FindAsync(newName, cancellationToken).ConfigureAwait(false);
             unwritten.Add(keyspace with { Parts = [.. keyspace.Parts.Skip(found?.Checkpoint?.Parts ?? 0)] });
             if (found is not null and not { Checkpoint.IsDone: true })
@@ -40,7 +48,7 @@ internal sealed class RestoreRun
             }
         }
 
-        BackupCheck.Require(work.Folder, manifest.Id, unwritten, progress, cancellationToken, WarnOfStreams);
+        BackupCheck.Require(work.Folder, manifest.Id, unwritten, progress, cancellationToken, WarnOfContents);
 
         // Nobody knows up to which moment salvaged stores have all writes.
         progress.Notice($"Restoring backup {manifest.Id}"
@@ -49,6 +57,13 @@ internal sealed class RestoreRun
         var restored = new List<RestoredKeyspace>();
         for (var i = 0; i < chosen.Count; i++)
         {
+            if (ofMembership.Contains(chosen[i].NewName))
+            {
+                restored.Add(await membership.RunAsync(chosen[i].Keyspace, chosen[i].NewName, cancellationToken).ConfigureAwait(false));
+                options.OnRestored?.Invoke(restored[^1]);
+                continue;
+            }
+
             // Others may have created it or written to it since the first look, because a backup takes long to read.
             var found = await restore.FindAsync(chosen[i].NewName, cancellationToken).ConfigureAwait(false);
             isNewSystem &= found is not { Checkpoint: null };
@@ -70,12 +85,18 @@ internal sealed class RestoreRun
         return mixed.Length == 0 ? restored : throw new BackupException(BackupError.Rejected, DescribeKept(mixed));
     }
 
-    private void WarnOfStreams(KeyspaceBackup keyspace, IEnumerable<BackupEntry> entries)
+    private void WarnOfContents(KeyspaceBackup keyspace, IEnumerable<BackupEntry> entries)
     {
         if (StreamEntries.FindWarning(manifest, keyspace) is { } warning && entries.Any(static entry => StreamEntries.Contains(entry))
             && warnings.Add(warning))
         {
             progress.Notice(warning);
+        }
+
+        var undeclared = MembershipRestore.DescribeUndeclared(keyspace);
+        if (entries.Any(static entry => OrleansKey.IsMembershipTable(entry)) && warnings.Add(undeclared))
+        {
+            progress.Notice(undeclared);
         }
     }
 

@@ -12,7 +12,9 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
     /// <summary>Call this when the keys are written, because they can be older than the limits.</summary>
     public async Task ApplyAsync(KeyspaceDescriptor backup, ExistingKeyspace existing, CancellationToken cancellationToken)
     {
+        // A purpose that the operator has declared may correct that of the backup.
         var keyspace = existing.Keyspace;
+        backup = backup with { Purpose = keyspace.Purpose is null ? backup.Purpose : null };
         if ((keyspace.Changed with { Name = backup.Name }).DescribeOther(backup) is { } other)
         {
             progress.Notice(
@@ -27,6 +29,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
             SplitAtBytes = (keyspace with { SplitAtBytes = backup.SplitAtBytes }).DescribeProblem() is null ? backup.SplitAtBytes : null,
             HasTransactions = backup.HasTransactions && !keyspace.HasRegisters,
             HasFollowerCommits = backup.HasFollowerCommits && !keyspace.HasRegisters,
+            Purpose = (keyspace with { Purpose = backup.Purpose }).DescribeProblem() is null ? backup.Purpose : null,
             LeaderPolicy = keyspace.HasRegisters || backup.LeaderPolicy == LeaderPolicy.Auto ? null : backup.LeaderPolicy,
         };
         var wanted = PolicyOf(possible);
@@ -42,7 +45,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
         }
 
         var why = "it keeps its own policy";
-        if (!existing.HasKeys && PolicyOf(keyspace with { HasTransactions = false }).Length == 0)
+        if (!existing.HasKeys && PolicyOf(keyspace with { HasTransactions = false, Purpose = null }).Length == 0)
         {
             var change = new KeyspaceChange
             {
@@ -50,6 +53,7 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
                 MaxValueBytes = backup.MaxValueBytes, MaxShardBytes = backup.MaxShardBytes, TurnsTransactionsOn = possible.HasTransactions,
                 LeaderPolicy = possible.LeaderPolicy, SplitAtBytes = possible.SplitAtBytes,
                 FollowerCommits = possible.HasFollowerCommits ? true : null,
+                Purpose = possible.Purpose,
             };
             var altered = await client.AlterKeyspaceAsync(keyspace.Name, change, cancellationToken).ConfigureAwait(false);
             if (altered is Applied)
@@ -78,5 +82,6 @@ internal sealed class RestoredSettings(IMultiDcClient client, Reporter progress)
         keyspace.Survives is { } goal ? $"--survives {goal.ToString().ToLowerInvariant()}" : null,
         keyspace.HasTransactions ? "--transactions on" : null,
         keyspace.HasFollowerCommits ? "--follower-commits on" : null,
+        keyspace.Purpose is { } purpose ? $"--purpose {purpose.ToString().ToLowerInvariant()}" : null,
     }.OfType<string>()];
 }

@@ -139,6 +139,15 @@ internal sealed partial class MultiDcClient
 
     private Task<WriteResult> SendChangeAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken)
     {
+        if (change.Purpose is { } purpose)
+        {
+            return ChangeWithoutEarlierSilosAsync(
+                ReleaseGate.Purposes, keyspace, grain => grain.AlterKeyspaceAsync(keyspace, change),
+                earlier => EarlierSilos.RefusePurpose(keyspace, earlier),
+                changed => changed.Purpose == purpose ? null : new($"keyspace '{keyspace}' does not show that purpose. Set it again"),
+                cancellationToken);
+        }
+
         return change.SplitAtBytes > 0
             ? ChangeWithoutEarlierSilosAsync(
                 ReleaseGate.Splits, keyspace, grain => grain.AlterKeyspaceAsync(keyspace, change),

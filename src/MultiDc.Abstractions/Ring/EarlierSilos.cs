@@ -26,6 +26,9 @@ internal static class EarlierSilos
     public static Rejected RefuseFollowerCommits(string keyspace, string silo) =>
         Refuse($"keyspace '{keyspace}' cannot get that option", silo, "follower commits");
 
+    public static Rejected RefusePurpose(string keyspace, string silo) =>
+        Refuse($"keyspace '{keyspace}' cannot get a purpose", silo, "purposes");
+
     private static Rejected Refuse(string what, string silo, string lack) =>
         new(RejectionReason.PreconditionFailed, $"{what}: {silo} runs an earlier release, which has no {lack}. Upgrade all silos first");
 }

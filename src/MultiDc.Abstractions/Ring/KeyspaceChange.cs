@@ -44,6 +44,10 @@ public sealed record KeyspaceChange
     [Id(8)]
     public bool? FollowerCommits { get; init; }
 
+    /// <summary>Declares what the keyspace is for.</summary>
+    [Id(9)]
+    public KeyspacePurpose? Purpose { get; init; }
+
     /// <summary>The keyspace with the change.</summary>
     public KeyspaceDescriptor ApplyTo(KeyspaceDescriptor keyspace) => (keyspace ?? throw new ArgumentNullException(nameof(keyspace))) with
     {
@@ -58,5 +62,6 @@ public sealed record KeyspaceChange
         Survives = Survives ?? keyspace.Survives,
         HasTransactions = keyspace.HasTransactions || TurnsTransactionsOn,
         HasFollowerCommits = FollowerCommits ?? keyspace.HasFollowerCommits,
+        Purpose = Purpose ?? keyspace.Purpose,
     };
 }

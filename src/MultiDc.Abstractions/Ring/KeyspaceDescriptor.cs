@@ -150,6 +150,12 @@ public sealed partial record KeyspaceDescriptor(
     [Id(29), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasFollowerCommits { get; init; }
 
+    /// <summary>
+    /// What the keyspace is for. Null: it is not declared. While a silo of release 0.5.0 or earlier runs, a new keyspace gets none.
+    /// </summary>
+    [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public KeyspacePurpose? Purpose { get; init; }
+
     /// <summary>With registers: one hidden group for each of <see cref="Datacenters"/>, with one shard and one replica.</summary>
     internal ImmutableArray<KeyspaceDescriptor> Acceptors
     {
@@ -337,7 +343,7 @@ public sealed partial record KeyspaceDescriptor(
         : KnownWitnesses.Length > 0 && 2 * KnownWitnesses.Length >= Datacenters.Length
             ? $"keyspace '{Name}' needs more datacenters with data than witnesses"
         : DescribeReplicasProblem() is { } replicas ? $"keyspace '{Name}': {replicas}"
-        : DescribePolicyProblem() is { } problem ? $"keyspace '{Name}': {problem}"
+        : (DescribePolicyProblem() ?? KeyspacePurposes.DescribeProblem(this)) is { } problem ? $"keyspace '{Name}': {problem}"
         : null;
 
     /// <summary>
@@ -416,6 +422,7 @@ public sealed partial record KeyspaceDescriptor(
         && MaxShardBytes == other.MaxShardBytes && Survives == other.Survives && HasTransactions == other.HasTransactions
         && AcceptorGeneration == other.AcceptorGeneration && NextAcceptors == other.NextAcceptors
         && Split == other.Split && SplitAtBytes == other.SplitAtBytes && HasFollowerCommits == other.HasFollowerCommits
+        && Purpose == other.Purpose
         && ReplicasChange == other.ReplicasChange && (ReplicasAfter.IsDefault ? [] : ReplicasAfter).SequenceEqual(other.ReplicasAfter.IsDefault ? [] : other.ReplicasAfter);
 
     /// <inheritdoc/>

@@ -118,6 +118,11 @@ public sealed partial record RingSnapshot(
                 keyspace = keyspace with { ShardCount = present.ShardCount, SplitPoints = present.SplitPoints };
             }
 
+            if (keyspace.Purpose is not null && present.Purpose is { } purpose && purpose != keyspace.Purpose)
+            {
+                throw new ArgumentException($"keyspace '{keyspace.Name}' exists with the purpose '{KeyspacePurposes.NameOf(purpose)}'");
+            }
+
             return present.DescribeOther(keyspace) is { } difference
                 ? throw new ArgumentException($"keyspace '{keyspace.Name}' exists with {(present.HasRegisters ? "registers" : $"{present.ShardCount} shards")} in {string.Join(", ", present.Datacenters)}{(present.Witnesses.IsDefaultOrEmpty ? "" : $", witnesses {string.Join(", ", present.Witnesses)}")}: {difference}")
                 : (keyspace.LeaderPolicy ?? present.LeaderPolicy) == present.LeaderPolicy
@@ -130,6 +135,7 @@ public sealed partial record RingSnapshot(
                     SplitAtBytes = keyspace.SplitAtBytes ?? present.SplitAtBytes,
                     HasTransactions = keyspace.HasTransactions || present.HasTransactions,
                     HasFollowerCommits = keyspace.HasFollowerCommits || present.HasFollowerCommits,
+                    Purpose = present.Purpose,
                 })) ? this
                 : keyspace.HasTransactions && !present.HasTransactions ? throw new ArgumentException(
                     $"keyspace '{keyspace.Name}' exists without transactions. Turn them on with 'keyspace alter'")

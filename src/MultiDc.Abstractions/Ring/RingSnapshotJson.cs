@@ -12,8 +12,8 @@ namespace MultiDc.Ring;
 /// <c>firstIndex</c> and <c>droppedFirstIndex</c>, because a silo that ignored them would found replicas with another log. Format 8 adds
 /// <c>acceptorGeneration</c>, which marks a keyspace of registers, and <c>nextAcceptors</c>. Format 9 adds <c>transactions</c>.
 /// A ring is written in the lowest format that can hold it.
-/// Members can have a <c>protocol</c> in any format, keyspaces a <c>leaderPolicy</c> and <c>followerCommits</c>, and the ring a
-/// <c>founding</c> and <c>replaced</c>. Silos that do not know them leave them out.
+/// Members can have a <c>protocol</c> in any format, keyspaces a <c>leaderPolicy</c>, <c>followerCommits</c> and <c>purpose</c>, and the
+/// ring a <c>founding</c> and <c>replaced</c>. Silos that do not know them leave them out.
 /// </remarks>
 public static class RingSnapshotJson
 {
@@ -143,7 +143,8 @@ public static class RingSnapshotJson
             k.Split,
             k.Ancestors.IsEmpty ? null : [.. k.Ancestors],
             k.WasSplit ? true : null,
-            k.HasFollowerCommits ? true : null);
+            k.HasFollowerCommits ? true : null,
+            KeyspacePurposes.NameOf(k.Purpose));
 
     private static KeyspaceDescriptor FromStored(StoredKeyspace k) => new KeyspaceDescriptor(
         k.Name, k.ShardCount, [.. k.Datacenters.Select(static d => new DatacenterId(d))], [.. (k.Witnesses ?? []).Select(static d => new DatacenterId(d))])
@@ -167,6 +168,7 @@ public static class RingSnapshotJson
         Ancestors = [.. k.Ancestors ?? []],
         HasTransactions = k.Transactions ?? false,
         HasFollowerCommits = k.FollowerCommits ?? false,
+        Purpose = KeyspacePurposes.Find(k.Purpose),
         HasRegisters = k.AcceptorGeneration is not null,
         AcceptorGeneration = k.AcceptorGeneration ?? 0,
         NextAcceptors = k.NextAcceptors is { } next
@@ -245,7 +247,7 @@ public static class RingSnapshotJson
         int[]? Replicas = null, int[]? ReplicasAfter = null, ulong? ReplicasChange = null, ulong? FirstIndex = null,
         ulong? AcceptorGeneration = null, StoredAcceptors? NextAcceptors = null, bool? Transactions = null, string? LeaderPolicy = null,
         long? SplitAtBytes = null, KeyspaceSplit? Split = null, Ancestor[]? Ancestors = null, bool? WasSplit = null,
-        bool? FollowerCommits = null);
+        bool? FollowerCommits = null, string? Purpose = null);
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

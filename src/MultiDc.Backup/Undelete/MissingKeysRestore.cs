@@ -103,7 +103,8 @@ internal sealed class MissingKeysRestore(
                     // Streams delete their keys in normal operation. A restored outbox entry, for example, would be published again.
                     streamKeys++;
                 }
-                else if (OwnedKeys.Contains(entry) || await IsUnusedPartAsync(entry.Key, cancellationToken).ConfigureAwait(false))
+                else if (OwnedKeys.Contains(entry, keyspace.Purpose)
+                    || await IsUnusedPartAsync(entry.Key, cancellationToken).ConfigureAwait(false))
                 {
                     result.Skipped++;
                 }

@@ -1,3 +1,5 @@
+using MultiDc.Ring;
+
 namespace MultiDc.Backup.Undelete;
 
 /// <summary>
@@ -14,12 +16,22 @@ internal static class OwnedKeys
 
     private static ReadOnlySpan<byte> ConsulMark => [0xC0, 0x4B, 0x56, 1];
 
-    public static bool Contains(BackupEntry entry)
+    public static bool Contains(BackupEntry entry, KeyspacePurpose? purpose)
     {
         var key = entry.Key.Span;
         var value = entry.Value!.Value.Span;
-        return entry.Lease is > 0 and <= MaxGrantedLease || HeldLocks.IsPlace(key) || IsOfConsul(key, value)
-            || OrleansKey.Of(key, value).Kind == OrleansKeyKind.Owned;
+        if (entry.Lease is > 0 and <= MaxGrantedLease || HeldLocks.IsPlace(key))
+        {
+            return true;
+        }
+
+        return purpose switch
+        {
+            KeyspacePurpose.Membership => true,
+            KeyspacePurpose.Consul => IsOfConsul(key, value),
+            KeyspacePurpose.Application => OrleansKey.Of(key, value).Kind == OrleansKeyKind.Owned,
+            _ => IsOfConsul(key, value) || OrleansKey.Of(key, value).Kind == OrleansKeyKind.Owned,
+        };
     }
 
     private static bool IsOfConsul(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)

@@ -74,13 +74,31 @@ internal static class KeyspaceCommand
                 Outcomes.RepeatAdvice);
             work.Results.KeyspaceChanged(keyspace.Name, result);
             if (result is Applied && await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false) is { } ring
-                && ring.TryGetKeyspace(keyspace.Name, out var created) && LateDatacenters.Describe(created, work.Links) is { } late)
+                && ring.TryGetKeyspace(keyspace.Name, out var created))
             {
-                await surroundings.Error.WriteLineAsync($"multidc: {late}").ConfigureAwait(false);
+                foreach (var notice in DescribeCreated(created, policy.ChangeOf(parsed).Purpose, work))
+                {
+                    await surroundings.Error.WriteLineAsync($"multidc: {notice}").ConfigureAwait(false);
+                }
             }
 
             return Outcomes.ExitCodeOf(result);
         });
+    }
+
+    /// <summary>What a keyspace still lacks after its creation.</summary>
+    public static IEnumerable<string> DescribeCreated(KeyspaceDescriptor created, KeyspacePurpose? purpose, ClientWork work)
+    {
+        if (LateDatacenters.Describe(created, work.Links) is { } late)
+        {
+            yield return late;
+        }
+
+        if (purpose is not null && created.Purpose is null)
+        {
+            yield return $"keyspace '{created.Name}' has no purpose, because it existed before or a silo runs an earlier release. "
+                + $"Declare it with 'multidc keyspace alter {created.Name} --purpose {KeyspacePurposes.NameOf(purpose)}'";
+        }
     }
 
     // A datacenter may have the name of a policy. Then the word means the datacenter.
@@ -509,6 +527,12 @@ internal static class KeyspaceCommand
                 + "on disk, which saves a round trip between datacenters. It is 'off' in a new keyspace. You can change it at any time.",
         };
 
+        private readonly Option<string?> purpose = new("--purpose")
+        {
+            Description = "What the keyspace is for: the state of Orleans applications, their cluster membership, or the Consul API. A "
+                + "restore never writes keys to a membership keyspace, so store nothing else in one.",
+        };
+
         public void AddTo(Command command)
         {
             maxValue.RequireRange(1, KeyLimits.MaxValueBytes);
@@ -523,6 +547,8 @@ internal static class KeyspaceCommand
             command.Add(transactions);
             followerCommits.AcceptOnlyFromAmong("on", "off");
             command.Add(followerCommits);
+            purpose.AcceptOnlyFromAmong([.. Enum.GetValues<KeyspacePurpose>().Select(static one => KeyspacePurposes.NameOf(one)!)]);
+            command.Add(purpose);
         }
 
         public bool SaysTransactionsOff(ParseResult parsed) => parsed.GetValue(transactions) == "off";
@@ -551,6 +577,7 @@ internal static class KeyspaceCommand
             Survives = parsed.GetValue(survives),
             TurnsTransactionsOn = parsed.GetValue(transactions) == "on",
             FollowerCommits = parsed.GetValue(followerCommits) is { } setting ? setting == "on" : null,
+            Purpose = KeyspacePurposes.Find(parsed.GetValue(purpose)),
         };
     }
 }

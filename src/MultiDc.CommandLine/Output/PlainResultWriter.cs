@@ -201,7 +201,8 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
         output,
         width,
         ["KEYSPACE", "SHARDS", "BY", "DATACENTERS", "LEADERS", "READ", "MAX VALUE", "MAX SHARD", "SURVIVES",
-            .. IfAnyHasTransactions(keyspaces, "TRANSACTIONS"), .. IfAnyHasFollowerCommits(keyspaces, "FOLLOWER COMMITS"), "SPLIT AT"],
+            .. IfAnyHasTransactions(keyspaces, "TRANSACTIONS"), .. IfAnyHasFollowerCommits(keyspaces, "FOLLOWER COMMITS"),
+            .. IfAnyIsOfOrleans(keyspaces, "PURPOSE"), "SPLIT AT"],
         [.. keyspaces.Select(string[] (k) =>
         [
             k.Name,
@@ -216,6 +217,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
             k.Survives is { } goal ? JsonNamingPolicy.CamelCase.ConvertName(goal.ToString()) : "-",
             .. IfAnyHasTransactions(keyspaces, k.HasTransactions ? "on" : "off"),
             .. IfAnyHasFollowerCommits(keyspaces, k.HasFollowerCommits ? "on" : "off"),
+            .. IfAnyIsOfOrleans(keyspaces, KeyspacePurposes.NameOf(k.Purpose) ?? "-"),
             k.SplitAtBytes is { } splitAt ? ByteCount.Describe(splitAt)
                 : k.SplitPoints.IsDefaultOrEmpty ? "" : string.Join(", ", k.SplitPoints.Select(static split => Shown.Of(split.Span))),
         ])]);
@@ -226,6 +228,10 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
 
     private static string[] IfAnyHasFollowerCommits(IReadOnlyList<KeyspaceDescriptor> keyspaces, string cell) =>
         keyspaces.Any(static keyspace => keyspace.HasFollowerCommits) ? [cell] : [];
+
+    // The Consul API declares its keyspace without being asked, so that alone adds no column.
+    private static string[] IfAnyIsOfOrleans(IReadOnlyList<KeyspaceDescriptor> keyspaces, string cell) =>
+        keyspaces.Any(static keyspace => keyspace.Purpose is KeyspacePurpose.Application or KeyspacePurpose.Membership) ? [cell] : [];
 
     private static string DescribeRebuild(KeyspaceDescriptor keyspace) =>
         keyspace.NextAcceptors is { } next ? $" (being rebuilt in {string.Join(", ", next.Datacenters)})"

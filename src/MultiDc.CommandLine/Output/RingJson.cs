@@ -163,6 +163,11 @@ internal static class RingJson
             json.WriteBoolean("followerCommits", true);
         }
 
+        if (keyspace.Purpose is { } purpose)
+        {
+            json.WriteString("purpose", KeyspacePurposes.NameOf(purpose));
+        }
+
         void WriteCounts(string name, IEnumerable<int> counts)
         {
             json.WriteStartArray(name);

@@ -30,7 +30,8 @@ internal sealed class KeyspaceCheck(Store store)
             throw Missing($"keyspace '{name}' was dropped. Restore it, or create it again: {advice}");
         }
 
-        switch (keyspace is null ? await store.Client.CreateKeyspaceAsync(name, 1, cancellationToken) : null)
+        var wanted = new Ring.KeyspaceDescriptor(name, 1, default) { Purpose = Ring.KeyspacePurpose.Consul };
+        switch (keyspace is null ? await store.Client.CreateKeyspaceAsync(wanted, cancellationToken) : null)
         {
             case Rejected rejected:
                 throw Missing(

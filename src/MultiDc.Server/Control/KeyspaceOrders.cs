@@ -172,6 +172,7 @@ internal sealed partial class KeyspaceOrders(
                 ? FirstNumbers.IndexAt(ring, keyspace.FirstIndex, time.GetUtcNow())
                 : 0,
             LeaderPolicy = LeaderPolicyOf(keyspace, ring),
+            Purpose = FindEarlier(ReleaseGate.Purposes, ring) is null ? keyspace.Purpose : null,
         });
 
     /// <summary>The policy with which a keyspace is created. One that exists keeps its own.</summary>
@@ -194,6 +195,11 @@ internal sealed partial class KeyspaceOrders(
                     : altered.LeaderPolicy is not null && FindEarlier(ReleaseGate.LeaderPolicies, ring) is { } other
                     ? EarlierSilos.RefuseLeaderPolicy(keyspace, other) : null;
                 refusal ??= FindFollowerCommitsRefusal(ring, keyspace, altered.FollowerCommits == true);
+                if (altered.Purpose is not null && FindEarlier(ReleaseGate.Purposes, ring) is { } forgetful)
+                {
+                    refusal ??= EarlierSilos.RefusePurpose(keyspace, forgetful);
+                }
+
                 return refusal is null ? next : ring;
             });
             return refusal ?? written;

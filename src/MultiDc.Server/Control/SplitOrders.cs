@@ -34,6 +34,12 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, I
         RingSnapshot ring, KeyspaceDescriptor keyspace, SplitOrder order, bool onlyPlans, bool isAutomatic)
     {
         var name = keyspace.Name;
+        // A restore replaces the one shard to raise its revisions.
+        if (keyspace.Purpose == KeyspacePurpose.Consul && order?.Above is null)
+        {
+            return new(RefuseConsul(name));
+        }
+
         KeyspaceDescriptor children;
         try
         {
@@ -187,20 +193,28 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, I
         return new(keyspace.Datacenters.Zip(answers).Where(static one => !one.Second.IsDefaultOrEmpty).ToDictionary());
     }
 
-    // Its index is the revision of one log. Sessions alone could also be an application's.
+    // Guesses for a keyspace without a purpose. Consul's index is the revision of one log. Sessions alone could be anybody's.
     private async Task<Rejected?> FindConsulAsync(KeyspaceDescriptor keyspace)
     {
-        var page = keyspace.ShardCount > 1 ? null
-            : await shards.Router.ScanAsync(
-                keyspace.ShardAt(0), keyspace.FullPlaces, new(default, null, 1000, default) { KeysOnly = true }, Patience);
-        var prefixes = page?.Entries.Select(static entry => Encoding.UTF8.GetString(entry.Key.Span).Split('/')[0] + '/').ToHashSet();
-        return page?.Rejection is { } silence ? SplitAdmission.Refuse(keyspace.Name, RejectionReason.Unavailable, silence.Detail)
-            : prefixes is not null
-                && (keyspace.Name == "consul" || (prefixes.IsSubsetOf(ConsulPrefixes) && prefixes.Overlaps(["kv/", "node/", "service/"])))
-                ? SplitAdmission.Refuse(
-                    keyspace.Name, RejectionReason.PreconditionFailed, "it is used by the Consul API, which needs one shard")
-            : null;
+        if (keyspace.Purpose is not null || keyspace.ShardCount > 1)
+        {
+            return null;
+        }
+
+        var page = await shards.Router.ScanAsync(
+            keyspace.ShardAt(0), keyspace.FullPlaces, new(default, null, 1000, default) { KeysOnly = true }, Patience);
+        if (page.Rejection is { } silence)
+        {
+            return SplitAdmission.Refuse(keyspace.Name, RejectionReason.Unavailable, silence.Detail);
+        }
+
+        var prefixes = page.Entries.Select(static entry => Encoding.UTF8.GetString(entry.Key.Span).Split('/')[0] + '/').ToHashSet();
+        var looksLikeConsul = prefixes.IsSubsetOf(ConsulPrefixes) && prefixes.Overlaps(["kv/", "node/", "service/"]);
+        return keyspace.Name == "consul" || looksLikeConsul ? RefuseConsul(keyspace.Name) : null;
     }
+
+    private static Rejected RefuseConsul(string keyspace) =>
+        SplitAdmission.Refuse(keyspace, RejectionReason.PreconditionFailed, "it is used by the Consul API, which needs one shard");
 
     private sealed record Look(KeyspaceSplit Split, long At, Task<SplitReply?[][]> Shards);
 

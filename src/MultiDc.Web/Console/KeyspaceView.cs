@@ -52,6 +52,7 @@ internal sealed record KeyspaceView(
 
     private static KeyspaceSetting[] SettingsOf(KeyspaceDescriptor keyspace, BackupStatus[] backups) =>
     [
+        new("purpose", keyspace.Purpose?.ToString().ToLowerInvariant()),
         new("preferred leaders", keyspace.PreferredLeaders.IsDefault ? null : string.Join(", ", keyspace.PreferredLeaders)),
         new("leader policy", keyspace.PreferredLeaders.IsDefaultOrEmpty ? keyspace.LeaderPolicy?.ToString().ToLowerInvariant() : null),
         new("default of reads", keyspace.ReadDefault?.ToString()),

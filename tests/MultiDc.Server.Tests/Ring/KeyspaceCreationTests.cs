@@ -95,6 +95,33 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
     }
 
     [Fact]
+    public async Task A_purpose_is_recorded_only_while_no_silo_would_erase_it()
+    {
+        var declared = Old with { Name = "declared", Purpose = KeyspacePurpose.Membership };
+        Assert.IsType<Applied>(await orders.CreateAsync(declared, ChangeAsync));
+        Assert.IsType<Applied>(await orders.CreateAsync(declared with { Purpose = null }, ChangeAsync));
+        var other = await orders.CreateAsync(declared with { Purpose = KeyspacePurpose.Consul }, ChangeAsync);
+        Assert.Contains("exists with the purpose 'membership'", Assert.IsType<Rejected>(other).Detail);
+
+        ring = ring.WithMembersOf(new("west"), [new("s", new("west"), 1) { Protocol = 5 }]);
+        Assert.IsType<Applied>(await orders.CreateAsync(declared with { Name = "mixed" }, ChangeAsync));
+        var altered = await orders.AlterAsync("old", new() { Purpose = KeyspacePurpose.Application }, ChangeAsync);
+        Assert.Contains("runs an earlier release", Assert.IsType<Rejected>(altered).Detail);
+        Assert.Equal([KeyspacePurpose.Membership, null, null], ring.Keyspaces.Select(static keyspace => keyspace.Purpose));
+    }
+
+    [Fact]
+    public void A_purpose_is_an_optional_field_that_does_not_raise_the_format()
+    {
+        const string Golden = """{"format":1,"version":1,"members":[],"keyspaces":[{"name":"a","shardCount":1,"datacenters":["east"],"""
+            + "\"purpose\":\"membership\"}]}";
+        RingSnapshot stored = new(new(1), [], [new("a", 1, [new("east")]) { Purpose = KeyspacePurpose.Membership }]);
+
+        Assert.Equal(Golden, System.Text.Encoding.UTF8.GetString(RingSnapshotJson.Serialize(stored)));
+        Assert.Equal(KeyspacePurpose.Membership, RingSnapshotJson.Deserialize(RingSnapshotJson.Serialize(stored)).Keyspaces[0].Purpose);
+    }
+
+    [Fact]
     public async Task A_system_past_a_limit_gets_no_more_keyspaces_and_keeps_those_that_it_has()
     {
         ring = Enumerable.Range(0, 5)
