@@ -5,6 +5,8 @@
   href: README.md
 - name: Tutorials
   items:
+  - name: From an empty folder to production
+    href: tutorials/production.md
   - name: Your first application
     href: tutorials/first-application.md
   - name: The playground

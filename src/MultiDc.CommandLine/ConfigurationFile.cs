@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
+using MultiDc.Routing.Shared;
 
 namespace MultiDc.CommandLine;
 
@@ -25,7 +26,9 @@ internal static class ConfigurationFile
             var length = file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false);
             using var stream = length <= MaxBytes
                 ? new MemoryStream(content, 0, length) : throw new InvalidDataException($"it has more than {MaxBytes} bytes");
-            return new ConfigurationBuilder().AddJsonStream(stream).Build();
+            var configuration = new ConfigurationBuilder().AddJsonStream(stream).Build();
+            ConfigFolder.Expand(configuration, path);
+            return configuration;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException or InvalidDataException or JsonException)
         {

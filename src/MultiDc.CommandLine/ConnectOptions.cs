@@ -247,7 +247,9 @@ internal sealed class ConnectOptions
         return topology;
     }
 
-    private MultiDcTopologyOptions FromFile(string path, string? own)
+    /// <summary>The system that a configuration file describes.</summary>
+    /// <exception cref="CommandException">The file cannot be read.</exception>
+    public MultiDcTopologyOptions FromFile(string path, string? own)
     {
         var configuration = ConfigurationFile.Read(path);
         var topology = new MultiDcTopologyOptions();

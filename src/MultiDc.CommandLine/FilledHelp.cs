@@ -8,7 +8,8 @@ namespace MultiDc.CommandLine;
 /// Help whose paragraphs fill the lines, however wide these are, and which tells of each command below the one asked for its first
 /// sentence. Examples end it.
 /// </summary>
-internal sealed class FilledHelp(HelpAction help, Func<Command, IEnumerable<string>> examplesOf) : SynchronousCommandLineAction
+internal sealed class FilledHelp(HelpAction help, Func<Command, IEnumerable<string>> examplesOf, string endOfRoot)
+    : SynchronousCommandLineAction
 {
     /// <summary>A call that asks for help need not have all arguments.</summary>
     public override bool ClearsParseErrors => true;
@@ -30,6 +31,11 @@ internal sealed class FilledHelp(HelpAction help, Func<Command, IEnumerable<stri
 
         var exitCode = help.Invoke(parseResult);
         var output = parseResult.InvocationConfiguration.Output;
+        if (command is RootCommand)
+        {
+            output.WriteLine(endOfRoot.ReplaceLineEndings());
+        }
+
         foreach (var (index, example) in examplesOf(command).Index())
         {
             output.WriteLine(index == 0 ? $"Examples:{Environment.NewLine}  {example}" : $"  {example}");

@@ -23,6 +23,8 @@ internal static class CommandExamples
         multidc drill gray --fault slow-disk:ms=600
         multidc drill soak --minutes 2h --output soak
         multidc drill journey
+        multidc init prod east=10.1.0.5 west=10.2.0.5 north=10.3.0.5 --backup-to s3://backups/prod
+        multidc app create shop --config prod/admin.json
         multidc run --web
         multidc run --config silo.json --set Silo:GatewayPort=30001
         multidc get greeting
@@ -69,6 +71,7 @@ internal static class CommandExamples
         multidc streams delete shop events:orders:ann
         multidc streams delete shop --provider legacy --dry-run
         multidc doctor --config silo.json --backups /backup/shop --backup-age 2d
+        multidc doctor --production --config prod/admin.json
         multidc keyspace create orders --shards 16 --leaders east,west
         multidc keyspace list
         multidc keyspace show orders

@@ -15,6 +15,7 @@ using MultiDc.Host.Locking;
 using MultiDc.Host.Playground;
 using MultiDc.Host.Running;
 using MultiDc.Host.Salvage;
+using MultiDc.Host.Setup;
 using MultiDc.Host.Shell;
 using MultiDc.Host.Stores;
 using MultiDc.Host.Streams;
@@ -41,7 +42,10 @@ internal static class MultiDcCommand
           multidc put greeting hello        in another terminal
           multidc get greeting
           multidc help put                  shows the options and examples of a command
+        """;
 
+    /// <summary>The end of the help, after the commands.</summary>
+    public const string ExitCodes = """
         Exit codes:
           0    success
           1    get: the key does not exist; keyspace show, services, grains, streams, access token revoke:
@@ -63,8 +67,8 @@ internal static class MultiDcCommand
                values are not text
           69   run, playground: a port is in use, or a service that the silo needs does not answer
           70   a bug in multidc
-          73   run, demo, store, certs, backup: the folder cannot be used; demo: --history cannot be
-               written
+          73   run, demo, store, certs, backup, init, app: the folder cannot be used; demo: --history
+               cannot be written
           74   the output cannot be written, as on a full disk. A write may have happened
           75   run: the silo's cluster has declared it dead. Start it again
           78   the configuration is missing or invalid
@@ -86,7 +90,7 @@ internal static class MultiDcCommand
         var root = CreateTree(surroundings);
         foreach (var option in root.Options.OfType<HelpOption>())
         {
-            option.Action = new FilledHelp(new() { MaxWidth = surroundings.OutWidth ?? HelpWidth }, CommandExamples.Of);
+            option.Action = new FilledHelp(new() { MaxWidth = surroundings.OutWidth ?? HelpWidth }, CommandExamples.Of, ExitCodes);
         }
 
         root.Options.OfType<VersionOption>().Single().Action = new VersionAction();
@@ -108,7 +112,9 @@ internal static class MultiDcCommand
         DrillCommand.Create(surroundings),
         DrillPartCommand.Create(),
         CustomersCommand.Create(),
+        new InitCommand(surroundings).Create(),
         RunCommand.Create(surroundings),
+        AppCommand.Create(surroundings),
         GetCommand.Create(surroundings),
         PutCommand.Create(surroundings),
         DeleteCommand.Create(surroundings),

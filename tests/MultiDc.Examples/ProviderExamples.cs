@@ -10,7 +10,7 @@ internal static class ProviderExamples
     public static void Clustering(WebApplicationBuilder builder)
     {
         #region Clustering
-        // First run: multidc keyspace create shop-cluster
+        // First run: multidc keyspace create shop-cluster --purpose membership
         builder.UseOrleans(silo => silo.UseMultiDcClustering(options => options.Keyspace = "shop-cluster"));
         #endregion
     }

@@ -29,8 +29,13 @@ internal static class DoctorCommand
         var set = RunCommand.SetOption(
             "A setting that the silo receives through 'run --set'. It is used to check --config, and does not affect where doctor "
             + "connects.");
+        var production = new Option<bool>("--production")
+        {
+            Description = "Also check the production checklist, and treat advice about applications and backups as warnings. Run it as an "
+                + "administrator, because it reads the applications' keys.",
+        };
         var connecting = new ConnectOptions(surroundings);
-        var command = new Command("doctor", Description) { backups, age, set };
+        var command = new Command("doctor", Description) { backups, age, set, production };
         connecting.AddTo(command);
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -39,6 +44,8 @@ internal static class DoctorCommand
                 surroundings, topology, connecting.TimeoutOf(parsed), parsed.GetValue<bool>("--verbose"), MachineNameResolver.Instance)
             {
                 Settings = [.. (parsed.GetValue(set) ?? []).Select(RunCommand.ParseSetting)],
+                FindsApplications = true,
+                IsProduction = parsed.GetValue(production),
             };
             var config = connecting.ConfigOf(parsed)?.FullName;
             if (config is null && finder.Settings.Count > 0)

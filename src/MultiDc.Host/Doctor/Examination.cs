@@ -15,6 +15,8 @@ internal static class Examination
             .. SiloChecks.Of(facts),
             .. ShardChecks.Of(facts),
             .. BackupChecks.Of(facts),
+            .. ApplicationChecks.Of(facts),
+            .. ProductionChecks.Of(facts),
             .. DescribeFailedChecks(facts),
         ];
         return new(

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
@@ -12,6 +13,7 @@ using MultiDc.CommandLine.Status;
 using MultiDc.Grains;
 using MultiDc.Host.Running;
 using MultiDc.Host.Silo;
+using MultiDc.Ring;
 using MultiDc.Routing;
 using MultiDc.Routing.Certificates;
 using MultiDc.Routing.Links;
@@ -47,6 +49,12 @@ internal sealed class FactFinder(
     /// <summary>What the silo gets by <c>--set</c>, besides its file.</summary>
     public IReadOnlyList<KeyValuePair<string, string?>> Settings { get; init; } = [];
 
+    /// <summary>Whether to search the keyspaces for Orleans applications.</summary>
+    public bool FindsApplications { get; init; }
+
+    /// <inheritdoc cref="SystemFacts.IsProduction"/>
+    public bool IsProduction { get; init; }
+
     private TimeProvider Time => surroundings.Time;
 
     /// <param name="config">The file of <c>--config</c>. Null if there is none.</param>
@@ -71,6 +79,8 @@ internal sealed class FactFinder(
             At = Time.GetUtcNow(),
             AuthorityEnd = topology.Tls.CaFile is { Length: > 0 } file ? Authorities.Read(file).End : null,
             WrongSettings = wrong,
+            IsProduction = IsProduction,
+            IsOnLoopback = topology.Datacenters.SelectMany(static one => one.Gateways).All(IsLoopback),
             Redis = await askedRedis.ConfigureAwait(false),
             Backups = await askedBackups.ConfigureAwait(false),
             Unchecked = [.. unknown.Distinct().OrderBy(static one => one.Check, StringComparer.Ordinal)],
@@ -189,6 +199,9 @@ internal sealed class FactFinder(
         {
             At = Time.GetUtcNow(),
             Ring = earlier is null ? null : ring,
+            Applications = FindsApplications && ring is not null
+                ? await FindApplicationsAsync(work.Client, ring, replicas, cancellationToken).ConfigureAwait(false)
+                : [],
             Earlier = earlier ?? [],
             Replicas = replicas,
             Datacenters = [.. asked.Select(static one => one.Datacenter)],
@@ -196,6 +209,49 @@ internal sealed class FactFinder(
             SilentGateways = [.. silentGateways.Select(one => one with { Refusal = FindRefusal(links, one) })],
             HasChangedKey = credential is { } next && await IsChangedKeyAsync(links, next, cancellationToken).ConfigureAwait(false),
         };
+    }
+
+    private static bool IsLoopback(string gateway) => TopologyValidation.TryParseGateway(gateway, out var host, out _)
+        && (host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address)));
+
+    // Without --production, this check is only advice, so its failure must neither change the exit code nor delay a diagnosis.
+    private async Task<IReadOnlyList<ApplicationFacts>> FindApplicationsAsync(
+        IMultiDcClient client, RingSnapshot ring, IReadOnlyList<ReplicaStatus> replicas, CancellationToken cancellationToken)
+    {
+        var isInTrouble = SlowSilos.Find(replicas).Length > 0 || replicas.Any(static one => one.State == "unreachable");
+        if (isInTrouble && !IsProduction)
+        {
+            NoteSkipped("they are checked while all replicas are healthy, or with --production");
+            return [];
+        }
+
+        using var timeout = new CancellationTokenSource(limit, Time);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        try
+        {
+            var survey = await ApplicationFinder.FindAsync(client, ring, stop.Token).ConfigureAwait(false);
+            if (survey.Unreadable.Count > 0)
+            {
+                var names = Examination.Name([.. survey.Unreadable.Select(static one => one.Name)]);
+                NoteSkipped($"this user may not read {names}. Use an administrator's certificate, with --identity");
+            }
+
+            return survey.Found;
+        }
+        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            NoteSkipped(timeout.IsCancellationRequested ? $"no answer within {limit.TotalSeconds:0.###} s" : exception.Message);
+            return [];
+        }
+
+        // A system that declares no application may have none, and should not hear about them every day.
+        void NoteSkipped(string reason)
+        {
+            if (IsProduction || ring.Keyspaces.Any(static one => one.Purpose == KeyspacePurpose.Application))
+            {
+                unknown.Enqueue(new(Check.Applications, reason) { HasFailed = IsProduction });
+            }
+        }
     }
 
     // A silo reads its key only when it starts, so it cannot notice itself that its configuration now has another one.

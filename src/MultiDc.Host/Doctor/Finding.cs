@@ -60,6 +60,7 @@ internal static class Check
     public const string Access = "access";
     public const string Redis = "redis";
     public const string Backups = "backups";
+    public const string Applications = "applications";
     public const string Cpu = "cpu";
     public const string Health = "health";
     public const string Incomplete = "incomplete";

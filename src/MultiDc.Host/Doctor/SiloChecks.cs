@@ -35,7 +35,7 @@ internal static class SiloChecks
             "Free some space, or make the disk larger: docs/alerts.md"));
 
     private static Finding DescribeDevelopment(SystemFacts facts) => new(
-        Severity.Note, Check.Machines,
+        facts.IsOnLoopback ? Severity.Note : facts.AdviceSeverity, Check.Machines,
         (facts.Silos.Count == 1 ? "The only silo has the only copy of all data" : "All silos run on one machine")
         + (facts.Datacenters.Any(static one => one.System?.Open is not null) ? ", and accept connections without TLS" : "")
         + ". This is suitable only for development",

@@ -45,6 +45,18 @@ internal sealed record SystemFacts
     /// <summary>When the last of the CAs ends that this process trusts. Null if it trusts none, because it does not use TLS.</summary>
     public DateTimeOffset? AuthorityEnd { get; init; }
 
+    /// <summary>The Orleans applications that the user may see.</summary>
+    public IReadOnlyList<ApplicationFacts> Applications { get; init; } = [];
+
+    /// <summary>True if the system is judged by the production checklist.</summary>
+    public bool IsProduction { get; init; }
+
+    /// <summary>True if all gateways have loopback addresses, so that the system can only be a rehearsal.</summary>
+    public bool IsOnLoopback { get; init; }
+
+    /// <summary>Advice about a setup that earlier releases accepted must not change the exit code that scripts rely on.</summary>
+    public Severity AdviceSeverity => IsProduction ? Severity.Warning : Severity.Note;
+
     /// <summary>What could not be found out.</summary>
     public IReadOnlyList<Unchecked> Unchecked { get; init; } = [];
 

@@ -4,7 +4,9 @@ using MultiDc.Client;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
 using MultiDc.CommandLine.Output;
+using MultiDc.OrleansProviders.Applications;
 using MultiDc.OrleansProviders.Shared;
+using MultiDc.Ring;
 
 namespace MultiDc.Host.GlobalGrains;
 
@@ -25,6 +27,8 @@ internal static class ApplicationCommand
             Description = "The application's name, as in the MultiDc:Application setting.",
         };
         var keyspace = ClientCommand.KeyspaceOption();
+        keyspace.Description = "The keyspace of the application's state. Without this option, the command uses the one that 'multidc app "
+            + "create' has named after the application, if it exists.";
         var connecting = new ConnectOptions(surroundings);
         return new Command(name, description) { application, keyspace }.Connected(surroundings, connecting, parsed =>
         {
@@ -36,7 +40,10 @@ internal static class ApplicationCommand
             {
                 try
                 {
-                    var store = connected.Client.Keyspace(keyspaceName).WithTimeout(connected.Timeout);
+                    var own = parsed.GetResult(keyspace) is { Implicit: false }
+                        ? null
+                        : await FindOwnKeyspaceAsync(connected.Client, applicationName, stop);
+                    var store = connected.Client.Keyspace(own ?? keyspaceName).WithTimeout(connected.Timeout);
                     return await work(new(store, applicationName, connecting.IsJson(parsed)), stop);
                 }
                 catch (MultiDcRejectedException refusal)
@@ -53,6 +60,15 @@ internal static class ApplicationCommand
                 }
             };
         });
+    }
+
+    // Only a declared keyspace counts, because an application of an earlier release may have another one with its name.
+    private static async Task<string?> FindOwnKeyspaceAsync(IMultiDcClient client, string application, CancellationToken stop)
+    {
+        var name = ApplicationLayout.Of(application, null, null).Keyspace;
+        var keyspaces = await client.ListKeyspacesAsync(stop)
+            ?? throw new CommandException(ExitCode.Unavailable, "no datacenter returned its keyspaces");
+        return keyspaces.Any(one => one.Name == name && one.Purpose == KeyspacePurpose.Application) ? name : null;
     }
 
     private static void RequireNames(string application, string keyspace)

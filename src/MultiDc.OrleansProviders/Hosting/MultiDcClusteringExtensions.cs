@@ -26,7 +26,7 @@ public static class MultiDcClusteringExtensions
     /// </remarks>
     /// <example>
     /// <code>
-    /// // First run: multidc keyspace create shop-cluster
+    /// // First run: multidc keyspace create shop-cluster --purpose membership
     /// builder.UseOrleans(silo => silo.UseMultiDcClustering(options => options.Keyspace = "shop-cluster"));
     /// </code>
     /// </example>

@@ -121,5 +121,8 @@ internal static class SettingsSection
     private abstract class ProviderSettings
     {
         public abstract string Application { get; }
+
+        /// <summary>The section of <c>UseMultiDcApplication</c>, which checks it.</summary>
+        public abstract string Orleans { get; }
     }
 }

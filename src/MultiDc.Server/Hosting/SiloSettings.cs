@@ -18,6 +18,9 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
     /// <summary>The settings that had no value in the configuration.</summary>
     internal IReadOnlyList<DoubtfulSetting> DoubtfulSettings { get; private init; } = [];
 
+    /// <summary>True if the configuration has a connection string that this silo does not use, because it runs for development.</summary>
+    internal bool IgnoresConnectionString { get; private init; }
+
     /// <summary>Reads the section. <paramref name="configure"/> can override it.</summary>
     /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
     public static SiloSettings Read(IConfiguration configuration, Action<MultiDcOptions> configure)
@@ -55,7 +58,11 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
         var problems = new MultiDcOptionsValidator().Validate(null, options) is { Failed: true } invalid ? invalid.Failures : [];
         Require([.. problems, .. MultiDcClientServices.Problems(client)], prefix: "");
         var doubtful = DoubtfulSetting.FindAll(section, options).UnionBy(DoubtfulSetting.FindAll(section, client), static one => one.Path);
-        return new(options, client, isForDevelopment) { DoubtfulSettings = [.. doubtful] };
+        return new(options, client, isForDevelopment)
+        {
+            DoubtfulSettings = [.. doubtful],
+            IgnoresConnectionString = isForDevelopment && configuration.GetConnectionString(ClientConfiguration.DefaultName) is not null,
+        };
     }
 
     /// <summary>Sets the options from the section, and returns the problems.</summary>

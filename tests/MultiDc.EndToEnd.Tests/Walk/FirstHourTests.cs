@@ -9,10 +9,10 @@ public sealed class FirstHourTests(ITestOutputHelper output)
     private static readonly string ThreeDatacenters = Repository.PathOf("docs", "tutorials", "three-datacenters.md");
 
     [Fact]
-    public void The_example_of_the_readme_is_the_program_that_the_first_tutorial_runs()
+    public void The_example_of_the_readme_is_the_program_that_the_production_tutorial_runs()
     {
         var example = Assert.Single(PageWalk.StepsOf(Repository.PathOf("README.md"), "## Example"));
-        Assert.Contains(example, PageWalk.StepsOf(FirstApplication, "## Create the application"));
+        Assert.Contains(example, PageWalk.StepsOf(ProductionTutorialTests.Page, "## 3. Create the application"));
     }
 
     [Fact]

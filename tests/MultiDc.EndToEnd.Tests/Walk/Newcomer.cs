@@ -11,12 +11,12 @@ namespace MultiDc.EndToEnd.Tests.Walk;
 internal sealed class Newcomer : IAsyncDisposable
 {
     private const string Done = "the command has ended with";
-    private const string Pack = "dotnet pack infra/packages.slnf -c Release -o ";
+    private const string Install = "dotnet msbuild infra/install.proj";
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
-    // Under tests/run.sh, prepare.sh has run that command before all tests, by infra/pack.sh.
+    // Under tests/run.sh, prepare.sh has packed them before all tests, by infra/pack.sh.
     private static readonly string? PreparedPackages =
         Environment.GetEnvironmentVariable("TEST_RESULTS") is { } results ? Path.Combine(results, "packages") : null;
 
@@ -112,12 +112,13 @@ internal sealed class Newcomer : IAsyncDisposable
             {
                 await AskAsync(step.Text, answer);
             }
-            else if (step.Text.StartsWith(Pack, StringComparison.Ordinal))
+            else if (step.Text == Install)
             {
                 // No test builds in the clone, because others run its programs.
-                var (exitCode, text) = await DoAsync(Directory.Exists(PreparedPackages)
-                    ? $"cp -R '{PreparedPackages}' {step.Text[Pack.Length..]}"
-                    : $"{asBefore}{step.Text} --no-build");
+                var pack = Directory.Exists(PreparedPackages)
+                    ? $"cp -R '{PreparedPackages}'"
+                    : $"{asBefore}dotnet pack infra/packages.slnf -c Release --no-build -o";
+                var (exitCode, text) = await DoAsync($"{pack} '{home.File("multidc-packages")}' && MultiDcIsPacked=true {Install}");
                 Assert.True(exitCode == 0, text);
             }
             else

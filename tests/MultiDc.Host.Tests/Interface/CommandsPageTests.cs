@@ -49,7 +49,7 @@ public sealed class CommandsPageTests
             text.Append($"| [`{command.Name}`](#multidc-{command.Name}) | {Escape(purpose)} |\n");
         }
 
-        var exitCodes = root.Description!.ReplaceLineEndings("\n").Split("Exit codes:\n")[1];
+        var exitCodes = MultiDcCommand.ExitCodes.ReplaceLineEndings("\n").Split("Exit codes:\n")[1];
         text.Append($"\n## Exit codes\n\n```text\n{exitCodes}\n```\n\n## Global options\n");
         WriteTable(root.Options.Where(static option => option.Recursive).Select(RowOf));
         text.Append("\n## Connection options\n");

@@ -1,12 +1,15 @@
 using System.Reflection;
 using System.Text;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using MultiDc.Client;
 using MultiDc.Host.Consul;
 using MultiDc.Host.NameServer;
+using MultiDc.Host.Setup;
 using MultiDc.Host.Silo;
 using MultiDc.Host.Web;
+using MultiDc.OrleansApplications;
 using MultiDc.Routing;
 using MultiDc.Server.Hosting;
 
@@ -23,6 +26,7 @@ public sealed partial class ConfigurationPageTests
         ("Silos and clients", "MultiDc", typeof(MultiDcTopologyOptions)),
         ("Silos", "MultiDc", typeof(MultiDcOptions)),
         ("Clients", "MultiDc", typeof(MultiDcClientOptions)),
+        ("Applications that call `UseMultiDcApplication`", "MultiDc:Orleans", typeof(MultiDcApplicationOptions)),
         ("The silo of `multidc run`", "Silo", typeof(SiloOptions)),
         ("The web port of `multidc run`", "Web", typeof(WebOptions)),
         ("Consul's API of `multidc run`", ConsulApiOptions.Section, typeof(ConsulApiOptions)),
@@ -50,6 +54,55 @@ public sealed partial class ConfigurationPageTests
         Assert.True(page == wanted.ToString(), "docs/reference/configuration.md is out of date. Run MULTIDC_REWRITE=1 tests/run.sh Host");
     }
 
+    [Fact]
+    public void The_schema_for_appsettings_has_every_setting_of_an_application()
+    {
+        var section = SchemaOf(typeof(MultiDcClientOptions));
+        section["properties"]!["Application"] = Text("The application's name, which is the prefix of its keys.");
+        section["properties"]!["Orleans"] = SchemaOf(typeof(MultiDcApplicationOptions));
+        var strings = ObjectOf(new() { ["multidc"] = Text("The system, as in Gateways=dc1=host:30000,dc2=host:30000;Datacenter=dc1") });
+        var wanted = SetupFolder.TextOf(ObjectOf(new() { ["ConnectionStrings"] = strings, ["MultiDc"] = section }));
+        var file = Repository.PathOf("src", "MultiDc.Orleans", "ConfigurationSchema.json");
+        if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")
+        {
+            File.WriteAllText(file, wanted);
+        }
+
+        Assert.True(File.ReadAllText(file) == wanted, $"{file} is out of date. Run MULTIDC_REWRITE=1 tests/run.sh Host");
+
+        static JsonObject Text(string description) => new() { ["type"] = "string", ["description"] = description };
+    }
+
+    private static JsonObject ObjectOf(JsonObject properties) => new() { ["type"] = "object", ["properties"] = properties };
+
+    private JsonObject SchemaOf(Type declared) => (Nullable.GetUnderlyingType(declared) ?? declared) switch
+    {
+        var type when IsSection(type) => ObjectOf(new(
+            type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+                .Where(static property => !property.Name.StartsWith("Unsafe", StringComparison.Ordinal))
+                .Where(static property => property.SetMethod is { IsPublic: true } || IsSection(property.PropertyType)
+                    || property.PropertyType.IsGenericType)
+                .Where(static property => property.PropertyType is not { IsInterface: true, IsGenericType: false })
+                .OrderBy(static property => property.Name, StringComparer.Ordinal)
+                .Select(property => KeyValuePair.Create<string, JsonNode?>(property.Name, SchemaOf(property))))),
+        { GenericTypeArguments: [var item] } => new() { ["type"] = "array", ["items"] = SchemaOf(item) },
+        { IsEnum: true } type => new() { ["enum"] = new JsonArray([.. Enum.GetNames(type).Select(static name => JsonValue.Create(name))]) },
+        var type when type == typeof(bool) => new() { ["type"] = "boolean" },
+        var type when type == typeof(int) || type == typeof(long) => new() { ["type"] = "integer" },
+        _ => new() { ["type"] = "string" },
+    };
+
+    private JsonObject SchemaOf(PropertyInfo property)
+    {
+        var schema = SchemaOf(property.PropertyType);
+        if (!IsSection(property.PropertyType))
+        {
+            schema["description"] = SummaryOf(property);
+        }
+
+        return schema;
+    }
+
     // Settings whose names begin with "Unsafe" break rules on purpose, for tests.
     private IEnumerable<string> RowsOf(string section, Type options) => options
         .GetProperties(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly)
@@ -66,7 +119,10 @@ public sealed partial class ConfigurationPageTests
     private static bool IsSection(Type type) => type.IsClass
         && (type.Name.EndsWith("Options", StringComparison.Ordinal) || type.Name.EndsWith("Settings", StringComparison.Ordinal));
 
-    private string RowOf(string section, PropertyInfo property)
+    private string RowOf(string section, PropertyInfo property) =>
+        $"| `{section}:{property.Name}` | {SummaryOf(property).Replace("|", "\\|", StringComparison.Ordinal)} |\n";
+
+    private string SummaryOf(PropertyInfo property)
     {
         var (type, assembly) = (property.DeclaringType!, property.DeclaringType!.Assembly);
         if (!comments.TryGetValue(assembly, out var known))
@@ -77,8 +133,7 @@ public sealed partial class ConfigurationPageTests
         var summary = known.Descendants("member")
             .SingleOrDefault(member => member.Attribute("name")?.Value == $"P:{type.FullName}.{property.Name}")?.Element("summary");
         Assert.True(summary is not null, $"{type.Name}.{property.Name} has no summary");
-        var text = Spaces().Replace(string.Concat(summary.Nodes().Select(TextOf)), " ").Trim();
-        return $"| `{section}:{property.Name}` | {text.Replace("|", "\\|", StringComparison.Ordinal)} |\n";
+        return Spaces().Replace(string.Concat(summary.Nodes().Select(TextOf)), " ").Trim();
     }
 
     private static string TextOf(XNode node) => node switch

@@ -17,7 +17,7 @@ public sealed class EveryCommandTests
     // These start their own system, or use only files.
     private static readonly string[] Offline =
     [
-        "playground", "demo", "drill", "run", "store", "certs", "completion", "help",
+        "playground", "demo", "drill", "init", "run", "store", "certs", "completion", "help",
         "backup list", "backup verify", "backup fetch", "backup key", "backup forget", "backup assemble",
     ];
 
@@ -70,6 +70,7 @@ public sealed class EveryCommandTests
         new($"streams unsubscribe post {Stream} --absent --dry-run"),
         new($"streams delete post {Stream} --dry-run"),
         new("access grant app read default"),
+        new("app create shop --folder {folder}", Says: "shop is ready"),
         new("access list", Says: "app"),
         new("access token create app"),
         new("access token list", Says: "app"),
@@ -114,6 +115,7 @@ public sealed class EveryCommandTests
         await using var system = new OutageSystem(usesPostgres: false);
         await system.FoundAsync();
         await FillAsync(system);
+        system.AddCertificate("shop");
         await system.KillAsync("dc3");
         await system.StartAsync(OutageSystem.Newcomer);
 
@@ -122,6 +124,7 @@ public sealed class EveryCommandTests
         {
             ["{rows}"] = system.File("rows.csv", "key,value\na,1\n"),
             ["{backup}"] = system.BackupFolder,
+            ["{folder}"] = Path.GetDirectoryName(system.BackupFolder)!,
             ["{dc4}"] = system.GatewayOf("dc4"),
         };
         foreach (var one in Cases)

@@ -30,6 +30,13 @@ internal sealed class OutageSystem(bool usesPostgres) : IAsyncDisposable
 
     public string File(string name, string text) => folder.File(name, text);
 
+    /// <summary>Puts a user's certificate where <c>app create</c> looks for one from a company's CA.</summary>
+    public void AddCertificate(string user)
+    {
+        Directory.CreateDirectory(folder.File("certs"));
+        System.IO.File.Copy(certificates.OfClient(user), folder.File($"certs/{user}.pem"));
+    }
+
     public async Task FoundAsync()
     {
         foreach (var datacenter in All[..3])

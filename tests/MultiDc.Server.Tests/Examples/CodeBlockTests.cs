@@ -13,6 +13,8 @@ public sealed partial class CodeBlockTests
         "tests/MultiDc.Server.Tests/Examples/LoggingClient.cs",
         "tests/MultiDc.AspNetCore.Tests/PageExamples.cs",
         "tests/MultiDc.Consul.Tests/DotNet/PageExamples.cs",
+        "tests/MultiDc.Examples/ApplicationExamples.cs",
+        "tests/MultiDc.Orleans.Tests/OrleansPage.cs",
         "tests/MultiDc.Host.Tests/Backups/BackupPageTests.cs",
         "tests/MultiDc.Host.Tests/Examples/ReadmeHostingExamples.cs",
         "tests/MultiDc.Host.Tests/Examples/RegistersPageTests.cs",

@@ -53,6 +53,25 @@ public sealed partial class ChartTests
         Assert.Equal($$"""{"Administrators":["admin"],"Mode":"{{mode}}"}""", access.Value!.ToJsonString());
     }
 
+    [Theory]
+    [InlineData("multidc-east.default.svc", "--zones", "a,b,c")]
+    [InlineData("multidc.east.example.com", "--backup-to", "s3://backups/prod")]
+    public async Task The_values_of_multidc_init_fit_the_chart(string east, string option, string value)
+    {
+        var folder = plane.PathOf($"prod{option}");
+        (await Release.Today.Command(
+            ["init", folder, $"east={east}", "west=west.example.com", "north=north.example.com", "--helm", "multidc:7", option, value])
+            .RunAsync()).EnsureSuccess();
+
+        var rendered = await plane.RunAsync(
+            "helm", "template", "multidc", ControlPlane.ChartFolder, "--values", Path.Combine(folder, "values.yaml"), "--set",
+            option == "--zones" ? "" : "only=east");
+
+        Assert.Contains("multidc:7", rendered);
+        Assert.Contains("RefuseForeignRestores", rendered);
+        Assert.Contains(option == "--zones" ? "\"topology.kubernetes.io/zone\":\"c\"" : $"{east}:30000", rendered);
+    }
+
     [Fact]
     public async Task Settings_can_come_from_secrets()
     {

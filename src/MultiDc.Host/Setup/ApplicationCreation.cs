@@ -1,0 +1,136 @@
+using MultiDc.Access;
+using MultiDc.Client;
+using MultiDc.CommandLine;
+using MultiDc.CommandLine.Commands;
+using MultiDc.CommandLine.Output;
+using MultiDc.Grains;
+using MultiDc.OrleansProviders.Applications;
+using MultiDc.Ring;
+
+namespace MultiDc.Host.Setup;
+
+/// <summary>Creates the keyspaces of an application, and grants its user the permissions for them.</summary>
+internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout layout, TextWriter notices)
+{
+    /// <exception cref="CommandException">A step has failed. The steps before it are done.</exception>
+    public async Task RunAsync(bool grantsPermissions, CancellationToken cancellationToken)
+    {
+        var ring = await ReadRingAsync(cancellationToken).ConfigureAwait(false);
+        await RequireNoOtherDataAsync(ring, cancellationToken).ConfigureAwait(false);
+        KeyspaceDescriptor[] keyspaces = [.. layout.DescribeKeyspaces(ring)];
+        foreach (var keyspace in keyspaces)
+        {
+            RequireUsable(ring, keyspace);
+        }
+
+        // The permissions come first, because they need the greater right. A user who lacks it then changes nothing.
+        foreach (var keyspace in grantsPermissions ? keyspaces : [])
+        {
+            await GrantAsync(new(layout.Name, keyspace.Name, layout.Prefix, AccessRight.Write), cancellationToken).ConfigureAwait(false);
+        }
+
+        foreach (var keyspace in keyspaces.Where(one => !ring.TryGetKeyspace(one.Name, out _)))
+        {
+            await CreateAsync(keyspace, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static void RequireUsable(RingSnapshot ring, KeyspaceDescriptor wanted)
+    {
+        if (!ring.TryGetKeyspace(wanted.Name, out var found))
+        {
+            if (ring.DroppedKeyspaces.Any(one => one.Keyspace.Name == wanted.Name))
+            {
+                throw new CommandException(
+                    ExitCode.Rejected,
+                    $"keyspace '{wanted.Name}' was dropped. First run 'multidc keyspace restore' or 'multidc keyspace erase'");
+            }
+        }
+        else if (found.HasRegisters || (found.Purpose ?? wanted.Purpose) != wanted.Purpose)
+        {
+            throw new CommandException(
+                ExitCode.Rejected,
+                $"keyspace '{wanted.Name}' exists for another purpose. Name another one with --keyspace or --membership-keyspace");
+        }
+    }
+
+    private static CommandException Fail(WriteResult result) =>
+        new(Outcomes.ExitCodeOf(result), $"{Outcomes.Describe(result).TrimEnd('.')}. You can safely repeat this command");
+
+    private async Task<RingSnapshot> ReadRingAsync(CancellationToken cancellationToken)
+    {
+        // A system that has just started has no ring yet, and only the listing waits for it.
+        await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false);
+        return await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false) ?? throw new CommandException(
+            ExitCode.Unavailable, "no datacenter returned its keyspaces. A new system needs the silos of all its datacenters to start");
+    }
+
+    private async Task RequireNoOtherDataAsync(RingSnapshot ring, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var readable = await ReadableKeys.OfAsync(work.Client, cancellationToken).ConfigureAwait(false);
+            if (await readable.FindDataElsewhereAsync(ring, layout.Name, [layout.Keyspace], cancellationToken).ConfigureAwait(false)
+                is { } other)
+            {
+                throw new CommandException(
+                    ExitCode.Rejected,
+                    $"application '{layout.Name}' already has data in keyspace '{other}'. To keep using it, add --keyspace {other}. "
+                    + $"See {ApplicationLayout.Guide}");
+            }
+
+            // The application's own check cannot read these keyspaces. An old table is harmless, so this is only a warning.
+            foreach (var keyspace in readable.KeyspacesOf(ring, layout.Name).Except([layout.MembershipKeyspace]))
+            {
+                if (await readable.HasKeysAsync(keyspace, $"{layout.Prefix}clusters/{{", cancellationToken).ConfigureAwait(false))
+                {
+                    await notices.WriteLineAsync(
+                        $"multidc: warning: keyspace '{keyspace}' has membership tables of this application. To join silos that use them, "
+                        + $"specify --membership-keyspace {keyspace}").ConfigureAwait(false);
+                }
+            }
+        }
+        catch (MultiDcException failure)
+        {
+            throw new CommandException(
+                ExitCode.Unavailable, $"cannot check whether the application already has data: {failure.Message}", failure);
+        }
+    }
+
+    private async Task GrantAsync(AccessRole role, CancellationToken cancellationToken)
+    {
+        var reply = await AccessCommand
+            .RequestOf<OperatorReply>(work, grain => grain.GrantAsync(role), static reply => reply.Failure, static why => new(why, false))
+            .SendAsync(work, cancellationToken).ConfigureAwait(false);
+        if (reply.Failure is { } failure)
+        {
+            throw Fail(failure);
+        }
+    }
+
+    private async Task CreateAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
+        if (await work.Client.CreateKeyspaceAsync(keyspace, cancellationToken).ConfigureAwait(false) is not Applied and var failure)
+        {
+            throw Fail(failure);
+        }
+
+        var lines = new List<string>();
+        if (keyspace.HasTransactions)
+        {
+            lines.Add($"keyspace '{keyspace.Name}' has transactions, which cannot be turned off. They keep backups of streams consistent, "
+                + "so each restore point briefly pauses writes while streams are in use");
+        }
+
+        if (await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false) is { } ring
+            && ring.TryGetKeyspace(keyspace.Name, out var created))
+        {
+            lines.AddRange(KeyspaceCommand.DescribeCreated(created, keyspace.Purpose, work));
+        }
+
+        foreach (var line in lines)
+        {
+            await notices.WriteLineAsync($"multidc: {line}").ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,122 @@
+using System.Net;
+using System.Text.Json;
+using Microsoft.Extensions.Configuration;
+using MultiDc.OrleansProviders.Applications;
+using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.Shared;
+
+namespace MultiDc.OrleansApplications;
+
+/// <summary>The validated options of an application. They are read when it is registered, because they decide what is registered.</summary>
+internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcApplicationOptions Options)
+{
+    private const string Section = ApplicationLayout.Section;
+
+    /// <summary>False if the section was missing. Orleans shows an empty configuration to a silo that is added with AddOrleans.</summary>
+    public bool HasSection { get; private init; }
+
+    /// <summary>True once Orleans' options have been built without a ClusterId of the application's own.</summary>
+    public bool HasDerivedClusterId { get; set; }
+
+    /// <exception cref="OrleansConfigurationException">A setting is wrong.</exception>
+    public static ApplicationSettings Read(string name, IConfiguration configuration, Action<MultiDcApplicationOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        ArgumentNullException.ThrowIfNull(configure);
+        var options = Bind(configuration, configure);
+        if (!string.IsNullOrEmpty(options.SettingsFile))
+        {
+            Import(options.SettingsFile, configuration);
+            options = Bind(configuration, configure);
+        }
+
+        var settings = new ApplicationSettings(ApplicationLayout.Of(name, options.Keyspace, options.MembershipKeyspace), options)
+        {
+            HasSection = configuration.GetSection(Section).Exists(),
+        };
+        var problem = settings.Layout.DescribeProblem() ?? settings.DescribeProblem(configuration);
+        return problem is null ? settings : throw Refuse(problem);
+    }
+
+    public static OrleansConfigurationException Refuse(string problem) => new($"UseMultiDcApplication: {problem.TrimEnd('.')}.");
+
+    /// <summary>Null if the options are valid, and agree with the configuration.</summary>
+    public string? DescribeProblem(IConfiguration configuration)
+    {
+        if (configuration["MultiDc:Application"] is { Length: > 0 } configured && configured != Layout.Name)
+        {
+            return $"the application is named '{Layout.Name}' here, but '{configured}' in the setting MultiDc:Application. Its keys begin "
+                + "with this name, so use the same one in both places";
+        }
+
+        if (Options.RelayPort is < 1 or > IPEndPoint.MaxPort)
+        {
+            return $"{Section}:RelayPort is {Options.RelayPort}. Use 1 to {IPEndPoint.MaxPort}";
+        }
+
+        if (Options.AdvertisedRelayEndpoint is { Length: > 0 } text && !(IPEndPoint.TryParse(text, out var endpoint) && endpoint.Port > 0))
+        {
+            return $"{Section}:AdvertisedRelayEndpoint is '{text}'. Use an IP address and a port, such as 203.0.113.5:12111";
+        }
+
+        if (Options.StartupTimeout <= TimeSpan.Zero || Options.StartupTimeout > TimeSpan.FromDays(1))
+        {
+            return $"{Section}:StartupTimeout is {Options.StartupTimeout}. Use a positive time of at most one day";
+        }
+
+        return LocalDatacenter.DescribeAmbiguity(configuration);
+    }
+
+    private static MultiDcApplicationOptions Bind(IConfiguration configuration, Action<MultiDcApplicationOptions> configure)
+    {
+        var section = configuration.GetSection(Section);
+        string[] known = [.. typeof(MultiDcApplicationOptions).GetProperties().Select(static property => property.Name)];
+
+        // A misspelled Keyspace would silently mean other data.
+        if (section.GetChildren().FirstOrDefault(child => !known.Contains(child.Key, StringComparer.OrdinalIgnoreCase)) is { } unknown)
+        {
+            throw Refuse($"{unknown.Path} is not a setting. Known settings: {string.Join(", ", known)}");
+        }
+
+        var options = new MultiDcApplicationOptions();
+        try
+        {
+            DoubtfulSetting.Prepare(section, options).Bind(options);
+        }
+        catch (InvalidOperationException exception)
+        {
+            throw Refuse(exception.Message);
+        }
+
+        configure(options);
+        return options;
+    }
+
+    private static void Import(string file, IConfiguration configuration)
+    {
+        IConfiguration imported;
+        try
+        {
+            using var stream = File.OpenRead(file);
+            imported = new ConfigurationBuilder().AddJsonStream(stream).Build();
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException or JsonException)
+        {
+            throw Refuse($"{Section}:SettingsFile cannot be read. 'multidc app create' writes this file. {exception.Message}");
+        }
+
+        ConfigFolder.Expand(imported, file);
+        KeyValuePair<string, string?>[] values = [.. imported.AsEnumerable().Where(static one => one.Value is not null)];
+        if (configuration is IConfigurationBuilder sources)
+        {
+            sources.AddInMemoryCollection(values);
+            return;
+        }
+
+        // The configuration of an IHostBuilder is already built, but can still be written.
+        foreach (var (key, value) in values)
+        {
+            configuration[key] = value;
+        }
+    }
+}

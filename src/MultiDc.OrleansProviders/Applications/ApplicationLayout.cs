@@ -1,0 +1,67 @@
+using MultiDc.Ring;
+
+namespace MultiDc.OrleansProviders.Applications;
+
+/// <summary>The keyspaces of an application, on which <c>UseMultiDcApplication</c> and <c>multidc app create</c> must agree.</summary>
+/// <param name="Name">The application's name, which is the prefix of its keys.</param>
+/// <param name="Keyspace">The keyspace of its state, reminders and streams.</param>
+/// <param name="MembershipKeyspace">The keyspace of its membership tables.</param>
+internal sealed record ApplicationLayout(string Name, string Keyspace, string MembershipKeyspace)
+{
+    public const string Section = "MultiDc:Orleans";
+    public const string Guide = "docs/develop/orleans.md#switch-an-existing-application";
+
+    private const int StateShards = 8;
+    private const int DatacentersToSurvive = 3;
+
+    public string Prefix => $"{Name}/";
+
+    /// <summary>The command that creates these keyspaces, and grants the permissions for them.</summary>
+    public string CreateCommand
+    {
+        get
+        {
+            var usual = Of(Name, null, null);
+            var keyspace = Keyspace == usual.Keyspace ? "" : $" --keyspace {Keyspace}";
+            var membership = MembershipKeyspace == usual.MembershipKeyspace ? "" : $" --membership-keyspace {MembershipKeyspace}";
+            return $"multidc app create {Name}{keyspace}{membership}";
+        }
+    }
+
+    /// <summary>Keyspaces that are null or empty get their default names.</summary>
+    public static ApplicationLayout Of(string name, string? keyspace, string? membershipKeyspace)
+    {
+        var stem = name.ToLowerInvariant().Replace('_', '-');
+        return new(
+            name,
+            string.IsNullOrEmpty(keyspace) ? stem : keyspace,
+            string.IsNullOrEmpty(membershipKeyspace) ? $"{stem}-cluster" : membershipKeyspace);
+    }
+
+    /// <summary>Null if all names are valid.</summary>
+    public string? DescribeProblem()
+    {
+        if (!Shared.ApplicationKeys.IsName(Name))
+        {
+            return $"'{Name}' is not a valid application name. Use 1 to {Names.MaxLength} letters, digits, dots, dashes and underscores";
+        }
+
+        var wrong = new[] { Keyspace, MembershipKeyspace }
+            .FirstOrDefault(static name => !Names.IsKeyspace(name) || Names.IsSystemKeyspace(name));
+        return wrong is null ? null : $"'{wrong}' cannot be a keyspace of application '{Name}'. Use {Names.Rule}";
+    }
+
+    /// <summary>The keyspaces to create if they are missing. If state and membership share one, it is listed once.</summary>
+    public IEnumerable<KeyspaceDescriptor> DescribeKeyspaces(RingSnapshot ring)
+    {
+        var datacenters = ring.Members.DistinctBy(static member => member.Datacenter).Count();
+        SurvivalGoal? goal = datacenters >= DatacentersToSurvive ? SurvivalGoal.Datacenter : null;
+
+        // With transactions, a backup captures streams and their consumers at the same moment.
+        yield return new(Keyspace, StateShards, default) { Purpose = KeyspacePurpose.Application, Survives = goal, HasTransactions = true };
+        if (MembershipKeyspace != Keyspace)
+        {
+            yield return new(MembershipKeyspace, 1, default) { Purpose = KeyspacePurpose.Membership, Survives = goal };
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using MultiDc.Access;
+using MultiDc.Client;
+using MultiDc.Client.Hosting;
+using MultiDc.Grains;
+using MultiDc.OrleansProviders.Shared;
+using MultiDc.Ring;
+
+namespace MultiDc.OrleansProviders.Applications;
+
+/// <summary>Searches only where the user may read, because silos audit and count every request that they deny.</summary>
+internal sealed class ReadableKeys(IMultiDcClient client, CallerReport? caller)
+{
+    /// <exception cref="MultiDcException">No datacenter answers.</exception>
+    public static async Task<ReadableKeys> OfAsync(IMultiDcClient client, CancellationToken cancellationToken)
+    {
+        if (client.Links is not { } links)
+        {
+            return new(client, null);
+        }
+
+        var cause = "no datacenter is connected";
+        foreach (var datacenter in links.Datacenters.OrderBy(one => one != links.Local))
+        {
+            if (links.TryGetLink(datacenter, out var link) && link.IsUp && link.TryGetGrain<IAccessGrain>(datacenter.Value, out var grain))
+            {
+                try
+                {
+                    return new(client, await grain.DescribeCallerAsync().WaitAsync(cancellationToken).ConfigureAwait(false));
+                }
+                catch (Exception exception) when (exception is TimeoutException or OrleansException)
+                {
+                    cause = exception.Message;
+                }
+            }
+        }
+
+        throw new MultiDcRejectedException(RejectionReason.Unavailable, $"the user's permissions cannot be read: {cause}");
+    }
+
+    public bool MayRead(string keyspace, string prefix) =>
+        caller is not { Mode: not AccessMode.Off, IsAdministrator: false } || caller.Roles.Any(role =>
+            (role.Keyspace == keyspace || role.Keyspace == AccessRole.AllKeyspaces)
+            && prefix.StartsWith(role.Prefix, StringComparison.Ordinal));
+
+    /// <exception cref="MultiDcException">The keyspace does not answer.</exception>
+    public ValueTask<bool> HasKeysAsync(string keyspace, string prefix, CancellationToken cancellationToken) =>
+        client.ScanWithoutValuesAsync(keyspace, KeyInterval.OfPrefix(prefix), cancellationToken).AnyAsync(cancellationToken);
+
+    /// <summary>True if the keyspace has state, reminders or streams of the application.</summary>
+    /// <exception cref="MultiDcException">The keyspace does not answer.</exception>
+    public async Task<bool> HasDataAsync(string keyspace, string application, CancellationToken cancellationToken)
+    {
+        var keys = new ApplicationKeys(application);
+        foreach (var prefix in new[] { keys.AllStates, keys.AllReminders, keys.AllStreams })
+        {
+            if (await HasKeysAsync(keyspace, prefix, cancellationToken).ConfigureAwait(false))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>The keyspaces in which the user could see keys of the application, also while permissions are only reported.</summary>
+    public IEnumerable<string> KeyspacesOf(RingSnapshot ring, string application) => ring.Keyspaces
+        .Where(static one => !one.HasRegisters && one.Purpose != KeyspacePurpose.Consul)
+        .Where(one => caller?.Mode != AccessMode.Enforce || MayRead(one.Name, $"{application}/"))
+        .Select(static one => one.Name);
+
+    /// <summary>Another keyspace with the application's data, if its own keyspaces have none. Otherwise null.</summary>
+    /// <exception cref="MultiDcException">A keyspace does not answer.</exception>
+    public async Task<string?> FindDataElsewhereAsync(
+        RingSnapshot ring, string application, IReadOnlyCollection<string> own, CancellationToken cancellationToken)
+    {
+        foreach (var keyspace in KeyspacesOf(ring, application).OrderBy(one => !own.Contains(one)))
+        {
+            if (await HasDataAsync(keyspace, application, cancellationToken).ConfigureAwait(false))
+            {
+                return own.Contains(keyspace) ? null : keyspace;
+            }
+        }
+
+        return null;
+    }
+}
