@@ -43,14 +43,15 @@ internal sealed class WriteWindow(Func<TimeSpan>? findTarget = null)
         // By Little's law, this many writes in progress would take the target time.
         var target = findTarget?.Invoke() ?? LongestTarget;
         var fitting = Math.Max(Math.Max(1, inProgress) * (target / took), AlwaysAllowedBytes / (bytes + OverheadBytes));
-        if (took > target)
-        {
-            limit = fitting;
-        }
-        else if (double.IsPositiveInfinity(limit))
+        if (double.IsPositiveInfinity(limit) && took <= target)
         {
             // By the time that a write has taken the target time, the queue behind it would be several times as long.
             limit = Math.Max(fitting, FirstAllowedBytes / (bytes + OverheadBytes));
+        }
+        else if (took > target / 2)
+        {
+            // Such a write has mostly waited in the queue, so it shows the capacity better than an earlier, quicker one.
+            limit = fitting;
         }
         else
         {

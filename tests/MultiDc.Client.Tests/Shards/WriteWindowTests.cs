@@ -44,4 +44,16 @@ public sealed class WriteWindowTests
         window.Note(TimeSpan.FromMilliseconds(50), inProgress: 1, Bytes);
         Assert.True(window.HasRoom(10_000));
     }
+
+    [Fact]
+    public void A_limit_that_was_too_generous_shrinks_before_writes_are_late()
+    {
+        const int Bytes = 64 * 1024;
+        var window = new WriteWindow(static () => TimeSpan.FromSeconds(1));
+        window.Note(TimeSpan.FromMilliseconds(400), inProgress: 20, Bytes);
+        Assert.True(window.HasRoom(49));
+
+        window.Note(TimeSpan.FromMilliseconds(800), inProgress: 24, Bytes);
+        Assert.False(window.HasRoom(30));
+    }
 }

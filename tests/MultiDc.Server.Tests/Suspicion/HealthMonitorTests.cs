@@ -147,6 +147,16 @@ public sealed class HealthMonitorTests
         Assert.Equal(verdict, silos["b"].Monitor.Verdicts.SingleOrDefault()?.Describe()[..33]);
     }
 
+    [Theory]
+    [InlineData(50, false)]
+    [InlineData(100, true)]
+    public void A_network_delay_counts_one_and_a_half_times(int delayMs, bool isDegraded)
+    {
+        var silos = new MonitoredSilos { Delay = (from, to) => from == "a" || to == "a" ? delayMs : 0 };
+        silos.Run(8);
+        Assert.Equal(isDegraded, silos["a"].Monitor.Fitness == Fitness.Degraded);
+    }
+
     [Fact]
     public void Nobody_is_congested_if_all_links_are_slow()
     {

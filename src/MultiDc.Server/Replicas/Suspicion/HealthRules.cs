@@ -21,6 +21,9 @@ internal static class HealthRules
 {
     // On average, a write waits for half of the flush that is under way, and then for its own.
     private const double FlushesPerWrite = 1.5;
+
+    // A forwarded write crosses a congested link more often than a ping does.
+    private const double PingsPerWrite = 1.5;
     private const int SlowFactor = 2;
     private const int HungFactor = 6;
 
@@ -39,7 +42,7 @@ internal static class HealthRules
         }
 
         // A leader flushes while its entries travel, so its disk matters only if it is slower than that.
-        var excess = Longest(WriteTime(own) - nearest, own.Pause, own.Network);
+        var excess = Longest(WriteTime(own) - nearest, own.Pause, TravelTime(own));
         if (excess <= settings.LeastExcess || Cost(own) <= SlowFactor * Typical(others, static other => Cost(other.Delays)))
         {
             return null;
@@ -51,7 +54,7 @@ internal static class HealthRules
             return Find(SlowPart.Process, isHung: false);
         }
 
-        return Find(WriteTime(own) >= own.Network ? SlowPart.Disk : SlowPart.Network, isHung: false);
+        return Find(WriteTime(own) >= TravelTime(own) ? SlowPart.Disk : SlowPart.Network, isHung: false);
 
         Slowness Find(SlowPart part, bool isHung) => new(part, own.Of(part), Typical(others, other => other.Delays.Of(part)), isHung);
     }
@@ -86,7 +89,10 @@ internal static class HealthRules
 
     private static TimeSpan WriteTime(SiloDelays delays) => Longest(delays.Flush * FlushesPerWrite, delays.Unfinished);
 
-    private static TimeSpan Cost(SiloDelays delays) => Longest(WriteTime(delays), delays.Pause, delays.Network);
+    // A pause makes pings late too, but delays a write only once.
+    private static TimeSpan TravelTime(SiloDelays delays) => Longest(delays.Network, (delays.Network - delays.Pause) * PingsPerWrite);
+
+    private static TimeSpan Cost(SiloDelays delays) => Longest(WriteTime(delays), delays.Pause, TravelTime(delays));
 
     // More than half of the other datacenters are at least this good, however many silos each has.
     private static TimeSpan Typical(IReadOnlyList<PeerDelays> others, Func<PeerDelays, TimeSpan> read) =>
