@@ -85,6 +85,8 @@ public sealed class ApplicationTests
                 """200 {"at":null,"findings":[],"unchecked":[],"command":"multidc doctor"}""", await ReadAsync(http, "multidc/api/doctor"));
             using var services = await http.PostAsync("shown/multidc/api/services", new StringContent("{}", null, "application/json"));
             Assert.Contains("multidc services", await services.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            using var found = await http.PostAsync("shown/multidc/api/applications", new StringContent("{}", null, "application/json"));
+            Assert.Equal("""{"applications":[],"unsearched":[],"canShow":false}""", await found.Content.ReadAsStringAsync());
 
             // It says so before it refuses anything.
             var whileStopping = "";

@@ -55,7 +55,7 @@ internal sealed class ApplicationFinder(IMultiDcClient client, ReadableKeys read
         return new(found, [.. keyspaces[false]]);
     }
 
-    private static string? FindApplicationOf(string key) => key.Split('/') switch
+    public static string? FindApplicationOf(string key) => key.Split('/') switch
     {
         [var name, "clusters" or "copied" or "global" or "owners" or "state", ['{', ..], _, ..] when ApplicationKeys.IsName(name) => name,
         [var name, "reminders", { Length: 8 }, ['{', ..], _, ..] when ApplicationKeys.IsName(name) => name,

@@ -20,7 +20,9 @@ internal static class PlaygroundSiloCommand
             new Thread(() => DieAtEndOf(surroundings.In)) { IsBackground = true }.Start();
             ForgetSettingsOfEnvironment();
             var folder = parsed.GetRequiredValue(file).DirectoryName!;
-            var run = RunCommand.Create(surroundings with { WorkingFolder = folder }, new SlowDisk(folder).DelayFlush);
+            var sample = new SampleCluster(folder, surroundings);
+            var own = surroundings with { WorkingFolder = folder, HasStarted = () => sample.Start(stop) };
+            var run = RunCommand.Create(own, new SlowDisk(folder).DelayFlush);
             return run.Parse("").InvokeAsync(new() { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }, stop);
         });
         return command;

@@ -1,5 +1,6 @@
 using MultiDc.Client;
 using MultiDc.Client.Locks;
+using MultiDc.Ring;
 
 namespace MultiDc.Host.Playground;
 
@@ -27,7 +28,7 @@ internal sealed class Samples(IMultiDcClient client, IMultiDcLocks locks, HttpCl
 
     private readonly bool[] isRegistered = new bool[PlaygroundPorts.Datacenters.Count];
 
-    /// <summary>Writes the keys, and registers the service.</summary>
+    /// <summary>Writes the keys, registers the service, and creates the keyspaces of <see cref="SampleCluster"/>.</summary>
     /// <returns>False if the system cannot take them yet.</returns>
     public async Task<bool> TryCreateAsync(CancellationToken stop)
     {
@@ -37,12 +38,33 @@ internal sealed class Samples(IMultiDcClient client, IMultiDcLocks locks, HttpCl
             client.PutAsync(Keyspace, "session/ada", """{"cart":["tea"]}""", new TimeToLive(TimeSpan.FromHours(8)), null, stop),
         ]);
         await Task.WhenAll(isRegistered.Select((_, datacenter) => ReportAsync(datacenter, stop)));
-        return written.All(static result => result is Applied) && isRegistered.All(static one => one);
+        return written.All(static result => result is Applied) && isRegistered.All(static one => one)
+            && await TryCreateKeyspacesAsync(stop);
     }
 
     /// <summary>Holds the lock and keeps the service healthy, until it is cancelled.</summary>
     public Task KeepAsync(CancellationToken stop) =>
         Task.WhenAll([HoldLockAsync(stop), .. isRegistered.Select((_, datacenter) => KeepHealthyAsync(datacenter, stop))]);
+
+    private async Task<bool> TryCreateKeyspacesAsync(CancellationToken stop)
+    {
+        if (await client.GetRingAsync(stop) is not { } ring)
+        {
+            return false;
+        }
+
+        foreach (var keyspace in SampleCluster.Layout.DescribeKeyspaces(ring).Where(one => !ring.TryGetKeyspace(one.Name, out _)))
+        {
+            // One grain needs neither several shards nor transactions.
+            var small = new KeyspaceDescriptor(keyspace.Name, 1, default) { Purpose = keyspace.Purpose };
+            if (await client.CreateKeyspaceAsync(small, stop) is not Applied)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     // It is lost when there is no majority for longer than its time to live.
     private async Task HoldLockAsync(CancellationToken stop)

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging.Console;
 using MultiDc.Backup;
 using MultiDc.Host.Backups;
 using MultiDc.Host.Consul;
+using MultiDc.Host.Playground;
 using MultiDc.Host.Running;
 using MultiDc.Server.Hosting;
 using MultiDc.Storage;
@@ -66,6 +67,7 @@ internal static class SiloHost
             orleans.UseMultiDc(options => options.Process = multiDc.Process);
             UseClustering(orleans, multiDc, silo);
             UseGrainStorage(orleans, silo);
+            SampleCluster.ExcludeFrom(orleans);
             orleans.Configure<Orleans.Configuration.SiloOptions>(options => options.SiloName = silo.Name.Length > 0 ? silo.Name : $"{multiDc.Datacenter}/silo-1");
 
             // Detect a lost silo within seconds. With Orleans' defaults that takes more than a minute if its connections become silent.

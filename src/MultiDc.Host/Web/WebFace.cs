@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.CommandLine;
+using MultiDc.Host.Applications;
 using MultiDc.Host.Consul;
 using MultiDc.Host.GlobalGrains;
 using MultiDc.Host.Streams;
@@ -77,6 +78,7 @@ internal sealed partial class WebFace : IAsyncDisposable
         builder.Services.AddSingleton<IServiceCatalog>(new ConsoleServices(
             silo.GetRequiredService<IConfiguration>()[$"{ConsulApiOptions.Section}:Keyspace"] ?? ConsulApiOptions.DefaultKeyspace));
         builder.Services.AddSingleton<IApplicationCatalog, ConsoleApplications>();
+        builder.Services.AddSingleton<IApplicationInspector, ApplicationInspector>();
         builder.Services.AddSingleton<IStreamCatalog, ConsoleStreams>();
         builder.Services.AddSingleton<IDoctor>(new ConsoleDoctor(multiDc, silo));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>

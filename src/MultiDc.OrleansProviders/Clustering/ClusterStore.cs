@@ -17,6 +17,8 @@ internal sealed partial class ClusterStore(
 
     public string ClusterId => cluster.Value.ClusterId;
 
+    public string? Datacenter => connection.Datacenter;
+
     public MultiDcKeyspace Keyspace => connection.Keyspace;
 
     public string Prefix => connection.Keys.Cluster(ClusterId);

@@ -95,7 +95,8 @@ internal sealed class MultiDcMembershipTable(ClusterStore store) : IMembershipTa
         {
             var entry = await store.GetTableAsync(cancellationToken).ConfigureAwait(false) ?? throw TableIsGone();
             var table = StoredValue.JsonOf<StoredTable>(entry);
-            if (version.VersionEtag != ETagOf(entry, table) || table.With(row, rowETag, version.Version) is not { } next)
+            if (version.VersionEtag != ETagOf(entry, table)
+                || table.With(row, rowETag, version.Version, store.Datacenter) is not { } next)
             {
                 return false;
             }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.Clustering;
@@ -11,11 +12,13 @@ internal sealed record StoredTable(int Version, StoredMember[] Members)
     /// <param name="entry">The row.</param>
     /// <param name="rowETag">The ETag of the row that it replaces. Null: there must be none.</param>
     /// <param name="version">The new version.</param>
-    public StoredTable? With(MembershipEntry entry, string? rowETag, int version)
+    /// <param name="datacenter">The writer's datacenter. Only a new row gets it, because silos also update the rows of others.</param>
+    public StoredTable? With(MembershipEntry entry, string? rowETag, int version, string? datacenter)
     {
         var former = Array.Find(Members, member => member.Silo.Equals(entry.SiloAddress));
+        var row = StoredMember.Of(entry, version) with { Datacenter = former is null ? datacenter : former.Datacenter };
         return version == Version + 1 && former?.Version.ToString() == rowETag
-            ? new(version, [.. Members.Where(member => !ReferenceEquals(member, former)), StoredMember.Of(entry, version)])
+            ? new(version, [.. Members.Where(member => !ReferenceEquals(member, former)), row])
             : null;
     }
 }
@@ -25,6 +28,10 @@ internal sealed record StoredMember(
     SiloAddress Silo, int Version, SiloStatus Status, int ProxyPort, string? HostName, string? SiloName, string? RoleName, int UpdateZone,
     int FaultZone, DateTime StartTime, DateTime AliveTime, StoredVote[] Votes)
 {
+    /// <summary>Null if a silo of release 0.5.0 or earlier has written the table since this row was inserted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Datacenter { get; init; }
+
     public static StoredMember Of(MembershipEntry entry, int version) => new(
         entry.SiloAddress, version, entry.Status, entry.ProxyPort, entry.HostName, entry.SiloName, entry.RoleName, entry.UpdateZone,
         entry.FaultZone, StoredValue.Utc(entry.StartTime), StoredValue.Utc(entry.IAmAliveTime),

@@ -125,6 +125,7 @@ internal sealed partial class LeaseDuties(
         var report = new SiloReport(state.Seen, grains, state.Objection)
         {
             Classes = classes, Warnings = warnings.Reported, Switch = state.Switch,
+            Place = records.Datacenter is { } datacenter ? new(lease.Record.Cluster, datacenter) : null,
         };
         return reporter.ReportAsync(state, report, ended);
     }

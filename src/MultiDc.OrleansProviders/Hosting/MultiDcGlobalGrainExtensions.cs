@@ -78,7 +78,7 @@ public static class MultiDcGlobalGrainExtensions
             {
                 var connection = new ProviderConnection(provider, provider.GetRequiredService<OwnershipOptions>()) { HasPriority = true };
                 var time = provider.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value.Time;
-                return new ApplicationRecords(connection.Keyspace, connection.Keys) { Time = time };
+                return new ApplicationRecords(connection.Keyspace, connection.Keys) { Time = time, Datacenter = connection.Datacenter };
             })
             .AddSingleton<ApplicationWatch>().AddSingleton<GlobalGrainMetrics>().AddSingleton<SiloUpkeep>()
             .AddSingleton<GlobalGrainRules>().AddSingleton<SiloWarnings>().AddSingleton<DirectoryHandover>().AddSingleton<SiloPeers>()

@@ -34,6 +34,9 @@ internal sealed class ProviderConnection(IServiceProvider services, MultiDcProvi
     /// <summary>The client itself, whose calls pass no queue.</summary>
     public IMultiDcClient Client => services.GetMultiDcClient(options.ServiceKey, FindConnectionString());
 
+    /// <summary>The datacenter in which the client is configured to run. Null for a client without connections, as in tests.</summary>
+    public string? Datacenter => Client.Links?.Local.Value;
+
     public IMultiDcLocks Locks => services.GetMultiDcLocks(options.ServiceKey, FindConnectionString());
 
     /// <summary>True if options or configuration say where MultiDc is.</summary>

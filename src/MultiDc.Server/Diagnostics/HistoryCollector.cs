@@ -10,8 +10,9 @@ namespace MultiDc.Server.Diagnostics;
 internal sealed partial class HistoryCollector(
     IDatacenterLinks links, SiloAuthenticator gate, SiloJournal journal, TimeProvider time, ILogger<HistoryCollector> logger)
 {
+    public const long CatchUpWatchMs = 600_000;
+
     private const long CloseWatchMs = 60_000;
-    private const long CatchUpWatchMs = 600_000;
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CallPatience = TimeSpan.FromSeconds(1.5);

@@ -32,6 +32,14 @@ internal sealed record SystemIncident(
     [JsonIgnore]
     public bool HasLeft { get; init; }
 
+    /// <inheritdoc cref="Outage.CutFrom"/>
+    [JsonIgnore]
+    public string? CutFrom { get; init; }
+
+    /// <summary>When each later outage began that <see cref="RecurringOutages"/> has merged into this one. Null if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<long>? Recurrences { get; init; }
+
     /// <summary>True if a <see cref="Downtime"/> began with it.</summary>
     public bool StoppedService { get; init; }
 
@@ -75,6 +83,7 @@ internal sealed record SystemIncident(
             [.. steps.Concat(own.Select(HistoryEvent.Of)).OfType<HistoryEvent>().OrderBy(static one => one.At)])
         {
             HasLeft = outage.HasLeft,
+            CutFrom = outage.CutFrom,
         };
 
         static bool IsStart(ShelvedNote one) => one.Note.Kind == NoteKind.Start;

@@ -49,5 +49,5 @@ internal sealed record OutageSpan(string What, long From, long? To);
 /// <summary>The last incidents and downtimes, latest first.</summary>
 internal sealed record IncidentPage(IReadOnlyList<SystemIncident> Incidents, IReadOnlyList<Downtime> Downtimes)
 {
-    public static IncidentPage Of(HistoryStory story) => new(story.Incidents, story.Downtimes);
+    public static IncidentPage Of(HistoryStory story) => new(RecurringOutages.Merge(story.Incidents), story.Downtimes);
 }

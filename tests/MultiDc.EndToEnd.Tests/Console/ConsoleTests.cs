@@ -1,3 +1,4 @@
+using System.Text.Json;
 using MultiDc.Client;
 using MultiDc.EndToEnd.Tests.Playground;
 using MultiDc.Host.Tests.Commands;
@@ -12,6 +13,9 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
 {
     [BrowserFact]
     public Task The_page_tells_the_loss_of_one_datacenter_of_two_and_their_return() => LookAsync("losses.mjs");
+
+    [BrowserFact]
+    public Task The_sample_grain_continues_in_another_cluster_when_its_datacenter_is_killed() => LookAsync("failover.mjs");
 
     [BrowserFact]
     [Trait("Group", "integrations")]
@@ -35,6 +39,11 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
             await playground.UntilAsync("the streams are written", async () => await client.PutAsync("default", key, value) is Applied);
         }
 
+        // An application of release 0.5.0, whose silo reports no datacenter.
+        var cluster = JsonSerializer.Serialize($"{Markup}cluster");
+        var silo = $$"""x 1:{"id":"7","cluster":{{cluster}},"address":"a","relay":"r","certificate":"c"}""";
+        const string Lease = "multidc.lock/post/global/{post}/silos/7";
+        await playground.UntilAsync("the silo is written", async () => await client.PutAsync("default", Lease, silo) is Applied);
         await LookAsync("screens.mjs");
     }
 

@@ -31,6 +31,13 @@ await withPage('screens', '#/', async page => {
   await page.locator('figure[data-chart=latency]:not([data-points="0"])').waitFor();
   await check('overview');
 
+  await open('Applications');
+  await page.getByRole('combobox', { name: 'Application' }).selectOption('post');
+  await shows(page.locator('[data-place=""]'), markup('cluster'));
+  await shows(page.locator('#warnings'), 'which has no transactions');
+  await shows(table('Streams'), 'events:orders:b');
+  await check('applications');
+
   await open('Keyspaces');
   await table('Keyspaces').getByText('default', { exact: true }).click();
   await page.locator('#ring [data-leader]').first().waitFor();
@@ -59,7 +66,7 @@ await withPage('screens', '#/', async page => {
   await shows(table('Locks'), 'sample-worker');
   await check('locks');
   await page.evaluate(() => { location.hash = '#/data/default/grains'; });
-  await shows(page.getByRole('main'), 'UseMultiDcGlobalGrains');
+  await shows(table('Clusters of post'), markup('cluster'));
 
   await button(page, 'Streams').click();
   await page.getByLabel('Application').fill('post');

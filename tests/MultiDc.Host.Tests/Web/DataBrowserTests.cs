@@ -50,6 +50,54 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
     }
 
     [Fact]
+    public async Task An_application_of_an_earlier_release_is_found_and_described_within_the_visitors_permissions()
+    {
+        const string Member = """
+            {"silo":"10.0.0.1:1@7","version":1,"status":3,"proxyPort":0,"hostName":null,"siloName":null,"roleName":null,"updateZone":0,
+            "faultZone":0,"startTime":"2026-01-31T11:00:00Z","aliveTime":"2026-01-31T11:00:00Z","votes":[]}
+            """;
+        var keyspace = shared.Client.Keyspace("default");
+        await keyspace.PutAsync(
+            "multidc.lock/kiosk/global/{kiosk}/silos/7", """x 1:{"id":"7","cluster":"eu","address":"a","relay":"r","certificate":"c"}""");
+        await keyspace.PutAsync("kiosk/global/{kiosk}/status/7", """1:{"seen":0,"grains":3,"objection":null}""");
+        await keyspace.PutAsync("kiosk/clusters/{us}/table", $$"""1:{"version":1,"members":[{{Member}}]}""");
+        await keyspace.PutAsync("kiosk/owners/{cart/a%2Fb}", $$"""1:{"silo":"7","activation":"{{Guid.Empty}}"}""");
+        await keyspace.PutAsync("kiosk/owners/{cart/bob}", $$"""1:{"silo":"6","activation":"{{Guid.Empty}}"}""");
+        await keyspace.PutAsync("kiosk/state/{cart/a%2Fb}/items", "1:{}");
+        await keyspace.PutAsync("kiosk/state/{cart/a%2Fb}/items", "1:{}");
+        var request = new { applications = new[] { new { name = "kiosk", keyspace = "default" } } };
+        using var reader = await shared.AddReaderAsync("newsagent", "default", "kiosk/");
+        foreach (var visitor in new[] { Admin, reader })
+        {
+            await ConsoleVisitor.UntilAsync(
+                async () => (await visitor.AskAsync("api/applications", new { })).ToJsonString(),
+                static found => found.Contains("""{"name":"kiosk","keyspace":"default","membershipKeyspaces":[]}"""));
+        }
+
+        var status = (await reader.AskAsync("api/applications/status", request))["applications"]![0]!;
+        Assert.Equal(
+            """[{"name":"eu","datacenter":null,"state":"open","silos":1,"grains":3},"""
+            + """{"name":"us","datacenter":null,"state":"lost","silos":1,"grains":0}]""",
+            status["clusters"]!.ToJsonString());
+        Assert.Contains("has its cluster membership in keyspace default", $"{Assert.Single(status["warnings"]!.AsArray())!["text"]}");
+        Assert.Equal(
+            """[{"id":"cart/a/b","owner":{"cluster":"eu","datacenter":null,"silo":"a"},"writes":2},"""
+            + """{"id":"cart/bob","owner":null,"writes":0}]""",
+            (await reader.AskAsync("api/applications/grains", GrainsRequest(null)))["grains"]!.ToJsonString());
+        var located = await reader.AskAsync("api/applications/grains", GrainsRequest("cart/a/b"));
+        Assert.Equal("eu", $"{Assert.Single(located["grains"]!.AsArray())!["owner"]!["cluster"]}");
+        await reader.AskAsync("api/applications/grains", GrainsRequest("cart"), HttpStatusCode.BadRequest);
+        await reader.AskAsync("api/applications/status", new { applications = new object?[] { null } }, HttpStatusCode.BadRequest);
+
+        using var other = await shared.AddReaderAsync("florist", "default", "flowers/");
+        Assert.Empty((await other.AskAsync("api/applications", new { }))["applications"]!.AsArray());
+        await other.AskAsync("api/applications/status", request, HttpStatusCode.Forbidden);
+        await other.AskAsync("api/applications/grains", GrainsRequest("cart/bob"), HttpStatusCode.Forbidden);
+
+        static object GrainsRequest(string? grain) => new { keyspace = "default", application = "kiosk", grain };
+    }
+
+    [Fact]
     public async Task The_console_and_the_commands_need_only_the_applications_prefix_for_its_streams()
     {
         var run = await Commands.StreamsCommandTests.PrepareAsync(shared.Client, Enumerable.Range(10, 30).Select(static i => $"{i}"));

@@ -140,6 +140,7 @@ public sealed class RuleTests : ProviderTests
             Line(keys.SiloStatus("7"), new SiloReport(12, 0, null) { Links = new(["8"], ["9"], "eu") }),
             string.Join(' ', Enum.GetValues<FrameKind>()[7..].Select(static kind => $"{kind}={kind:D}")),
             Convert.ToHexString(new ForwardedCall(FrameKind.CallByClaim, "7", [1, 2]).ToBytes()),
+            Line(keys.SiloStatus("7"), new SiloReport(12, 3, null) { Place = new("eu", "east") }),
         ];
         var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/global-grains-1-extended.txt");
         if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")

@@ -30,6 +30,45 @@ public sealed class HistoryTests
         Assert.Equal((8, 12), (page.WritesPerSecond[during], page.WritesPerSecond[^1]));
     }
 
+    [Theory]
+    [InlineData("dc3", 6, false, true)]
+    [InlineData("dc3", 6, true, false)]
+    [InlineData("dc3", 700, false, false)]
+    [InlineData("dc2", 6, false, false)]
+    public void An_outage_that_recurs_before_the_catch_up_is_part_of_the_same_incident(
+        string second, int secondsBetween, bool hasCaughtUp, bool isMerged)
+    {
+        var from = system.NowMs;
+        system.Still = ["dc3"];
+        system.Run(78);
+        system.Still = [];
+        system.Run(1);
+        if (hasCaughtUp)
+        {
+            system.Of["dc1"].NoteCaughtUp(new("dc3"), system.NowMs);
+        }
+
+        system.Run(secondsBetween);
+        var again = system.NowMs;
+        system.Still = [second];
+        system.Run(6);
+        var ongoing = IncidentPage.Of(system.Collect()).Incidents[0];
+        Assert.Equal(($"datacenter {second} does not answer", isMerged ? from : again), (ongoing.Title, ongoing.LastHeard));
+
+        system.Still = [];
+        system.Run(2);
+        system.Of["dc1"].NoteCaughtUp(new(second), system.NowMs);
+        var incidents = IncidentPage.Of(system.Collect()).Incidents;
+        Assert.Equal(isMerged ? [from] : [again, from], incidents.Select(static one => one.LastHeard));
+        Assert.Equal(isMerged ? [again] : null, incidents[0].Recurrences);
+        Assert.Equal((again + 6250, system.NowMs), (incidents[0].Back, incidents[0].CaughtUp));
+        Assert.Equal(isMerged ? 2 : 1, incidents[0].Timeline.Count(static one => one.Kind == HistoryEventKind.LastHeard));
+        Assert.Single(incidents[0].Timeline, static one => one.Kind == HistoryEventKind.CaughtUp);
+
+        // The charts shade only the times in which it was silent.
+        Assert.Equal(2, HistoryPage.Of(system.Archive).Outages.Count);
+    }
+
     [Fact]
     public void Only_the_others_tell_when_somebody_died_during_a_pause()
     {

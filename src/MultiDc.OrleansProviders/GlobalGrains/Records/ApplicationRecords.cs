@@ -13,6 +13,9 @@ internal sealed class ApplicationRecords(MultiDcKeyspace keyspace, ApplicationKe
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>The datacenter that this silo reports as its own.</summary>
+    public string? Datacenter { get; init; }
+
     public static string AllSilos(ApplicationKeys keys) => MultiDcLocks.KeyOf(keys.SiloLock(""));
 
     /// <summary>The settings come first. So a silo that this view lacks has lost its lease, or will see these settings.</summary>

@@ -29,7 +29,14 @@ internal sealed record SiloReport(ulong Seen, int Grains, string? Objection)
     /// <summary>Null for a silo that does not monitor its links, such as one of release 0.5.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LinkReport? Links { get; init; }
+
+    /// <summary>Null for a silo of release 0.5.0 or earlier.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SiloPlace? Place { get; init; }
 }
+
+/// <summary>Where a silo runs, for operators. It repeats the cluster, because a report outlives the silo's lease.</summary>
+internal sealed record SiloPlace(string Cluster, string Datacenter);
 
 /// <summary>The application's grain types that are deployed to a silo.</summary>
 /// <param name="Global">The global types.</param>

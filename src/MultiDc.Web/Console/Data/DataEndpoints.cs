@@ -46,6 +46,13 @@ internal sealed class DataEndpoints(IServiceProvider silo, WebDoor door, IServic
         console.MapPost("/api/data/grains", Serve(data.Read(json.LocksRequest, ListApplicationsAsync, json.ApplicationPage)));
         console.MapPost("/api/services", Serve(data.Read(json.ServicesRequest, data.ListServicesAsync, json.ServicePage)));
         console.MapPost("/api/services/instances", Serve(data.Read(json.ServicesRequest, data.ListInstancesAsync, json.InstancePage)));
+        console.MapPost("/api/applications", Serve(data.Read(json.DataRequest, FindApplicationsAsync, json.FoundApplications)));
+        if (console.ServiceProvider.GetService<IApplicationInspector>() is { } inspector)
+        {
+            console.MapPost("/api/applications/status", Serve(data.Read(json.StatusRequest, inspector.DescribeAsync, json.StatusPage)));
+            console.MapPost("/api/applications/grains", Serve(data.Read(json.GrainsRequest, inspector.LocateAsync, json.GrainPage)));
+        }
+
         if (console.ServiceProvider.GetService<IStreamCatalog>() is { } streams)
         {
             var requests = json.StreamsRequest;
@@ -59,6 +66,10 @@ internal sealed class DataEndpoints(IServiceProvider silo, WebDoor door, IServic
         Task<ApplicationPage> ListApplicationsAsync(DataReader reader, LocksRequest request, CancellationToken stop) =>
             console.ServiceProvider.GetService<IApplicationCatalog>()?.ListAsync(reader, request, stop)
             ?? Task.FromResult(new ApplicationPage([], null, false));
+
+        Task<FoundApplications> FindApplicationsAsync(DataReader reader, DataRequest _, CancellationToken stop) =>
+            console.ServiceProvider.GetService<IApplicationInspector>()?.FindAsync(reader, stop)
+            ?? Task.FromResult(new FoundApplications([], [], CanShow: false));
     }
 
     private Task DescribeVisitorAsync(HttpContext context)

@@ -33,7 +33,7 @@ export interface Problem {
 export interface Me {
   /** The name in the visitor's certificate. Null if there is none. */
   user: string | null;
-  /** The screens that this person may see. "system" stands for Overview, Keyspaces and shards, Silos and Incident. */
+  /** The screens that this person may see. "system" stands for Overview, Keyspaces, Silos and Incident. "data" includes Applications. */
   screens: ('system' | 'data' | 'services')[];
   /** Why "data" and "services" are missing, and what would open them. Null if they are there. */
   dataRefusal: string | null;

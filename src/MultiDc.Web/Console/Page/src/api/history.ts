@@ -274,4 +274,6 @@ export interface Incident {
   timeline: HistoryEvent[];
   /** True if a downtime began with it. */
   stoppedService?: boolean;
+  /** When it fell silent again before it had caught up. `back` and `caughtUp` then belong to the last of these outages. */
+  recurrences?: number[];
 }

@@ -45,7 +45,7 @@ export function Charts({ history, from, to }: { history: History; from: number; 
       </div>
       <p class="key">
         <span><i class="key-downtime" />No service</span><span><i class="key-outage" />Datacenter or silo unreachable</span>
-        <span><i class="key-loss" />Loss</span><span><i />Other event</span>
+        <span><i class="key-loss" />Outage or pause</span><span><i />Other event</span>
       </p>
     </>
   );

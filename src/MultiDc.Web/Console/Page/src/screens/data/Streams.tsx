@@ -10,7 +10,7 @@ import { type ListProps, ParkedList, StreamList, SubscriptionList } from './Stre
 
 const filters = [[false, 'All'], [true, 'Behind']] as const;
 
-function Lists(props: ListProps) {
+export function Lists(props: ListProps) {
   const [stream, setStream] = useState<string>();
   const request = { ...props.request, stream };
   return (

@@ -21,7 +21,7 @@ function Progress({ incident: { lastHeard, back, caughtUp } }: { incident: Incid
 
 /** The five steps from the loss to the recovery. */
 export function Steps({ incident, all }: { incident: Incident; all: Incident[] }) {
-  const { title, datacenter, lastHeard, back, caughtUp, shardsElected, cause, stoppedService } = incident;
+  const { title, datacenter, lastHeard, back, caughtUp, shardsElected, cause, stoppedService, recurrences } = incident;
   const heading = `${capital(title)}${stoppedService ? ', and service stopped' : ''}`;
 
   // Without a majority, the election comes only after the return.
@@ -46,8 +46,9 @@ export function Steps({ incident, all }: { incident: Incident; all: Incident[] }
             );
           })}
         </ol>
-        {(shardsElected > 0 || cause !== null || meanwhile.length > 0) && (
+        {(shardsElected > 0 || recurrences !== undefined || cause !== null || meanwhile.length > 0) && (
           <p class="card-foot">
+            {recurrences && `It stopped answering ${plural(recurrences.length, 'more time')} before it had caught up. `}
             {shardsElected > 0 && `${plural(shardsElected, 'shard')} elected a new leader. `}{cause && `Cause: ${sentence(cause)}`}
             {meanwhile.length > 0 && ` At the same time: ${sentence(meanwhile.map(one => one.title).join('; '))}`}
           </p>

@@ -32,6 +32,11 @@ test('an address names either kind', () => {
   expect(choose(all, ['incident', 'down', '110400'])).toBe(short);
 });
 
+test('the address of an outage that was merged opens the whole incident', () => {
+  const merged = { ...incident('dc3', 10_000, 99_000), recurrences: [95_000] };
+  expect(choose({ incidents: [hiccup, merged] }, ['incident', '95100', 'dc3'])).toBe(merged);
+});
+
 test('a silo of 0.3.0 tells no downtimes', () => {
   expect(choose({ incidents: [hiccup, fatal] }, ['incident'])).toBe(hiccup);
 });

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import type { Datacenter } from '../../api/history';
 import { age, capital, count, plural, rate, sentence, time } from '../../format';
 import { DatacenterName, LiveBadge } from '../../parts/Badge';
@@ -28,7 +29,7 @@ function Troubles({ datacenter: { name, answers, trouble, silos, lostSilos, advi
   );
 }
 
-export function DatacenterRow({ datacenter }: { datacenter: Datacenter }) {
+export function DatacenterRow({ datacenter, children }: { datacenter: Datacenter; children: ComponentChildren }) {
   const { name, answers, isDispensable, leaders, replicas, behind, traffic, lastHeard, lostSilos } = datacenter;
   const needed = overview.value?.isAsBuilt ? 'plain' : 'warn';
   return (
@@ -52,6 +53,7 @@ export function DatacenterRow({ datacenter }: { datacenter: Datacenter }) {
           ['Unreachable for', lastHeard === null ? 'not known' : age(siloTime.value - lastHeard)],
           ['Its silos', lostSilos.map(silo => silo.name).join(', ') || 'not known'],
         ]} />
+      {children}
       {datacenter.slowSilos?.map(slow => (
         <p key={slow.silo} class="slow-silo" data-health={slow.state}><SlowBadge slow={slow} /><span>{sentence(slow.text)}</span></p>
       ))}

@@ -10,6 +10,7 @@ import { Moves } from '../../parts/Moves';
 import { overview } from '../../state/live';
 import { addressOf } from '../../state/route';
 import { type Answer, useAnswer } from '../../state/useAnswer';
+import { ClusterLinks, useClusters } from './ClusterLinks';
 import { DatacenterMap } from './DatacenterMap';
 import { DatacenterRow } from './DatacenterRow';
 import { Verdict } from './Verdict';
@@ -38,6 +39,7 @@ function Traffic({ history }: { history: Answer<History> }) {
 export function OverviewScreen() {
   const history = useAnswer<History>('api/history', { everyMs: 2_500 });
   const seen = overview.value;
+  const clusters = useClusters();
   return (
     <>
       <Verdict writeP99={history.value?.writeP99.at(-1)} />
@@ -46,7 +48,11 @@ export function OverviewScreen() {
           <h2 id="datacenters-title">Datacenters</h2>
           {seen && <DatacenterMap datacenters={seen.datacenters} />}
         </div>
-        <div class="datacenter-rows">{seen?.datacenters.map(one => <DatacenterRow key={one.name} datacenter={one} />) ?? <Loading />}</div>
+        <div class="datacenter-rows">
+          {seen?.datacenters.map(one => (
+            <DatacenterRow key={one.name} datacenter={one}><ClusterLinks answer={clusters} datacenter={one.name} /></DatacenterRow>
+          )) ?? <Loading />}
+        </div>
       </section>
       <CatchUps />
       <Traffic history={history} />

@@ -1,0 +1,36 @@
+namespace MultiDc.Web.Console.Data;
+
+/// <summary>Reads what the Applications screen shows. Only <c>multidc run</c> has one: this package does not know the records.</summary>
+internal interface IApplicationInspector
+{
+    Task<FoundApplications> FindAsync(DataReader reader, CancellationToken cancellationToken);
+
+    Task<StatusPage> DescribeAsync(DataReader reader, StatusRequest request, CancellationToken cancellationToken);
+
+    Task<GrainPage> LocateAsync(DataReader reader, GrainsRequest request, CancellationToken cancellationToken);
+}
+
+// The page's api/applications.ts describes each field.
+internal sealed record FoundApplications(IReadOnlyList<ApplicationAddress> Applications, IReadOnlyList<string> Unsearched, bool CanShow);
+
+internal sealed record ApplicationAddress(string? Name, string? Keyspace, IReadOnlyList<string?>? MembershipKeyspaces);
+
+internal sealed record StatusRequest(IReadOnlyList<ApplicationAddress?>? Applications, bool Local) : IReadRequest;
+
+internal sealed record StatusPage(IReadOnlyList<ApplicationStatus> Applications);
+
+internal sealed record ApplicationStatus(
+    string Name, string Keyspace, string? Mode, bool HasStreams, IReadOnlyList<PlacedCluster> Clusters,
+    IReadOnlyList<ApplicationWarning> Warnings);
+
+internal sealed record PlacedCluster(string Name, string? Datacenter, string State, int Silos, long Grains);
+
+internal sealed record ApplicationWarning(string Text, string? Remedy);
+
+internal sealed record GrainsRequest(string? Keyspace, string? Application, string? Grain, bool Local) : IReadRequest;
+
+internal sealed record GrainPage(IReadOnlyList<LocatedGrain> Grains, bool HasMore);
+
+internal sealed record LocatedGrain(string Id, GrainOwner? Owner, long Writes);
+
+internal sealed record GrainOwner(string Cluster, string? Datacenter, string Silo);

@@ -1,0 +1,56 @@
+// The routes of the Applications screen. They need the same permissions, and report problems in the same way, as those in data.ts.
+
+/** POST api/applications, with an empty object: at most 200 applications, by name. It reads the nearest replicas. */
+export interface FoundApplications {
+  applications: Application[];
+  /** The keyspaces that did not answer. */
+  unsearched: string[];
+  /** False in the console of an application's own silo, which lacks the other two routes. */
+  canShow: boolean;
+}
+
+export interface Application {
+  name: string;
+  /** The keyspace of its state. An application whose state is in several is listed once for each. */
+  keyspace: string;
+  /** The other keyspaces that have its membership tables. */
+  membershipKeyspaces: string[];
+}
+
+/** POST api/applications/status, with `applications` (at most five) and `local`. */
+export interface StatusPage { applications: ApplicationStatus[] }
+
+export interface ApplicationStatus {
+  name: string;
+  keyspace: string;
+  /** Such as "on", "off" or "switching". Null if it does not use global grains. */
+  mode: string | null;
+  hasStreams: boolean;
+  /** A cluster whose silos run in several datacenters has an entry for each. */
+  clusters: Cluster[];
+  /** `remedy` is a command or a sentence. */
+  warnings: { text: string; remedy: string | null }[];
+}
+
+export interface Cluster {
+  name: string;
+  /** Null if its silos do not report one, as in release 0.5.0. */
+  datacenter: string | null;
+  /** lost: none of its silos has a lease. registered: it needs no leases, so only its membership table is known. */
+  state: 'open' | 'draining' | 'drained' | 'unreachable' | 'lost' | 'registered';
+  silos: number;
+  /** Its active global grains, up to 10 s ago. */
+  grains: number;
+}
+
+/** POST api/applications/grains, with `keyspace`, `application`, `local` and `grain`. Without `grain`: the first five with a claim. */
+export interface GrainPage { grains: Grain[]; hasMore: boolean }
+
+export interface Grain {
+  /** Such as "cart/ann". */
+  id: string;
+  /** Null if it is not active. */
+  owner: { cluster: string; datacenter: string | null; silo: string } | null;
+  /** How often its states have been written. */
+  writes: number;
+}

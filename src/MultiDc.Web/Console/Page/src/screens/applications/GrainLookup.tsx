@@ -1,0 +1,70 @@
+import { MoveRight, Search } from 'lucide-preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { Application, Grain, GrainPage } from '../../api/applications';
+import { count, none, time } from '../../format';
+import { Answered, Empty } from '../../parts/Answered';
+import { Badge, DatacenterName } from '../../parts/Badge';
+import { Card } from '../../parts/Card';
+import type { LocalCopy } from '../../parts/LocalCopy';
+import { type Column, Table } from '../../parts/Table';
+import { useAnswer } from '../../state/useAnswer';
+import { follow, type Trail, type Trails } from './moves';
+
+function Owner({ owner }: Pick<Grain, 'owner'>) {
+  if (!owner) return <Badge tone="unknown">Not active</Badge>;
+  return <span data-owner={owner.cluster}><strong><bdi>{owner.cluster}</bdi></strong><small class="line">{owner.silo}</small></span>;
+}
+
+function LastMove({ trail }: { trail: Trail | undefined }) {
+  if (!trail?.move) return <>{none}</>;
+  return (
+    <span class="move" data-moved-from={trail.move.from}>
+      <bdi>{trail.move.from}</bdi> <MoveRight aria-hidden="true" /><span class="unseen">to</span> <bdi>{trail.cluster}</bdi>
+      <small class="line">seen at {time(trail.move.at)}</small>
+    </span>
+  );
+}
+
+function Grains({ page: { grains, hasMore }, trails }: { page: GrainPage; trails: Trails }) {
+  if (grains.length === 0) return <Empty title="No active grains">A grain is activated by its next call.</Empty>;
+  const columns: Column<Grain>[] = [
+    { name: 'Grain', cell: ({ id }) => <bdi class="mono">{id}</bdi> },
+    { name: 'Cluster and silo', width: 24, kind: 'wide', cell: ({ owner }) => <Owner owner={owner} /> },
+    { name: 'Datacenter', width: 13, cell: ({ owner }) => (owner?.datacenter ? <DatacenterName name={owner.datacenter} /> : none) },
+    { name: 'Last move', width: 26, kind: 'wide', cell: ({ id }) => <LastMove trail={trails.get(id)} /> },
+    { name: 'State writes', width: 12, kind: 'number', cell: ({ writes }) => count(writes) },
+  ];
+  return (
+    <>
+      <Table name="Global grains" columns={columns} rows={grains} nameOf={one => one.id} />
+      {hasMore && <p class="card-foot">More grains are active. Enter an id to find any of them.</p>}
+    </>
+  );
+}
+
+export function GrainLookup({ application: { name, keyspace }, copy }: { application: Application; copy: LocalCopy }) {
+  const [typed, setTyped] = useState('');
+  const [grain, setGrain] = useState<string>();
+  const [trails, setTrails] = useState<Trails>(new Map());
+  const body = { keyspace, application: name, grain, local: copy.local };
+  const answer = useAnswer<GrainPage>('api/applications/grains', { body, everyMs: 1_000 });
+  useEffect(() => setTrails(before => follow(before, answer.value?.grains ?? [], Date.now())), [answer.value]);
+  const submit = (event: Event) => {
+    event.preventDefault();
+    setGrain(typed.trim() || undefined);
+  };
+  const tools = (
+    <form class="row" onSubmit={submit}>
+      <input
+        class="grows" aria-label="Grain id" placeholder="cart/ann" autocomplete="off" autocapitalize="none" spellcheck={false}
+        value={typed} onInput={event => setTyped(event.currentTarget.value)}
+      />
+      <button><Search />Find</button>
+    </form>
+  );
+  return (
+    <Card id="grains" title="Global grains" note="Where they run now" tools={tools}>
+      <Answered answer={answer} onLocal={copy.choose}>{page => <Grains page={page} trails={trails} />}</Answered>
+    </Card>
+  );
+}

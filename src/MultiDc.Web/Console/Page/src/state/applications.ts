@@ -1,0 +1,23 @@
+import { signal } from '@preact/signals';
+import type { Application, FoundApplications, StatusPage } from '../api/applications';
+import { overview } from './live';
+import { type Answer, useAnswer } from './useAnswer';
+
+// The search reads from every shard.
+const mostPolledShards = 256;
+
+export const idOf = ({ name, keyspace }: Pick<Application, 'name' | 'keyspace'>) => `${name}/${keyspace}`;
+
+/** The id of the application that the screen shows. It is not in the address, because an application's name is part of its keys. */
+export const chosenApplication = signal<string | undefined>(undefined);
+
+export const isSearchCheap = () => (overview.value?.shards ?? Infinity) <= mostPolledShards;
+
+/** In a large system, or for a visitor who cannot see its size, the search is repeated only when `turn` changes. */
+export function useApplications(isWanted: boolean, turn = 0): Answer<FoundApplications> {
+  return useAnswer(isWanted ? 'api/applications' : null, { body: {}, everyMs: 10_000, isFinal: () => !isSearchCheap(), turn });
+}
+
+export function useStatus(applications: Application[], local = false): Answer<StatusPage> {
+  return useAnswer(applications.length > 0 ? 'api/applications/status' : null, { body: { applications, local }, everyMs: 2_000 });
+}
