@@ -7,14 +7,14 @@
   items:
   - name: From an empty folder to production
     href: tutorials/production.md
+  - name: Start from the template
+    href: tutorials/template.md
   - name: Your first application
     href: tutorials/first-application.md
   - name: The playground
     href: tutorials/playground.md
   - name: Your first global grain
     href: tutorials/first-global-grain.md
-  - name: Three datacenters on one machine
-    href: tutorials/three-datacenters.md
 - name: Concepts
   items:
   - name: Choosing MultiDc

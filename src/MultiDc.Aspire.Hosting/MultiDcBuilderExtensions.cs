@@ -1,7 +1,7 @@
-using System.Net;
-using System.Net.Sockets;
+using System.Globalization;
 using System.Security.Cryptography;
 using Aspire.Hosting.ApplicationModel;
+using MultiDc.AspireHosting;
 
 namespace Aspire.Hosting;
 
@@ -18,7 +18,8 @@ public static class MultiDcBuilderExtensions
     /// </para>
     /// <para>
     /// Defaults: one datacenter, <c>dc1</c>, on free ports, with the keyspace <c>default</c>. Projects that reference the resource get the
-    /// connection string <c>multidc</c>.
+    /// connection string <c>multidc</c>, and count as part of <c>dc1</c>. To run an Orleans cluster in each datacenter, use
+    /// <see cref="WithMultiDcDatacenter"/>.
     /// </para>
     /// </remarks>
     /// <param name="builder">The app host.</param>
@@ -42,16 +43,19 @@ public static class MultiDcBuilderExtensions
         }
 
         var folder = Directory.CreateDirectory(Path.Combine(builder.AppHostDirectory, dataFolder ?? $"obj/{name}-{datacenters}")).FullName;
+        var ports = new Ports(folder);
         Silo[] silos =
-            [.. FindFreePorts(datacenters * PortsOfSilo).Chunk(PortsOfSilo)
+            [.. ports.Find(datacenters * PortsOfSilo).Chunk(PortsOfSilo)
                 .Select(static (at, i) => new Silo($"dc{i + 1}", at[0], at[1], at[2]))];
         var gateways = string.Join(',', silos.Select(static silo => $"{silo.Datacenter}={silo.Gateway}"));
         var key = builder.CreateResourceBuilder(
             new ParameterResource($"{name}-key", Constant(RandomNumberGenerator.GetHexString(64)), true));
-        var first = Run(builder.AddResource(new MultiDcResource(name, command, folder, $"Gateways={gateways};Datacenter=dc1")), silos[0]);
+        var first = Run(builder.AddResource(new MultiDcResource(name, command, folder, gateways, ports)), silos[0]);
+        first.Resource.Add(new Datacenter(silos[0].Datacenter, first));
         foreach (var silo in silos.Skip(1))
         {
-            Run(builder.AddExecutable($"{name}-{silo.Datacenter}", command, folder), silo).WithParentRelationship(first.Resource);
+            var other = Run(builder.AddExecutable($"{name}-{silo.Datacenter}", command, folder), silo);
+            first.Resource.Add(new Datacenter(silo.Datacenter, other.WithParentRelationship(first.Resource)));
         }
 
         return first;
@@ -70,6 +74,66 @@ public static class MultiDcBuilderExtensions
                 .ExcludeFromManifest();
     }
 
+    /// <summary>
+    /// Runs a project that calls <c>UseMultiDcApplication</c> in one of MultiDc's datacenters. The dashboard's commands <i>Kill
+    /// datacenter</i> and <i>Start datacenter</i> then include the project.
+    /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Prerequisites: the project is a silo or an Orleans client that calls <c>UseMultiDcApplication</c>. It does not need
+    /// <c>AddOrleans</c>. For a second silo in a datacenter, add the project again under another name, instead of using replicas.
+    /// </para>
+    /// <para>
+    /// Defaults: the project waits for the datacenter's MultiDc silo, gets the connection string <c>multidc</c> and Orleans ports on the
+    /// loopback address, and creates its keyspaces. When you publish, this call has no effect.
+    /// </para>
+    /// </remarks>
+    /// <param name="builder">The project.</param>
+    /// <param name="multiDc">The result of <see cref="AddMultiDc"/>.</param>
+    /// <param name="datacenter">One of <see cref="MultiDcResource.Datacenters"/>.</param>
+    /// <exception cref="ArgumentException">There is no such datacenter, or the project already belongs to one.</exception>
+    /// <example>
+    /// <code>
+    /// var multidc = builder.AddMultiDc(datacenters: 3);
+    /// foreach (var datacenter in multidc.Resource.Datacenters)
+    /// {
+    ///     builder.AddProject($"shop-{datacenter}", "../Shop/Shop.csproj", launchProfileName: null)
+    ///         .WithHttpEndpoint()
+    ///         .WithMultiDcDatacenter(multidc, datacenter);
+    /// }
+    /// </code>
+    /// </example>
+    public static IResourceBuilder<T> WithMultiDcDatacenter<T>(
+        this IResourceBuilder<T> builder, IResourceBuilder<MultiDcResource> multiDc, string datacenter)
+        where T : IResourceWithEnvironment, IResourceWithWaitSupport
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(multiDc);
+        var system = multiDc.Resource;
+        var place = system.Find(datacenter) ?? throw new ArgumentException(
+            $"'{system.Name}' has the datacenters {string.Join(", ", system.Datacenters)}, but not '{datacenter}'.", nameof(datacenter));
+        if (system.FindPlaceOf(builder.Resource) is { } earlier)
+        {
+            throw new ArgumentException(
+                $"'{builder.Resource.Name}' already runs in {earlier.Name}. Add the project once for each datacenter.", nameof(builder));
+        }
+
+        if (!builder.ApplicationBuilder.ExecutionContext.IsRunMode)
+        {
+            return builder;
+        }
+
+        place.Add(builder);
+        var ports = system.Ports.Keep(builder.Resource.Name, 2);
+        return builder
+            .WithEnvironment("ConnectionStrings__multidc", system.ConnectionStringIn(datacenter))
+            .WithEnvironment("MultiDc__Orleans__CreateKeyspaces", "true")
+            .WithEnvironment("Orleans__Endpoints__AdvertisedIPAddress", "127.0.0.1")
+            .WithEnvironment("Orleans__Endpoints__SiloPort", ports[0].ToString(CultureInfo.InvariantCulture))
+            .WithEnvironment("Orleans__Endpoints__GatewayPort", ports[1].ToString(CultureInfo.InvariantCulture))
+            .WaitFor(place.Silo);
+    }
+
     private static string[] SettingsOf(Silo silo, Silo[] all) =>
     [
         $"MultiDc:Datacenter={silo.Datacenter}", $"MultiDc:DataFolder={silo.Datacenter}", "MultiDc:Keyspaces:0:Name=default",
@@ -77,16 +141,6 @@ public static class MultiDcBuilderExtensions
         .. all.SelectMany(static (one, i) =>
             new[] { $"MultiDc:Datacenters:{i}:Name={one.Datacenter}", $"MultiDc:Datacenters:{i}:Gateways:0={one.Gateway}" }),
     ];
-
-    // Orleans' connections name their addresses, so Aspire's proxy cannot stand between them.
-    private static int[] FindFreePorts(int count)
-    {
-        var listeners = Enumerable.Range(0, count).Select(static _ => new TcpListener(IPAddress.Loopback, 0)).ToList();
-        listeners.ForEach(static listener => listener.Start());
-        int[] ports = [.. listeners.Select(static listener => ((IPEndPoint)listener.LocalEndpoint).Port)];
-        listeners.ForEach(static listener => listener.Dispose());
-        return ports;
-    }
 
     private sealed record Silo(string Datacenter, int SiloPort, int GatewayPort, int WebPort)
     {

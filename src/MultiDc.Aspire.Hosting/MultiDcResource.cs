@@ -1,3 +1,5 @@
+using MultiDc.AspireHosting;
+
 namespace Aspire.Hosting.ApplicationModel;
 
 /// <summary>
@@ -6,11 +8,29 @@ namespace Aspire.Hosting.ApplicationModel;
 /// </summary>
 public sealed class MultiDcResource : ExecutableResource, IResourceWithConnectionString
 {
-    private readonly string connectionString;
+    private readonly string gateways;
+    private readonly List<Datacenter> datacenters = [];
 
-    internal MultiDcResource(string name, string command, string folder, string connectionString)
-        : base(name, command, folder) => this.connectionString = connectionString;
+    internal MultiDcResource(string name, string command, string folder, string gateways, Ports ports)
+        : base(name, command, folder)
+    {
+        this.gateways = gateways;
+        Ports = ports;
+    }
 
     /// <summary>Names the gateways of all datacenters, so applications go on when one is stopped.</summary>
-    public ReferenceExpression ConnectionStringExpression => ReferenceExpression.Create($"{connectionString}");
+    public ReferenceExpression ConnectionStringExpression => ReferenceExpression.Create($"{ConnectionStringIn("dc1")}");
+
+    /// <summary>The names of the datacenters: <c>dc1</c>, or <c>dc1</c> to <c>dc3</c>.</summary>
+    public IReadOnlyList<string> Datacenters => [.. datacenters.Select(static datacenter => datacenter.Name)];
+
+    internal Ports Ports { get; }
+
+    internal string ConnectionStringIn(string datacenter) => $"Gateways={gateways};Datacenter={datacenter}";
+
+    internal void Add(Datacenter datacenter) => datacenters.Add(datacenter);
+
+    internal Datacenter? Find(string name) => datacenters.Find(datacenter => datacenter.Name == name);
+
+    internal Datacenter? FindPlaceOf(IResource resource) => datacenters.Find(datacenter => datacenter.Contains(resource));
 }

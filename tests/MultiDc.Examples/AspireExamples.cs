@@ -11,4 +11,17 @@ internal static class AspireExamples
         builder.AddProject("shop", "../Shop/Shop.csproj").WithReference(multidc).WaitFor(multidc);
         #endregion
     }
+
+    public static void ClusterInEachDatacenter(IDistributedApplicationBuilder builder)
+    {
+        #region ClusterInEachDatacenter
+        var multidc = builder.AddMultiDc(datacenters: 3);
+        foreach (var datacenter in multidc.Resource.Datacenters)
+        {
+            builder.AddProject($"shop-{datacenter}", "../Shop/Shop.csproj", launchProfileName: null)
+                .WithHttpEndpoint()
+                .WithMultiDcDatacenter(multidc, datacenter);
+        }
+        #endregion
+    }
 }

@@ -12,6 +12,7 @@ using MultiDc.Upgrade.Client;
 //   and "large KEYSPACE ROUND" runs LargeState.
 // twice FILE keeps|forgets: writes, and again when standard input ends. Meanwhile the system restarts, and keeps or forgets its keys.
 // streams FILE KEYSPACE PORT: runs StreamSilo until standard input ends.
+// application FILE PORT: runs StreamSilo with global grains and reminders, set up as its release recommends.
 // follower FILE KEYSPACE VALUE: runs FollowerWrite.
 // json: prints results in the form of release 0.2.0.
 #if RELEASE_0_2_0 || TODAY
@@ -30,6 +31,9 @@ switch (args)
 {
     case ["streams", _, var keyspace, var port]:
         await StreamSilo.RunAsync(builder, keyspace, int.Parse(port));
+        return;
+    case ["application", _, var port]:
+        await StreamSilo.RunApplicationAsync(builder, int.Parse(port));
         return;
     case ["follower", _, var keyspace, var value]:
         await FollowerWrite.RunAsync(builder, keyspace, value);

@@ -1,4 +1,5 @@
 #if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0
+using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Streams;
@@ -21,11 +22,10 @@ internal sealed class StreamSilo(IClusterClient client)
 
     public static IAsyncStream<Parcel> StreamOf(IStreamProvider provider) => provider.GetStream<Parcel>(Namespace, Key);
 
-    /// <summary>Runs the commands on standard input, and answers each with the command, a tab and the result.</summary>
-    public static async Task RunAsync(HostApplicationBuilder builder, string keyspace, int port)
+    /// <summary>Runs a cluster of one silo that has only grain storage and streams.</summary>
+    public static Task RunAsync(HostApplicationBuilder builder, string keyspace, int port)
     {
         builder.Configuration["MultiDc:Application"] = "post";
-        builder.Services.AddSingleton<StreamSilo>();
         builder.UseOrleans(silo => silo
             .UseLocalhostClustering(port, gatewayPort: 0)
             .AddMultiDcGrainStorageAsDefault(options => options.Keyspace = keyspace)
@@ -36,6 +36,36 @@ internal sealed class StreamSilo(IClusterClient client)
                 options.ParkPoisonEvents = false;
                 options.WaitForAbsentSubscribers = true;
             }));
+        return ServeAsync(builder);
+    }
+
+    /// <summary>Runs a silo of the datacenter's cluster. The settings for the one line are those of docs/develop/orleans.md.</summary>
+    public static Task RunApplicationAsync(HostApplicationBuilder builder, int port)
+    {
+        builder.Configuration["Orleans:ClusterId"] = $"mart-{builder.Configuration["MultiDc:Datacenter"]}";
+        builder.Services.Configure<ReminderOptions>(static options => options.MinimumReminderPeriod = AlarmGrain.Period);
+        builder.UseOrleans(silo =>
+        {
+            silo.ConfigureEndpoints(IPAddress.Loopback, port, gatewayPort: 0)
+                .AddMultiDcStreams(Provider, static options => options.ParkPoisonEvents = false);
+#if RELEASE_0_5_0
+            builder.Configuration["MultiDc:Application"] = "mart";
+            silo.UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService()
+                .UseMultiDcGlobalGrains(static options => options.AllApplicationGrains = true)
+                .WaitForMultiDc();
+#else
+            builder.Configuration["MultiDc:Orleans:Keyspace"] = "default";
+            builder.Configuration["MultiDc:Orleans:MembershipKeyspace"] = "default";
+            silo.UseMultiDcApplication("mart");
+#endif
+        });
+        return ServeAsync(builder);
+    }
+
+    /// <summary>Runs the commands on standard input, and answers each with the command, a tab and the result.</summary>
+    private static async Task ServeAsync(HostApplicationBuilder builder)
+    {
+        builder.Services.AddSingleton<StreamSilo>();
         using var host = builder.Build();
         await host.StartAsync();
         var application = host.Services.GetRequiredService<StreamSilo>();
@@ -70,6 +100,13 @@ internal sealed class StreamSilo(IClusterClient client)
                 return "";
             case ["received"]:
                 return $"{await client.GetGrain<IImplicitSubscriber>(Key).ListAsync()}; {await explicitOne.ListAsync()}";
+            case ["remind"]:
+                await client.GetGrain<IAlarmGrain>(Key).SetAsync();
+                return "";
+            case ["ticks"]:
+                return $"{await client.GetGrain<IAlarmGrain>(Key).CountAsync()}";
+            case ["ready"]:
+                return "";
             default:
                 throw new ArgumentException($"'{command}' is not a command.", nameof(command));
         }

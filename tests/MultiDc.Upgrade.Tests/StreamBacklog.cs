@@ -32,7 +32,8 @@ internal sealed class StreamBacklog(ThreeDatacenters system, string keyspace)
         await LeaveBacklogAsync(silo);
     }
 
-    private static async Task<string> ExecuteAsync(RunningProcess silo, string command)
+    /// <summary>Sends a command to the program's <c>StreamSilo</c>, and returns its result.</summary>
+    public static async Task<string> ExecuteAsync(RunningProcess silo, string command)
     {
         silo.WriteLine(command);
         return (await silo.WaitForLineAsync($"{command}\t")).Split('\t')[1];

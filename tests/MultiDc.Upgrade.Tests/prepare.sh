@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Builds earlier releases from the repository's history, and today's MultiDc.Upgrade.Client against their libraries.
 # They are kept in ~/.cache/multidc, which may be deleted at any time. A change of the client does not build a release again.
-#   prepare.sh          builds the releases that TEST_PART needs: the latest for "gate", the older ones for "compatibility",
-#                       none for another group, and all of releases.txt if it is empty or "long"
+#   prepare.sh          builds the releases that TEST_PART needs: the latest for "gate", all of releases.txt if it is empty,
+#                       "long" or "compatibility", and none for another group
 #   prepare.sh 0.2.0    builds that one, and prints the folder with silo/, client/ and, since 0.4.0, bank/
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -15,9 +15,8 @@ commit_of() { awk -v version="$1" '/^[0-9]/ && $1 == version { print $2 }' $here
 
 needed_versions() {
     case ${TEST_PART:-} in
-        "" | long) versions ;;
+        "" | long | compatibility) versions ;;
         gate) versions | tail -n 1 ;;
-        compatibility) versions | sed '$d' ;;
     esac
 }
 

@@ -18,11 +18,17 @@ internal static class Browser
         : null;
 
     /// <summary>Runs a script, which must succeed. It leaves screenshots in the folder with the packages.</summary>
-    public static Task LookAsync(string script, string url, ITestOutputHelper output) =>
-        RunAsync(output, script, $"{url}/", Chromium!, ".");
+    public static Task LookAsync(string script, string url, ITestOutputHelper output, params string[] arguments) =>
+        RunAsync(output, [script, $"{url}/", Chromium!, ".", .. arguments]);
 
-    public static Task LintAsync(ITestOutputHelper output) => RunAsync(
-        output, ["node_modules/eslint/bin/eslint.js", .. Directory.GetFiles(Scripts, "*.mjs").Select(static one => Path.GetFileName(one))]);
+    /// <summary>Lints these scripts and the script of the template's page, and checks the types of the latter.</summary>
+    public static async Task LintAsync(ITestOutputHelper output)
+    {
+        var own = Directory.GetFiles(Scripts, "*.mjs").Select(static one => Path.GetFileName(one));
+        await RunAsync(output, ["node_modules/eslint/bin/eslint.js", "cart.js", .. own]);
+        await RunAsync(
+            output, "node_modules/typescript/bin/tsc", "--noEmit", "--strict", "--allowJs", "--moduleDetection", "force", "cart.js");
+    }
 
     private static async Task RunAsync(ITestOutputHelper output, params string[] arguments)
     {

@@ -14,14 +14,14 @@ export const looks = {
   telephone: { colorScheme: 'light', viewport: { width: 375, height: 800 } },
 };
 
-/** Runs `test` with a page at this address. Errors of its scripts, breaches of its policy and requests to others fail the test. */
-export async function withPage(name, address, test) {
+/** Runs `test` with a page at this address. Errors of its scripts, breaches of its policy and requests to other hosts fail the test. */
+export async function withPage(name, address, test, allowed = [url]) {
   const browser = await chromium.launch({ executablePath: chromiumPath, args: quiet, timeout: patienceMs });
   const page = await (await browser.newContext({ ...looks.light, reducedMotion: 'reduce' })).newPage();
   page.setDefaultTimeout(patienceMs);
   const faults = [];
   page.on('pageerror', error => faults.push(error.stack));
-  page.on('request', request => request.url().startsWith(url) || faults.push(`a request to ${request.url()}`));
+  page.on('request', request => allowed.some(one => request.url().startsWith(one)) || faults.push(`a request to ${request.url()}`));
 
   // Requests fail while datacenters do, and the browser reports that as errors too.
   page.on('console', line => line.type() === 'error' && !/net::ERR|status of 503/.test(line.text())

@@ -4,7 +4,7 @@ set -euo pipefail
 folder=${TMPDIR:-/tmp}/multidc-browser-$(id -un)
 mkdir -p "$folder"
 cd "$(dirname "$0")"
-cp ./*.mjs package.json package-lock.json .npmrc "$folder"
+cp ./*.mjs package.json package-lock.json .npmrc ../../../src/templates/multidc/*.Web/wwwroot/cart.js "$folder"
 cd "$folder"
 
 if ! cmp -s package-lock.json node_modules/.installed; then

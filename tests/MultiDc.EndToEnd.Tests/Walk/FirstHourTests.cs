@@ -6,12 +6,12 @@ namespace MultiDc.EndToEnd.Tests.Walk;
 public sealed class FirstHourTests(ITestOutputHelper output)
 {
     private static readonly string FirstApplication = Repository.PathOf("docs", "tutorials", "first-application.md");
-    private static readonly string ThreeDatacenters = Repository.PathOf("docs", "tutorials", "three-datacenters.md");
+    private static readonly string Hosting = Repository.PathOf("docs", "develop", "hosting.md");
 
     [Fact]
     public void The_example_of_the_readme_is_the_program_that_the_production_tutorial_runs()
     {
-        var example = Assert.Single(PageWalk.StepsOf(Repository.PathOf("README.md"), "## Example"));
+        var example = Assert.Single(PageWalk.StepsOf(Repository.PathOf("README.md"), "## Example"), static step => step.IsProgram);
         Assert.Contains(example, PageWalk.StepsOf(ProductionTutorialTests.Page, "## 3. Create the application"));
     }
 
@@ -22,10 +22,10 @@ public sealed class FirstHourTests(ITestOutputHelper output)
         await newcomer.FollowAsync(PageWalk.StepsOf(FirstApplication, "## Install MultiDc"));
         await newcomer.FollowAsync(PageWalk.StepsOf(FirstApplication, "## Create the application"));
         await newcomer.FollowAsync(PageWalk.StepsOf(FirstApplication, "## Run it"));
-        await newcomer.FollowAsync(PageWalk.StepsOf(ThreeDatacenters, "## 1. Start three silos"));
-        await newcomer.FollowAsync(PageWalk.StepsOf(ThreeDatacenters, "## 2. Connect a web application"));
-        await newcomer.FollowAsync(PageWalk.StepsOf(ThreeDatacenters, "## 3. Kill a datacenter"));
-        await newcomer.FollowAsync(PageWalk.StepsOf(ThreeDatacenters, "## 4. Recover from a lost disk"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(Hosting, "### Start three silos"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(Hosting, "### Connect a web application"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(Hosting, "### Kill a datacenter"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(Hosting, "### Recover from a lost disk"));
 
         // What comes with the packages.
         var settings = await File.ReadAllTextAsync(newcomer.PathOf("silo/bin/Debug/net10.0/silo.runtimeconfig.json"));
@@ -36,7 +36,7 @@ public sealed class FirstHourTests(ITestOutputHelper output)
             static package => Assert.Single(Directory.GetFiles(package, "README.md", SearchOption.AllDirectories)));
 
         await newcomer.InterruptAsync();
-        await newcomer.FollowAsync(PageWalk.StepsOf(ThreeDatacenters, "## Clean up"));
+        await newcomer.FollowAsync(PageWalk.StepsOf(Hosting, "### Clean up"));
         Assert.Empty(Directory.GetDirectories(newcomer.Unpacked, "multidc*"));
         Assert.False(Directory.Exists(newcomer.PathOf("silo")) || Directory.Exists(newcomer.PathOf("web")));
 

@@ -1,0 +1,13 @@
+var builder = DistributedApplication.CreateBuilder(args);
+
+// Each datacenter has a MultiDc silo, and an Orleans cluster that runs the web application.
+var multidc = builder.AddMultiDc(datacenters: 3);
+foreach (var datacenter in multidc.Resource.Datacenters)
+{
+    builder.AddProject<Projects.Web>($"web-{datacenter}", launchProfileName: datacenter)
+        .WithMultiDcDatacenter(multidc, datacenter)
+        .WithEndpoint("http", endpoint => endpoint.IsProxied = false)   // so that a killed datacenter refuses connections
+        .WithHttpHealthCheck("/health");
+}
+
+builder.Build().Run();
