@@ -125,8 +125,14 @@ public static class MultiDcBuilderExtensions
 
         place.Add(builder);
         var ports = system.Ports.Keep(builder.Resource.Name, 2);
+
+        // The last value wins, and a later WithReference would move the project to dc1.
+        builder.ApplicationBuilder.Eventing.Subscribe<BeforeStartEvent>((_, _) =>
+        {
+            builder.WithEnvironment("ConnectionStrings__multidc", system.ConnectionStringIn(datacenter));
+            return Task.CompletedTask;
+        });
         return builder
-            .WithEnvironment("ConnectionStrings__multidc", system.ConnectionStringIn(datacenter))
             .WithEnvironment("MultiDc__Orleans__CreateKeyspaces", "true")
             .WithEnvironment("Orleans__Endpoints__AdvertisedIPAddress", "127.0.0.1")
             .WithEnvironment("Orleans__Endpoints__SiloPort", ports[0].ToString(CultureInfo.InvariantCulture))

@@ -1,7 +1,9 @@
+using MultiDc.Client;
 using MultiDc.Host.Doctor;
 using MultiDc.OrleansProviders.Clustering;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.Ring;
 using MultiDc.Web.Console.Data;
 
 namespace MultiDc.Host.Applications;
@@ -14,6 +16,9 @@ internal sealed class ApplicationInspector : IApplicationInspector
     private const int MaxWarnings = 50;
     private const int ListedGrains = 5;
 
+    // The claims of a lost cluster remain for some minutes, and should not hide the active grains.
+    private const int ExaminedGrains = 20;
+
     public Task<FoundApplications> FindAsync(DataReader reader, CancellationToken cancellationToken) =>
         new ApplicationSearch(reader, cancellationToken).FindAsync();
 
@@ -24,22 +29,33 @@ internal sealed class ApplicationInspector : IApplicationInspector
             throw DataProblemException.Invalid($"name at most {MaxApplications} applications");
         }
 
-        return new(await Task.WhenAll(applications.Select(one => DescribeAsync(reader, one!, cancellationToken))));
+        return new(await Task.WhenAll(applications.Select(async application =>
+        {
+            try
+            {
+                return await DescribeAsync(reader, application!, cancellationToken);
+            }
+            catch (MultiDcUnavailableException) when (applications.Count > 1)
+            {
+                return Unreadable(application!, $"keyspace {application!.Keyspace} does not answer");
+            }
+        })));
     }
 
     public async Task<GrainPage> LocateAsync(DataReader reader, GrainsRequest request, CancellationToken cancellationToken)
     {
         var records = VisitorRecords.Open(reader, request.Keyspace, request.Application, cancellationToken);
-        List<GrainId> grains = request.Grain is null ? await records.ListClaimedAsync(ListedGrains + 1) : [ParseGrain(request.Grain)];
+        List<GrainId> grains = request.Grain is null ? await records.ListClaimedAsync(ExaminedGrains) : [ParseGrain(request.Grain)];
         try
         {
             // The view comes last, so it has the silo of every claim whose lease has not ended.
-            var claims = await Task.WhenAll(grains.Take(ListedGrains).Select(records.ReadClaimAsync));
-            var writes = await Task.WhenAll(grains.Take(ListedGrains).Select(records.CountWritesAsync));
+            var claims = await Task.WhenAll(grains.Select(records.ReadClaimAsync));
             var view = await records.ReadViewAsync();
-            return new(
-                [.. claims.Select((claim, i) => new LocatedGrain($"{grains[i]}", FindOwner(view, claim), writes[i]))],
-                HasMore: grains.Count > ListedGrains);
+            var listed = grains.Select((id, i) => (Id: id, Owner: FindOwner(view, claims[i])))
+                .OrderBy(static grain => grain.Owner is null).Take(ListedGrains);
+            var located = await Task.WhenAll(
+                listed.Select(async grain => new LocatedGrain($"{grain.Id}", grain.Owner, await records.CountWritesAsync(grain.Id))));
+            return new(located, HasMore: grains.Count > ListedGrains);
         }
         catch (OrleansException unreadable)
         {
@@ -56,37 +72,65 @@ internal sealed class ApplicationInspector : IApplicationInspector
             ? new(silo.Cluster, view.Statuses.GetValueOrDefault(silo.Id)?.Place?.Datacenter, silo.Address)
             : null;
 
+    private static ApplicationStatus Unreadable(ApplicationAddress address, string reason) =>
+        new(address.Name!, address.Keyspace!, null, false, [], [new(reason, null)]);
+
     private static async Task<ApplicationStatus> DescribeAsync(DataReader reader, ApplicationAddress address, CancellationToken stop)
     {
-        string?[] keyspaces = [address.Keyspace, .. (address.MembershipKeyspaces ?? []).Take(MaxMembershipKeyspaces)];
-        VisitorRecords[] all = [.. keyspaces.Distinct().Select(one => VisitorRecords.Open(reader, one, address.Name, stop))];
+        var home = VisitorRecords.Open(reader, address.Keyspace, address.Name, stop);
+        VisitorRecords[] others =
+        [
+            .. (address.MembershipKeyspaces ?? []).Take(MaxMembershipKeyspaces).Except([address.Keyspace])
+                .Select(keyspace => VisitorRecords.Open(reader, keyspace, address.Name, stop)),
+        ];
         try
         {
-            var facts = await Task.WhenAll(all.Select(static one => one.ReadFactsAsync()));
-            var tables = await Task.WhenAll(all.Select(static one => one.ReadMembershipAsync()));
-            return Describe(facts, tables.SelectMany(static one => one), reader.Time.GetUtcNow());
+            var ofHome = await ReadAsync(home);
+            var ofOthers = await Task.WhenAll(others.Select(TryReadAsync));
+            var silent = others.Where((_, i) => ofOthers[i] is null).Select(static one =>
+                new ApplicationWarning($"keyspace {one.KeyspaceName} does not answer, so lost clusters may be missing here", null));
+            return Describe([ofHome, .. ofOthers.OfType<Contents>()], silent, reader.Time.GetUtcNow());
         }
         catch (OrleansException unreadable)
         {
-            return new(address.Name!, address.Keyspace!, null, false, [], [new(unreadable.Message, null)]);
+            return Unreadable(address, unreadable.Message);
         }
     }
 
-    private static ApplicationStatus Describe(
-        ApplicationFacts[] facts, IEnumerable<KeyValuePair<string, StoredTable>> tables, DateTimeOffset now)
+    private static async Task<Contents> ReadAsync(VisitorRecords records) =>
+        new(await records.ReadFactsAsync(), await records.ReadMembershipAsync());
+
+    // A cluster's membership may be stored only in the datacenter whose failure the visitor wants to see.
+    private static async Task<Contents?> TryReadAsync(VisitorRecords records)
     {
-        var home = facts[0];
+        try
+        {
+            return await ReadAsync(records);
+        }
+        catch (MultiDcUnavailableException)
+        {
+            return null;
+        }
+    }
+
+    private static ApplicationStatus Describe(Contents[] keyspaces, IEnumerable<ApplicationWarning> silent, DateTimeOffset now)
+    {
+        var home = keyspaces[0].Facts;
         var view = home.View;
-        var ofDoctor = ApplicationChecks.Of(new SystemFacts { At = now, Applications = facts })
-            .Select(static finding => new ApplicationWarning(finding.Text, finding.Remedy));
+        var facts = new SystemFacts { At = now, Applications = [.. keyspaces.Select(static one => one.Facts)] };
+        var ofDoctor = ApplicationChecks.OfSome(facts).Select(static finding => new ApplicationWarning(finding.Text, finding.Remedy));
         var ofSilos = Reachability.FindWarnings(view).Concat(DeployedClasses.FindAllWarnings(view))
             .Select(static text => new ApplicationWarning(text, null));
         var usesGlobalGrains = view.Silos.Count + view.Statuses.Count > 0 || view.Revision > 0;
 
-        // After a move to another keyspace, a cluster's former table may remain. The one with its own keyspace comes last.
-        var current = tables.GroupBy(static one => one.Key).ToDictionary(static same => same.Key, static same => same.Last().Value);
+        // After membership has moved to a keyspace of its own, a cluster's former table may remain.
+        var tables = keyspaces.OrderBy(static one => one.Facts.Keyspace.Purpose == KeyspacePurpose.Membership)
+            .SelectMany(static one => one.Tables).GroupBy(static one => one.Key)
+            .ToDictionary(static same => same.Key, static same => same.Last().Value);
         return new(
             home.Name, home.Keyspace.Name, usesGlobalGrains ? view.Settings.DescribeMode() : null, home.HasStreams,
-            ClusterPlaces.Of(view, current), [.. ofDoctor.Concat(ofSilos).Take(MaxWarnings)]);
+            ClusterPlaces.Of(view, tables), [.. silent.Concat(ofDoctor).Concat(ofSilos).Take(MaxWarnings)]);
     }
+
+    private sealed record Contents(ApplicationFacts Facts, Dictionary<string, StoredTable> Tables);
 }

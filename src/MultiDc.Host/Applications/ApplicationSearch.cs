@@ -69,7 +69,10 @@ internal sealed class ApplicationSearch(DataReader reader, CancellationToken sto
             }
         }
 
-        return new([.. Group(found).Take(MaxApplications)], unsearched, CanShow: true);
+        var shards = keyspaces.ToDictionary(static one => one.Name, static one => one.ShardCount);
+        var applications = Group(found).Take(MaxApplications)
+            .Select(one => one with { Shards = one.MembershipKeyspaces!.Append(one.Keyspace).Sum(name => shards[name!]) });
+        return new([.. applications], unsearched, CanShow: true);
     }
 
     private async Task<List<ApplicationKeyspace>> SearchAsync(KeyspaceDescriptor keyspace)
@@ -79,9 +82,10 @@ internal sealed class ApplicationSearch(DataReader reader, CancellationToken sto
         foreach (var prefix in reader.Narrow(keyspace.Name, []))
         {
             names.UnionWith(await FindNamesAsync(keyspace, "", prefix));
-            if (prefix is [])
+            byte[] locks = [.. Encoding.UTF8.GetBytes(Locks), .. prefix];
+            if (locks.Length <= KeyLimits.MaxKeyBytes)
             {
-                names.UnionWith(await FindNamesAsync(keyspace, Locks, Encoding.UTF8.GetBytes(Locks)));
+                names.UnionWith(await FindNamesAsync(keyspace, Locks, locks));
             }
         }
 

@@ -18,10 +18,18 @@ internal static class ClusterPlaces
         var clusters = new List<PlacedCluster>();
         foreach (var name in states.Keys.Union(tables.Keys).Union(reported.Select(static one => one.Key)).Order(StringComparer.Ordinal))
         {
-            // A report outlives even a graceful shutdown, so it counts only for a cluster whose membership is stored elsewhere.
-            string?[] members = tables.TryGetValue(name, out var table)
-                ? [.. table.Members.Where(static one => one.Status != SiloStatus.Dead).Select(static one => one.Datacenter)]
-                : [.. reported[name]];
+            // A report outlives even a graceful shutdown, so it counts only for a cluster whose membership is stored elsewhere. Only
+            // running silos delete old reports, so those in a restored copy would count forever.
+            string?[] members = [];
+            if (tables.TryGetValue(name, out var table))
+            {
+                members = [.. table.Members.Where(static one => one.Status != SiloStatus.Dead).Select(static one => one.Datacenter)];
+            }
+            else if (view.Silos.Count > 0)
+            {
+                members = [.. reported[name]];
+            }
+
             var usual = FindOnlyDatacenter(members.Concat(reported[name]));
             if (view.Clusters.Contains(name))
             {

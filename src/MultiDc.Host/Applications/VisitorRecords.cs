@@ -17,6 +17,8 @@ internal sealed class VisitorRecords(DataReader reader, KeyspaceDescriptor keysp
 
     private readonly ApplicationKeys keys = new(application);
 
+    public string KeyspaceName => keyspace.Name;
+
     private string AllClusters => $"{application}/clusters/{{";
 
     /// <exception cref="DataProblemException">A name is not valid, or the visitor may not read the keyspace.</exception>

@@ -9,12 +9,17 @@ internal static class ApplicationChecks
 {
     private const string Rollout = "docs/develop/global-grains.md#turn-it-on-in-a-running-application";
 
-    public static IEnumerable<Finding> Of(SystemFacts facts) => facts.Applications
-        .SelectMany(application => OfMembership(facts, application).Concat(OfStreams(facts, application))
+    public static IEnumerable<Finding> Of(SystemFacts facts) => Find(facts, mayHaveOthers: false);
+
+    /// <summary>For facts about only some applications, whose keyspaces may also have the state of others.</summary>
+    public static IEnumerable<Finding> OfSome(SystemFacts facts) => Find(facts, mayHaveOthers: true);
+
+    private static IEnumerable<Finding> Find(SystemFacts facts, bool mayHaveOthers) => facts.Applications
+        .SelectMany(application => OfMembership(facts, application, mayHaveOthers).Concat(OfStreams(facts, application))
             .Concat(OfClasses(application)).Concat(OfClusters(facts, application)))
         .Select(advice => new Finding(facts.AdviceSeverity, Check.Applications, advice.Text, advice.Remedy));
 
-    private static IEnumerable<Advice> OfMembership(SystemFacts facts, ApplicationFacts application)
+    private static IEnumerable<Advice> OfMembership(SystemFacts facts, ApplicationFacts application, bool mayHaveOthers)
     {
         var keyspace = application.Keyspace;
         if (keyspace.Purpose == KeyspacePurpose.Membership && application.HasData)
@@ -30,7 +35,7 @@ internal static class ApplicationChecks
             yield break;
         }
 
-        var isShared = keyspace.Purpose is not null || keyspace.Name == "default"
+        var isShared = mayHaveOthers || keyspace.Purpose is not null || keyspace.Name == "default"
             || facts.Applications.Any(other => other.Keyspace.Name == keyspace.Name && other.HasData);
         yield return new(
             $"Application {application.Name} has its cluster membership in keyspace {keyspace.Name}. Restoring that keyspace would bring "

@@ -19,7 +19,8 @@ namespace MultiDc.Host.Playground;
 /// <param name="surroundings">Gets the log, and is told when this silo has started, because that shrinks the thread pool.</param>
 internal sealed class SampleCluster(string folder, Surroundings surroundings)
 {
-    public static readonly ApplicationLayout Layout = ApplicationLayout.Of("sample", null, null);
+    // A user's application with the same name would join these clusters.
+    public static readonly ApplicationLayout Layout = ApplicationLayout.Of("playground-sample", null, null);
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(5);

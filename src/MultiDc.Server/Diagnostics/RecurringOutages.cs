@@ -25,7 +25,7 @@ internal static class RecurringOutages
 
     private static bool IsRecurrence(SystemIncident earlier, SystemIncident later)
     {
-        var isSameParty = earlier.Datacenter == later.Datacenter && (earlier.Silo is null || earlier.Silo == later.Silo);
+        var isSameParty = earlier.Datacenter == later.Datacenter && earlier.Silo == later.Silo;
         if (!isSameParty || earlier.CutFrom != later.CutFrom || earlier.HasLeft || earlier.Back is not { } back)
         {
             return false;

@@ -6,15 +6,16 @@ import { eventually, reset } from './playground.mjs';
 const { datacenters } = await reset();
 
 await withPage('failover', '#/', async page => {
-  const cluster = (name, state) => page.locator(`[data-place=${name}] [data-cluster=sample-${name}][data-state=${state}]`);
-  const onOverview = state => page.locator(`article[data-datacenter=dc1] [data-cluster=sample-dc1][data-state=${state}] a`);
+  const cluster = (name, state) => page.locator(`[data-place=${name}] [data-cluster=playground-sample-${name}][data-state=${state}]`);
+  const onOverview = state =>
+    page.locator(`article[data-datacenter=dc1] [data-cluster=playground-sample-dc1][data-state=${state}] a`);
   const grain = page.getByRole('table', { name: 'Global grains' }).locator('[data-row="counter/visits"]');
   const countWrites = async () => Number((await grain.locator('[data-name="State writes"]').innerText()).replaceAll(',', ''));
 
   // Another test may have left an application whose name sorts first. The link chooses this one.
   await onOverview('open').click();
   for (const { name } of datacenters) await cluster(name, 'open').waitFor();
-  await grain.locator('[data-owner=sample-dc1]').waitFor();
+  await grain.locator('[data-owner=playground-sample-dc1]').waitFor();
   await page.getByText("No problems were found in this application's setup").waitFor();
   const before = await countWrites();
   await checkAccess(page, 'application', ['light']);
@@ -23,7 +24,7 @@ await withPage('failover', '#/', async page => {
   const killedAt = Date.now();
   await cluster('dc1', 'lost').waitFor();
   await grain.locator('[data-moved-from]').waitFor();
-  await grain.locator('[data-owner]:not([data-owner=sample-dc1])').waitFor();
+  await grain.locator('[data-owner]:not([data-owner=playground-sample-dc1])').waitFor();
   console.log(`the page shows the failover ${((Date.now() - killedAt) / 1000).toFixed(1)} s after the kill`);
   const after = await countWrites();
   assert.ok(after >= before, `the grain has started again from ${after} writes, after ${before}`);
@@ -43,5 +44,5 @@ await withPage('failover', '#/', async page => {
 
   await button(page, 'Restart dc1').click();
   await cluster('dc1', 'open').waitFor();
-  await grain.locator('[data-owner=sample-dc1]').waitFor();
+  await grain.locator('[data-owner=playground-sample-dc1]').waitFor();
 });

@@ -41,7 +41,12 @@ public sealed class TemplateTests(ITestOutputHelper output)
 
         await newcomer.InterruptAsync();
         await RequireStoppedAsync(Site, "http://localhost:5082", "http://localhost:5083");
+
+        // Aspire's users add this call out of habit. It must not move the projects to dc1.
+        await newcomer.FollowAsync([Command("sed -i 's/(multidc, datacenter)/&.WithReference(multidc)/' Shop.AppHost/AppHost.cs")]);
         await newcomer.FollowAsync(PageWalk.StepsOf(Page, "## Kill a datacenter"));
+        await Poll.UntilAsync(
+            "dc2 has a cluster", () => GetAsync("http://localhost:5082/carts/bob"), Has("shop-dc2"), static seen => $"{seen}", Patience);
         await Poll.UntilAsync("the cart is back", () => GetAsync($"{Site}/carts/ann"), Has("milk"), static seen => $"{seen}", Patience);
         await newcomer.InterruptAsync();
 
@@ -54,7 +59,8 @@ public sealed class TemplateTests(ITestOutputHelper output)
     {
         foreach (var address in addresses)
         {
-            await Poll.UntilAsync($"{address} stops", () => GetAsync(address), static seen => seen is null, static _ => "a response", Patience);
+            await Poll.UntilAsync(
+                $"{address} stops", () => GetAsync(address), static seen => seen is null, static _ => "a reply", Patience);
         }
     }
 

@@ -46,9 +46,19 @@ public sealed class ClusterPlacesTests
     {
         AddSilo("us", "west");
         leases.Clear();
-        Assert.Equal(["us in west: lost, 1 silos, 0 grains"], Describe());
+        AddSilo("eu", "east");
+        Assert.Equal("us in west: lost, 1 silos, 0 grains", Describe()[^1]);
 
         AddMember("us", "west", SiloStatus.Dead);
+        Assert.Equal(["eu in east: open, 1 silos, 3 grains"], Describe());
+    }
+
+    [Fact]
+    public void A_restored_copy_has_reports_but_no_clusters()
+    {
+        AddSilo("us", "west");
+        leases.Clear();
+
         Assert.Empty(Describe());
     }
 

@@ -62,16 +62,19 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
         await keyspace.PutAsync("kiosk/global/{kiosk}/status/7", """1:{"seen":0,"grains":3,"objection":null}""");
         await keyspace.PutAsync("kiosk/clusters/{us}/table", $$"""1:{"version":1,"members":[{{Member}}]}""");
         await keyspace.PutAsync("kiosk/owners/{cart/a%2Fb}", $$"""1:{"silo":"7","activation":"{{Guid.Empty}}"}""");
-        await keyspace.PutAsync("kiosk/owners/{cart/bob}", $$"""1:{"silo":"6","activation":"{{Guid.Empty}}"}""");
+        await keyspace.PutAsync("kiosk/owners/{cart/Bob}", $$"""1:{"silo":"6","activation":"{{Guid.Empty}}"}""");
         await keyspace.PutAsync("kiosk/state/{cart/a%2Fb}/items", "1:{}");
         await keyspace.PutAsync("kiosk/state/{cart/a%2Fb}/items", "1:{}");
+
+        // The application's own keys fill the first page of the search.
+        await Task.WhenAll(Enumerable.Range(0, 25).Select(i => keyspace.PutAsync($"kiosk/cache/{i}", "")));
         var request = new { applications = new[] { new { name = "kiosk", keyspace = "default" } } };
         using var reader = await shared.AddReaderAsync("newsagent", "default", "kiosk/");
         foreach (var visitor in new[] { Admin, reader })
         {
             await ConsoleVisitor.UntilAsync(
                 async () => (await visitor.AskAsync("api/applications", new { })).ToJsonString(),
-                static found => found.Contains("""{"name":"kiosk","keyspace":"default","membershipKeyspaces":[]}"""));
+                static found => found.Contains("""{"name":"kiosk","keyspace":"default","membershipKeyspaces":[],"shards":3}"""));
         }
 
         var status = (await reader.AskAsync("api/applications/status", request))["applications"]![0]!;
@@ -82,7 +85,7 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
         Assert.Contains("has its cluster membership in keyspace default", $"{Assert.Single(status["warnings"]!.AsArray())!["text"]}");
         Assert.Equal(
             """[{"id":"cart/a/b","owner":{"cluster":"eu","datacenter":null,"silo":"a"},"writes":2},"""
-            + """{"id":"cart/bob","owner":null,"writes":0}]""",
+            + """{"id":"cart/Bob","owner":null,"writes":0}]""",
             (await reader.AskAsync("api/applications/grains", GrainsRequest(null)))["grains"]!.ToJsonString());
         var located = await reader.AskAsync("api/applications/grains", GrainsRequest("cart/a/b"));
         Assert.Equal("eu", $"{Assert.Single(located["grains"]!.AsArray())!["owner"]!["cluster"]}");

@@ -13,7 +13,7 @@ internal interface IApplicationInspector
 // The page's api/applications.ts describes each field.
 internal sealed record FoundApplications(IReadOnlyList<ApplicationAddress> Applications, IReadOnlyList<string> Unsearched, bool CanShow);
 
-internal sealed record ApplicationAddress(string? Name, string? Keyspace, IReadOnlyList<string?>? MembershipKeyspaces);
+internal sealed record ApplicationAddress(string? Name, string? Keyspace, IReadOnlyList<string?>? MembershipKeyspaces, int Shards = 0);
 
 internal sealed record StatusRequest(IReadOnlyList<ApplicationAddress?>? Applications, bool Local) : IReadRequest;
 

@@ -5,7 +5,8 @@ builder.UseOrleans(silo => silo.UseMultiDcApplication("application-name"));
 
 // The page switches between these addresses when one fails. In production, a global load balancer or DNS usually does that.
 var sites = builder.Configuration.GetSection("Sites").Get<Dictionary<string, string>>() ?? [];
-builder.Services.AddCors(cors => cors.AddDefaultPolicy(policy => policy.WithOrigins([.. sites.Values]).AllowAnyMethod()));
+string[] origins = [.. sites.Values, .. sites.Values.Select(site => site.Replace("localhost", "127.0.0.1"))];
+builder.Services.AddCors(cors => cors.AddDefaultPolicy(policy => policy.WithOrigins(origins).AllowAnyMethod()));
 
 var app = builder.Build();
 app.UseCors();

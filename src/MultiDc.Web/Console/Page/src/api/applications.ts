@@ -15,6 +15,8 @@ export interface Application {
   keyspace: string;
   /** The other keyspaces that have its membership tables. */
   membershipKeyspaces: string[];
+  /** The number of shards in all these keyspaces. */
+  shards: number;
 }
 
 /** POST api/applications/status, with `applications` (at most five) and `local`. */
@@ -43,7 +45,7 @@ export interface Cluster {
   grains: number;
 }
 
-/** POST api/applications/grains, with `keyspace`, `application`, `local` and `grain`. Without `grain`: the first five with a claim. */
+/** POST api/applications/grains, with `keyspace`, `application`, `local` and `grain`. Without `grain`: five, active ones first. */
 export interface GrainPage { grains: Grain[]; hasMore: boolean }
 
 export interface Grain {

@@ -5,6 +5,7 @@ import { type Answer, useAnswer } from './useAnswer';
 
 // The search reads from every shard.
 const mostPolledShards = 256;
+const shardsOfQuickPoll = 32;
 
 export const idOf = ({ name, keyspace }: Pick<Application, 'name' | 'keyspace'>) => `${name}/${keyspace}`;
 
@@ -18,6 +19,13 @@ export function useApplications(isWanted: boolean, turn = 0): Answer<FoundApplic
   return useAnswer(isWanted ? 'api/applications' : null, { body: {}, everyMs: 10_000, isFinal: () => !isSearchCheap(), turn });
 }
 
+/** Each poll reads from all shards of these applications, so large ones are polled less often. */
+export function pollPeriod(shortestMs: number, applications: Application[]) {
+  const shards = applications.reduce((sum, one) => sum + one.shards, 0);
+  return shortestMs * Math.max(1, Math.ceil(shards / shardsOfQuickPoll));
+}
+
 export function useStatus(applications: Application[], local = false): Answer<StatusPage> {
-  return useAnswer(applications.length > 0 ? 'api/applications/status' : null, { body: { applications, local }, everyMs: 2_000 });
+  const options = { body: { applications, local }, everyMs: pollPeriod(2_000, applications) };
+  return useAnswer(applications.length > 0 ? 'api/applications/status' : null, options);
 }

@@ -7,6 +7,7 @@ import { Badge, DatacenterName } from '../../parts/Badge';
 import { Card } from '../../parts/Card';
 import type { LocalCopy } from '../../parts/LocalCopy';
 import { type Column, Table } from '../../parts/Table';
+import { pollPeriod } from '../../state/applications';
 import { useAnswer } from '../../state/useAnswer';
 import { follow, type Trail, type Trails } from './moves';
 
@@ -37,17 +38,18 @@ function Grains({ page: { grains, hasMore }, trails }: { page: GrainPage; trails
   return (
     <>
       <Table name="Global grains" columns={columns} rows={grains} nameOf={one => one.id} />
-      {hasMore && <p class="card-foot">More grains are active. Enter an id to find any of them.</p>}
+      {hasMore && <p class="card-foot">Enter an id to find any other grain.</p>}
     </>
   );
 }
 
-export function GrainLookup({ application: { name, keyspace }, copy }: { application: Application; copy: LocalCopy }) {
+export function GrainLookup({ application, copy }: { application: Application; copy: LocalCopy }) {
+  const { name, keyspace } = application;
   const [typed, setTyped] = useState('');
   const [grain, setGrain] = useState<string>();
   const [trails, setTrails] = useState<Trails>(new Map());
   const body = { keyspace, application: name, grain, local: copy.local };
-  const answer = useAnswer<GrainPage>('api/applications/grains', { body, everyMs: 1_000 });
+  const answer = useAnswer<GrainPage>('api/applications/grains', { body, everyMs: pollPeriod(1_000, [application]) });
   useEffect(() => setTrails(before => follow(before, answer.value?.grains ?? [], Date.now())), [answer.value]);
   const submit = (event: Event) => {
     event.preventDefault();
