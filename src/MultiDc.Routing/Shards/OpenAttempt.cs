@@ -27,8 +27,8 @@ internal sealed class OpenAttempt
 
     public required TimeSpan SentAt { get; init; }
 
-    /// <summary>The number of this process's writes to the shard at that time.</summary>
-    public required int WritesInProgress { get; init; }
+    /// <summary>The total size of this process's writes to the shard at that time.</summary>
+    public required long WriteBytesInProgress { get; init; }
 
     /// <summary>From this time on, the copy or its reply may have been lost.</summary>
     public required TimeSpan ResendAt { get; set; }

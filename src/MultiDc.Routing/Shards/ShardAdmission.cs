@@ -26,6 +26,7 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
     private double smoothedSeconds;
     private int underWay;
     private int writesUnderWay;
+    private long writeBytesUnderWay;
     private int aside;
     private long lastArrival;
     private long? shrunkAt;
@@ -48,7 +49,7 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
     /// <summary>The smoothed duration of recent attempts of all kinds.</summary>
     public TimeSpan TypicalAnswer => TimeSpan.FromSeconds(Volatile.Read(ref smoothedSeconds));
 
-    public int WritesInProgress => Volatile.Read(ref writesUnderWay);
+    public long WriteBytesInProgress => Volatile.Read(ref writeBytesUnderWay);
 
     /// <summary>
     /// Waits until the request may start, but for at most half of the caller's time limit, so that there is time left for the request
@@ -58,12 +59,13 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
     /// <param name="timeout">The caller's time limit.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="ended">Cancelled when the router ends: <see cref="ObjectDisposedException"/>.</param>
+    /// <param name="writeBytes">The <see cref="WriteWindow.SizeOf"/> of a write. The same number must be passed when it leaves.</param>
     /// <returns>
     /// Null if the request may start. Otherwise it is rejected, because too many wait or no place became free in time; the result is the
     /// time after which to try again.
     /// </returns>
     public async ValueTask<TimeSpan?> EnterOrRefuseAsync(
-        bool isWrite, TimeSpan timeout, CancellationToken cancellationToken, CancellationToken ended = default)
+        bool isWrite, TimeSpan timeout, CancellationToken cancellationToken, CancellationToken ended = default, long writeBytes = 0)
     {
         LinkedListNode<Waiter> place;
         lock (access)
@@ -71,7 +73,7 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
             // If a place is free here, no waiting request could use it: whatever frees a place gives it to a waiting request at once.
             if (HasPlace(isWrite))
             {
-                Start(isWrite);
+                Start(isWrite, writeBytes);
                 return null;
             }
 
@@ -84,7 +86,7 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
                 return RetryAfter();
             }
 
-            place = (isWrite ? waitingWrites : waitingReads).AddLast(new Waiter(++lastArrival));
+            place = (isWrite ? waitingWrites : waitingReads).AddLast(new Waiter(++lastArrival, writeBytes));
         }
 
         using var ending = ended.UnsafeRegister(
@@ -112,13 +114,13 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
                 return null;
             }
 
-            Leave(isWrite);
+            Leave(isWrite, writeBytes);
             throw;
         }
     }
 
     /// <summary>Takes a place if one is free.</summary>
-    public bool TryEnter(bool isWrite)
+    public bool TryEnter(bool isWrite, long writeBytes = 0)
     {
         lock (access)
         {
@@ -127,18 +129,19 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
                 return false;
             }
 
-            Start(isWrite);
+            Start(isWrite, writeBytes);
             return true;
         }
     }
 
     /// <summary>Frees the place of a request.</summary>
-    public void Leave(bool isWrite)
+    public void Leave(bool isWrite, long writeBytes = 0)
     {
         lock (access)
         {
             underWay--;
             writesUnderWay -= isWrite ? 1 : 0;
+            writeBytesUnderWay -= writeBytes;
             LetIn();
         }
     }
@@ -146,7 +149,7 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
     /// <summary>
     /// Frees the place of a request that waits for a transaction. It must call <see cref="LeaveAside"/> then. False if too many wait.
     /// </summary>
-    public bool TryStepAside(bool isWrite)
+    public bool TryStepAside(bool isWrite, long writeBytes = 0)
     {
         if (Interlocked.Increment(ref aside) > options.MaxWaitingRequestsPerShard)
         {
@@ -154,7 +157,7 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
             return false;
         }
 
-        Leave(isWrite);
+        Leave(isWrite, writeBytes);
         return true;
     }
 
@@ -163,14 +166,14 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
     /// <summary>Reports how long a replica took to answer an attempt.</summary>
     /// <param name="took">How long.</param>
     /// <param name="prompt">The longest time that counts as prompt.</param>
-    /// <param name="write">If the answer completes a write: its size, and <see cref="WritesInProgress"/> when it was sent.</param>
-    public void Answered(TimeSpan took, TimeSpan prompt, (long Bytes, int InProgress)? write = null)
+    /// <param name="bytesInProgress">If the answer completes a write: <see cref="WriteBytesInProgress"/> when it was sent.</param>
+    public void Answered(TimeSpan took, TimeSpan prompt, long? bytesInProgress = null)
     {
         lock (access)
         {
-            if (write is { } done)
+            if (bytesInProgress is { } bytes)
             {
-                window.Note(took, done.InProgress, done.Bytes);
+                window.Note(took, bytes);
             }
 
             smoothedSeconds += Smoothing * (took.TotalSeconds - smoothedSeconds);
@@ -198,13 +201,15 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
 
     private int Waiting => waitingReads.Count + waitingWrites.Count;
 
-    private bool HasPlace(bool isWrite) =>
-        underWay < (int)limit && (!isWrite || (writesUnderWay < options.MaxConcurrentWritesPerShard && window.HasRoom(writesUnderWay)));
+    private bool HasPlaceForWrite => writesUnderWay < options.MaxConcurrentWritesPerShard && window.HasRoom(writeBytesUnderWay);
 
-    private void Start(bool isWrite)
+    private bool HasPlace(bool isWrite) => underWay < (int)limit && (!isWrite || HasPlaceForWrite);
+
+    private void Start(bool isWrite, long writeBytes)
     {
         underWay++;
         writesUnderWay += isWrite ? 1 : 0;
+        writeBytesUnderWay += writeBytes;
     }
 
     // Only once for all requests that were sent under the same limit.
@@ -231,7 +236,7 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
             }
 
             next.List!.Remove(next);
-            Start(isWrite);
+            Start(isWrite, next.Value.WriteBytes);
             next.Value.TrySetResult();
         }
     }
@@ -244,8 +249,11 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
     }
 
     /// <param name="arrival">A number that grows with each request that waits.</param>
-    private sealed class Waiter(long arrival) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    /// <param name="writeBytes">The size of a write, or zero for a read.</param>
+    private sealed class Waiter(long arrival, long writeBytes) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public long Arrival => arrival;
+
+        public long WriteBytes => writeBytes;
     }
 }

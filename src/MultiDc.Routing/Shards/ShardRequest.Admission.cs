@@ -11,8 +11,11 @@ internal sealed partial class ShardRequest
     /// <summary>Limits the requests of this process to the shard. Null: no limit.</summary>
     public ShardAdmission? Admission { get; init; }
 
+    /// <summary>The <see cref="WriteWindow.SizeOf"/> of a write, or zero for other requests.</summary>
+    public long WriteBytes { get; init; }
+
     /// <summary>Whether the request is a write. Writes have a limit of their own.</summary>
-    public bool IsWrite { get; init; }
+    public bool IsWrite => WriteBytes > 0;
 
     /// <summary>Called repeatedly while the request waits for a leader that is slow, but still leads.</summary>
     public Action? OnSlowLeader { get; init; }
@@ -32,7 +35,8 @@ internal sealed partial class ShardRequest
         }
 
         ThrowIfEnded();
-        return Admission?.EnterOrRefuseAsync(IsWrite, Remaining, cancellationToken, Ended) ?? ValueTask.FromResult<TimeSpan?>(null);
+        return Admission?.EnterOrRefuseAsync(IsWrite, Remaining, cancellationToken, Ended, WriteBytes)
+            ?? ValueTask.FromResult<TimeSpan?>(null);
     }
 
     /// <summary>Frees the place for the next request.</summary>
@@ -44,7 +48,7 @@ internal sealed partial class ShardRequest
         }
         else
         {
-            Admission?.Leave(IsWrite);
+            Admission?.Leave(IsWrite, WriteBytes);
         }
     }
 
@@ -76,7 +80,7 @@ internal sealed partial class ShardRequest
         }
 
         var completesWrite = verdict.IsDecisive && Operation is not null && !IsCoordinated;
-        Admission.Answered(took, prompt, completesWrite ? (Bytes, attempt.WritesInProgress) : null);
+        Admission.Answered(took, prompt, completesWrite ? attempt.WriteBytesInProgress : null);
     }
 
     /// <summary>Called repeatedly while an attempt is late.</summary>
@@ -100,7 +104,7 @@ internal sealed partial class ShardRequest
         Admission?.Overloaded();
     }
 
-    private void StepAside() => isAside = isAside || Admission?.TryStepAside(IsWrite) == true;
+    private void StepAside() => isAside = isAside || Admission?.TryStepAside(IsWrite, WriteBytes) == true;
 
     // An estimate. A leader next to this process has far followers.
     private TimeSpan CommitRoundTrip(TimeSpan toLeader) =>

@@ -208,7 +208,7 @@ internal sealed partial class ShardRequest(
             IsCostly = isCostly,
             Rules = rules,
             SentAt = sentAt,
-            WritesInProgress = Admission?.WritesInProgress ?? 0,
+            WriteBytesInProgress = Admission?.WriteBytesInProgress ?? 0,
             ResendAt = sentAt + rules.ResendAfter(earlierCopies, expected),
         };
     }

@@ -13,9 +13,9 @@ public sealed partial class ShardRouter
 {
     private readonly LateCalls lateCalls = new(options.AttemptTimeout / 4, time);
 
-    // False if the request must begin as a ShardRequest.
+    // False if the request must begin as a ShardRequest. "writeBytes" is zero for a read.
     private bool TryBeginFirst(
-        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, bool isWrite, CancellationToken cancellationToken,
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, long writeBytes, CancellationToken cancellationToken,
         out FirstAttempt first)
     {
         first = default;
@@ -34,6 +34,7 @@ public sealed partial class ShardRouter
             return false;
         }
 
+        var isWrite = writeBytes > 0;
         var follower = isWrite ? null : followers.Find(shard, replicas, leader);
         var replica = follower ?? leader;
         var batcher = batchers.Of(ReplicaAddress.Of(shard, replica));
@@ -45,7 +46,7 @@ public sealed partial class ShardRouter
 
         var call = new ReplicaCall(grain, batcher, rules.CallTimeout(timeout), link, link.Lost) { AllowsFollower = follower is not null };
         first = new(replica, call, AdmissionOf(shard, hasPriority: false), time.GetTimestamp());
-        return first.Admission.TryEnter(isWrite);
+        return first.Admission.TryEnter(isWrite, writeBytes);
     }
 
     // False if the answer was late. Then a ShardRequest judges whether that means overload.
@@ -57,17 +58,16 @@ public sealed partial class ShardRouter
             return false;
         }
 
-        // The size of a write only matters if it was slow.
-        first.Admission.Answered(took, lateCalls.Limit, isWrite ? (0, first.Admission.WritesInProgress) : null);
+        first.Admission.Answered(took, lateCalls.Limit, isWrite ? first.Admission.WriteBytesInProgress : null);
         return true;
     }
 
     private ShardRequest TakeOver(
-        in FirstAttempt first, Task? call, ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, bool isWrite,
+        in FirstAttempt first, Task? call, ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, long writeBytes,
         CancellationToken cancellationToken)
     {
         var follower = first.Call.AllowsFollower ? first.Replica : (ReplicaPlace?)null;
-        var request = NewRequest(shard, replicas, timeout, cancellationToken, isWrite, hasPriority: false, follower);
+        var request = NewRequest(shard, replicas, timeout, cancellationToken, writeBytes, hasPriority: false, follower);
         request.TakeOver(first, call);
         return request;
     }

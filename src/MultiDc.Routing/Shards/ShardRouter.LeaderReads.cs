@@ -72,7 +72,7 @@ public sealed partial class ShardRouter
         CancellationToken cancellationToken)
     {
         using var span = RequestSpans.Begin("read", shard);
-        if (hasPriority || !TryBeginFirst(shard, replicas, timeout, isWrite: false, cancellationToken, out var first))
+        if (hasPriority || !TryBeginFirst(shard, replicas, timeout, writeBytes: 0, cancellationToken, out var first))
         {
             var get = NewGet(shard, replicas, timeout, hasPriority, cancellationToken);
             return span.Tell(await GetWithRetriesAsync(get, key, hasPriority, mayBeStale).ConfigureAwait(false));
@@ -86,7 +86,7 @@ public sealed partial class ShardRouter
             return span.Tell(served);
         }
 
-        var request = TakeOver(first, reply, shard, replicas, timeout, isWrite: false, cancellationToken);
+        var request = TakeOver(first, reply, shard, replicas, timeout, writeBytes: 0, cancellationToken);
         return span.Tell(await GetWithRetriesAsync(request, key, hasPriority, mayBeStale).ConfigureAwait(false));
     }
 
@@ -99,7 +99,7 @@ public sealed partial class ShardRouter
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, bool hasPriority, CancellationToken cancellationToken)
     {
         var follower = hasPriority ? null : followers.Find(shard, replicas, leaders.Get(shard));
-        return NewRequest(shard, replicas, timeout, cancellationToken, isWrite: false, hasPriority, follower);
+        return NewRequest(shard, replicas, timeout, cancellationToken, writeBytes: 0, hasPriority, follower);
     }
 
     private ReadRequest GetOf(ReplicaCall call, ReadOnlyMemory<byte> key, bool hasPriority, bool mayBeStale) => new(key, call.Timeout)

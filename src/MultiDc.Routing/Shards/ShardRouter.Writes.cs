@@ -24,9 +24,10 @@ public sealed partial class ShardRouter
         hasPriority |= operation is KeepAliveOperation;
         using var span = RequestSpans.Begin("write", shard);
         var write = new ShardWrite(shard, replicas, operation, hasPriority, hasFollowerCommits, RequestSpans.ParentOf(span));
-        if (hasPriority || write.IsCoordinated || !TryBeginFirst(shard, replicas, timeout, isWrite: true, cancellationToken, out var first))
+        var bytes = WriteWindow.SizeOf(OperationLimits.BytesOf(operation));
+        if (hasPriority || write.IsCoordinated || !TryBeginFirst(shard, replicas, timeout, bytes, cancellationToken, out var first))
         {
-            var request = NewRequest(shard, replicas, timeout, cancellationToken, isWrite: true, hasPriority);
+            var request = NewRequest(shard, replicas, timeout, cancellationToken, bytes, hasPriority);
 
             // If this returns a time, the request is refused, and may be tried again after that time.
             return span.Tell(await request.EnterOrRefuseAsync().ConfigureAwait(false) is { } retryAfter
@@ -45,12 +46,12 @@ public sealed partial class ShardRouter
             if (reply is { IsCompletedSuccessfully: true, Result: Applied applied } && TryReportPrompt(first, isWrite: true))
             {
                 sessions.Return(shard, session);
-                first.Admission.Leave(isWrite: true);
+                first.Admission.Leave(isWrite: true, bytes);
                 return span.Tell(applied);
             }
         }
 
-        var retrying = TakeOver(first, reply, shard, replicas, timeout, isWrite: true, cancellationToken);
+        var retrying = TakeOver(first, reply, shard, replicas, timeout, bytes, cancellationToken);
         return span.Tell(await WriteWithRetriesAsync(retrying, write, session, firstSequence).ConfigureAwait(false));
     }
 

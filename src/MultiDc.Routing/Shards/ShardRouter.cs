@@ -57,16 +57,16 @@ public sealed partial class ShardRouter(
 
     // A request to the leader. Those with priority share neither places nor calls with the others.
     private ShardRequest NewRequest(
-        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, CancellationToken cancellationToken, bool isWrite = false,
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, CancellationToken cancellationToken, long writeBytes = 0,
         bool hasPriority = false, ReplicaPlace? follower = null, bool isLimited = true) =>
         new(shard, new LeaderSearch(replicas, links.Local, follower ?? leaders.Get(shard), isUp ??= IsUp), links, leaders,
             hasPriority ? priorityBatchers : batchers, options, time, jitter, logger, WaitTime.Require(timeout), cancellationToken)
         {
             Admission = isLimited ? AdmissionOf(shard, hasPriority) : null,
-            OnSlowLeader = isWrite ? openSpares ??= OpenSpares : null,
+            OnSlowLeader = writeBytes > 0 ? openSpares ??= OpenSpares : null,
             Inquiries = inquiries,
             Followers = follower is null ? null : followers,
-            IsWrite = isWrite,
+            WriteBytes = writeBytes,
             Ended = Ended,
             Through = Through,
             DoubtPlaces = DoubtPlaces,

@@ -3,7 +3,8 @@ namespace MultiDc.Routing.Shards;
 /// <summary>
 /// Limits a shard's writes in progress to what its disks and links complete within a target time. A longer queue would add no throughput,
 /// and its writes would be committed after their callers have given up. There is no limit while writes are prompt. Pure. Leaders use it
-/// for their proposals, and clients for the writes on their way to the leader.
+/// for their proposals, and clients for the writes on their way to the leader. It counts bytes, because the duration of a small write says
+/// little about the number of large writes that would fit.
 /// </summary>
 /// <param name="findTarget">Returns the target time. If null, it is <see cref="LongestTarget"/>.</param>
 internal sealed class WriteWindow(Func<TimeSpan>? findTarget = null)
@@ -25,13 +26,15 @@ internal sealed class WriteWindow(Func<TimeSpan>? findTarget = null)
     /// <summary>The smoothed duration of recent writes.</summary>
     public TimeSpan Typical { get; private set; }
 
-    public bool HasRoom(int inProgress) => inProgress < limit;
+    /// <summary>What a write with this payload adds to the bytes in progress.</summary>
+    public static long SizeOf(long payloadBytes) => payloadBytes + OverheadBytes;
+
+    public bool HasRoom(long bytesInProgress) => bytesInProgress < limit;
 
     /// <summary>Reports a completed write.</summary>
     /// <param name="took">Its duration.</param>
-    /// <param name="inProgress">The number of writes that were in progress when it began, including itself.</param>
-    /// <param name="bytes">Its size.</param>
-    public void Note(TimeSpan took, int inProgress, long bytes)
+    /// <param name="bytesInProgress">The bytes that were in progress when it began, including its own.</param>
+    public void Note(TimeSpan took, long bytesInProgress)
     {
         Typical += Smoothing * (took - Typical);
         if (Typical <= Prompt && took <= Prompt)
@@ -40,13 +43,13 @@ internal sealed class WriteWindow(Func<TimeSpan>? findTarget = null)
             return;
         }
 
-        // By Little's law, this many writes in progress would take the target time.
+        // By Little's law, this many bytes in progress would take the target time.
         var target = findTarget?.Invoke() ?? LongestTarget;
-        var fitting = Math.Max(Math.Max(1, inProgress) * (target / took), AlwaysAllowedBytes / (bytes + OverheadBytes));
+        var fitting = Math.Max(bytesInProgress * (target / took), AlwaysAllowedBytes);
         if (double.IsPositiveInfinity(limit) && took <= target)
         {
             // By the time that a write has taken the target time, the queue behind it would be several times as long.
-            limit = Math.Max(fitting, FirstAllowedBytes / (bytes + OverheadBytes));
+            limit = Math.Max(fitting, FirstAllowedBytes);
         }
         else if (took > target / 2)
         {

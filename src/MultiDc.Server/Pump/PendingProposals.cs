@@ -15,9 +15,10 @@ internal sealed class PendingProposals(TimeProvider time, StoreTimer? store)
     private readonly Dictionary<ulong, ProposeRequest> byIndex = [];
 
     // Only the writes of one term. The log may have lost those of earlier terms, so a retry must not wait for them.
-    private readonly Dictionary<WriteId, (ProposeRequest Request, long ProposedAt, int InProgress)> writes = [];
+    private readonly Dictionary<WriteId, (ProposeRequest Request, long ProposedAt, long BytesInProgress)> writes = [];
     private readonly Dictionary<Guid, ProposeRequest> openings = [];
     private Term writesTerm;
+    private long writeBytes;
     private WriteWindow window = new();
 
     public int Count => byIndex.Count;
@@ -26,7 +27,7 @@ internal sealed class PendingProposals(TimeProvider time, StoreTimer? store)
     public TimeSpan TypicalCommit => window.Typical;
 
     /// <summary>False if a further write would wait too long behind the open ones.</summary>
-    public bool HasRoomIn(Term term) => term != writesTerm || window.HasRoom(writes.Count);
+    public bool HasRoomIn(Term term) => term != writesTerm || window.HasRoom(writeBytes);
 
     /// <summary>Attaches a retry to the open proposal of the same write or session opening. False if this term has none.</summary>
     public bool TryJoin(ProposeRequest retry, Term term)
@@ -63,7 +64,13 @@ internal sealed class PendingProposals(TimeProvider time, StoreTimer? store)
 
         if (request.Write is { } write)
         {
-            writes[write] = (request, time.GetTimestamp(), writes.Count + 1);
+            if (writes.Remove(write, out var earlier))
+            {
+                writeBytes -= WriteWindow.SizeOf(earlier.Request.WaitingBytes);
+            }
+
+            writeBytes += WriteWindow.SizeOf(request.WaitingBytes);
+            writes.Add(write, (request, time.GetTimestamp(), writeBytes));
         }
         else if (request.OpeningId is { } opening)
         {
@@ -77,7 +84,8 @@ internal sealed class PendingProposals(TimeProvider time, StoreTimer? store)
         {
             if (request.Write is { } write && request.ProposedAs!.Value.Term == writesTerm && writes.Remove(write, out var open))
             {
-                window.Note(time.GetElapsedTime(open.ProposedAt), open.InProgress, request.WaitingBytes);
+                writeBytes -= WriteWindow.SizeOf(open.Request.WaitingBytes);
+                window.Note(time.GetElapsedTime(open.ProposedAt), open.BytesInProgress);
             }
             else if (request.OpeningId is { } opening && request.ProposedAs!.Value.Term == writesTerm)
             {
@@ -144,6 +152,7 @@ internal sealed class PendingProposals(TimeProvider time, StoreTimer? store)
     private void ForgetRetryTargets()
     {
         writes.Clear();
+        writeBytes = 0;
         openings.Clear();
     }
 
