@@ -11,6 +11,7 @@ namespace MultiDc.OrleansApplications;
 internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcApplicationOptions Options)
 {
     private const string Section = ApplicationLayout.Section;
+    private const string SettingsFileVariable = "MultiDc__Orleans__SettingsFile";
 
     /// <summary>False if the section was missing. Orleans shows an empty configuration to a silo that is added with AddOrleans.</summary>
     public bool HasSection { get; private init; }
@@ -45,8 +46,10 @@ internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcAppl
     {
         if (configuration["MultiDc:Application"] is { Length: > 0 } configured && configured != Layout.Name)
         {
-            return $"the application is named '{Layout.Name}' here, but '{configured}' in the setting MultiDc:Application. Its keys begin "
-                + "with this name, so use the same one in both places";
+            var remedy = string.IsNullOrEmpty(Options.SettingsFile)
+                ? "Its keys begin with this name, so use the same one in both places"
+                : $"Check that {Section}:SettingsFile is the file that '{Layout.CreateCommand}' has written";
+            return $"the application is named '{Layout.Name}' here, but '{configured}' in the setting MultiDc:Application. {remedy}";
         }
 
         if (Options.RelayPort is < 1 or > IPEndPoint.MaxPort)
@@ -86,6 +89,12 @@ internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcAppl
         catch (InvalidOperationException exception)
         {
             throw Refuse(exception.Message);
+        }
+
+        // A plain HostBuilder does not read environment variables. The empty configuration of AddOrleans cannot take the file's settings.
+        if (options.SettingsFile is null && (configuration is not IConfigurationRoot root || root.Providers.Any()))
+        {
+            options.SettingsFile = Environment.GetEnvironmentVariable(SettingsFileVariable);
         }
 
         configure(options);

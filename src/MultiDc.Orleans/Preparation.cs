@@ -29,7 +29,7 @@ internal sealed partial class Preparation(
             return [misplacement, $"See {ApplicationLayout.Guide}."];
         }
 
-        KeyspaceDescriptor[] missing = [.. layout.DescribeKeyspaces(ring).Where(one => IsCreated(one.Name, ring))];
+        KeyspaceDescriptor[] missing = [.. layout.DescribeKeyspaces(ring, client).Where(one => IsCreated(one.Name, ring))];
         var problems = new List<string>();
         foreach (var keyspace in used.Names.Except(missing.Select(static one => one.Name)))
         {
@@ -65,7 +65,8 @@ internal sealed partial class Preparation(
         }
 
         var troubles = (client.Links?.Datacenters ?? [])
-            .Select(datacenter => client.Links!.TryGetLink(datacenter, out var link) ? link.Trouble : null).OfType<string>();
+            .Select(datacenter => client.Links!.TryGetLink(datacenter, out var link) ? link.Trouble : null).OfType<string>()
+            .Distinct();
         var gateways = string.Join(", ", LocalDatacenter.GatewaysOf(client));
         throw new MultiDcRejectedException(
             RejectionReason.Unavailable, string.Join("; ", troubles.Prepend($"no keyspaces were returned by {gateways}")));
@@ -117,7 +118,9 @@ internal sealed partial class Preparation(
         }
         catch (MultiDcRejectedException refusal) when (refusal.Reason == RejectionReason.AccessDenied)
         {
-            return $"Its user has no permission to {(writes ? "write" : "read")} '{layout.Prefix}' in keyspace '{keyspace}'.";
+            var user = (await ReadableKeys.OfAsync(client, cancellationToken).ConfigureAwait(false)).User;
+            var problem = $"User '{user}' has no permission to {(writes ? "write" : "read")} '{layout.Prefix}' in keyspace '{keyspace}'";
+            return user == layout.Name ? $"{problem}." : $"{problem}, so check that the application has the right certificate.";
         }
     }
 

@@ -130,10 +130,13 @@ public sealed class StartupTests(SharedSystem system) : IClassFixture<SharedSyst
         var reader = await cluster.AddUserAsync("bank", "bank", "bank/", Access.AccessRight.Read);
 
         Assert.Equal(
-            "UseMultiDcApplication: application 'bank' cannot start. Its user has no permission to write 'bank/' in keyspace 'bank'. "
+            "UseMultiDcApplication: application 'bank' cannot start. User 'bank' has no permission to write 'bank/' in keyspace 'bank'. "
             + "Keyspace 'bank-cluster' does not exist. An administrator can set the application up with 'multidc app create bank'.",
             await RefusalAsync("bank", reader));
         Assert.Empty(await AreasAsync("bank", ""));
+        Assert.Contains(
+            "User 'bank' has no permission to write 'other/' in keyspace 'bank', so check that the application has the right certificate",
+            await RefusalAsync("other", reader, "MultiDc:Orleans:Keyspace=bank"));
     }
 
     [Fact]

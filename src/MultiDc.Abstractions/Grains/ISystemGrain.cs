@@ -80,7 +80,11 @@ public sealed record SystemDescription(
 /// <summary>How a silo protects the system. Silos should not differ in it, except while an operator changes it.</summary>
 /// <param name="Silo">The silo's name.</param>
 /// <param name="Access">Its <c>MultiDc:Access:Mode</c>.</param>
-/// <param name="Tls">Its <c>MultiDc:Tls:Mode</c>, or <c>Off</c>.</param>
+/// <param name="Tls">Its <c>MultiDc:Tls:Mode</c>, or <c>Off</c>. Empty if TLS is on and the mode is not set.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.SiloSecurity")]
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SiloSecurity([property: Id(0)] string Silo, [property: Id(1)] string Access, [property: Id(2)] string Tls);
+public sealed record SiloSecurity([property: Id(0)] string Silo, [property: Id(1)] string Access, [property: Id(2)] string Tls)
+{
+    /// <summary><see cref="Tls"/>, with the default mode in place of an empty value.</summary>
+    internal string TlsMode => Tls is "" ? "Require" : Tls;
+}

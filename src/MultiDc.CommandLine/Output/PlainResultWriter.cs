@@ -184,7 +184,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
         }
 
         WriteDifference("Access:Mode", security.Silos, static silo => silo.Access);
-        WriteDifference("Tls:Mode", security.Silos, static silo => silo.Tls);
+        WriteDifference("Tls:Mode", security.Silos, static silo => silo.TlsMode);
     }
 
     private void WriteDifference(string setting, IReadOnlyList<SiloSecurity> silos, Func<SiloSecurity, string> valueOf)

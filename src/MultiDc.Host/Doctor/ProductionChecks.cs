@@ -44,7 +44,8 @@ internal static class ProductionChecks
                 "A running system cannot be renamed. Set MultiDc:ClusterId for a new one, and restore a backup there");
         }
 
-        string[] open = [.. silos.Where(static one => one.Tls != "Require" || one.Access != "Enforce").Select(static one => one.Silo)];
+        string[] open =
+            [.. silos.Where(static one => one.TlsMode != "Require" || one.Access != "Enforce").Select(static one => one.Silo)];
         if (open.Length > 0)
         {
             yield return Warn(

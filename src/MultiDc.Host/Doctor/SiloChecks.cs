@@ -79,7 +79,7 @@ internal static class SiloChecks
         foreach (var (name, kinds) in new[]
         {
             ("MultiDc:Access:Mode", silos.ToLookup(static one => one.Access, static one => one.Silo)),
-            ("MultiDc:Tls:Mode", silos.ToLookup(static one => one.Tls, static one => one.Silo)),
+            ("MultiDc:Tls:Mode", silos.ToLookup(static one => one.TlsMode, static one => one.Silo)),
         })
         {
             if (kinds.Count > 1)
@@ -91,7 +91,7 @@ internal static class SiloChecks
             }
         }
 
-        if (silos.Length > 0 && silos.All(static one => one.Tls == "Require" && one.Access != "Enforce"))
+        if (silos.Length > 0 && silos.All(static one => one.TlsMode == "Require" && one.Access != "Enforce"))
         {
             yield return new(
                 Severity.Note, Check.Access, "Anyone with a certificate can read, write and drop everything",

@@ -53,7 +53,7 @@ internal sealed class Samples(IMultiDcClient client, IMultiDcLocks locks, HttpCl
             return false;
         }
 
-        foreach (var keyspace in SampleCluster.Layout.DescribeKeyspaces(ring).Where(one => !ring.TryGetKeyspace(one.Name, out _)))
+        foreach (var keyspace in SampleCluster.Layout.DescribeKeyspaces(ring, client).Where(one => !ring.TryGetKeyspace(one.Name, out _)))
         {
             // One grain needs neither several shards nor transactions.
             var small = new KeyspaceDescriptor(keyspace.Name, 1, default) { Purpose = keyspace.Purpose };

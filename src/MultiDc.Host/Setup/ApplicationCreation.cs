@@ -12,12 +12,14 @@ namespace MultiDc.Host.Setup;
 /// <summary>Creates the keyspaces of an application, and grants its user the permissions for them.</summary>
 internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout layout, TextWriter notices)
 {
+    private readonly HashSet<string> shown = [];
+
     /// <exception cref="CommandException">A step has failed. The steps before it are done.</exception>
     public async Task RunAsync(bool grantsPermissions, CancellationToken cancellationToken)
     {
         var ring = await ReadRingAsync(cancellationToken).ConfigureAwait(false);
         await RequireNoOtherDataAsync(ring, cancellationToken).ConfigureAwait(false);
-        KeyspaceDescriptor[] keyspaces = [.. layout.DescribeKeyspaces(ring)];
+        KeyspaceDescriptor[] keyspaces = [.. layout.DescribeKeyspaces(ring, work.Client)];
         foreach (var keyspace in keyspaces)
         {
             RequireUsable(ring, keyspace);
@@ -128,7 +130,8 @@ internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout lay
             lines.AddRange(KeyspaceCommand.DescribeCreated(created, keyspace.Purpose, work));
         }
 
-        foreach (var line in lines)
+        // An absent datacenter would otherwise be reported for each keyspace.
+        foreach (var line in lines.Where(shown.Add))
         {
             await notices.WriteLineAsync($"multidc: {line}").ConfigureAwait(false);
         }

@@ -1,3 +1,5 @@
+using MultiDc.Client;
+using MultiDc.Client.Hosting;
 using MultiDc.Ring;
 
 namespace MultiDc.OrleansProviders.Applications;
@@ -52,10 +54,9 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
     }
 
     /// <summary>The keyspaces to create if they are missing. If state and membership share one, it is listed once.</summary>
-    public IEnumerable<KeyspaceDescriptor> DescribeKeyspaces(RingSnapshot ring)
+    public IEnumerable<KeyspaceDescriptor> DescribeKeyspaces(RingSnapshot ring, IMultiDcClient client)
     {
-        var datacenters = ring.Members.DistinctBy(static member => member.Datacenter).Count();
-        SurvivalGoal? goal = datacenters >= DatacentersToSurvive ? SurvivalGoal.Datacenter : null;
+        SurvivalGoal? goal = CountDatacenters(ring, client) >= DatacentersToSurvive ? SurvivalGoal.Datacenter : null;
 
         // With transactions, a backup captures streams and their consumers at the same moment.
         yield return new(Keyspace, StateShards, default) { Purpose = KeyspacePurpose.Application, Survives = goal, HasTransactions = true };
@@ -63,5 +64,20 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
         {
             yield return new(MembershipKeyspace, 1, default) { Purpose = KeyspacePurpose.Membership, Survives = goal };
         }
+    }
+
+    // The silos of a new system join the ring one after another, but each of them already knows all datacenters.
+    private static int CountDatacenters(RingSnapshot ring, IMultiDcClient client)
+    {
+        var datacenters = ring.Members.Select(static member => member.Datacenter).ToHashSet();
+        foreach (var known in client.Links?.Datacenters ?? [])
+        {
+            if (client.Links!.TryGetLink(known, out var link) && link.System is { } system)
+            {
+                datacenters.UnionWith(system.Datacenters);
+            }
+        }
+
+        return datacenters.Count;
     }
 }

@@ -10,6 +10,9 @@ namespace MultiDc.OrleansProviders.Applications;
 /// <summary>Searches only where the user may read, because silos audit and count every request that they deny.</summary>
 internal sealed class ReadableKeys(IMultiDcClient client, CallerReport? caller)
 {
+    /// <summary>Empty if the client has not logged in.</summary>
+    public string User => caller?.User ?? "";
+
     /// <exception cref="MultiDcException">No datacenter answers.</exception>
     public static async Task<ReadableKeys> OfAsync(IMultiDcClient client, CancellationToken cancellationToken)
     {

@@ -46,6 +46,14 @@ public sealed class ApplicationTests
     [Fact]
     public void A_complete_setup_passes() => Assert.Empty(Examination.Of(Ready with { IsProduction = true }).Findings);
 
+    [Fact]
+    public void Tls_without_a_mode_is_enforced()
+    {
+        var facts = WithSystems(Ready, static one => one with { Silos = [new("one", "Enforce", ""), new("two", "Enforce", "Require")] });
+
+        Assert.Empty(Examination.Of(facts with { IsProduction = true }).Findings);
+    }
+
     [Theory]
     [MemberData(nameof(Texts))]
     public void A_mistake_changes_the_exit_code_only_for_production(string text)

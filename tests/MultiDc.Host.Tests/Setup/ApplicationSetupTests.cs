@@ -1,5 +1,6 @@
 using MultiDc.Client;
 using MultiDc.Host.Tests.Commands;
+using MultiDc.OrleansProviders.Applications;
 using MultiDc.Ring;
 
 namespace MultiDc.Host.Tests.Setup;
@@ -41,6 +42,16 @@ public sealed class ApplicationSetupTests(SetupCluster system) : IClassFixture<S
         await RunAsync(0, "grains", "off", "shop");
         await RunAsync(0, "get", "shop/global/{shop}/settings", "-k", "shop");
         Assert.Contains("names other keyspaces", await RunAsync(73, "app", "create", "shop", "-k", "other", "--folder", folder.Path));
+    }
+
+    [Fact]
+    public async Task The_keyspaces_must_survive_a_datacenter_even_before_all_silos_have_joined_the_ring()
+    {
+        var ring = (await client.GetRingAsync())!;
+
+        var keyspaces = ApplicationLayout.Of("early", null, null).DescribeKeyspaces(new(ring.Version, [ring.Members[0]], []), client);
+
+        Assert.Equal([SurvivalGoal.Datacenter, SurvivalGoal.Datacenter], keyspaces.Select(static one => one.Survives));
     }
 
     [Fact]
