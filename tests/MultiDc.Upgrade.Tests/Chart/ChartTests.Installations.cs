@@ -69,7 +69,7 @@ public sealed partial class ChartTests
 
         Assert.Contains("multidc:7", rendered);
         Assert.Contains("RefuseForeignRestores", rendered);
-        Assert.Contains(option == "--zones" ? "\"topology.kubernetes.io/zone\":\"c\"" : $"{east}:30000", rendered);
+        Assert.Contains(option == "--zones" ? "\"topology.kubernetes.io/zone\":\"c\"" : "west.example.com:30000", rendered);
     }
 
     [Fact]
