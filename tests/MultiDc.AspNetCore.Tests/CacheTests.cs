@@ -244,6 +244,59 @@ public sealed class CacheTests : IDisposable
     }
 
     [Fact]
+    public async Task A_request_that_only_reads_its_session_waits_for_one_read()
+    {
+        await cache.SetAsync("a", [1], Sliding);
+        clock.Advance(Window / 4);
+        var reads = 0;
+        process.Faults.OnRead = (_, _) =>
+        {
+            reads++;
+            return null;
+        };
+        var slide = HoldWrites(1);
+
+        Assert.Equal([1], await cache.GetAsync("a").WaitAsync(Eventually.Patience));
+        await cache.RefreshAsync("a").WaitAsync(Eventually.Patience);
+
+        Assert.Equal(1, reads);
+        await slide.LetGoAsync();
+        clock.Advance(Window - Tick);
+        Assert.Equal([1], await cache.GetAsync("a"));
+    }
+
+    [Fact]
+    public async Task A_late_slide_does_not_revive_a_removed_entry()
+    {
+        await cache.SetAsync("a", [1], Sliding);
+        clock.Advance(Window / 4);
+        var slide = HoldWrites(1);
+        await cache.GetAsync("a").WaitAsync(Eventually.Patience);
+
+        await cache.RemoveAsync("a");
+        await slide.LetGoAsync();
+
+        Assert.Null(await cache.GetAsync("a"));
+    }
+
+    [Fact]
+    public async Task Readers_wait_for_their_slides_when_the_background_is_full()
+    {
+        string[] keys = [.. Enumerable.Range(0, 17).Select(static number => $"k{number}")];
+        await Task.WhenAll(keys.Select(key => cache.SetAsync(key, new byte[1_000_000], Sliding)));
+        clock.Advance(Window / 4);
+        var slides = HoldWrites(keys.Length);
+        await Task.WhenAll(keys[..^1].Select(key => cache.GetAsync(key))).WaitAsync(Eventually.Patience);
+
+        var last = cache.GetAsync(keys[^1]);
+
+        await Eventually.HoldsAsync(() => slides.Count == keys.Length);
+        Assert.False(last.IsCompleted);
+        await slides.LetGoAsync();
+        Assert.NotNull(await last);
+    }
+
+    [Fact]
     public async Task Reads_name_their_level_and_do_not_follow_the_default_of_the_keyspace()
     {
         var levels = new List<ReadLevel>();
@@ -402,5 +455,40 @@ public sealed class CacheTests : IDisposable
 
         public ReadOnlySequenceSegment<byte> Append(ReadOnlyMemory<byte> bytes) =>
             Next = new Segment(bytes) { RunningIndex = RunningIndex + Memory.Length };
+    }
+
+    private HeldWrites HoldWrites(int count)
+    {
+        var held = new HeldWrites();
+        process.Faults.NextWrites([.. Enumerable.Repeat(WriteFault.Custom(held.HoldAsync), count)]);
+        return held;
+    }
+
+    private sealed class HeldWrites
+    {
+        private readonly TaskCompletionSource gate = new();
+        private readonly ConcurrentQueue<Task<WriteResult>> writes = new();
+
+        public int Count => writes.Count;
+
+        public Task<WriteResult> HoldAsync(Func<Task<WriteResult>> send)
+        {
+            var write = SendAsync();
+            writes.Enqueue(write);
+            return write;
+
+            async Task<WriteResult> SendAsync()
+            {
+                await gate.Task;
+                return await send();
+            }
+        }
+
+        public async Task LetGoAsync()
+        {
+            await Eventually.HoldsAsync(() => Count > 0);
+            gate.SetResult();
+            await Task.WhenAll(writes);
+        }
     }
 }

@@ -10,6 +10,7 @@ namespace MultiDc.AspNetCore.Caching;
 internal readonly record struct Expiry(long EndTicks, long LatestEndTicks, long WindowTicks)
 {
     private const long Never = long.MaxValue;
+    private const long SlowWriteTicks = 10 * TimeSpan.TicksPerSecond;
 
     /// <exception cref="ArgumentOutOfRangeException">The absolute expiration has passed.</exception>
     public static Expiry Of(DistributedCacheEntryOptions options, DateTimeOffset now)
@@ -25,6 +26,9 @@ internal readonly record struct Expiry(long EndTicks, long LatestEndTicks, long 
     }
 
     public bool HasEnded(DateTimeOffset now) => now.UtcTicks >= EndTicks;
+
+    /// <summary>True if more than half of the window remains, and enough time for a slow write.</summary>
+    public bool CanSlideLater(DateTimeOffset now) => EndTicks - now.UtcTicks > Math.Max(WindowTicks / 2, SlowWriteTicks);
 
     /// <summary>The expiry after a read. Null if the entry need not be written.</summary>
     public Expiry? SlidAt(DateTimeOffset now)

@@ -13,10 +13,17 @@ namespace MultiDc.AspNetCore.Caching;
 internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCacheOptions options, TimeProvider time, ILogger logger)
     : IBufferDistributedCache
 {
+    // Beyond this many bytes of slides in the background, readers wait for theirs.
+    private const int MaxBackgroundBytes = 16 * 1024 * 1024;
+    private const int OverheadOfSlide = 4096;
+
     private readonly string prefix = $"{options.Application}/cache/";
     private readonly EntryReaders readers = new();
+    private readonly RecentReads recent = new();
     private readonly MultiDcKeyspace reader =
         keyspace.WithReadLevel(options.MaxStaleness is { } bound ? ReadLevel.BoundedStaleness(bound) : ReadLevel.Linearizable);
+
+    private long backgroundBytes;
 
     public byte[]? Get(string key) => Blocking.Wait(() => GetAsync(key));
 
@@ -92,6 +99,11 @@ internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCach
     private async Task<CacheValue?> ReadAsync(string key, bool isRefresh, CancellationToken token)
     {
         var stored = KeyOf(key, token);
+        if (isRefresh && recent.IsFresh(stored, time.GetUtcNow()))
+        {
+            return null;
+        }
+
         readers.Enter(stored);
         try
         {
@@ -122,17 +134,63 @@ internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCach
             return null;
         }
 
-        if (value.Expiry.SlidAt(now) is { } slid)
+        if (value.Expiry.SlidAt(now) is not { } slid)
         {
-            var read = entry.ModifyRevision;
-            var slide = readers.SlideAsync(stored, read, () => SlideAsync(stored, read, value with { Expiry = slid }, now));
-            if (await slide.WaitAsync(token).ConfigureAwait(false) is { } failure && isRefresh)
-            {
-                throw failure;
-            }
+            recent.Add(stored, value.Expiry, now);
+            return value;
+        }
+
+        var read = entry.ModifyRevision;
+        var slide = readers.SlideAsync(stored, read, () => SlideAsync(stored, read, value with { Expiry = slid }, now));
+        var bytes = entry.Value.Length + OverheadOfSlide;
+        if (value.Expiry.CanSlideLater(now) && TryReserve(bytes))
+        {
+            recent.Add(stored, slid, now);
+            _ = FinishInBackgroundAsync(stored, slide, bytes);
+        }
+        else if (await slide.WaitAsync(token).ConfigureAwait(false) is not { } failure)
+        {
+            recent.Add(stored, slid, now);
+        }
+        else if (isRefresh)
+        {
+            throw failure;
         }
 
         return value;
+    }
+
+    private bool TryReserve(int bytes)
+    {
+        if (Interlocked.Add(ref backgroundBytes, bytes) <= MaxBackgroundBytes)
+        {
+            return true;
+        }
+
+        Interlocked.Add(ref backgroundBytes, -bytes);
+        return false;
+    }
+
+    private async Task FinishInBackgroundAsync(string stored, Task<MultiDcException?> slide, int bytes)
+    {
+        // It counts as a reader, so that later readers share its slide.
+        readers.Enter(stored);
+        try
+        {
+            if (await slide.ConfigureAwait(false) is not null)
+            {
+                recent.Forget(stored);
+            }
+        }
+        catch (ObjectDisposedException stopped)
+        {
+            LogNotSlid(logger, stopped.Message);
+        }
+        finally
+        {
+            readers.Leave(stored);
+            Interlocked.Add(ref backgroundBytes, -bytes);
+        }
     }
 
     // Several readers wait for it, so none of them may cancel it.
